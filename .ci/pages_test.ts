@@ -37,13 +37,13 @@ const fence = "```";
 
 describe("a console block", () => {
   it("is a list of commands, each with the lines it prints and its status", () => {
-    const text = `Intro\n\n${fence}console\n$ deno task check x\nholds\n\n1 claim\n` +
+    const text = `Intro\n\n${fence}console\n$ deno task check x\nholds\n\n1 invariant\n` +
       `$ deno task check y\nviolated\n$ echo $?\n1\n${fence}\n`;
     assertEquals(consoleBlocks(text), [{
       at: 3,
       slow: false,
       commands: [
-        { line: "deno task check x", prints: ["holds", "", "1 claim"], status: 0 },
+        { line: "deno task check x", prints: ["holds", "", "1 invariant"], status: 0 },
         { line: "deno task check y", prints: ["violated"], status: 1 },
       ],
     }]);
@@ -70,7 +70,7 @@ describe("a console block", () => {
 
 const kept: readonly (readonly [string, string])[] = [
   ["holds", "holds\n"],
-  ["holds  \n\n1 claim", "holds\n\n1 claim\n"],
+  ["holds  \n\n1 invariant", "holds\n\n1 invariant\n"],
   ["ok | ... passed (...)", "ok | 12 passed (3s)"],
   ["explored ... states", "explored 4,096 states"],
   ["...", "a\nb\nc"],

@@ -79,7 +79,7 @@ async function main(wanted: number): Promise<void> {
     const rows: [string, number][] = [];
     for (const encoding of ["trace", "jsonl"]) {
       const file = `${folder}/log.${encoding}`;
-      rows.push([`check, every claim, .${encoding}`, await best(() => judge(file))]);
+      rows.push([`check, every invariant, .${encoding}`, await best(() => judge(file))]);
       rows.push([`only reading, .${encoding}`, await best(() => read(file))]);
     }
     // Before the whole file is a text in memory.

@@ -1,5 +1,5 @@
 /**
- * States per second of the scope `small`, with every claim and witness asked of every step, beside
+ * States per second of the scope `small`, with every invariant and witness asked of every step, beside
  * the bare exploration of the same states in the same run.
  *
  *     deno run bench/verify_bench.ts [SCOPE]
@@ -26,7 +26,7 @@ for (let round = 1; round <= ROUNDS; round++) {
   const rate = ({ states, seconds }: typeof bare) =>
     `${formatCount(Math.round(states / seconds))}/s`;
   console.log(
-    `${scope}, ${formatCount(judged.states)} states: bare ${rate(bare)}, with every claim ` +
+    `${scope}, ${formatCount(judged.states)} states: bare ${rate(bare)}, with every invariant ` +
       `${rate(judged)}, ratio ${(bare.seconds / judged.seconds).toFixed(2)}`,
   );
 }

@@ -151,7 +151,7 @@ class BreadthFirstSearch {
       try {
         this.#expand(at);
       } catch (error) {
-        throw this.#blamed(error, at);
+        throw this.#withPath(error, at);
       }
       if (this.#checker.isOver) break;
     }
@@ -169,7 +169,7 @@ class BreadthFirstSearch {
     this.#symmetryCheck?.state(this.#vector);
   }
 
-  #blamed(error: unknown, at: number): unknown {
+  #withPath(error: unknown, at: number): unknown {
     if (error instanceof SymmetryError) return error;
     const { path, vector } = this.#store.pathTo(at);
     return withPath(error, this.#model, vector, path);
@@ -180,7 +180,7 @@ class BreadthFirstSearch {
     return {
       states: this.#store.size,
       frontier: this.#store.size - at,
-      transitions: this.#expansion.edges,
+      transitions: this.#expansion.transitions,
       depth: levels.length - 1,
       bytes: this.#store.bytes,
       levels,
@@ -189,7 +189,7 @@ class BreadthFirstSearch {
 
   #result(at: number): Exploration {
     const evaluator = new PropertyEvaluator(this.#model, this.#checker.properties);
-    const { unreduced: statesWithoutSymmetry, rests: terminalStates } = this.#expansion;
+    const { statesWithoutSymmetry, terminalStates } = this.#expansion;
     // First, as this also settles how often each property was checked.
     const timesTaken = this.#expansion.taken();
     // Counts come before findings: to walk a path computes more transitions.
@@ -202,7 +202,7 @@ class BreadthFirstSearch {
       timesTaken,
       checks: this.#checker.checks(),
       computedTransitions: new Set(this.#model.machines).values().reduce(
-        (sum, { asked }) => sum + asked,
+        (sum, { computed }) => sum + computed,
         0,
       ),
       charts: chartCoverageOf(this.#model),
@@ -214,9 +214,9 @@ class BreadthFirstSearch {
 /** Expands states, and keeps count of what it sees. */
 export class StateExpansion {
   /** States so far, interchangeable actors told apart. */
-  unreduced = 0;
+  statesWithoutSymmetry = 0;
   /** Terminal states so far. */
-  rests = 0;
+  terminalStates = 0;
   readonly #model: TransitionSystem;
   readonly #checker: PropertyChecker;
   readonly #store: StateStore;
@@ -240,17 +240,17 @@ export class StateExpansion {
   }
 
   /** Transitions so far. */
-  get edges(): number {
+  get transitions(): number {
     return this.#successors.steps;
   }
 
   /** Expands a state. Where a property breaks that ends the search, nothing is put in store. */
   expand(at: number, vector: Int32Array): void {
-    this.unreduced += this.#store.orbitSize(at);
+    this.statesWithoutSymmetry += this.#store.orbitSize(at);
     this.#successors.find(at, vector);
     if (this.#checker.isOver || !this.#take(at, vector)) return;
-    this.rests++;
-    this.#checker.rest(at, vector);
+    this.terminalStates++;
+    this.#checker.terminal(at, vector);
   }
 
   /** How often each move was taken, by its name. */
@@ -273,18 +273,18 @@ export class StateExpansion {
     const sleepSets = this.#sleepSets;
     const ordered = this.#ordered;
     const { transitions } = this.#model;
-    let atRest = true;
+    let isTerminal = true;
     ordered.order(found, size);
     sleepSets?.begin(at);
     for (let i = 0; i < size; i++) {
-      const transition = ordered.effects[i]!;
+      const transition = ordered.ids[i]!;
       if (!sleepSets?.has(transitions.changes[transition]!)) {
         if (!this.#store.take(at, vector, transitions.get(transition))) continue;
         sleepSets?.took(ordered, i);
       }
-      if (atRest && !this.#model.move(transitions.moves[transition]!).fault) atRest = false;
+      if (isTerminal && !this.#model.move(transitions.moves[transition]!).fault) isTerminal = false;
     }
-    return atRest;
+    return isTerminal;
   }
 }
 
@@ -292,12 +292,12 @@ export class StateExpansion {
 type SearchFindings = Pick<Exploration, "witnesses" | "violation" | "violations">;
 
 /** Where something shows, in the order in which it is looked at. */
-const MOMENTS: readonly ObservedIn[] = ["start", "step", "rest"];
+const MOMENTS: readonly ObservedIn[] = ["start", "step", "terminal"];
 
 /** What a search has seen of properties and witnesses, told with a shortest path each. */
 function findingsOf(
   evaluator: PropertyEvaluator,
-  { broken, sights, all }: PropertyChecker,
+  { broken, witnessed, all }: PropertyChecker,
   store: StateStore,
 ): SearchFindings {
   const { model, properties } = evaluator;
@@ -305,46 +305,46 @@ function findingsOf(
   function decisiveStep(
     { at, moment }: FirstObservation,
     shows: (outcome: PropertyResults) => boolean,
-    isAsked: IsPropertyChecked,
+    isChecked: IsPropertyChecked,
   ) {
     const { path, vector } = store.pathTo(at);
     if (moment !== "step") {
-      return { path, outcome: evaluator[moment](vector, isAsked), rank: 0 };
+      return { path, outcome: evaluator[moment](vector, isChecked), rank: 0 };
     }
     const after = new Int32Array(vector.length);
     for (const [rank, move] of [...model.order.moves].entries()) {
       if (!model.step(vector, move, after)) continue;
-      const outcome = evaluator.step(move, vector, after, isAsked);
+      const outcome = evaluator.step(move, vector, after, isChecked);
       if (shows(outcome)) return { path: [...path, model.move(move).name], outcome, rank };
     }
     throw new Error("A renamed state shows something else: are the renamed actors really alike?");
   }
 
   // The first is the one that breaks in the first state, and there in the first step.
-  const found = [...broken].map(([claim, sight]) => ({
-    claim,
-    sight,
+  const found = [...broken].map(([property, observation]) => ({
+    property,
+    observation,
     ...decisiveStep(
-      sight,
-      ({ violation }) => violation?.property === claim,
-      (index) => index === claim,
+      observation,
+      ({ violation }) => violation?.property === property,
+      (index) => index === property,
     ),
   })).sort((one, other) =>
-    one.sight.at - other.sight.at ||
-    MOMENTS.indexOf(one.sight.moment) - MOMENTS.indexOf(other.sight.moment) ||
-    one.rank - other.rank || one.claim - other.claim
+    one.observation.at - other.observation.at ||
+    MOMENTS.indexOf(one.observation.moment) - MOMENTS.indexOf(other.observation.moment) ||
+    one.rank - other.rank || one.property - other.property
   );
   const violations = found.slice(0, all ? found.length : 1).map((one): Counterexample => ({
-    property: properties.always[one.claim]!,
+    property: properties.always[one.property]!,
     why: one.outcome.violation!.why,
     path: one.path,
-    inTerminalState: one.sight.moment === "rest",
+    inTerminalState: one.observation.moment === "terminal",
   }));
   // Witnesses are sought without properties: one broken in the same step would hide the witness.
   const witnesses = properties.sometimes.map((name, index) => {
-    const sight = sights[index];
+    const observation = witnessed[index];
     const isSeen = ({ witnessed }: PropertyResults) => witnessed.includes(index);
-    return [name, sight && decisiveStep(sight, isSeen, () => false).path];
+    return [name, observation && decisiveStep(observation, isSeen, () => false).path];
   });
   return {
     witnesses: Object.fromEntries(witnesses),

@@ -12,18 +12,18 @@ import {
   stateProperties,
 } from "./properties.ts";
 import type { GlobalState, System } from "./system.ts";
-import { plainExplore, plainWalk, worldOf } from "./testing/plain_search.ts";
+import { globalStateIn, plainExplore, plainWalk } from "./testing/plain_search.ts";
 import { machine, smallExamples, withoutSymmetry } from "./testing/systems.ts";
 
 /** Predicates about all actors at once, so that they treat interchangeable actors alike. */
 function predicatesOf({ actors }: System): Record<string, StatePredicate> {
-  const size = (world: GlobalState) =>
+  const size = (state: GlobalState) =>
     Object.keys(actors).reduce((sum, name) => {
-      const { value, context } = world.state(name);
+      const { value, context } = state.local(name);
       return sum + JSON.stringify([value, context]).length;
     }, 0);
   return Object.fromEntries(
-    [1e9, 3, 4, 5].map((n) => [`size is no multiple of ${n}`, (world) => size(world) % n !== 0]),
+    [1e9, 3, 4, 5].map((n) => [`size is no multiple of ${n}`, (state) => size(state) % n !== 0]),
   );
 }
 
@@ -37,7 +37,7 @@ describe("a search finds what a plain one finds, by paths of the same length", (
         Object.entries(always).map(([name, holds]) => [name, (at: GlobalState) => !holds(at)]),
       );
       const nearest = Object.entries(always).map(([name, holds]) => {
-        const found = [...plain.states.values()].find(({ state }) => !holds(worldOf(state)));
+        const found = [...plain.states.values()].find(({ state }) => !holds(globalStateIn(state)));
         return [name, found?.path.length];
       });
       const options = { properties: stateProperties(always, sometimes), allViolations: true };
@@ -51,7 +51,7 @@ describe("a search finds what a plain one finds, by paths of the same length", (
           nearest,
         );
         for (const [name, path] of paths) {
-          assert(!always[name]!(worldOf(plainWalk(system, path).at(-1)!)));
+          assert(!always[name]!(globalStateIn(plainWalk(system, path).at(-1)!)));
         }
         assertEquals(found.checks["size is no multiple of 1000000000"], found.transitions + 1);
       }
@@ -65,11 +65,11 @@ describe("a search finds what a plain one finds, by paths of the same length", (
   }
 });
 
-const isNotFull = (world: GlobalState) => litresIn(world, "big") !== 5;
+const isNotFull = (state: GlobalState) => litresIn(state, "big") !== 5;
 
 /** What a property says that finds all these broken, those left out that are not asked. */
-function firstOf(broken: readonly number[], isAsked: (property: number) => boolean) {
-  const property = broken.find(isAsked);
+function firstOf(broken: readonly number[], isChecked: (property: number) => boolean) {
+  const property = broken.find(isChecked);
   const results: PropertyResults = { checks: [0, 0, 0, 0], witnessed: [] };
   return property === undefined
     ? results
@@ -81,9 +81,9 @@ describe("violations", () => {
     const properties: Properties = {
       always: ["started", "hungry", "rested", "fed"],
       sometimes: [],
-      onInitialState: (_, isAsked) => firstOf([0, 1], isAsked),
+      onInitialState: (_, isChecked) => firstOf([0, 1], isChecked),
       onTransition: () => firstOf([], () => true),
-      onTerminalState: (_, isAsked) => firstOf([2, 3], isAsked),
+      onTerminalState: (_, isChecked) => firstOf([2, 3], isChecked),
     };
     for (const system of [diningPhilosophers(4), withoutSymmetry(diningPhilosophers(4))]) {
       const { violations } = explore(system, { properties, allViolations: true });

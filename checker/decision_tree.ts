@@ -126,7 +126,7 @@ export class Successors {
     if (this.#nodes.length > 0) this.settle();
     this.#edition = this.#checker.edition;
     const rules = this.#model.system.moves.map((_, move) => ({
-      rule: this.#model.effects(move),
+      rule: this.#model.ruleOf(move),
       position: undefined,
     }));
     this.#tests = [{ ...ROOT_TEST, rules, above: undefined, depth: -1 }];
@@ -157,7 +157,7 @@ export class Successors {
 
   #deliveries(sent: number): PendingRule[] {
     return Array.from(this.#model.messageSets.messages(sent), (message) => {
-      const rule = this.#model.effects(this.#model.deliveryOf(message));
+      const rule = this.#model.ruleOf(this.#model.deliveryOf(message));
       return { rule, position: rule.root };
     });
   }
@@ -288,7 +288,7 @@ export class DecisionTree {
   times: Int32Array<ArrayBuffer> = new Int32Array(64);
   /** How many nodes there are. */
   nodes = 0;
-  readonly #meet: OnUnknownValue;
+  readonly #visit: OnUnknownValue;
   #tests = 0;
   /** By test: which variable is read, and which part of it. */
   #variables = new Int32Array(64);
@@ -304,7 +304,7 @@ export class DecisionTree {
   /** The same of answers that do not stand there. */
   readonly #larger = new PairMap();
   /** By node, where its tests end: those of the next one begin there. */
-  #questionEnds = new Int32Array(64);
+  #testEnds = new Int32Array(64);
   /** By node, what is found there. */
   readonly #yields = new NumberLists();
   #open = new Int32Array(64);
@@ -319,9 +319,9 @@ export class DecisionTree {
   constructor(first: readonly Reading[], meet: OnUnknownValue, most = MAX_NODES) {
     this.#most = most;
     this.#roots = first.length;
-    this.#meet = meet;
+    this.#visit = meet;
     for (const { variable, part } of first) this.#ask(variable, part);
-    this.#questionEnds[0] = first.length;
+    this.#testEnds[0] = first.length;
   }
 
   /** Adds a node: what is found there, and the tests that follow, which are numbered on. */
@@ -329,10 +329,10 @@ export class DecisionTree {
     const node = this.nodes++;
     if (node + 2 > this.times.length) {
       this.times = doubled(this.times);
-      this.#questionEnds = doubled(this.#questionEnds);
+      this.#testEnds = doubled(this.#testEnds);
     }
     for (const { variable, part } of tests) this.#ask(variable, part);
-    this.#questionEnds[node + 1] = this.#tests;
+    this.#testEnds[node + 1] = this.#tests;
     this.#yields.add(yields);
     return node;
   }
@@ -345,7 +345,7 @@ export class DecisionTree {
     let starts = this.#starts;
     let rooms = this.#rooms;
     let answers = this.#answers;
-    let questionEnds = this.#questionEnds;
+    let testEnds = this.#testEnds;
     let { begins, numbers } = this.#yields;
     let open = this.#open;
     let top = 0;
@@ -366,15 +366,15 @@ export class DecisionTree {
         starts = this.#starts;
         rooms = this.#rooms;
         answers = this.#answers;
-        questionEnds = this.#questionEnds;
+        testEnds = this.#testEnds;
         ({ begins, numbers } = this.#yields);
         open = this.#open;
       }
       times[node]!++;
       const end = begins[node + 1]!;
       for (let i = begins[node]!; i < end; i++) this.find(numbers[i]!);
-      const first = questionEnds[node]!;
-      for (let next = questionEnds[node + 1]! - 1; next >= first; next--) open[top++] = next;
+      const first = testEnds[node]!;
+      for (let next = testEnds[node + 1]! - 1; next >= first; next--) open[top++] = next;
     }
   }
 
@@ -396,7 +396,7 @@ export class DecisionTree {
     // A full tree gets no more nodes.
     const isFull = this.nodes >= this.#most;
     if (known === 0 && !isFull) this.#file(test, answer, 1);
-    const node = this.#meet(test, answer, known === 0 || isFull, vector);
+    const node = this.#visit(test, answer, known === 0 || isFull, vector);
     if (node !== NO_NODE) this.#file(test, answer, node + 2);
     return node;
   }

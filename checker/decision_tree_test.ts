@@ -28,9 +28,9 @@ interface Look {
   readonly is: number;
 }
 
-function isSo(world: GlobalState, { actor, part, is }: Look): boolean {
+function isSo(state: GlobalState, { actor, part, is }: Look): boolean {
   const of = parts[part];
-  return of ? world.part(actor, of) === is : number(world.state(actor)) % 4 === is;
+  return of ? state.part(actor, of) === is : number(state.local(actor)) % 4 === is;
 }
 
 const adds = assigns(({ context, event }) => ({ n: (context["n"]! + Number(event["by"])) % TOP }));
@@ -66,8 +66,8 @@ function plainCounts(system: System, properties: Properties) {
     for (const { move: index, after } of model.successors(vector)) {
       const move = system.moves[index]!;
       timesTaken[move.name]!++;
-      const worlds = { before: model.globalState(vector), after: model.globalState(after) };
-      const results = properties.onTransition({ move, ...worlds }, () => true, () => true);
+      const globalStates = { before: model.globalState(vector), after: model.globalState(after) };
+      const results = properties.onTransition({ move, ...globalStates }, () => true, () => true);
       results.checks.forEach((count, n) => checks[n]! += count);
       states.add(after);
     }
@@ -85,7 +85,7 @@ describe("a search by a decision tree counts what each move and property says fo
           actors: { a: counter, b: counter },
           moves: moves.map(({ when, to, by }, index) => ({
             name: `${index}`,
-            plan: (world) => when.every((look) => isSo(world, look)) ? [add(to, by)] : undefined,
+            plan: (state) => when.every((look) => isSo(state, look)) ? [add(to, by)] : undefined,
           })),
         };
         const properties: Properties = {
@@ -121,8 +121,8 @@ describe("a search by a decision tree counts what each move and property says fo
     }));
     const turns = ["b", "c"].map((to) => ({
       name: `${to} turns`,
-      plan: (world: GlobalState) =>
-        world.part("a", isLow) && world.part("a", half) === 0 ? [add(to, 4)] : undefined,
+      plan: (state: GlobalState) =>
+        state.part("a", isLow) && state.part("a", half) === 0 ? [add(to, 4)] : undefined,
     }));
     const actors = { a: counter, b: counter, c: counter };
     const system = { name: "three counters", actors, moves: [...jumps, ...turns] };

@@ -32,7 +32,7 @@ export class MachineTransitions {
   /** What the machine enters and takes before it rests in its first state. */
   readonly initialMarks: readonly CoverageMark[];
   /** How often XState computed a step: all others were remembered. */
-  asked = 0;
+  computed = 0;
   readonly #values: ValueTable;
   readonly #states: LocalStateTable;
   readonly #pure: PureMachine;
@@ -176,7 +176,7 @@ export class MachineTransitions {
 
   #compute(before: AnyMachineSnapshot, event: AnyEventObject): MachineTransition {
     if (before.status !== "active") return REFUSED_TRANSITION;
-    this.asked++;
+    this.computed++;
     const where = () => `Machine "${this.id}" in state ${JSON.stringify(before.value)}`;
     return asModelError(() => `${where()} fails on event "${event.type}"`, () => {
       const step = this.#pure.step(before, event);
@@ -325,7 +325,7 @@ class PureMachine {
   enter(): XStateStep {
     const [after, actions] = initialTransition(this.machine);
     if (after.status === "error") throw after.error;
-    this.#demandNoActors(after);
+    this.#assertNoActors(after);
     const [outputs, marks] = [actions.flatMap(outputsOf), actions.flatMap(coverageMarksOf)];
     return { after, isTaken: true, outputs, marks };
   }
@@ -339,21 +339,21 @@ class PureMachine {
   step(before: AnyMachineSnapshot, event: AnyEventObject): XStateStep {
     [this.#outputs, this.#marks] = [[], []];
     const after = this.machine.transition(before, event, this.#scope);
-    this.#demandNoActors(after);
+    this.#assertNoActors(after);
     // XState returns the same snapshot for a step without effect and for no step at all.
     const isTaken = after !== before || before.can(event);
-    if (!isTaken) this.#demandAnAnswerInWriting(before, event);
+    if (!isTaken) this.#assertMentioned(before, event);
     return { after, isTaken, outputs: this.#outputs, marks: this.#marks };
   }
 
-  #demandNoActors({ children }: AnyMachineSnapshot): void {
+  #assertNoActors({ children }: AnyMachineSnapshot): void {
     if (Object.keys(children).length === 0) return;
     throw new ModelError(
       `Machine "${this.machine.id}" starts another actor: compose actors in a system instead`,
     );
   }
 
-  #demandAnAnswerInWriting(snapshot: AnyMachineSnapshot, event: AnyEventObject): void {
+  #assertMentioned(snapshot: AnyMachineSnapshot, event: AnyEventObject): void {
     if (getNextTransitions(snapshot).some(({ eventType }) => matchesEventType(eventType, event))) {
       return;
     }
@@ -470,7 +470,7 @@ function stateName(node: AnyStateNode): string {
 /** An exact set of local states: a state is a pair, its context and the rest of it. */
 class LocalStateTable {
   readonly #values: ValueTable;
-  readonly #rests = new Map<string, number>();
+  readonly #controlStates = new Map<string, number>();
   readonly #pairs = new PairTable();
   readonly #states: AnyMachineSnapshot[] = [];
 
@@ -500,16 +500,16 @@ class LocalStateTable {
     make: (context: object) => AnyMachineSnapshot,
   ): number {
     const number = this.#values.whole(context);
-    const id = this.#pairs.intern(this.#restOf(rest), number);
+    const id = this.#pairs.intern(this.#controlStateOf(rest), number);
     if (id === this.#states.length) this.#states.push(make(this.#values.at(number) as object));
     return id;
   }
 
   /** The number of a rest. */
-  #restOf(rest: StateWithoutContext): number {
+  #controlStateOf(rest: StateWithoutContext): number {
     const key = keyWithoutContext(rest);
-    const number = this.#rests.get(key) ?? this.#rests.size;
-    this.#rests.set(key, number);
+    const number = this.#controlStates.get(key) ?? this.#controlStates.size;
+    this.#controlStates.set(key, number);
     return number;
   }
 }

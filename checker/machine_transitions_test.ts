@@ -44,7 +44,7 @@ describe("the transitions of a machine", () => {
     const open = transitions.eventId({ type: "open" });
     for (let times = 0; times < 5; times++) assertEquals(transitions.next(0, open), 1);
     assertEquals(transitions.outputs(0, open), [{ type: "creak", params: undefined }]);
-    assertEquals(transitions.asked, 1);
+    assertEquals(transitions.computed, 1);
   });
 
   it("are refused by a guard, or where the chart ignores the event", () => {

@@ -149,7 +149,7 @@ function impureRuleError(): ModelError {
 /** Numbers for all that rules read of state vectors: variables, or parts of their values. */
 export class ReadSets {
   readonly #parts: (VariablePart | undefined)[] = [];
-  readonly #ofSlot: number[][] = [];
+  readonly #byVariable: number[][] = [];
 
   /** How many there are. */
   get size(): number {
@@ -158,7 +158,7 @@ export class ReadSets {
 
   /** The number of a variable, or of a part. One that is new gets the next number. */
   number(variable: number, part: VariablePart | undefined): number {
-    const known = this.#ofSlot[variable] ??= [];
+    const known = this.#byVariable[variable] ??= [];
     const found = known.find((reading) => this.#parts[reading] === part);
     if (found !== undefined) return found;
     this.#parts.push(part);
@@ -168,7 +168,7 @@ export class ReadSets {
 
   /** What reads differently after a variable changes its value. */
   changed(variable: number, before: number, after: number): number[] {
-    return (this.#ofSlot[variable] ?? []).filter((reading) => {
+    return (this.#byVariable[variable] ?? []).filter((reading) => {
       const part = this.#parts[reading];
       return part === undefined || distinguishes(part, before, after);
     });

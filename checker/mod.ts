@@ -23,7 +23,7 @@
  * };
  * const properties = stateProperties({
  *   "one light is red": (at) =>
- *     at.state("north").matches("red") || at.state("east").matches("red"),
+ *     at.local("north").matches("red") || at.local("east").matches("red"),
  * });
  *
  * assertEquals(explore(system).states, 4);

@@ -35,8 +35,8 @@ function errorOf(second: AnyStateMachine, ...moves: readonly Move[]): ModelError
 
 const move = (to: string, type: string): Move => ({
   name: `${to}.${type}`,
-  plan: (world) =>
-    world.state("it").matches("b") || type === "go" ? [{ to, event: { type } }] : undefined,
+  plan: (state) =>
+    state.local("it").matches("b") || type === "go" ? [{ to, event: { type } }] : undefined,
 });
 
 describe("the error of a search names actor, machine, state, event and path", () => {

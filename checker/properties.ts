@@ -41,7 +41,7 @@ export type IsWitnessSought = (witness: number) => boolean;
  * Is a property, by its index, still checked? Skip those that are not: only the first violation is
  * reported.
  */
-export type IsPropertyChecked = (claim: number) => boolean;
+export type IsPropertyChecked = (property: number) => boolean;
 
 /** Properties and witnesses over the steps of a system. */
 export interface Properties {
@@ -56,43 +56,43 @@ export interface Properties {
   onTransition(
     transition: Transition,
     isSought: IsWitnessSought,
-    isAsked: IsPropertyChecked,
+    isChecked: IsPropertyChecked,
   ): PropertyResults;
   /** What the first state shows. */
-  onInitialState?(world: GlobalState, isAsked: IsPropertyChecked): PropertyResults;
+  onInitialState?(state: GlobalState, isChecked: IsPropertyChecked): PropertyResults;
   /** What a terminal state shows: only faults can change it. */
-  onTerminalState?(world: GlobalState, isAsked: IsPropertyChecked): PropertyResults;
+  onTerminalState?(state: GlobalState, isChecked: IsPropertyChecked): PropertyResults;
 }
 
 /** A property or a witness about single states. */
-export type StatePredicate = (world: GlobalState) => boolean;
+export type StatePredicate = (state: GlobalState) => boolean;
 
 /**
  * Properties of single states: each property must be true, each witness must be true somewhere.
  * Each property has one check in the first state, and one in each step.
  */
 export function stateProperties(
-  claims: Readonly<Record<string, StatePredicate>>,
+  always: Readonly<Record<string, StatePredicate>>,
   witnesses: Readonly<Record<string, StatePredicate>> = {},
 ): Properties {
-  const names = Object.keys(claims);
+  const names = Object.keys(always);
   const look = (
-    world: GlobalState,
+    state: GlobalState,
     isSought: IsWitnessSought,
-    isAsked: IsPropertyChecked,
+    isChecked: IsPropertyChecked,
   ): PropertyResults => {
-    const property = names.findIndex((name, index) => isAsked(index) && !claims[name]!(world));
+    const property = names.findIndex((name, index) => isChecked(index) && !always[name]!(state));
     const witnessed = Object.values(witnesses)
-      .flatMap((is, index) => isSought(index) && is(world) ? [index] : []);
-    const checks = names.map((_, index) => isAsked(index) ? 1 : 0);
+      .flatMap((is, index) => isSought(index) && is(state) ? [index] : []);
+    const checks = names.map((_, index) => isChecked(index) ? 1 : 0);
     if (property < 0) return { checks, witnessed };
     return { checks, witnessed, violation: { property, why: `"${names[property]}" is false` } };
   };
   return {
     always: names,
     sometimes: Object.keys(witnesses),
-    onInitialState: (world, isAsked) => look(world, () => true, isAsked),
-    onTransition: ({ after }, isSought, isAsked) => look(after, isSought, isAsked),
+    onInitialState: (state, isChecked) => look(state, () => true, isChecked),
+    onTransition: ({ after }, isSought, isChecked) => look(after, isSought, isChecked),
   };
 }
 

@@ -18,7 +18,7 @@ import {
 } from "./transition_system.ts";
 
 /** Where something shows: in the initial state, in a transition, or in a terminal state. */
-export type ObservedIn = "start" | "step" | "rest";
+export type ObservedIn = "start" | "step" | "terminal";
 
 /** Where a violation or a witness was seen first. */
 export interface FirstObservation {
@@ -35,7 +35,7 @@ export class PropertyChecker {
   /** Where each violated property was violated first. */
   readonly broken: Map<number, FirstObservation> = new Map();
   /** Where each witness was seen first. */
-  readonly sights: (FirstObservation | undefined)[];
+  readonly witnessed: (FirstObservation | undefined)[];
   /** Go on after the first violation? */
   readonly all: boolean;
   readonly #model: TransitionSystem;
@@ -49,7 +49,7 @@ export class PropertyChecker {
   #sought = new Set<number>();
   #isStale = true;
   readonly #isSought = (witness: number) => this.#sought.has(witness);
-  readonly #isAsked = (property: number) => !this.#dismissed.has(property);
+  readonly #isChecked = (property: number) => !this.#dismissed.has(property);
 
   /**
    * @param all Goes on after a violation: the other properties are still evaluated, even in the
@@ -65,7 +65,7 @@ export class PropertyChecker {
     this.#onNew = onNew;
     this.#model = model;
     this.properties = properties;
-    this.sights = properties.sometimes.map(() => undefined);
+    this.witnessed = properties.sometimes.map(() => undefined);
     this.all = all;
     this.#terminal = this.#judgeTerminalStates();
   }
@@ -76,9 +76,9 @@ export class PropertyChecker {
   }
 
   /** Asks these properties no more. */
-  dismiss(claims: Iterable<number>): void {
+  dismiss(properties: Iterable<number>): void {
     const before = this.#dismissed.size;
-    for (const claim of claims) this.#dismissed.add(claim);
+    for (const property of properties) this.#dismissed.add(property);
     if (this.#dismissed.size === before) return;
     this.#isStale = true;
     this.#terminal = this.#judgeTerminalStates();
@@ -86,9 +86,9 @@ export class PropertyChecker {
 
   /** Counts what the first state shows. */
   start(vector: Int32Array): void {
-    const world = this.#model.globalState(vector);
+    const state = this.#model.globalState(vector);
     const { properties } = this;
-    const counted = this.#count((isAsked) => properties.onInitialState?.(world, isAsked));
+    const counted = this.#count((isChecked) => properties.onInitialState?.(state, isChecked));
     counted.times++;
     this.#note(counted, 0, "start");
   }
@@ -100,7 +100,7 @@ export class PropertyChecker {
     this.edition++;
     this.#judged = [];
     this.#sought = new Set(
-      this.sights.keys().filter((witness) => this.sights[witness] === undefined),
+      this.witnessed.keys().filter((witness) => this.witnessed[witness] === undefined),
     );
   }
 
@@ -127,10 +127,10 @@ export class PropertyChecker {
   }
 
   /** Counts what a state shows that is terminal. */
-  rest(at: number, vector: Int32Array): void {
+  terminal(at: number, vector: Int32Array): void {
     const counted = this.#terminal.ask(vector);
     counted.times++;
-    this.#note(counted, at, "rest");
+    this.#note(counted, at, "terminal");
   }
 
   /** Checks made, property by property. */
@@ -140,7 +140,9 @@ export class PropertyChecker {
       if (times === 0) continue;
       for (let i = 0; i < met.length; i += 2) sums[met[i]!]! += met[i + 1]! * times;
     }
-    return Object.fromEntries(this.properties.always.map((claim, index) => [claim, sums[index]!]));
+    return Object.fromEntries(
+      this.properties.always.map((property, index) => [property, sums[index]!]),
+    );
   }
 
   /** What takes part in a transition is known; all else stands in the state vector before. */
@@ -156,33 +158,35 @@ export class PropertyChecker {
         before: this.#model.globalStateThrough(before),
         after: this.#model.globalStateThrough(after),
       };
-      return this.#count((isAsked) =>
-        this.properties.onTransition(transition, this.#isSought, isAsked)
+      return this.#count((isChecked) =>
+        this.properties.onTransition(transition, this.#isSought, isChecked)
       );
     });
   }
 
   #judgeTerminalStates(): MemoizedRule<CountedResults> {
     return new MemoizedRule((read) => {
-      const world = this.#model.globalStateThrough(read);
-      return this.#count((isAsked) => this.properties.onTerminalState?.(world, isAsked));
+      const state = this.#model.globalStateThrough(read);
+      return this.#count((isChecked) => this.properties.onTerminalState?.(state, isChecked));
     });
   }
 
   /** A broken property hides the properties after it: they are asked again without it. */
-  #count(ask: (isAsked: IsPropertyChecked) => PropertyResults | undefined): CountedResults {
+  #count(ask: (isChecked: IsPropertyChecked) => PropertyResults | undefined): CountedResults {
     const broken: number[] = [];
     const seen = new Set<number>();
-    const isAsked = (claim: number) => this.#isAsked(claim) && !broken.includes(claim);
+    const isChecked = (property: number) => this.#isChecked(property) && !broken.includes(property);
     for (;;) {
-      const outcome = ask(isAsked);
+      const outcome = ask(isChecked);
       for (const witness of outcome?.witnessed ?? []) seen.add(witness);
-      const claim = outcome?.violation?.property;
-      const isNew = claim !== undefined && isAsked(claim);
-      if (isNew) broken.push(claim);
+      const property = outcome?.violation?.property;
+      const isNew = property !== undefined && isChecked(property);
+      if (isNew) broken.push(property);
       if (isNew && this.all) continue;
       const counted = {
-        met: (outcome?.checks ?? []).flatMap((count, claim) => count > 0 ? [claim, count] : []),
+        met: (outcome?.checks ?? []).flatMap((count, property) =>
+          count > 0 ? [property, count] : []
+        ),
         seen: [...seen],
         broken,
         times: 0,
@@ -196,16 +200,16 @@ export class PropertyChecker {
   #note(counted: CountedResults, at: number, moment: ObservedIn): void {
     if (counted.isKnown) return;
     counted.isKnown = true;
-    for (const claim of counted.broken) {
-      if (!this.broken.has(claim)) this.broken.set(claim, { at, moment });
+    for (const property of counted.broken) {
+      if (!this.broken.has(property)) this.broken.set(property, { at, moment });
     }
     for (const witness of counted.seen) this.#see(witness, { at, moment });
   }
 
   /** Whoever looked for a witness read more than the others need. */
-  #see(witness: number, sight: FirstObservation): void {
-    if (this.sights[witness]) return;
-    this.sights[witness] = sight;
+  #see(witness: number, observation: FirstObservation): void {
+    if (this.witnessed[witness]) return;
+    this.witnessed[witness] = observation;
     this.#isStale = true;
   }
 }
@@ -243,8 +247,9 @@ export class PropertyEvaluator {
   }
 
   /** What the initial state shows. */
-  start(vector: Int32Array, isAsked: IsPropertyChecked): PropertyResults {
-    return this.properties.onInitialState?.(this.model.globalState(vector), isAsked) ?? NO_RESULTS;
+  start(vector: Int32Array, isChecked: IsPropertyChecked): PropertyResults {
+    return this.properties.onInitialState?.(this.model.globalState(vector), isChecked) ??
+      NO_RESULTS;
   }
 
   /** What one transition shows. */
@@ -252,18 +257,19 @@ export class PropertyEvaluator {
     move: number,
     before: Int32Array,
     after: Int32Array,
-    isAsked: IsPropertyChecked,
+    isChecked: IsPropertyChecked,
   ): PropertyResults {
     const transition = {
       move: this.model.move(move),
       before: this.model.globalState(before),
       after: this.model.globalState(after),
     };
-    return this.properties.onTransition(transition, () => true, isAsked);
+    return this.properties.onTransition(transition, () => true, isChecked);
   }
 
   /** What a terminal state shows. */
-  rest(vector: Int32Array, isAsked: IsPropertyChecked): PropertyResults {
-    return this.properties.onTerminalState?.(this.model.globalState(vector), isAsked) ?? NO_RESULTS;
+  terminal(vector: Int32Array, isChecked: IsPropertyChecked): PropertyResults {
+    return this.properties.onTerminalState?.(this.model.globalState(vector), isChecked) ??
+      NO_RESULTS;
   }
 }

@@ -187,7 +187,7 @@ function tryMove(
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const { delivery, isReply } = next;
       const { to, event, replyTo } = delivery;
-      const local = globalStateIn(end).state(to) as AnyMachineSnapshot;
+      const local = globalStateIn(end).local(to) as AnyMachineSnapshot;
       if (local.status !== "active" || !local.can(event)) {
         if (isReply) {
           unheard = `${to} does not take the answer "${event.type}"`;
@@ -269,14 +269,14 @@ function contradictionIn(
   if (impossible) {
     return `step ${impossible.step}, "${impossible.name}", cannot happen, because ${impossible.why}`;
   }
-  if (found.inTerminalState && !replay.isTerminal()) return "its last state is not at rest";
+  if (found.inTerminalState && !replay.isTerminal()) return "its last state is not terminal";
   const verdicts = resultsAlong(replay, properties, found).map((outcome) =>
     properties.always[outcome?.violation?.property ?? -1] === found.property
       ? outcome!.violation!.why
       : undefined
   );
   const first = verdicts.findIndex((why) => why !== undefined);
-  if (first < 0) return "the claim holds in every step";
+  if (first < 0) return "the property holds in every step";
   if (first < verdicts.length - 1) {
     return first === 0 ? "it breaks at the start" : `it breaks in step ${first} already`;
   }
@@ -289,12 +289,12 @@ function resultsAlong(
   properties: Properties,
   { property, inTerminalState }: Counterexample,
 ): (PropertyResults | undefined)[] {
-  const isAsked = (index: number) => properties.always[index] === property;
+  const isChecked = (index: number) => properties.always[index] === property;
   const last = transitions.at(-1)?.after ?? start;
   return [
-    properties.onInitialState?.(start, isAsked),
-    ...transitions.map((transition) => properties.onTransition(transition, () => true, isAsked)),
-    ...inTerminalState ? [properties.onTerminalState?.(last, isAsked)] : [],
+    properties.onInitialState?.(start, isChecked),
+    ...transitions.map((transition) => properties.onTransition(transition, () => true, isChecked)),
+    ...inTerminalState ? [properties.onTerminalState?.(last, isChecked)] : [],
   ];
 }
 

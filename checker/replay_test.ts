@@ -26,8 +26,8 @@ describe("a replay", () => {
     const systems = fc.constantFrom(...smallExamples.map(withoutSymmetry));
     fc.assert(
       fc.property(systems, fc.array(fc.nat(1000), { maxLength: 30 }), (system, choices) => {
-        const print = (world: GlobalState) => {
-          const locals = Object.keys(system.actors).map((name) => [name, world.state(name)]);
+        const print = (state: GlobalState) => {
+          const locals = Object.keys(system.actors).map((name) => [name, state.local(name)]);
           return printState({ actors: Object.fromEntries(locals), sent: {} });
         };
         const path = randomWalk(system, choices).map(({ move }) => move.name);
@@ -106,10 +106,10 @@ describe("a step that cannot happen", () => {
       toDoor("burn"),
       {
         name: "slam",
-        plan: (world) => world.state("door").matches("open") ? toDoor("kick").plan() : undefined,
+        plan: (state) => state.local("door").matches("open") ? toDoor("kick").plan() : undefined,
       },
       { name: "ring", plan: () => [{ to: "bell", event: { type: "ring" } }] },
-      { name: "look", plan: (world) => toDoor(`${world.state("roof").value}`).plan() },
+      { name: "look", plan: (state) => toDoor(`${state.local("roof").value}`).plan() },
     ],
   };
   for (
@@ -144,8 +144,8 @@ describe("a step that cannot happen", () => {
 describe("a counterexample", () => {
   const properties = stateProperties({
     fine: () => true,
-    "never full": (world) => litresIn(world, "big") !== 5,
-    "never empty": (world) => litresIn(world, "big") !== 0,
+    "never full": (state) => litresIn(state, "big") !== 5,
+    "never empty": (state) => litresIn(state, "big") !== 0,
   });
   const found: Counterexample = {
     property: "never full",
@@ -168,12 +168,12 @@ describe("a counterexample", () => {
         { path: ["fill.small", "drink.big"] },
         'step 2, "drink.big", cannot happen, because nothing that can happen has that name',
       ],
-      [{ path: ["fill.small"] }, "the claim holds in every step"],
+      [{ path: ["fill.small"] }, "the property holds in every step"],
       [{ path: ["fill.big", "fill.small"] }, "it breaks in step 1 already"],
-      [{ property: "fine" }, "the claim holds in every step"],
+      [{ property: "fine" }, "the property holds in every step"],
       [{ property: "never empty", why: '"never empty" is false' }, "it breaks at the start"],
       [{ why: "spilt" }, 'it says that "never full" is false'],
-      [{ inTerminalState: true }, "its last state is not at rest"],
+      [{ inTerminalState: true }, "its last state is not terminal"],
     ] as const
   ) {
     it(`is refused with ${JSON.stringify(wrong)}`, () => {
@@ -203,9 +203,9 @@ describe("a counterexample", () => {
     confirmByReplay(table, asked, deadlock);
     assertMatch(
       message({ ...deadlock, path: deadlock.path.slice(1) }, table, asked),
-      /not at rest/,
+      /not terminal/,
     );
-    assertMatch(message({ ...deadlock, inTerminalState: false }, table, asked), /claim holds/);
+    assertMatch(message({ ...deadlock, inTerminalState: false }, table, asked), /property holds/);
   });
 
   it("of a search is replayed before it is told, each one", () => {
@@ -213,7 +213,7 @@ describe("a counterexample", () => {
       initial: "off",
       states: { off: { on: { go: "on" } }, on: { on: { go: {} } } },
     });
-    const isDark = (lamp: string) => (world: GlobalState) => world.state(lamp).matches("off");
+    const isDark = (lamp: string) => (state: GlobalState) => state.local(lamp).matches("off");
     const go = (to: string) => [{ to, event: { type: "go" } }];
     // The second lamp looks at more than the state: it goes once, however often it is asked.
     let asked = 0;
@@ -224,7 +224,7 @@ describe("a counterexample", () => {
         { name: "first.goes", plan: () => go("first") },
         {
           name: "second.goes",
-          plan: (world) => isDark("second")(world) && asked++ === 0 ? go("second") : undefined,
+          plan: (state) => isDark("second")(state) && asked++ === 0 ? go("second") : undefined,
         },
       ],
     };

@@ -48,7 +48,7 @@ const office = (replyTo: { readonly replyTo?: string }): System => ({
   actors: { clerk, client },
   moves: [{ name: "asks", plan: () => [{ to: "clerk", event: { type: "ask" }, ...replyTo }] }],
 });
-const heard = (world: GlobalState) => world.state("client").context.heard;
+const heard = (state: GlobalState) => state.local("client").context.heard;
 
 describe("what an actor emits", () => {
   const asked = office({ replyTo: "client" });
@@ -110,7 +110,7 @@ describe("what an actor emits", () => {
       vectors.push(new Int32Array(system.width));
       system.step(vectors[passed - 1]!, 0, vectors[passed]!);
     }
-    const [none, one, two] = vectors.map((vector) => system.effects(1).ask(vector));
+    const [none, one, two] = vectors.map((vector) => system.ruleOf(1).ask(vector));
     assertEquals([none === two, none === one], [true, false]);
   });
 });

@@ -140,25 +140,27 @@ function escaped(text: string): string {
 
 // Any path of any system as a sequence diagram.
 
-/** What a diagram ends with: a claim that the last step breaks. */
+/** What a diagram ends with: a property that the last step breaks. */
 export type DiagramEnding = Pick<Counterexample, "property" | "why">;
 
 /**
  * What the steps of a path show: each event that is taken as an arrow, from the actor that sent it
  * or from the environment, and what it changes as notes. Rows are numbered as the steps are.
  *
- * @param edges The steps, as a replay gives them.
+ * @param transitions The steps, as a replay gives them.
  * @param ending What the last step breaks, if it breaks something.
  */
 export function sequenceDiagramOf(
   system: System,
-  edges: readonly ReplayedTransition[],
+  transitions: readonly ReplayedTransition[],
   ending?: DiagramEnding,
 ): SequenceDiagram {
   const actors = Object.keys(system.actors);
   const environment = actors.includes("environment") ? "the environment" : "environment";
   const participants = [environment, ...actors].map((name) => ({ name }));
-  const rows = edges.flatMap((edge, at) => numbered(at + 1, rowsOf(edge, environment)));
+  const rows = transitions.flatMap((transition, at) =>
+    numbered(at + 1, rowsOf(transition, environment))
+  );
   return {
     title: system.name,
     participants,
@@ -185,12 +187,12 @@ export function violationNote(
 }
 
 /** Each event, and behind the last one that an actor takes what changed in it. */
-function rowsOf(edge: ReplayedTransition, environment: string): DiagramRow[] {
-  const { move, deliveries } = edge;
+function rowsOf(transition: ReplayedTransition, environment: string): DiagramRow[] {
+  const { move, deliveries } = transition;
   if (deliveries.length === 0) return [{ over: [environment], text: words(move.name) }];
   return deliveries.flatMap(({ to }, at) => {
     const isLast = deliveries.findLastIndex((other) => other.to === to) === at;
-    return [arrowOf(edge, at, environment), ...isLast ? changes(edge, to) : []];
+    return [arrowOf(transition, at, environment), ...isLast ? changes(transition, to) : []];
   });
 }
 
@@ -223,7 +225,7 @@ function eventText({ type, ...rest }: Event): string {
 }
 
 function changes({ before, after }: ReplayedTransition, actor: string): Note[] {
-  const [old, now] = [before.state(actor), after.state(actor)];
+  const [old, now] = [before.local(actor), after.local(actor)];
   if (old === now) return [];
   const facts = [...valueChange(old, now), ...contextChanges(old.context ?? {}, now.context ?? {})];
   return facts.length > 0 ? [{ over: [actor], text: facts.join(", ") }] : [];

@@ -106,7 +106,7 @@ class RandomWalker {
   #walks = 0;
   #steps = 0;
   #longest = 0;
-  #rests = 0;
+  #terminalStates = 0;
   #path: number[] = [];
   #ended: Simulation["ended"] | undefined;
 
@@ -123,7 +123,7 @@ class RandomWalker {
 
   run(): Simulation {
     this.#checker.start(this.#vector);
-    this.#heed();
+    this.#stopIfViolated();
     while (this.#ended === undefined) {
       try {
         this.#walk();
@@ -139,10 +139,10 @@ class RandomWalker {
     this.#walks++;
     this.#path = [];
     this.#vector.set(this.#model.initial);
-    this.#statistics.stand(this.#vector, this.#walks);
+    this.#statistics.visit(this.#vector, this.#walks);
     while (this.#path.length < depth && this.#ended === undefined) {
       const enabled = this.#enabled.from(this.#vector);
-      if (enabled.every(({ changes, fault }) => fault || !changes)) this.#rest();
+      if (enabled.every(({ changes, fault }) => fault || !changes)) this.#checkTerminalState();
       if (this.#ended !== undefined || !enabled.some(({ changes }) => changes)) break;
       this.#take(this.#choose(enabled));
     }
@@ -150,20 +150,20 @@ class RandomWalker {
     if (this.#path.length === 0) this.#ended ??= "nowhere";
   }
 
-  #rest(): void {
-    this.#rests++;
-    this.#checker.rest(this.#steps, this.#vector);
-    this.#heed();
+  #checkTerminalState(): void {
+    this.#terminalStates++;
+    this.#checker.terminal(this.#steps, this.#vector);
+    this.#stopIfViolated();
   }
 
   #take({ transition }: EnabledTransition): void {
     this.#path.push(transition.move);
     this.#checker.refresh();
     this.#checker.judge(transition, this.#steps, this.#vector).times++;
-    this.#heed();
+    this.#stopIfViolated();
     this.#statistics.step(this.#vector, transition);
     this.#model.step(this.#vector, transition.move, this.#vector);
-    this.#statistics.stand(this.#vector, this.#walks);
+    this.#statistics.visit(this.#vector, this.#walks);
     this.#steps++;
     if (this.#steps % REPORT_EVERY === 0) this.#report();
     if (this.#steps >= (this.#options.steps ?? 100_000)) this.#ended ??= "steps";
@@ -185,7 +185,7 @@ class RandomWalker {
     return enabled.find((_, i) => (left -= weights[i]!) < 0) ?? enabled.at(-1)!;
   }
 
-  #heed(): void {
+  #stopIfViolated(): void {
     if (this.#checker.isOver) this.#ended = "broken";
   }
 
@@ -200,25 +200,25 @@ class RandomWalker {
       ...this.#walked,
       estimatedStates: this.#statistics.fromBelow(this.#walks),
       longest: this.#longest,
-      terminalStates: this.#rests,
+      terminalStates: this.#terminalStates,
       timesTaken: this.#statistics.taken,
       checks: this.#checker.checks(),
-      unseen: this.#properties.sometimes.filter((_, witness) => !this.#checker.sights[witness]),
+      unseen: this.#properties.sometimes.filter((_, witness) => !this.#checker.witnessed[witness]),
       charts: chartCoverageOf(this.#model, (machine) => this.#statistics.marks(machine)),
       ...this.#checker.isOver && this.#violation(),
     };
   }
 
   #violation(): Pick<Simulation, "violation" | "brokenAt"> {
-    const [claim, { moment }] = this.#checker.broken.entries().next().value!;
-    const broken = { claim, moment };
+    const [property, { moment }] = this.#checker.broken.entries().next().value!;
+    const broken = { property, moment };
     const { path, why } = minimalViolation(this.#model, this.#properties, this.#path, broken);
     return {
       violation: {
-        property: this.#properties.always[claim]!,
+        property: this.#properties.always[property]!,
         why,
         path: this.#names(path),
-        inTerminalState: moment === "rest",
+        inTerminalState: moment === "terminal",
       },
       brokenAt: { walk: this.#walks, steps: this.#path.length },
     };
@@ -250,30 +250,30 @@ interface EnabledTransition {
 /** Finds what can happen, in the order of the moves. */
 class EnabledTransitions {
   readonly #model: TransitionSystem;
-  readonly #post: number;
+  readonly #messages: number;
 
   constructor(model: TransitionSystem) {
     this.#model = model;
-    this.#post = model.width - 1;
+    this.#messages = model.width - 1;
   }
 
   /** Everything that can happen in a state vector. */
   from(vector: Int32Array): EnabledTransition[] {
     const enabled: EnabledTransition[] = [];
     for (let move = 0; move < this.#model.moves; move++) {
-      const transition = this.#model.effects(move).ask(vector);
+      const transition = this.#model.ruleOf(move).ask(vector);
       if (transition !== undefined) enabled.push(this.#enabledTransition(vector, transition));
     }
     return enabled;
   }
 
   /** Can nothing but faults change anything in a state vector? */
-  areAtRest(vector: Int32Array): boolean {
+  isTerminal(vector: Int32Array): boolean {
     return this.from(vector).every(({ changes, fault }) => fault || !changes);
   }
 
   #enabledTransition(vector: Int32Array, transition: VectorTransition): EnabledTransition {
-    const sent = vector[this.#post]!;
+    const sent = vector[this.#messages]!;
     const sends = transition.sends.length > 0 &&
       this.#model.messageSets.withAll(sent, transition.sends) !== sent;
     const { fault = false } = this.#model.move(transition.move);
@@ -293,7 +293,7 @@ class WalkStatistics {
   #once = 0;
   #twice = 0;
   readonly #taken: number[] = [];
-  readonly #effects = new Set<number>();
+  readonly #seenTransitions = new Set<number>();
   readonly #marks = new Map<MachineTransitions, Set<CoverageMark>>();
 
   constructor(model: TransitionSystem) {
@@ -325,7 +325,7 @@ class WalkStatistics {
   }
 
   /** Notes that a walk stands in a state. */
-  stand(vector: Int32Array, walk: number): void {
+  visit(vector: Int32Array, walk: number): void {
     const state = this.#states.add(vector);
     if (this.#last[state] === walk) return;
     this.#last[state] = walk;
@@ -339,8 +339,8 @@ class WalkStatistics {
   /** Notes a step before it is taken. */
   step(before: Int32Array, { id, move }: VectorTransition): void {
     this.#taken[move] = (this.#taken[move] ?? 0) + 1;
-    if (this.#effects.has(id)) return;
-    this.#effects.add(id);
+    if (this.#seenTransitions.has(id)) return;
+    this.#seenTransitions.add(id);
     const locals = before.slice();
     const steps = [...this.#model.deliveries(before, move)];
     for (let next = steps.shift(); next !== undefined; next = steps.shift()) {
@@ -393,7 +393,7 @@ export function estimateByRepeatVisits(
 /** What broke, and when. */
 interface WalkViolation {
   /** Index of the property. */
-  readonly claim: number;
+  readonly property: number;
   /** In the first state, in the last step, or in the last state, which is terminal. */
   readonly moment: ObservedIn;
 }
@@ -417,7 +417,9 @@ function minimalViolation(
   const short = minimized(path, (some) => attempt(some)?.path);
   const found = attempt(short);
   if (found) return found;
-  throw new Error("A walk that broke a claim does not break it again: has a rule another input?");
+  throw new Error(
+    "A walk that broke a property does not break it again: has a rule another input?",
+  );
 }
 
 /** Takes what can be taken of a path, up to the step that breaks the property. */
@@ -425,19 +427,19 @@ function replayMoves(
   model: TransitionSystem,
   properties: Properties,
   path: readonly number[],
-  { claim, moment }: WalkViolation,
+  { property, moment }: WalkViolation,
 ): MinimalViolation | undefined {
   const enabled = new EnabledTransitions(model);
-  const isAsked = (index: number) => index === claim;
+  const isChecked = (index: number) => index === property;
   const taken: number[] = [];
   let vector: Int32Array = model.initial;
   const found = (why: string | undefined) => why === undefined ? undefined : { path: taken, why };
   if (moment === "start") {
-    return found(properties.onInitialState?.(model.globalState(vector), isAsked)?.violation?.why);
+    return found(properties.onInitialState?.(model.globalState(vector), isChecked)?.violation?.why);
   }
-  const atRest = () =>
-    moment === "rest" && enabled.areAtRest(vector)
-      ? properties.onTerminalState?.(model.globalState(vector), isAsked).violation?.why
+  const isTerminal = () =>
+    moment === "terminal" && enabled.isTerminal(vector)
+      ? properties.onTerminalState?.(model.globalState(vector), isChecked).violation?.why
       : undefined;
   for (const move of path) {
     const after = new Int32Array(vector.length);
@@ -449,13 +451,13 @@ function replayMoves(
       after: model.globalState(after),
     };
     const why = moment === "step" &&
-      properties.onTransition(transition, () => false, isAsked).violation?.why;
+      properties.onTransition(transition, () => false, isChecked).violation?.why;
     vector = after;
     if (why) return found(why);
-    const rests = atRest();
+    const rests = isTerminal();
     if (rests) return found(rests);
   }
-  return found(path.length === 0 ? atRest() : undefined);
+  return found(path.length === 0 ? isTerminal() : undefined);
 }
 
 /**

@@ -20,23 +20,23 @@ import {
 } from "./simulate.ts";
 import { estimateByLevels, estimateSize } from "./state_space_size.ts";
 import type { GlobalState, Move, System } from "./system.ts";
-import { plainWalk, printState, worldOf } from "./testing/plain_search.ts";
+import { globalStateIn, plainWalk, printState } from "./testing/plain_search.ts";
 import { assigns, machine, smallExamples, withoutSymmetry } from "./testing/systems.ts";
 
 const never = (is: StatePredicate): Properties =>
-  stateProperties({ "it never happens": (world) => !is(world) });
+  stateProperties({ "it never happens": (state) => !is(state) });
 
 describe("a violation on a walk", () => {
   const situations: readonly (readonly [System, StatePredicate])[] = [
-    [dieHard, (world) => litresIn(world, "big") === 4],
-    [peterson(false), (world) => isInside(world, "p1") && isInside(world, "p2")],
+    [dieHard, (state) => litresIn(state, "big") === 4],
+    [peterson(false), (state) => isInside(state, "p1") && isInside(state, "p2")],
   ];
   for (const [system, is] of situations) {
     it(`has a path without a step too many: ${system.name}`, () => {
       const { violation, ended, brokenAt } = simulate(system, { properties: never(is) });
       assertEquals([ended, violation?.property], ["broken", "it never happens"]);
       const { path } = violation!;
-      assert(is(worldOf(plainWalk(system, path).at(-1)!)));
+      assert(is(globalStateIn(plainWalk(system, path).at(-1)!)));
       assert(path.length <= brokenAt!.steps);
       for (const at of path.keys()) {
         assert(!happensOn(system, path.toSpliced(at, 1), is), `without step ${at + 1}`);
@@ -59,7 +59,7 @@ describe("a violation on a walk", () => {
     };
     const { violation } = simulate(diningPhilosophers(4), { properties });
     assertEquals([violation?.path.length, violation?.inTerminalState], [4, true]);
-    const two = never((world) => world.state("counter1").context.count === 2);
+    const two = never((state) => state.local("counter1").context.count === 2);
     assertEquals(simulate(counters(1, 3), { properties: two }).brokenAt, { walk: 1, steps: 2 });
   });
 
@@ -84,7 +84,7 @@ function happensOn(system: System, path: readonly string[], is: StatePredicate):
   const taken: string[] = [];
   return path.some((name) => {
     try {
-      const happens = is(worldOf(plainWalk(system, [...taken, name]).at(-1)!));
+      const happens = is(globalStateIn(plainWalk(system, [...taken, name]).at(-1)!));
       taken.push(name);
       return happens;
     } catch {
@@ -150,7 +150,7 @@ describe("a simulation", () => {
   });
 
   it("tells which witnesses were not seen", () => {
-    const holds = (litres: number) => (world: GlobalState) => litresIn(world, "big") === litres;
+    const holds = (litres: number) => (state: GlobalState) => litresIn(state, "big") === litres;
     const properties = stateProperties({}, { empty: holds(0), full: holds(5), six: holds(6) });
     assertEquals(simulate(dieHard, { properties }).unseen, ["six"]);
   });
@@ -207,8 +207,8 @@ describe("randomWalk() and walkPath()", () => {
       fc.property(cases, ([system, choices]) => {
         const transitions = randomWalk(system, choices);
         const path = transitions.map(({ move }) => move.name);
-        const print = (world: GlobalState) => {
-          const locals = Object.keys(system.actors).map((name) => [name, world.state(name)]);
+        const print = (state: GlobalState) => {
+          const locals = Object.keys(system.actors).map((name) => [name, state.local(name)]);
           return printState({ actors: Object.fromEntries(locals), sent: {} });
         };
         const plain = plainWalk(system, path).map((state) => printState({ ...state, sent: {} }));

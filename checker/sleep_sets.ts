@@ -75,27 +75,27 @@ export class SleepSets {
    * @param ordered All steps from the state at hand, in their order.
    * @param nth Which of them was taken.
    */
-  took({ effects, size }: OrderedTransitions, nth: number): void {
+  took({ ids, size }: OrderedTransitions, nth: number): void {
     if (this.#store.size === this.#size) return;
     this.#size = this.#store.size;
     const count = this.#end;
     this.#push(0);
     if (count - this.#start >= this.#most) return;
-    const taken = effects[nth]!;
+    const taken = ids[nth]!;
     const { changes } = this.#model.transitions;
     this.#sleep(this.#undoing[taken] ??= this.#undo(taken));
-    this.#dependence.attend(taken);
+    this.#dependence.select(taken);
     for (let i = 0; i < size; i++) {
-      const change = changes[effects[i]!]!;
+      const change = changes[ids[i]!]!;
       if (i >= nth && !this.has(change)) continue;
-      if (!this.#dependence.does(effects[i]!)) this.#sleep(change);
+      if (!this.#dependence.disturbs(ids[i]!)) this.#sleep(change);
     }
     this.#words[count & (this.#words.length - 1)] = this.#end - count - 1;
   }
 
   /** Puts a change to sleep in the state that was found last, by the name that it has there. */
   #sleep(change: number): void {
-    const renamed = change < 0 ? -1 : this.#store.pairing.renamedChange(change);
+    const renamed = change < 0 ? -1 : this.#store.encoder.renamedChange(change);
     if (renamed >= 0) this.#push(renamed);
   }
 
@@ -155,7 +155,7 @@ export class Dependence {
   }
 
   /** Comes to another transition: who disturbs it is asked now. */
-  attend(transition: number): void {
+  select(transition: number): void {
     if (this.#learned[transition] !== this.#readings.size) this.#learn(transition);
     const bits = this.#bits;
     const reads = 2 * transition * WORDS_PER_SET;
@@ -169,7 +169,7 @@ export class Dependence {
    * Does one transition disturb the one at hand? Whoever only sends does: what was sent is sent no
    * more.
    */
-  does(transition: number): boolean {
+  disturbs(transition: number): boolean {
     if (this.#learned[transition] !== this.#readings.size) this.#learn(transition);
     const bits = this.#bits;
     const changes = (2 * transition + 1) * WORDS_PER_SET;
@@ -203,7 +203,7 @@ export class Dependence {
 /** The transitions from one state in the order of their moves. The list is used again for each state. */
 export class OrderedTransitions {
   /** The numbers of the transitions: the first `size` are meant. */
-  effects: Int32Array<ArrayBuffer> = new Int32Array(64);
+  ids: Int32Array<ArrayBuffer> = new Int32Array(64);
   /** How many there are. */
   size = 0;
   readonly #model: TransitionSystem;
@@ -217,19 +217,19 @@ export class OrderedTransitions {
    * it.
    */
   order(found: Int32Array, size: number): void {
-    while (size > this.effects.length) this.effects = doubled(this.effects);
+    while (size > this.ids.length) this.ids = doubled(this.ids);
     this.size = size;
-    const { effects } = this;
+    const { ids } = this;
     const { moves } = this.#model.transitions;
     const { ranks } = this.#model.order;
     for (let i = 0; i < size; i++) {
       const transition = found[i]!;
       const rank = ranks[moves[transition]!]!;
       let at = i;
-      for (; at > 0 && ranks[moves[effects[at - 1]!]!]! > rank; at--) {
-        effects[at] = effects[at - 1]!;
+      for (; at > 0 && ranks[moves[ids[at - 1]!]!]! > rank; at--) {
+        ids[at] = ids[at - 1]!;
       }
-      effects[at] = transition;
+      ids[at] = transition;
     }
   }
 }

@@ -21,12 +21,12 @@ import { TransitionSystem } from "./transition_system.ts";
 const numberOf = ({ context }: LocalState): number => context.n;
 
 /** Questions about an actor, each asked in another way. */
-const LOOKS: readonly ((world: GlobalState, actor: string, is: number) => boolean)[] = [
-  (world, actor, is) => world.state(actor).value === `s${is}`,
-  (world, actor, is) => world.state(actor).matches(`s${is}`),
-  (world, actor, is) => world.state(actor).context.n === is,
-  (world, actor, is) => world.part(actor, numberOf) === is,
-  (world, actor, is) => world.state(actor).can({ type: "e0", k: is }),
+const LOOKS: readonly ((state: GlobalState, actor: string, is: number) => boolean)[] = [
+  (state, actor, is) => state.local(actor).value === `s${is}`,
+  (state, actor, is) => state.local(actor).matches(`s${is}`),
+  (state, actor, is) => state.local(actor).context.n === is,
+  (state, actor, is) => state.part(actor, numberOf) === is,
+  (state, actor, is) => state.local(actor).can({ type: "e0", k: is }),
 ];
 
 /** Random systems of small machines that send each other messages. */
@@ -73,9 +73,9 @@ function randomSystems(actorCount: number, states: number, moves: number): fc.Ar
     fault: fc.boolean(),
   }).map(({ when, to, type, tells, fault }): Omit<Move, "name"> => ({
     fault,
-    plan(world) {
-      if (!when.every(([look, actor, is]) => look(world, actor, is))) return undefined;
-      const k = tells === null ? 1 : world.state(tells).context.n;
+    plan(state) {
+      if (!when.every(([look, actor, is]) => look(state, actor, is))) return undefined;
+      const k = tells === null ? 1 : state.local(tells).context.n;
       return to.map((to) => ({ to, event: { type, k } }));
     },
   }));
@@ -117,8 +117,11 @@ function search(system: System, sleeps: boolean, most?: number) {
     store.read(at, vector);
     return `${vector} from ${store.parentOf(at)}`;
   });
-  const { edges, rests } = expansion;
-  return { found: { vectors, edges, rests, taken: expansion.taken() }, looks: store.looks };
+  const { transitions, terminalStates } = expansion;
+  return {
+    found: { vectors, transitions, terminalStates, taken: expansion.taken() },
+    looks: store.looks,
+  };
 }
 
 describe("a search with sleep sets", () => {
@@ -166,17 +169,17 @@ describe("a transition that another one does not disturb", () => {
     const [vector, after] = [new Int32Array(model.width), new Int32Array(model.width)];
     for (let at = 0; at < store.size && at < 200; at++) {
       store.read(at, vector);
-      const all = Array.from({ length: model.moves }, (_, move) => model.effects(move).ask(vector))
+      const all = Array.from({ length: model.moves }, (_, move) => model.ruleOf(move).ask(vector))
         .filter((transition) => transition !== undefined);
       for (const first of all) {
-        dependence.attend(first.id);
+        dependence.select(first.id);
         for (const second of all) {
           if (first === second) continue;
-          const isDisturbed = dependence.does(second.id);
+          const isDisturbed = dependence.disturbs(second.id);
           times[isDisturbed ? "disturbed" : "undisturbed"]++;
           if (isDisturbed) continue;
           model.step(vector, second.move, after);
-          assertEquals(model.effects(first.move).ask(after)?.id, first.id);
+          assertEquals(model.ruleOf(first.move).ask(after)?.id, first.id);
           assert(!first.variables.some((variable) => second.variables.includes(variable)));
         }
       }

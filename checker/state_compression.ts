@@ -195,7 +195,7 @@ class OneVariable implements StateCompression {
     vector[this.#variable] = id;
   }
 
-  with(_id: number, _slot: number, value: number): number {
+  with(_id: number, _variable: number, value: number): number {
     return value;
   }
 }

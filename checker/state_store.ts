@@ -83,7 +83,7 @@ export class ParentLinks {
 export class StateStore {
   readonly #model: TransitionSystem;
   /** Encodes state vectors as pairs. */
-  readonly pairing: StateEncoder;
+  readonly encoder: StateEncoder;
   readonly #states = new PairTable();
   #known = 0;
   /** The state that was looked up last, and its pair. */
@@ -96,7 +96,7 @@ export class StateStore {
 
   constructor(model: TransitionSystem) {
     this.#model = model;
-    this.pairing = new StateEncoder(model);
+    this.encoder = new StateEncoder(model);
     this.add(model.initial);
   }
 
@@ -107,24 +107,24 @@ export class StateStore {
 
   /** Bytes that the states take, and the paths back to them. */
   get bytes(): number {
-    return this.#states.bytes + this.#parents.bytes + this.pairing.bytes;
+    return this.#states.bytes + this.#parents.bytes + this.encoder.bytes;
   }
 
   /** Order of the symmetry group. */
   get order(): number {
-    return this.pairing.order;
+    return this.encoder.order;
   }
 
   /** Size of the orbit of a state: how many states differ from it by a renaming only. */
   orbitSize(at: number): number {
     this.#hold(at);
-    return this.pairing.renamings(this.#left, this.#right);
+    return this.encoder.renamings(this.#left, this.#right);
   }
 
   /** Copies a state into `vector`. */
   read(at: number, vector: Int32Array): void {
     this.#hold(at);
-    this.pairing.read(this.#left, this.#right, vector);
+    this.encoder.read(this.#left, this.#right, vector);
   }
 
   /** The state that a state was found from: -1 for the first one. */
@@ -134,7 +134,7 @@ export class StateStore {
 
   /** The number of a state, up to renaming. A new state is stored. */
   add(vector: Int32Array): number {
-    this.pairing.make(vector);
+    this.encoder.make(vector);
     return this.#put(-1);
   }
 
@@ -147,7 +147,7 @@ export class StateStore {
    */
   take(at: number, vector: Int32Array, transition: VectorTransition): boolean {
     this.#hold(at);
-    const made = this.pairing.after(at, this.#left, this.#right, vector, transition);
+    const made = this.encoder.after(at, this.#left, this.#right, vector, transition);
     if (made === ENCODED) this.#put(at);
     return made !== UNCHANGED;
   }
@@ -185,8 +185,8 @@ export class StateStore {
 
   /** The number of the state that a state vector is a renaming of, or -1. */
   indexOf(vector: Int32Array): number {
-    this.pairing.make(vector);
-    return this.#states.find(this.pairing.left, this.pairing.right);
+    this.encoder.make(vector);
+    return this.#states.find(this.encoder.left, this.encoder.right);
   }
 
   /** Looks a state up, once for all that is asked of it. */
@@ -199,7 +199,7 @@ export class StateStore {
 
   /** The number of the pair that was made last. */
   #put(parent: number): number {
-    const at = this.#states.intern(this.pairing.left, this.pairing.right);
+    const at = this.#states.intern(this.encoder.left, this.encoder.right);
     if (at < this.#known) return at;
     this.#known++;
     if (parent >= 0) this.#parents.add(parent);
@@ -239,13 +239,13 @@ export class StateEncoder {
   /** Is a variable one of the rest? */
   readonly #isRest: readonly boolean[];
   /** The variable that holds the set of messages sent. */
-  readonly #post: number;
+  readonly #messages: number;
   /** The last state from which a change was taken, plus one. */
   #taken = new Int32Array(64);
 
   constructor(model: TransitionSystem) {
     this.#model = model;
-    this.#post = model.width - 1;
+    this.#messages = model.width - 1;
     const { rest, alike } = splitVariables(model);
     this.#isRest = Array.from({ length: model.width }, (_, variable) => rest.includes(variable));
     this.rest = compressionOf(rest);
@@ -298,8 +298,8 @@ export class StateEncoder {
       else right = this.alike.with(right, variable, values[i]!);
     }
     if (sends.length > 0) {
-      const sent = this.#model.messageSets.withAll(vector[this.#post]!, sends);
-      left = this.rest.with(left, this.#post, sent);
+      const sent = this.#model.messageSets.withAll(vector[this.#messages]!, sends);
+      left = this.rest.with(left, this.#messages, sent);
     }
     if (left === rest && right === alike) return UNCHANGED;
     while (change >= this.#taken.length) this.#taken = doubled(this.#taken);

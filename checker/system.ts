@@ -50,7 +50,7 @@ export interface Event {
  */
 export interface GlobalState {
   /** The local state of one actor. */
-  state(actor: string): LocalState;
+  local(actor: string): LocalState;
   /**
    * A part of it: plain data made by a pure function, which must be the same function each time. A
    * rule that reads only parts is asked once for all states that differ in the rest.
@@ -78,7 +78,7 @@ export interface Move {
   /** A fault is done to the system; a system without any other move left is terminal. */
   readonly fault?: boolean;
   /** Who takes which event in this state, or undefined where the move cannot happen. */
-  plan(world: GlobalState): readonly Delivery[] | undefined;
+  plan(state: GlobalState): readonly Delivery[] | undefined;
 }
 
 /** A message, as the params of a custom action named `send`. */
@@ -109,8 +109,8 @@ export interface System {
 }
 
 /** A global state, given the local state of each actor. */
-export function globalStateOf(state: (actor: string) => LocalState): GlobalState {
-  return { state, part: (actor, of) => of(state(actor)) };
+export function globalStateOf(local: (actor: string) => LocalState): GlobalState {
+  return { local, part: (actor, of) => of(local(actor)) };
 }
 
 /**

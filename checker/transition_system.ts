@@ -33,7 +33,7 @@ export class MoveOrder {
   /** The place of each move. */
   readonly ranks: number[] = [];
   /** What is delivered, place by place. */
-  readonly #says: string[] = [];
+  readonly #keys: string[] = [];
   #declared = 0;
 
   /** Adds the next move of the system. */
@@ -43,14 +43,14 @@ export class MoveOrder {
   }
 
   /** Adds the delivery of a message, given its text. */
-  deliver(move: number, says: string): void {
-    let [low, high] = [0, this.#says.length];
+  deliver(move: number, key: string): void {
+    let [low, high] = [0, this.#keys.length];
     while (low < high) {
       const middle = (low + high) >> 1;
-      if (this.#says[middle]! < says) low = middle + 1;
+      if (this.#keys[middle]! < key) low = middle + 1;
       else high = middle;
     }
-    this.#says.splice(low, 0, says);
+    this.#keys.splice(low, 0, key);
     const place = this.#declared + low;
     this.moves.splice(place, 0, move);
     for (let rank = place; rank < this.moves.length; rank++) this.ranks[this.moves[rank]!] = rank;
@@ -60,7 +60,7 @@ export class MoveOrder {
 /** A move, and its memoized transitions. */
 interface PlannedMove {
   readonly move: Move;
-  readonly effects: MemoizedRule<VectorTransition | undefined>;
+  readonly rule: MemoizedRule<VectorTransition | undefined>;
 }
 
 /** Computes the transitions between state vectors. */
@@ -130,15 +130,15 @@ export class TransitionSystem {
   }
 
   /** What a move does, by what it reads of a state vector. */
-  effects(move: number): MemoizedRule<VectorTransition | undefined> {
-    return this.#plans[move]!.effects;
+  ruleOf(move: number): MemoizedRule<VectorTransition | undefined> {
+    return this.#plans[move]!.rule;
   }
 
   /**
    * Writes the state vector after a move into `after`. False if the move cannot happen in `before`.
    */
   step(before: Int32Array, move: number, after: Int32Array): boolean {
-    const transition = this.effects(move).ask(before);
+    const transition = this.ruleOf(move).ask(before);
     if (transition === undefined) return false;
     after.set(before);
     transition.variables.forEach((variable, i) => after[variable] = transition.values[i]!);
@@ -189,7 +189,7 @@ export class TransitionSystem {
 
   #plan(move: Move): PlannedMove {
     const index = this.#plans.length;
-    const effects = new MemoizedRule((vector) => {
+    const rule = new MemoizedRule((vector) => {
       const { read, readings } = this.#noting(vector);
       const deliveries = deliveriesOf(move, this.globalStateThrough(read))?.map(
         ({ to, event, replyTo }) => {
@@ -200,7 +200,7 @@ export class TransitionSystem {
       );
       return deliveries && this.transitions.of(index, deliveries, read, readings);
     });
-    return { move, effects };
+    return { move, rule };
   }
 
   /** A reader that notes what is read. */
@@ -227,12 +227,12 @@ export class TransitionSystem {
     const variable = this.variable(to);
     const step = [{ variable, event: this.#eventId(variable, event) }];
     const isSent = this.messageSets.part(message);
-    const effects = new MemoizedRule((vector) => {
+    const rule = new MemoizedRule((vector) => {
       if (vector(this.width - 1, isSent) === 0) return undefined;
       const { read, readings } = this.#noting(vector);
       return this.transitions.of(index, step, read, readings);
     });
-    return { move: { name, plan: () => [{ to, event }] }, effects };
+    return { move: { name, plan: () => [{ to, event }] }, rule };
   }
 
   /** Paths are made of names. */
@@ -246,8 +246,8 @@ export class TransitionSystem {
   }
 }
 
-function deliveriesOf(move: Move, world: GlobalState): readonly Delivery[] | undefined {
-  return asModelError(() => `The plan of move "${move.name}" fails`, () => move.plan(world));
+function deliveriesOf(move: Move, state: GlobalState): readonly Delivery[] | undefined {
+  return asModelError(() => `The plan of move "${move.name}" fails`, () => move.plan(state));
 }
 
 // A state vector as a global state, and rules about global states that remember their answers.
@@ -262,7 +262,7 @@ class StateVectorView implements GlobalState {
     this.read = read;
   }
 
-  state(actor: string): LocalState {
+  local(actor: string): LocalState {
     const variable = this.model.variable(actor);
     return this.model.machines[variable]!.snapshot(this.read(variable));
   }
@@ -279,10 +279,10 @@ class StateVectorView implements GlobalState {
  * rules are asked again only where one of these is. The rule must have no other input than the
  * global state.
  */
-export function memoizeRule<T>(rule: (world: GlobalState) => T): (world: GlobalState) => T {
+export function memoizeRule<T>(rule: (state: GlobalState) => T): (state: GlobalState) => T {
   const answersIn = memoizeInModel((model, read) => rule(new StateVectorView(model, read)));
-  return (world) =>
-    world instanceof StateVectorView ? answersIn(world.model).askThrough(world.read) : rule(world);
+  return (state) =>
+    state instanceof StateVectorView ? answersIn(state.model).askThrough(state.read) : rule(state);
 }
 
 /**
@@ -398,7 +398,7 @@ export class TransitionTable {
   readonly #transitions: VectorTransition[] = [];
   readonly #names: readonly string[];
   readonly #machines: readonly MachineTransitions[];
-  readonly #post: MessageSets;
+  readonly #messages: MessageSets;
   /** Sequences of changes: a change is a variable and a value, or what is sent. */
   readonly #sequences = new PairTable();
   /** What changes, by the number of the change. */
@@ -411,11 +411,11 @@ export class TransitionTable {
   constructor(
     names: readonly string[],
     machines: readonly MachineTransitions[],
-    post: MessageSets,
+    messages: MessageSets,
   ) {
     this.#names = names;
     this.#machines = machines;
-    this.#post = post;
+    this.#messages = messages;
   }
 
   /**
@@ -488,7 +488,8 @@ export class TransitionTable {
     if (outputs.length === 0) return NO_MESSAGES;
     return withActorName(
       this.#names[variable]!,
-      () => outputs.flatMap(({ type, params }) => type === "send" ? [this.#post.id(params)] : []),
+      () =>
+        outputs.flatMap(({ type, params }) => type === "send" ? [this.#messages.id(params)] : []),
     );
   }
 
@@ -589,7 +590,7 @@ function ascending(one: number, other: number): number {
  * fails: no error is remembered, and each comes back.
  *
  * @param vector The state in which it happened.
- * @param wayTo Names of the moves that lead to that state.
+ * @param pathTo Names of the moves that lead to that state.
  */
 export function withPath(
   error: unknown,

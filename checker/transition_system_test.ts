@@ -151,8 +151,8 @@ describe("the order of moves", () => {
   it("has moves of the system first, and deliveries by what they deliver, whenever they came", () => {
     const order = new MoveOrder();
     for (const move of [0, 1]) order.declare(move);
-    for (const [move, says] of [[2, "m"], [3, "z"], [4, "a"], [5, "n"]] as const) {
-      order.deliver(move, says);
+    for (const [move, key] of [[2, "m"], [3, "z"], [4, "a"], [5, "n"]] as const) {
+      order.deliver(move, key);
     }
     assertEquals(order.moves, [0, 1, 4, 2, 5, 3]);
     assertEquals(order.moves.map((move) => order.ranks[move]), [0, 1, 2, 3, 4, 5]);
@@ -165,7 +165,7 @@ describe("the order of moves", () => {
       initial: "deaf",
       states: { deaf: { on: { a: "hit", z: "hit" } }, hit: { on: { a: {}, z: {} } } },
     });
-    const isDeaf = stateProperties({ deaf: (world) => world.state("hearer").matches("deaf") });
+    const isDeaf = stateProperties({ deaf: (state) => state.local("hearer").matches("deaf") });
     const mail = { name: "mail", actors: { sender, hearer }, moves: [] };
     assertEquals(explore(mail, { properties: isDeaf }).violation?.path, ["hearer.a"]);
   });

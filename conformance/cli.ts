@@ -18,42 +18,43 @@ import { type Io, OutputError, printableLines, realIo, styleFor } from "./termin
 export const commands: readonly Command[] = [
   {
     name: "check",
-    says: "Judges recorded traces: a verdict for every invariant, an argument for every violation.",
+    summary:
+      "Judges recorded traces: a verdict for every invariant, an argument for every violation.",
     usage: "FILE|DIR|-... [options]",
     example: "deno task check traces/conforming",
     load: () => import("./commands/check.ts"),
   },
   {
     name: "verify",
-    says: "Explores the model, scope by scope, and asks every invariant of every step.",
+    summary: "Explores the model, scope by scope, and asks every invariant of every step.",
     usage: "[SCOPE...] [options]",
     example: "deno task verify tiny",
     load: () => import("./commands/verify.ts"),
   },
   {
     name: "simulate",
-    says: "Walks through the model at random, and asks every invariant of every step.",
+    summary: "Walks through the model at random, and asks every invariant of every step.",
     usage: "[SCOPE...] [options]",
     example: "deno task simulate small --seconds 5",
     load: () => import("./commands/simulate.ts"),
   },
   {
     name: "mutants",
-    says: "Breaks the model, one rule at a time, and shows which invariant catches it.",
+    summary: "Breaks the model, one rule at a time, and shows which invariant catches it.",
     usage: "[NAME...] [options]",
     example: "deno task mutants",
     load: () => import("./commands/mutants.ts"),
   },
   {
     name: "chart",
-    says: "Draws a machine of the model as a state chart, with its guards and actions.",
+    summary: "Draws a machine of the model as a state chart, with its guards and actions.",
     usage: "MACHINE [options]",
     example: "deno task chart segment --format svg --out segment.svg",
     load: () => import("./commands/chart.ts"),
   },
   {
     name: "import",
-    says:
+    summary:
       "Turns logs of any system (JSON, CSV, Parquet, text) into a trace, through a mapping in " +
       "SQL.",
     usage: "MAPPING.sql LOG... [options]",
@@ -62,7 +63,8 @@ export const commands: readonly Command[] = [
   },
   {
     name: "record:postgres",
-    says: "Records a trace from a live, private PostgreSQL that commits on four of six storage " +
+    summary:
+      "Records a trace from a live, private PostgreSQL that commits on four of six storage " +
       "nodes, while nodes are slow, frozen, killed and restarted.",
     usage: "[options]",
     example: "deno task record:postgres --out recordings/postgresql.trace",
@@ -70,7 +72,7 @@ export const commands: readonly Command[] = [
   },
   {
     name: "demo",
-    says: "Explores a scope, judges the traces that are shipped, and shows one violation.",
+    summary: "Explores a scope, judges the traces that are shipped, and shows one violation.",
     usage: "",
     example: "deno task demo",
     load: () => import("./commands/demo.ts"),

@@ -12,7 +12,7 @@ export interface Command {
   /** As it is typed after `deno task`. */
   readonly name: string;
   /** What it does, in one sentence. */
-  readonly says: string;
+  readonly summary: string;
   /** What follows its name. */
   readonly usage: string;
   /** One command line that works in this repository. */
@@ -42,12 +42,12 @@ export interface NamedArguments {
 /** The help of one command. */
 export async function commandHelp(command: Command, style: Style): Promise<string> {
   const { options, names } = await command.load();
-  const all: Options = { ...options, help: { type: "boolean", says: "Shows this" } };
-  const rows = Object.entries(all).map(([name, { value, says }]) =>
-    [`--${name}${value === undefined ? "" : ` ${value}`}`, says] as const
+  const all: Options = { ...options, help: { type: "boolean", summary: "Shows this" } };
+  const rows = Object.entries(all).map(([name, { value, summary }]) =>
+    [`--${name}${value === undefined ? "" : ` ${value}`}`, summary] as const
   );
   return [
-    ...wrap(command.says, 78),
+    ...wrap(command.summary, 78),
     "",
     `${style.strong("Usage")}    deno task ${command.name} ${command.usage}`.trimEnd(),
     "",
@@ -67,7 +67,7 @@ export function overviewHelp(commands: readonly Command[], style: Style): string
     `${style.strong("Usage")}    deno task COMMAND ...`,
     "",
     style.strong("Commands"),
-    ...alignedRows(commands.map(({ name, says }) => [name, says] as const)),
+    ...alignedRows(commands.map(({ name, summary }) => [name, summary] as const)),
     "",
     style.strong("Exit codes"),
     ...alignedRows(EXIT_CODE_MEANINGS.map(([code, meaning]) => [`${code}`, meaning])),
@@ -113,7 +113,7 @@ export interface Option {
   /** What the value is called in the help, such as `CODE,...`. */
   readonly value?: string;
   /** What it does, in a few words. */
-  readonly says: string;
+  readonly summary: string;
   /** True for a `string` that may be given more than once. */
   readonly multiple?: boolean;
   /** The least number; 1 if absent. */
@@ -237,28 +237,7 @@ export function unknownName(what: string, name: string, names: readonly string[]
   );
 }
 
-/** Fields of the checker's results that have another name in JSON, which scripts read. */
-const JSON_NAMES: Readonly<Record<string, string>> = {
-  byLevels: "likely",
-  byRepeatVisits: "fromBelow",
-  checks: "obligations",
-  computedTransitions: "asked",
-  estimatedStates: "fromBelow",
-  inTerminalState: "atRest",
-  pendingStates: "obligations",
-  property: "claim",
-  statesWithoutSymmetry: "unreduced",
-  terminalStates: "rests",
-  transitions: "edges",
-};
-
 /** What `--json` prints of searches and walks. */
 export function resultsAsJson(results: unknown): string {
-  const named = (_: string, value: unknown) =>
-    typeof value !== "object" || value === null || Array.isArray(value)
-      ? value
-      : Object.fromEntries(
-        Object.entries(value).map(([name, field]) => [JSON_NAMES[name] ?? name, field]),
-      );
-  return `${JSON.stringify(results, named, 2)}\n`;
+  return `${JSON.stringify(results, null, 2)}\n`;
 }

@@ -30,7 +30,7 @@ export interface ExportedPath {
   /** Names of moves, from the first state. */
   readonly path: readonly string[];
   /** Whether nothing but faults can change anything behind it. */
-  readonly atRest: boolean;
+  readonly inTerminalState: boolean;
   /** What its last step breaks. */
   readonly ending?: DiagramEnding;
 }
@@ -49,18 +49,22 @@ export async function exportPath(file: string, shown: ExportedPath, io: Io): Pro
 export function exportText(file: string, shown: ExportedPath): string {
   if (isDiagram(file)) return toMermaid(pathDiagram(shown));
   const form = file.endsWith(".jsonl") ? printJson : print;
-  return traceOfPath(shown.system, shown.path, shown.atRest).map((event) => `${form(event)}\n`)
+  return traceOfPath(shown.system, shown.path, shown.inTerminalState).map((event) =>
+    `${form(event)}\n`
+  )
     .join(
       "",
     );
 }
 
-function pathDiagram({ system, title, path, atRest, ending }: ExportedPath): SequenceDiagram {
+function pathDiagram(
+  { system, title, path, inTerminalState, ending }: ExportedPath,
+): SequenceDiagram {
   const moments = replay(system, path).transitions.map((edge, at) => ({
     at: at + 1,
     events: system.eventsOf(edge),
   }));
-  const end = atRest ? [{ at: path.length + 1, events: [{ kind: "end" } as const] }] : [];
+  const end = inTerminalState ? [{ at: path.length + 1, events: [{ kind: "end" } as const] }] : [];
   return sequenceDiagram(title, [...moments, ...end], ending);
 }
 

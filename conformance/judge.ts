@@ -226,9 +226,9 @@ function invariantReport(
   { invariant, verdict, checks, violations, found, unjudged, leansOn = [], lacks }: Verdict,
   contexts: ViolationContexts,
 ): InvariantReport {
-  const { id, code, says, source } = invariant;
+  const { id, code, statement, source } = invariant;
   return {
-    ...{ id, code, says, source, verdict, checks, violations },
+    ...{ id, code, statement, source, verdict, checks, violations },
     ...found && { violation: { ...contexts.of(code), ...found.violation } },
     ...unjudged !== undefined && { unjudged },
     ...leansOn.length > 0 && { leansOn },

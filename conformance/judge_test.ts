@@ -84,7 +84,7 @@ describe("checkTrace", () => {
     assertEquals([verdict, totals.checks], ["holds", 2]);
   });
 
-  it("counts the events that break a claim and tells of the first", async () => {
+  it("counts the events that break an invariant and tells of the first", async () => {
     const twice = `${tooEarly}commit-acked txn=t1 scn=1\n`;
     const { files: [file] } = await checkTrace(twice, { only: ["C2"] });
     assertEquals([file!.invariants[0]!.violations, file!.invariants[0]!.violation!.line], [2, 9]);
@@ -104,7 +104,7 @@ describe("checkTrace", () => {
     assertStringIncludes(file!.invariants[0]!.unjudged!, "does not show");
   });
 
-  it("refuses a claim that does not exist", async () => {
+  it("refuses an invariant that does not exist", async () => {
     await assertRejects(() => checkTrace(tooEarly, { only: ["C99"] }), Error, "no invariant C99");
   });
 });
@@ -112,7 +112,7 @@ describe("checkTrace", () => {
 describe("a generated quorum log", () => {
   const log = (seed: number) => [...quorumLog({ seed, events: 400 })];
 
-  it("is judged to hold, whatever the seed, with every claim of the write path asked", async () => {
+  it("is judged to hold, whatever the seed, with every invariant of the write path asked", async () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(), async (seed) => {
         const { verdict, files: [file] } = await checkTrace(log(seed));
@@ -152,7 +152,7 @@ function withoutOneStore(events: readonly TraceEvent[]): { events: TraceEvent[];
   return { events: events.toSpliced(at, 1), line: at + 1 };
 }
 
-Deno.test("every claim is asked about in the traces that are shipped with it", async () => {
+Deno.test("every invariant is asked about in the traces that are shipped with it", async () => {
   for (const { code, validTrace, violatingTrace } of invariants) {
     const good = await checkTrace(validTrace, { only: [code] });
     assertEquals([code, good.verdict, good.totals.checks > 0], [code, "holds", true]);
@@ -173,7 +173,7 @@ Deno.test("select leaves out what it is told to", () => {
   assertEquals(codes({ except: ["Q1"] }).length, invariants.length - 1);
 });
 
-Deno.test("select refuses a claim that does not exist, in either list, and an empty choice", () => {
+Deno.test("select refuses an invariant that does not exist, in either list, and an empty choice", () => {
   assertThrows(() => codes({ only: ["C99"] }), UsageError, "there is no invariant C99");
   const near = "did you mean vcl-leaves-no-record-behind?";
   assertThrows(() => codes({ except: ["vcl-leaves-no-recrd-behind"] }), UsageError, near);
@@ -215,7 +215,7 @@ async function violated(events: readonly TraceEvent[]): Promise<string[]> {
 }
 
 describe("a trace merged by wall clocks", () => {
-  it("that breaks no claim is never violated, however far the clocks are apart (property)", async () => {
+  it("that breaks no invariant is never violated, however far the clocks are apart (property)", async () => {
     let broken = 0;
     await fc.assert(
       fc.asyncProperty(skewed, async ({ seed, skews }) => {
@@ -255,8 +255,8 @@ describe("a trace merged by wall clocks", () => {
   it("is shrunk to one that is violated in all orders, too", async () => {
     const events = merged([...quorumLog({ seed: ORDER_SEED, events: 300 })], "wall", [0, 20, 40]);
     const at = events.findIndex(({ kind }) => kind === "store");
-    const claim = invariants.find(({ code }) => code === "L9")!;
-    const small = shrink(events.toSpliced(at, 1), claim);
+    const invariant = invariants.find(({ code }) => code === "L9")!;
+    const small = shrink(events.toSpliced(at, 1), invariant);
     assert(small.length < 12, `${small.length} events are left`);
     assert((await violated(small)).includes("L9"));
   });

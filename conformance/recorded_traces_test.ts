@@ -11,7 +11,7 @@ import { assertFileIsCurrent, isUpdating } from "./testing/commands.ts";
 
 const conformingFolder = new URL("../traces/conforming/", import.meta.url);
 
-/** What each story is about: claims that must not only be unbroken but asked and met. */
+/** What each story is about: invariants that must not only be unbroken but asked and met. */
 const STORIES: Readonly<Record<string, readonly string[]>> = {
   a_copy_is_replaced_while_commits_go_on: ["D1", "L3", "M1", "M2", "M3", "M5", "Q1", "Q3", "Q4"],
   a_newcomer_starts_from_a_baseline: ["D1", "G1", "G2", "G4", "L2", "M3", "M5", "P1", "P3"],
@@ -59,8 +59,8 @@ describe("traces/conforming", () => {
       const { verdict, files: [file] } = await checkTrace(text);
       assertEquals(file!.error?.message, undefined);
       assertEquals(verdict, "holds");
-      const held = file!.invariants.filter((claim) => claim.checks > 0);
-      assertEquals(codes.filter((code) => !held.some((claim) => claim.code === code)), []);
+      const held = file!.invariants.filter((invariant) => invariant.checks > 0);
+      assertEquals(codes.filter((code) => !held.some((invariant) => invariant.code === code)), []);
     });
 
     it(`${name} puts to the test what is said to hold: a change of one line breaks it`, async () => {
@@ -70,7 +70,7 @@ describe("traces/conforming", () => {
   }
 });
 
-/** `traces/violating/` holds the breaking trace of every claim, each in a file of its own. */
+/** `traces/violating/` holds the breaking trace of every invariant, each in a file of its own. */
 
 const violatingFolder = new URL("../traces/violating/", import.meta.url);
 
@@ -78,29 +78,29 @@ function fileNameOf({ code, id }: Invariant): string {
   return `${code.toLowerCase()}_${id.replaceAll("-", "_")}.trace`;
 }
 
-function fileTextOf({ code, says, violatingTrace }: Invariant): string {
-  return `# Breaks ${code} on its last line: ${says}\n${violatingTrace}`;
+function fileTextOf({ code, statement, violatingTrace }: Invariant): string {
+  return `# Breaks ${code} on its last line: ${statement}\n${violatingTrace}`;
 }
 
 async function names(): Promise<string[]> {
   return (await Array.fromAsync(Deno.readDir(violatingFolder))).map(({ name }) => name).sort();
 }
 
-Deno.test("traces/violating holds one trace for every claim, and no other file", async () => {
+Deno.test("traces/violating holds one trace for every invariant, and no other file", async () => {
   for (const name of isUpdating ? await names() : []) {
     await Deno.remove(new URL(name, violatingFolder));
   }
-  for (const claim of invariants) {
-    const file = new URL(fileNameOf(claim), violatingFolder);
-    await assertFileIsCurrent(file, fileTextOf(claim), "conformance/recorded_traces_test.ts");
+  for (const invariant of invariants) {
+    const file = new URL(fileNameOf(invariant), violatingFolder);
+    await assertFileIsCurrent(file, fileTextOf(invariant), "conformance/recorded_traces_test.ts");
   }
   assertEquals(await names(), invariants.map(fileNameOf).sort());
 });
 
-for (const claim of invariants) {
-  Deno.test(`${fileNameOf(claim)} breaks ${claim.code} on its last line`, async () => {
-    const text = await Deno.readTextFile(new URL(fileNameOf(claim), violatingFolder));
-    const { files: [file] } = await checkTrace(text, { only: [claim.code] });
+for (const invariant of invariants) {
+  Deno.test(`${fileNameOf(invariant)} breaks ${invariant.code} on its last line`, async () => {
+    const text = await Deno.readTextFile(new URL(fileNameOf(invariant), violatingFolder));
+    const { files: [file] } = await checkTrace(text, { only: [invariant.code] });
     assertEquals(file!.verdict, "violated");
     assertEquals(file!.invariants[0]!.violation!.line, text.trimEnd().split("\n").length);
   });

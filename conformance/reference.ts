@@ -8,8 +8,8 @@ import { decodeTrail } from "../checker/mod.ts";
 import { storageScopes } from "../model/mod.ts";
 import { invariants } from "../spec/mod.ts";
 import {
-  byHand,
   counterexampleLengths,
+  largeScopes,
   livenessMutants,
   livenessRequirements,
   mutants,
@@ -101,10 +101,10 @@ function invariantsPage(): string {
       "breaks it in [traces/violating](../../traces/violating), and mutants of the model that it catches.",
     table(
       ["Code", "Name", "What must be true", "Source", "Checks in all scopes", "Mutants it catches"],
-      invariants.map(({ code, id, says, source }) => [
+      invariants.map(({ code, id, statement, source }) => [
         code,
         id,
-        says,
+        statement,
         source,
         checksOf(code),
         mutants.filter(({ caughtBy }) => caughtBy === code).map(({ name }) => name).join(", "),
@@ -115,7 +115,7 @@ function invariantsPage(): string {
 
 /** How often all scopes together put an invariant to the test. */
 function checksOf(code: string): string {
-  const checks = recordedSmallRuns.reduce((sum, run) => sum + (run.obligations[code] ?? 0), 0);
+  const checks = recordedSmallRuns.reduce((sum, run) => sum + (run.checks[code] ?? 0), 0);
   return checks === 0 ? "traces only" : formatCount(checks);
 }
 
@@ -131,9 +131,9 @@ function livenessPage(): string {
       "checks them.",
     table(
       ["Code", "What happens at last", "Assumed", "Scopes", "Mutants it catches"],
-      livenessRequirements.map(({ code, says, assumes, scopes, catches }) => [
+      livenessRequirements.map(({ code, statement, assumes, scopes, catches }) => [
         code,
-        says,
+        statement,
         assumptions(scopes, (name) => assumes(storageScopes[name]!.bounds)),
         scopes.join(", "),
         catches.join(", "),
@@ -150,24 +150,26 @@ function scopesPage(): string {
       "like copies is which are counted once; the next column counts them all. A test counts again.",
     table(
       head,
-      recordedSmallRuns.map(({ scope, bounds, states, unreduced, steps, depth }) => [
+      recordedSmallRuns.map(({ scope, bounds, states, statesWithoutSymmetry, steps, depth }) => [
         scope,
-        scopes[scope]!.says,
+        scopes[scope]!.summary,
         bounds,
-        ...[states, unreduced, steps, depth].map(formatCount),
+        ...[states, statesWithoutSymmetry, steps, depth].map(formatCount),
       ]),
     ),
     "These take minutes each, and are explored where they are named, or all of them with `--large`:",
     table(
       [...head, "Minutes"],
-      byHand.map((name) => {
+      largeScopes.map((name) => {
         const run = recordedRuns.find(({ scope }) => scope === name);
-        const row = [name, scopes[name]!.says, run?.bounds ?? systemOfScope(name).size];
+        const row = [name, scopes[name]!.summary, run?.bounds ?? systemOfScope(name).size];
         if (run === undefined) return [...row, "not yet counted", "", "", "", ""];
-        const { states, unreduced, steps, depth, seconds } = run;
+        const { states, statesWithoutSymmetry, steps, depth, seconds } = run;
         return [
           ...row,
-          ...[states, unreduced, steps, depth, Math.ceil(seconds / 60)].map(formatCount),
+          ...[states, statesWithoutSymmetry, steps, depth, Math.ceil(seconds / 60)].map(
+            formatCount,
+          ),
         ];
       }),
     ),
@@ -181,9 +183,9 @@ function mutantsPage(): string {
       "an invariant or a liveness property. `deno task verify --mutant NAME` shows how.",
     table(
       ["Mutant", "The mistake", "Rule replaced", "Scope", "Caught by", "Steps"],
-      [...mutants, ...livenessMutants].map(({ name, says, rule, scope, caughtBy }) => [
+      [...mutants, ...livenessMutants].map(({ name, summary, rule, scope, caughtBy }) => [
         name,
-        says,
+        summary,
         rule,
         scope,
         caughtBy,
@@ -199,7 +201,7 @@ function witnessesPage(): string {
     "Situations that a search must reach: without them, an invariant that holds says nothing.",
     table(
       ["Witness", "What must be reached", "Scopes"],
-      witnesses.map(({ id, says, scopes }) => [id, says, scopes.join(", ")]),
+      witnesses.map(({ id, summary, scopes }) => [id, summary, scopes.join(", ")]),
     ),
   );
 }
@@ -211,8 +213,8 @@ function refutedPage(): string {
       "refutes it, and a test walks there.",
     table(
       ["Sounds true", "Said by", "True instead", "Steps"],
-      refutedClaims.map(({ says, claimedBy, instead, path }) => [
-        says,
+      refutedClaims.map(({ summary, claimedBy, instead, path }) => [
+        summary,
         claimedBy,
         instead,
         `${path.length}`,

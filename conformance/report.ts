@@ -57,7 +57,7 @@ export interface InvariantReport {
   /** Its letter and number. */
   readonly code: string;
   /** The invariant in one sentence. */
-  readonly says: string;
+  readonly statement: string;
   /** Paper and section. */
   readonly source: string;
   /** What was found. */

@@ -7,7 +7,7 @@ import { type FileReport, type Outcome, reportOf, traceVerdict } from "./report.
 import { nothingJudgedText } from "./reports/text.ts";
 import { capturedIo } from "./terminal.ts";
 
-const invariant = { id: "a", code: "C1", says: "", source: "", checks: 3, violations: 0 };
+const invariant = { id: "a", code: "C1", statement: "", source: "", checks: 3, violations: 0 };
 const of = (...verdicts: ("holds" | "violated" | "unjudged")[]) =>
   verdicts.map((verdict) => ({ ...invariant, verdict }));
 const file = (verdict: Outcome): FileReport => ({
@@ -28,7 +28,7 @@ describe("a report", () => {
     assertEquals(verdict(), "unjudged");
   });
 
-  it("needs one file that shows what was asked, where only some claims were", () => {
+  it("needs one file that shows what was asked, where only some invariants were", () => {
     const some = (...verdicts: Outcome[]) => reportOf(verdicts.map(file), { some: true }).verdict;
     assertEquals([some("holds", "unjudged"), some("unjudged", "unjudged")], ["holds", "unjudged"]);
     assertEquals(some("violated", "unjudged"), "violated");
@@ -50,7 +50,7 @@ describe("a report", () => {
 });
 
 describe("the verdict on a trace", () => {
-  it("is violated if one claim is", () => {
+  it("is violated if one invariant is", () => {
     assertEquals(traceVerdict(of("holds", "violated", "unjudged")), "violated");
   });
 
@@ -79,7 +79,7 @@ describe("the exit code", () => {
     assertEquals(code(false, file("violated"), nothing), 1);
   });
 
-  it("is 2 for one unjudged claim only if asked to be strict", () => {
+  it("is 2 for one unjudged invariant only if asked to be strict", () => {
     const mixed = { ...file("holds"), invariants: of("holds", "unjudged") };
     assertEquals([code(false, mixed), code(true, mixed)], [0, 2]);
     assertEquals(code(true, mixed, file("violated")), 1);
@@ -109,7 +109,7 @@ describe("a trace of which nothing can be judged", () => {
     ]);
   });
 
-  it("is told with the claims that were asked, where they are few", async () => {
+  it("is told with the invariants that were asked, where they are few", async () => {
     assertEquals(await told(header, "G1"), [
       "nothing in trace can be judged by G1",
       "  A recorder would have to show, and name in its declares line, this:",
@@ -117,7 +117,7 @@ describe("a trace of which nothing can be judged", () => {
     ]);
   });
 
-  it("says so where all is shown that a claim needs, and nothing tests it", async () => {
+  it("says so where all is shown that an invariant needs, and nothing tests it", async () => {
     assertEquals(await told(`${header}declares kinds=vdl\nvdl lsn=5\n`, "L8"), [
       "nothing in trace can be judged by L8",
       "  no vdl of the trace put it to the test (L8)",

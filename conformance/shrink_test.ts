@@ -6,31 +6,32 @@ import type { TraceEvent } from "../traces/mod.ts";
 import { minimize, shrink, type StillFails } from "./shrink.ts";
 import { quorumLog } from "./testing/quorum_log.ts";
 
-const claim = (code: string): Invariant => invariants.find((claim) => claim.code === code)!;
+const invariant = (code: string): Invariant =>
+  invariants.find((invariant) => invariant.code === code)!;
 
 function whyBroken(events: readonly TraceEvent[], code: string): string | undefined {
-  const judging = new TraceChecker([claim(code)]);
-  events.forEach((event, index) => judging.take(event, index));
-  return judging.violations[0]?.violation.why;
+  const checker = new TraceChecker([invariant(code)]);
+  events.forEach((event, index) => checker.take(event, index));
+  return checker.violations[0]?.violation.why;
 }
 
 describe("shrink", () => {
   it("leaves of a long trace what the violation needs, and its reason", () => {
     const events = brokenLog(7);
-    const small = shrink(events, claim("L4"));
+    const small = shrink(events, invariant("L4"));
     assertEquals(whyBroken(small, "L4"), whyBroken(events, "L4"));
     assertEquals(small.length < 20, true);
   });
 
   it("keeps the header and ends with the event that violates", () => {
     const events = brokenLog(7);
-    const small = shrink(events, claim("L4"));
+    const small = shrink(events, invariant("L4"));
     assertEquals(small.slice(0, 4), events.slice(0, 4));
     assertEquals(small.at(-1)!.kind, "vcl");
   });
 
   it("leaves nothing in that could be left out", () => {
-    const small = shrink(brokenLog(3), claim("L4"));
+    const small = shrink(brokenLog(3), invariant("L4"));
     const why = whyBroken(small, "L4");
     for (let i = 4; i < small.length - 1; i++) {
       assertEquals(whyBroken(small.toSpliced(i, 1), "L4") === why, false);
@@ -39,7 +40,7 @@ describe("shrink", () => {
 
   it("gives a trace back that breaks nothing", () => {
     const events = [...quorumLog({ seed: 1, events: 50 })];
-    assertEquals(shrink(events, claim("L4")), events);
+    assertEquals(shrink(events, invariant("L4")), events);
   });
 });
 

@@ -6,11 +6,11 @@ import { findTraces } from "./files.ts";
 import { capturedIo, countOf, formatCount, statusLine, styleFor, wrap } from "./terminal.ts";
 
 const OPTIONS = {
-  json: { type: "boolean", says: "as JSON" },
-  only: { type: "list", says: "only these" },
-  seconds: { type: "number", to: 9, fraction: true, says: "so long" },
-  steps: { type: "number", from: 0, says: "so many" },
-  list: { type: "boolean", says: "lists them", besides: ["only"] },
+  json: { type: "boolean", summary: "as JSON" },
+  only: { type: "list", summary: "only these" },
+  seconds: { type: "number", to: 9, fraction: true, summary: "so long" },
+  steps: { type: "number", from: 0, summary: "so many" },
+  list: { type: "boolean", summary: "lists them", besides: ["only"] },
 } as const satisfies Options;
 
 describe("readArguments", () => {

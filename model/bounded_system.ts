@@ -23,7 +23,7 @@ export interface BoundedSystem<Bounds, Label> extends System {
 /** Bounds that are explored by name: `deno task verify SCOPE`. */
 export interface Scope<Bounds> {
   /** What the scope is made for, in one sentence. */
-  readonly says: string;
+  readonly summary: string;
   /** The size of its system. */
   readonly bounds: Bounds;
   /** Takes minutes or hours, and is explored only when it is named. */
@@ -57,8 +57,8 @@ export function to(actor: string, type: string, data: object = {}): Delivery {
 }
 
 /** The context of an actor in a state of the system. */
-export function contextIn<Context>(world: GlobalState, actor: string): Context {
-  return world.part(actor, contextOf);
+export function contextIn<Context>(state: GlobalState, actor: string): Context {
+  return state.part(actor, contextOf);
 }
 
 const contextOf = ({ context }: LocalState) => context;

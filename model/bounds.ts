@@ -1,5 +1,5 @@
 /**
- * The finite size of a world: what is in it, how much it writes, what may fail, and which steps are
+ * The finite size of a system: what is in it, how much it writes, what may fail, and which steps are
  * taken as one.
  *
  * @module
@@ -11,7 +11,7 @@ import type { VolumeLayout } from "./quorum/volume.ts";
 import type { AzId, InstanceId, Lsn, PageId, PgId, SegmentId } from "./terms.ts";
 import type { WorkloadRecord } from "./writer/writer_state.ts";
 
-/** The bounds of a world. */
+/** The bounds of a system. */
 export interface Bounds {
   /** The groups of the volume. */
   readonly volume: VolumeLayout;

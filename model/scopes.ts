@@ -8,11 +8,11 @@ import type { Scopes } from "./bounded_system.ts";
 import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "./bounds.ts";
 import { clusterScopes } from "./cluster/cluster_scopes.ts";
 
-// Worlds in which a volume is recovered, each made for one thing that a crash can leave.
+// Scopes in which a volume is recovered, each made for one thing that a crash can leave.
 
 const recoveryScopes: Scopes<Bounds> = {
   "recovery-outage": {
-    says: "A copy is down again and again, or for ever, while a volume is recovered.",
+    summary: "A copy is down again and again, or for ever, while a volume is recovered.",
     bounds: {
       ...tiny,
       workload: ONE_COMMIT,
@@ -22,7 +22,7 @@ const recoveryScopes: Scopes<Bounds> = {
     },
   },
   "recovery-of-six": {
-    says: "Six copies of an empty volume: four must enter the epoch, three must answer.",
+    summary: "Six copies of an empty volume: four must enter the epoch, three must answer.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "sixCopies" } },
@@ -32,7 +32,7 @@ const recoveryScopes: Scopes<Bounds> = {
     },
   },
   "recovery-of-five": {
-    says: "Five copies hold a record, or do not: who is not in a quorum is not alone.",
+    summary: "Five copies hold a record, or do not: who is not in a quorum is not alone.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "fiveCopies" } },
@@ -42,7 +42,7 @@ const recoveryScopes: Scopes<Bounds> = {
     },
   },
   "recovery-of-two": {
-    says: "Two groups, one of them idle: a recovery of the volume asks both.",
+    summary: "Two groups, one of them idle: a recovery of the volume asks both.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
@@ -52,7 +52,7 @@ const recoveryScopes: Scopes<Bounds> = {
     },
   },
   "recovery-of-the-next": {
-    says: "The writer after a recovery crashes, too: what it sent is still on its way.",
+    summary: "The writer after a recovery crashes, too: what it sent is still on its way.",
     bounds: {
       ...tiny,
       workload: [],
@@ -61,7 +61,7 @@ const recoveryScopes: Scopes<Bounds> = {
     },
   },
   undo: {
-    says:
+    summary:
       "A crash leaves a change without its commit, or with it: the next writer undoes it, or not.",
     bounds: {
       ...tiny,
@@ -71,11 +71,11 @@ const recoveryScopes: Scopes<Bounds> = {
     },
   },
   "undo-alone": {
-    says: "Nothing but a change without its commit, and what takes it back.",
+    summary: "Nothing but a change without its commit, and what takes it back.",
     bounds: { ...tiny, workload: [[{ pg: "p1", txn: "T1" }]], lal: 1n, recovery: ONCE },
   },
   "undo-beside-work": {
-    says: "The next writer undoes what its predecessor left while clients commit.",
+    summary: "The next writer undoes what its predecessor left while clients commit.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", txn: "T1" }]],
@@ -85,15 +85,15 @@ const recoveryScopes: Scopes<Bounds> = {
   },
 };
 
-// Worlds in which a volume is recovered of which copies have collected part of the log.
+// Scopes in which a volume is recovered of which copies have collected part of the log.
 
 const collectedScopes: Scopes<Bounds> = {
   "recovery-background": {
-    says: "Copies coalesce, stage and collect at any moment of a recovery.",
+    summary: "Copies coalesce, stage and collect at any moment of a recovery.",
     bounds: { ...tiny, workload: ONE_COMMIT, lal: 1n, background: "paired", recovery: ONCE },
   },
   "recovery-collected": {
-    says:
+    summary:
       "The next writer goes on behind a log that was collected, and does again what did not survive.",
     bounds: {
       ...tiny,
@@ -109,7 +109,7 @@ const collectedScopes: Scopes<Bounds> = {
     },
   },
   "recovery-collected-twice": {
-    says: "A recovery finds collected what the writer after an earlier one wrote.",
+    summary: "A recovery finds collected what the writer after an earlier one wrote.",
     bounds: {
       ...tiny,
       workload: [],
@@ -124,7 +124,7 @@ const collectedScopes: Scopes<Bounds> = {
     },
   },
   "undo-collected": {
-    says: "A change without its commit is collected before the next writer takes it back.",
+    summary: "A change without its commit is collected before the next writer takes it back.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", txn: "T1" }]],
@@ -135,11 +135,12 @@ const collectedScopes: Scopes<Bounds> = {
   },
 };
 
-// Worlds in which replicas follow the writer.
+// Scopes in which replicas follow the writer.
 
 const replicaScopes: Scopes<Bounds> = {
   replica: {
-    says: "A replica follows the writer: an MTR over two pages in its cache, read views, crashes.",
+    summary:
+      "A replica follows the writer: an MTR over two pages in its cache, read views, crashes.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", page: "x" }, { pg: "p1", page: "y", commits: "T1" }]],
@@ -147,7 +148,7 @@ const replicaScopes: Scopes<Bounds> = {
     },
   },
   "replica-commits": {
-    says:
+    summary:
       "A replica shows commits in the order in which they were acknowledged, as late as it likes.",
     bounds: {
       ...tiny,
@@ -159,11 +160,11 @@ const replicaScopes: Scopes<Bounds> = {
     },
   },
   "replica-lag": {
-    says: "A replica lags, is down or comes back, and no commit waits for it.",
+    summary: "A replica lags, is down or comes back, and no commit waits for it.",
     bounds: { ...tiny, replicas: { count: 1, pages: [], views: 0, crash: true } },
   },
   "replica-collect": {
-    says: "Copies collect what no replica reads any more; one comes back after a crash.",
+    summary: "Copies collect what no replica reads any more; one comes back after a crash.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
@@ -172,16 +173,16 @@ const replicaScopes: Scopes<Bounds> = {
     },
   },
   "replica-sixteen": {
-    says: "Replicas open the volume one after the other, until there is no room.",
+    summary: "Replicas open the volume one after the other, until there is no room.",
     bounds: { ...tiny, workload: [], replicas: { count: 16, pages: [], views: 0, crash: false } },
   },
 };
 
-// The worlds in which pages are read, and blocks damaged.
+// The scopes in which pages are read, and blocks damaged.
 
 const readScopes: Scopes<Bounds> = {
   reads: {
-    says:
+    summary:
       "Two pages change together while they are cached, dropped, asked for and read in one view.",
     bounds: {
       ...tiny,
@@ -191,7 +192,7 @@ const readScopes: Scopes<Bounds> = {
     },
   },
   "reads-twice": {
-    says: "A page changes twice, and another never: a read is as of one of three points.",
+    summary: "A page changes twice, and another never: a read is as of one of three points.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", page: "x", commits: "T1" }], [{
@@ -203,7 +204,7 @@ const readScopes: Scopes<Bounds> = {
     },
   },
   "reads-two-groups": {
-    says: "The pages of an MTR lie in two groups: no copy of one has the LSNs of the other.",
+    summary: "The pages of an MTR lie in two groups: no copy of one has the LSNs of the other.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
@@ -212,7 +213,7 @@ const readScopes: Scopes<Bounds> = {
     },
   },
   "reads-background": {
-    says: "A page is read while copies coalesce and collect what it is made of.",
+    summary: "A page is read while copies coalesce and collect what it is made of.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
@@ -221,7 +222,7 @@ const readScopes: Scopes<Bounds> = {
     },
   },
   "reads-recovery": {
-    says: "A page is read by a writer that does not know yet that another recovers its volume.",
+    summary: "A page is read by a writer that does not know yet that another recovers its volume.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
@@ -231,7 +232,7 @@ const readScopes: Scopes<Bounds> = {
     },
   },
   "reads-after-recovery": {
-    says: "A writer crashes, its cache does not; the next one reads what a recovery has left.",
+    summary: "A writer crashes, its cache does not; the next one reads what a recovery has left.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
@@ -241,7 +242,7 @@ const readScopes: Scopes<Bounds> = {
     },
   },
   "reads-absent": {
-    says: "A copy of each group is away while the volume is recovered: what it has is annulled.",
+    summary: "A copy of each group is away while the volume is recovered: what it has is annulled.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
@@ -257,7 +258,7 @@ const readScopes: Scopes<Bounds> = {
     },
   },
   scrub: {
-    says: "A block is damaged on disk, found by a scrub, and repaired from a peer.",
+    summary: "A block is damaged on disk, found by a scrub, and repaired from a peer.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
@@ -268,7 +269,7 @@ const readScopes: Scopes<Bounds> = {
   },
 };
 
-// The worlds in which the members of a group change.
+// The scopes in which the members of a group change.
 
 const MERGED: MembershipBounds = {
   replacements: [],
@@ -285,20 +286,20 @@ const six: Bounds = { ...one, volume: { groups: { p1: "sixCopies" } } };
 
 const membershipScopes: Scopes<Bounds> = {
   replacement: {
-    says:
+    summary:
       "A copy is suspected and another stands in for it, or it is taken back, while it is written.",
     bounds: { ...one, membership: { ...replacing, steps: "apart" } },
   },
   repair: {
-    says: "Who was replaced, or only stood by, is thrown away once it is not needed.",
+    summary: "Who was replaced, or only stood by, is thrown away once it is not needed.",
     bounds: { ...one, membership: { ...replacing, discards: true } },
   },
   hydration: {
-    says: "A copy is replaced when nobody has the log any more: the newcomer takes a baseline.",
+    summary: "A copy is replaced when nobody has the log any more: the newcomer takes a baseline.",
     bounds: { ...one, background: "merged", membership: { ...replacing, reversals: false } },
   },
   "hydration-above": {
-    says: "A copy is replaced while another is lost: a baseline, and the records above it.",
+    summary: "A copy is replaced while another is lost: a baseline, and the records above it.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1" }, { pg: "p1", commits: "T1" }]],
@@ -308,7 +309,8 @@ const membershipScopes: Scopes<Bounds> = {
     },
   },
   "second-fault": {
-    says: "A second copy is suspected while the first is being replaced: four memberships stand.",
+    summary:
+      "A second copy is suspected while the first is being replaced: four memberships stand.",
     bounds: {
       ...one,
       membership: {
@@ -320,7 +322,7 @@ const membershipScopes: Scopes<Bounds> = {
     },
   },
   "full-replaced": {
-    says: "One full segment takes the place of another: four of any kind go on without it.",
+    summary: "One full segment takes the place of another: four of any kind go on without it.",
     bounds: {
       ...fullTail,
       membership: {
@@ -332,7 +334,7 @@ const membershipScopes: Scopes<Bounds> = {
     },
   },
   "tail-replaced": {
-    says: "One tail segment takes the place of another: three full ones go on without it.",
+    summary: "One tail segment takes the place of another: three full ones go on without it.",
     bounds: {
       ...fullTail,
       membership: {
@@ -344,7 +346,7 @@ const membershipScopes: Scopes<Bounds> = {
     },
   },
   "recovery-joint": {
-    says:
+    summary:
       "A volume is recovered while a copy is being replaced: who is new may know nothing of a commit.",
     bounds: {
       ...one,
@@ -354,7 +356,7 @@ const membershipScopes: Scopes<Bounds> = {
     },
   },
   "recovery-replacement": {
-    says:
+    summary:
       "Members change, for good or not, while a volume is recovered and when it is written again.",
     bounds: {
       ...one,
@@ -370,17 +372,17 @@ const membershipScopes: Scopes<Bounds> = {
     },
   },
   "az-given-up": {
-    says: "An AZ is gone for long: four copies go on with 3 of 4, and take the AZ back.",
+    summary: "An AZ is gone for long: four copies go on with 3 of 4, and take the AZ back.",
     bounds: { ...six, membership: { ...MERGED, az: "C", transitions: 4, reversals: false } },
   },
 };
 
-// Worlds too large for every run: what others show of three copies or of two records, with more of
+// Scopes too large for every run: what others show of three copies or of two records, with more of
 // them.
 
 const largeScopes: Scopes<Bounds> = {
   "recovery-of-five-twice": {
-    says:
+    summary:
       "A recovery of five copies crashes at any moment: what it annulled on some copy is lost, " +
       "or lives.",
     large: true,
@@ -393,7 +395,7 @@ const largeScopes: Scopes<Bounds> = {
     },
   },
   "three-commits": {
-    says: "Three commits on six copies in three AZs.",
+    summary: "Three commits on six copies in three AZs.",
     large: true,
     bounds: {
       ...tiny,
@@ -402,7 +404,7 @@ const largeScopes: Scopes<Bounds> = {
     },
   },
   "recovery-of-three-records": {
-    says: "Three records of two MTR, and a writer that dies at any moment.",
+    summary: "Three records of two MTR, and a writer that dies at any moment.",
     large: true,
     bounds: {
       ...tiny,
@@ -412,7 +414,7 @@ const largeScopes: Scopes<Bounds> = {
     },
   },
   "outage-of-six-apart": {
-    says: "Six copies receive, persist and sort in steps of their own.",
+    summary: "Six copies receive, persist and sort in steps of their own.",
     large: true,
     bounds: {
       ...tiny,
@@ -428,11 +430,11 @@ const largeScopes: Scopes<Bounds> = {
 /** The scopes by name, the smallest first. */
 export const storageScopes: Scopes<Bounds> = {
   tiny: {
-    says: "Small enough to count by hand: two commits on three copies.",
+    summary: "Small enough to count by hand: two commits on three copies.",
     bounds: tiny,
   },
   "long-mtr": {
-    says: "An MTR longer than LAL is never begun, because it could never be ended.",
+    summary: "An MTR longer than LAL is never begun, because it could never be ended.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", commits: "T1" }, { pg: "p1" }, { pg: "p1" }]],
@@ -440,7 +442,7 @@ export const storageScopes: Scopes<Bounds> = {
     },
   },
   mtr: {
-    says: "Atomic groups of records under back-pressure, a commit record in the middle of one.",
+    summary: "Atomic groups of records under back-pressure, a commit record in the middle of one.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", commits: "T1" }, { pg: "p1" }], [{ pg: "p1", commits: "T2" }]],
@@ -448,19 +450,19 @@ export const storageScopes: Scopes<Bounds> = {
     },
   },
   "full-tail": {
-    says: "Three full and three tail segments: the quorum rules that tell them apart.",
+    summary: "Three full and three tail segments: the quorum rules that tell them apart.",
     bounds: { ...tiny, volume: { groups: { p1: "fullAndTail" } }, workload: ONE_COMMIT },
   },
   outage: {
-    says: "A write quorum of two, and one of three copies may be down, again and again.",
+    summary: "A write quorum of two, and one of three copies may be down, again and again.",
     bounds: { ...tiny, faults: { azs: 0, copies: 1 } },
   },
   background: {
-    says: "What a node does with a record later: coalesce, stage, collect.",
+    summary: "What a node does with a record later: coalesce, stage, collect.",
     bounds: { ...tiny, background: true },
   },
   "two-groups": {
-    says: "Order across protection groups: a commit waits for the other group.",
+    summary: "Order across protection groups: a commit waits for the other group.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "sixCopies", p2: "sixCopies" } },
@@ -468,7 +470,7 @@ export const storageScopes: Scopes<Bounds> = {
     },
   },
   "two-of-three-each": {
-    says: "Two groups of three copies each, small enough for what must happen at last.",
+    summary: "Two groups of three copies each, small enough for what must happen at last.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
@@ -476,7 +478,7 @@ export const storageScopes: Scopes<Bounds> = {
     },
   },
   recovery: {
-    says: "A volume is recovered while its writer is alive, and is written to again.",
+    summary: "A volume is recovered while its writer is alive, and is written to again.",
     bounds: {
       ...tiny,
       workload: ONE_COMMIT,
@@ -485,7 +487,7 @@ export const storageScopes: Scopes<Bounds> = {
     },
   },
   "recovery-mtr": {
-    says: "A crash leaves half of an MTR, or all of it, on some copies.",
+    summary: "A crash leaves half of an MTR, or all of it, on some copies.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1" }, { pg: "p1", commits: "T1" }]],
@@ -494,12 +496,12 @@ export const storageScopes: Scopes<Bounds> = {
     },
   },
   "recovery-gaps": {
-    says:
+    summary:
       "Copies have different gaps when the writer dies: no one of them has all that is durable.",
     bounds: { ...tiny, lal: 2n, recovery: ONCE },
   },
   "recovery-twice": {
-    says: "A recovery crashes at any moment, and the next one starts while the writer is alive.",
+    summary: "A recovery crashes at any moment, and the next one starts while the writer is alive.",
     bounds: {
       ...tiny,
       workload: ONE_COMMIT,
@@ -514,11 +516,12 @@ export const storageScopes: Scopes<Bounds> = {
   ...readScopes,
   ...membershipScopes,
   pipeline: {
-    says: "Every step of a storage node on its own, with crashes between them.",
+    summary: "Every step of a storage node on its own, with crashes between them.",
     bounds: { ...tiny, steps: "apart", background: true, faults: { azs: 0, copies: 1 } },
   },
   small: {
-    says: "Six copies in three AZs; an AZ and one more copy may be down at once, again and again.",
+    summary:
+      "Six copies in three AZs; an AZ and one more copy may be down at once, again and again.",
     bounds: { ...tiny, volume: { groups: { p1: "sixCopies" } }, faults: { azs: 1, copies: 1 } },
   },
   ...largeScopes,

@@ -66,7 +66,7 @@ export interface StorageSystem extends System {
   readonly symmetry: readonly Renaming[];
 }
 
-/** The configuration that a writer gets in a world of these bounds. */
+/** The configuration that a writer gets in a system of these bounds. */
 export function writerConfig(bounds: Bounds): WriterConfig {
   const { volume, workload, lal } = bounds;
   const groups = mapGroups(
@@ -139,7 +139,7 @@ export function storageSystem(
   };
 }
 
-/** All that can happen in a world of these bounds: the moves of each part that it has. */
+/** All that can happen in a system of these bounds: the moves of each part that it has. */
 function storageMoves(sites: readonly SegmentLocation[], bounds: Bounds): StorageMove[] {
   const { background, recovery, reads, damage, replicas, membership, cluster } = bounds;
   const silent = membership?.silent;
@@ -163,13 +163,13 @@ function storageMoves(sites: readonly SegmentLocation[], bounds: Bounds): Storag
 
 // Combinations of bounds that are not modelled, though each of their parts is.
 
-/** A combination of bounds that no world can have. */
+/** A combination of bounds that no system can have. */
 interface UnsupportedBounds {
   /** The bounds that have it name all of these parts. */
   readonly parts: readonly (keyof Bounds)[];
   /** And this is true of them, where not every such combination is meant. */
   readonly isIn?: (bounds: Bounds) => boolean;
-  /** What would be wrong in such a world. */
+  /** What would be wrong in such a system. */
   readonly why: string;
 }
 

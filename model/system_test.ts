@@ -40,7 +40,7 @@ const three: Bounds = {
 const six: Bounds = { ...three, volume: { groups: { "1": "sixCopies" } } };
 
 /** The system with every copy told from every other. */
-function unreduced(name: string, bounds: Bounds) {
+function withoutSymmetry(name: string, bounds: Bounds) {
   const { symmetry: _, ...system } = storageSystem(name, bounds);
   return system;
 }
@@ -74,18 +74,18 @@ describe("a storage system, counted by hand", () => {
   // Absent, then created; then each record, on each copy, is absent, stored, or stored and known
   // to the writer: 3 ways before the second record is allocated, 9 after.
   it("has 1 + 1 + 3^3 + 9^3 = 758 states with three copies, two records and no faults", () => {
-    assertEquals(explore(unreduced("three", three)).states, 1 + 1 + 3 ** 3 + 9 ** 3);
+    assertEquals(explore(withoutSymmetry("three", three)).states, 1 + 1 + 3 ** 3 + 9 ** 3);
   });
 
   it("has 1 + 1 + 3^3 = 29 with one record", () => {
     const bounds = { ...three, workload: commits(1) };
-    assertEquals(explore(unreduced("three", bounds)).states, 1 + 1 + 3 ** 3);
+    assertEquals(explore(withoutSymmetry("three", bounds)).states, 1 + 1 + 3 ** 3);
   });
 
   // The second record comes when two copies or three are known to have the first: 3 * 2 + 1 of
   // the 27 ways. It is absent, stored or known on each copy then.
   it("has 1 + 1 + 3^3 + 7 * 3^3 = 218 where LAL lets no record in flight behind another", () => {
-    const { states } = explore(unreduced("three", { ...three, lal: 1n }));
+    const { states } = explore(withoutSymmetry("three", { ...three, lal: 1n }));
     assertEquals(states, 1 + 1 + 3 ** 3 + 7 * 3 ** 3);
   });
 
@@ -113,7 +113,7 @@ describe("exchanges of full and tail segments", () => {
     const alike = exchanges.filter((to) => to.every((copy, from) => (copy & 1) === (from & 1)));
     const { states, symmetry } = explore(storageSystem("full and tail", bounds));
     assertEquals([states, symmetry], [2 + colourings(3, alike), alike.length]);
-    assertEquals(explore(unreduced("full and tail", bounds)).states, 2 + 3 ** 6);
+    assertEquals(explore(withoutSymmetry("full and tail", bounds)).states, 2 + 3 ** 6);
   });
 });
 
@@ -121,8 +121,12 @@ describe("steps taken as one", () => {
   it("change nothing in what is durable, what the writer knows, its points, and what is down", () => {
     const bounds = { ...three, faults: { azs: 0, copies: 1 } };
     const names = new Names();
-    const one = reachableSets(unreduced("merged", bounds), merged, names);
-    const many = reachableSets(unreduced("apart", { ...bounds, steps: "apart" }), merged, names);
+    const one = reachableSets(withoutSymmetry("merged", bounds), merged, names);
+    const many = reachableSets(
+      withoutSymmetry("apart", { ...bounds, steps: "apart" }),
+      merged,
+      names,
+    );
     assert(many.size > one.size, "nothing is told apart");
     assertEquals([...one.states.symmetricDifference(many.states)], []);
     // The other way round it takes several: a copy may persist two records at once.
@@ -132,7 +136,7 @@ describe("steps taken as one", () => {
 
 describe("exchanges of copies and AZs", () => {
   const { volume, ...rest } = { ...six, workload: commits(1) };
-  const worlds: Record<string, Bounds> = {
+  const states: Record<string, Bounds> = {
     three,
     "three, steps apart": { ...three, workload: commits(1), steps: "apart" },
     "three, one down": { ...three, faults: { azs: 0, copies: 1 } },
@@ -145,7 +149,7 @@ describe("exchanges of copies and AZs", () => {
       workload: [...commits(1), [{ pg: "2", commits: "T2" }]],
     },
   };
-  for (const [name, bounds] of Object.entries(worlds)) {
+  for (const [name, bounds] of Object.entries(states)) {
     it(`lose no state and invent none: ${name}`, () => {
       const system = storageSystem(name, bounds);
       assertEquals(explore(system).states, countOrbits(system));
@@ -158,22 +162,22 @@ describe("outages", () => {
   const members = Object.entries(placeCopies("sixCopies", 0));
 
   it("take down the copies of a lost AZ and those that crashed, and no other: at most AZ+1", () => {
-    const isDown = (world: Parameters<typeof segmentIn>[0], segment: string) =>
-      world.state(segment).matches("crashed");
+    const isDown = (state: Parameters<typeof segmentIn>[0], segment: string) =>
+      state.local(segment).matches("crashed");
     const { violation, witnesses, complete } = explore(storageSystem("outages", bounds), {
       properties: stateProperties({
-        "a copy is down if its AZ is lost, or if it crashed": (world) => {
-          const { azs, copies } = faultsIn(world);
+        "a copy is down if its AZ is lost, or if it crashed": (state) => {
+          const { azs, copies } = faultsIn(state);
           return members.every(([segment, { az }]) =>
-            isDown(world, segment) === Boolean(azs[az] || copies[segment])
+            isDown(state, segment) === Boolean(azs[az] || copies[segment])
           );
         },
-        "three copies are up": (world) =>
-          members.filter(([segment]) => !isDown(world, segment)).length >= 3,
+        "three copies are up": (state) =>
+          members.filter(([segment]) => !isDown(state, segment)).length >= 3,
       }, {
-        "AZ+1": (world) => members.filter(([segment]) => isDown(world, segment)).length === 3,
-        "an AZ without a copy that was down before": (world) => {
-          const { azs, copies } = faultsIn(world);
+        "AZ+1": (state) => members.filter(([segment]) => isDown(state, segment)).length === 3,
+        "an AZ without a copy that was down before": (state) => {
+          const { azs, copies } = faultsIn(state);
           return members.some(([segment, { az }]) => azs[az] && copies[segment]);
         },
       }),
@@ -334,9 +338,9 @@ describe("a replay of the storage", () => {
   for (const scope of Object.keys(storageScopes)) {
     it(`is what the stepping walks, state by state: ${scope}`, () => {
       const system = storageSystem(scope, storageScopes[scope]!.bounds);
-      const print = (world: GlobalState) =>
+      const print = (state: GlobalState) =>
         Object.keys(system.actors).map((actor) => {
-          const { value, context } = world.state(actor);
+          const { value, context } = state.local(actor);
           return keyOf([actor, value, context]);
         });
       fc.assert(

@@ -11,7 +11,7 @@ import type { View } from "./view.ts";
 /** Something that is taken for granted. */
 interface Assumption {
   /** In one sentence, without its full stop. */
-  readonly says: string;
+  readonly statement: string;
   /** Does a verdict on the invariant lean on it, in this view? */
   readonly bears: (invariant: Invariant, view: View) => boolean;
 }
@@ -25,23 +25,24 @@ function looksAtCopies({ needs }: Invariant, view: View): boolean {
 
 const ASSUMPTIONS: readonly Assumption[] = [
   {
-    says: "copies hold what they report with an SCL or an acknowledgement: no `store` is shown",
+    statement:
+      "copies hold what they report with an SCL or an acknowledgement: no `store` is shown",
     bears: (invariant, view) =>
       looksAtCopies(invariant, view) && !view.isVisible("store") && view.areHoldersVisible(),
   },
   {
-    says: "VDL is the last CPL that the copies have proved durable: no `vdl` is shown",
+    statement: "VDL is the last CPL that the copies have proved durable: no `vdl` is shown",
     bears: (invariant, view) =>
       invariant.needs.some((kinds) => kinds.includes("vdl") && kinds.includes("write")) &&
       !view.isVisible("vdl"),
   },
   {
-    says: "what was written before the trace begins is on every copy",
+    statement: "what was written before the trace begins is on every copy",
     bears: (invariant, view) =>
       view.log.isStarted && !view.log.isWhole && looksAtCopies(invariant, view),
   },
   {
-    says: "copies are lost one at a time: their AZs are not known",
+    statement: "copies are lost one at a time: their AZs are not known",
     bears: ({ code }, { config }) =>
       code === "D1" && config.groups.some(({ areAzsKnown }) => !areAzsKnown),
   },
@@ -60,6 +61,6 @@ export function assumptionsOf(
   return [
     ...isOrdered ? [] : [ORDER_OF_CLOCKS],
     ...ASSUMPTIONS.filter(({ bears }) => views.some((view) => bears(invariant, view)))
-      .map(({ says }) => says),
+      .map(({ statement }) => statement),
   ];
 }

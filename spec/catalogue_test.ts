@@ -42,8 +42,11 @@ describe("the catalogue of invariants", () => {
   });
 
   it("says each in one sentence with a source", () => {
-    for (const { code, id, says, source } of invariants) {
-      assert(/^[A-Z].*[^.]\.$/.test(says) && !says.includes(". "), `${code}: ${says}`);
+    for (const { code, id, statement, source } of invariants) {
+      assert(
+        /^[A-Z].*[^.]\.$/.test(statement) && !statement.includes(". "),
+        `${code}: ${statement}`,
+      );
       assert(source.trim() !== "", `${code} names no source`);
       assert(/^[a-z]+(-[a-z]+)*$/.test(id), id);
     }

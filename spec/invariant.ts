@@ -19,7 +19,7 @@ export interface InvariantStatement {
   /** Letter and number in the catalogue, such as `L3`. */
   readonly code: string;
   /** The statement, in one positive sentence. */
-  readonly says: string;
+  readonly statement: string;
   /** Paper and section. */
   readonly source: string;
 }

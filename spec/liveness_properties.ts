@@ -1,5 +1,5 @@
 /**
- * What a claim of liveness must say of itself.
+ * What a liveness requirement must say of itself.
  *
  * @module
  */
@@ -29,19 +29,19 @@ export interface EventualGoal {
 
 /** What must happen at last, in every behaviour that is fair. */
 export interface LivenessRequirement {
-  /** Its name: the claim in a few words, with hyphens. */
+  /** Its name: the requirement in a few words, with hyphens. */
   readonly id: string;
   /** Its letter and number in the catalogue, such as `C4`. */
   readonly code: string;
-  /** The claim, in one positive sentence. */
-  readonly says: string;
+  /** The requirement, in one positive sentence. */
+  readonly statement: string;
   /** Paper and section. */
   readonly source: string;
   /** The scopes in which it must be put to the test. */
   readonly scopes: readonly string[];
   /** Names of the mutants that it must catch, in their scopes. */
   readonly catches: readonly string[];
-  /** What is owed in a world of that size. */
+  /** What is owed in a system of that size. */
   debts(bounds: Bounds): readonly EventualGoal[];
   /** What is assumed of the network and the nodes, in one sentence. */
   assumes(bounds: Bounds): string;
@@ -107,7 +107,7 @@ function isAction(...labels: readonly ActionLabel["action"][]): (move: Move) => 
   return (move) => labels.includes((move as StorageMove).label.action);
 }
 
-// What a world of a given size can owe: to the clients of its workload, and to its copies.
+// What a system of a given size can owe: to the clients of its workload, and to its copies.
 
 /** The transactions that a workload commits, in its order. */
 function committedTransactions(workload: Bounds["workload"]): TxnId[] {
@@ -124,11 +124,11 @@ function recordsBySegment(
   );
 }
 
-/** The same promise is asked at rest of traces; here no rest is needed. */
+/** A trace is held to the same promise at its `end`. */
 const durableCommitIsAcknowledgedAtLast: LivenessRequirement = {
   id: "durable-commit-is-acknowledged-at-last",
   code: "C4",
-  says:
+  statement:
     "A commit that was asked for is acknowledged at last once its mini-transaction and every lower " +
     "record have reached a write quorum.",
   source: "S17 §4.2.2, S18 §2.3",
@@ -154,7 +154,7 @@ function isCommitDurable(view: View, txn: TxnId): boolean {
 const noClientWaitsForEver: LivenessRequirement = {
   id: "no-client-waits-for-ever",
   code: "C5",
-  says: "From some time on, when nothing new is asked for, no client waits for its commit.",
+  statement: "From some time on, when nothing new is asked for, no client waits for its commit.",
   source: "S17 §4.2.1-4.2.2, S18 §2.2-2.3",
   scopes: ["tiny", "mtr", "full-tail", "outage", "background", "two-of-three-each", "replica-lag"],
   catches: [
@@ -176,11 +176,12 @@ const noClientWaitsForEver: LivenessRequirement = {
   fairness: (bounds) => [...writersAllocate(bounds), ...recordsArrive(bounds), ...acksArriveFairly],
 };
 
-/** The same promise is asked at rest of traces; here no rest is needed. */
+/** A trace is held to the same promise at its `end`. */
 const endpointsFindTheirInstances: LivenessRequirement = {
   id: "endpoints-find-their-instances",
   code: "E1",
-  says: "From some time on the endpoint of the writer leads to the one instance that writes, and " +
+  statement:
+    "From some time on the endpoint of the writer leads to the one instance that writes, and " +
     "the endpoint of the readers to readers only, if there is any.",
   source: "User Guide (Connection management)",
   scopes: ["failover", "failover-choice", "failover-twice"],
@@ -212,7 +213,8 @@ function doEndpointsLeadTo(
 const holeIsClosedByGossip: LivenessRequirement = {
   id: "hole-is-closed-by-gossip",
   code: "L12",
-  says: "Each record up to the SCL of one copy of a group every other copy of it holds at last.",
+  statement:
+    "Each record up to the SCL of one copy of a group every other copy of it holds at last.",
   source: "S17 §3.3 (step 4), S18 §2.1, §2.2",
   scopes: ["tiny", "mtr", "full-tail", "outage", "background"],
   catches: ["gossip-with-one-peer"],
@@ -240,7 +242,8 @@ function isCoveredByPeerScl(view: View, segment: SegmentId, pg: PgId, lsn: Lsn):
 const copyIsCompleteAtLast: LivenessRequirement = {
   id: "copy-is-complete-at-last",
   code: "L2",
-  says: "From some time on, when nothing new is written, the SCL of each copy is the last record " +
+  statement:
+    "From some time on, when nothing new is written, the SCL of each copy is the last record " +
     "of its group.",
   source: "S18 §2.3, S17 §3.3 (step 4), §4.2.1",
   scopes: ["tiny", "mtr", "full-tail", "outage", "recovery"],
@@ -272,7 +275,8 @@ const copyIsCompleteAtLast: LivenessRequirement = {
 export const writesGoOnWhileMembersChange: LivenessRequirement = {
   id: "writes-go-on-while-members-change",
   code: "M6",
-  says: "A commit whose record is written before or while the members of its group change is " +
+  statement:
+    "A commit whose record is written before or while the members of its group change is " +
     "acknowledged at last, whatever becomes of the change.",
   source: "S18 §4.1",
   scopes: ["replacement", "repair", "second-fault"],
@@ -295,7 +299,7 @@ export const writesGoOnWhileMembersChange: LivenessRequirement = {
 const pageIsReadAtLast: LivenessRequirement = {
   id: "page-is-read-at-last",
   code: "P5",
-  says: "Whoever opens a read view reads every page through it at last.",
+  statement: "Whoever opens a read view reads every page through it at last.",
   source: "S17 §4.2.3, S18 §3.1",
   scopes: ["reads-twice", "reads", "reads-two-groups", "reads-background"],
   catches: ["scl-against-the-volume-point", "lowest-point-without-open-reads"],
@@ -324,7 +328,7 @@ const pageIsReadAtLast: LivenessRequirement = {
 const recoveryEnds: LivenessRequirement = {
   id: "recovery-ends",
   code: "R8",
-  says:
+  statement:
     "A recovery that has raised the volume epoch, or another one after it, opens the volume at " +
     "last, if at any time the copies that are up meet the read and the write rule of each group.",
   source: "S18 §2.4, S17 §4.3",
@@ -345,11 +349,12 @@ const recoveryEnds: LivenessRequirement = {
   fairness: recoveryProgresses,
 };
 
-/** The same promise is asked at rest of traces; here no rest is needed. */
+/** A trace is held to the same promise at its `end`. */
 const uncommittedChangesAreUndoneAtLast: LivenessRequirement = {
   id: "uncommitted-changes-are-undone-at-last",
   code: "U1",
-  says: "Whatever a recovery finds of a transaction that did not commit is taken back at last.",
+  statement:
+    "Whatever a recovery finds of a transaction that did not commit is taken back at last.",
   source: "S17 §4.3, S18 §2.4",
   scopes: ["undo-alone"],
   catches: ["undo-skipped"],
@@ -363,9 +368,9 @@ const uncommittedChangesAreUndoneAtLast: LivenessRequirement = {
   fairness: () => [weak("newWriter.undoes")],
 };
 
-// Every claim of liveness, in reading order.
+// Every liveness requirement, in reading order.
 
-/** The claims. */
+/** The requirements. */
 export const livenessRequirements: readonly LivenessRequirement[] = [
   writesGoOnWhileMembersChange,
   copyIsCompleteAtLast,

@@ -13,11 +13,11 @@ import { observableStorage } from "./projection.ts";
 import { assertHappensAtLast, quickLivenessScopes, smallestOf } from "./testing/searches.ts";
 import { checkLivenessOf, verifyLiveness } from "./verify.ts";
 
-/** The verdicts on all that a claim owes in a scope. */
-function verdictsOn(claim: LivenessRequirement, scope: string, mutantName?: string) {
+/** The verdicts on all that a requirement owes in a scope. */
+function verdictsOn(requirement: LivenessRequirement, scope: string, mutantName?: string) {
   const mutant = [...mutants, ...livenessMutants].find(({ name }) => name === mutantName);
   assertEquals(mutant?.name, mutantName);
-  const options = { requirements: [claim], ...mutant && { mutant } };
+  const options = { requirements: [requirement], ...mutant && { mutant } };
   return verifyLiveness(scope, options).findings[0]!.liveness.verdicts;
 }
 
@@ -26,8 +26,8 @@ function firstOn(...asked: Parameters<typeof verdictsOn>) {
   return verdictsOn(...asked)[0]!;
 }
 
-function claimOf(code: string): LivenessRequirement {
-  return livenessRequirements.find((claim) => claim.code === code)!;
+function requirementOf(code: string): LivenessRequirement {
+  return livenessRequirements.find((requirement) => requirement.code === code)!;
 }
 
 describe("what must happen at last", () => {
@@ -35,22 +35,22 @@ describe("what must happen at last", () => {
     it(`happens in ${scope}`, () => assertHappensAtLast(scope));
   }
 
-  for (const claim of livenessRequirements) {
-    it(`need not happen if nothing is assumed: ${claim.code}`, () => {
+  for (const requirement of livenessRequirements) {
+    it(`need not happen if nothing is assumed: ${requirement.code}`, () => {
       const { verdict, lasso } = firstOn(
-        { ...claim, fairness: () => [] },
-        smallestOf(claim.scopes),
+        { ...requirement, fairness: () => [] },
+        smallestOf(requirement.scopes),
       );
       assertEquals([verdict, lasso?.cycle], ["violated", []]);
     });
   }
 
   it("is told with each debt on its own", () => {
-    assertEquals(verdictsOn(claimOf("C4"), "tiny").map(({ property }) => property), [
+    assertEquals(verdictsOn(requirementOf("C4"), "tiny").map(({ property }) => property), [
       "the acknowledgement of T1",
       "the acknowledgement of T2",
     ]);
-    assertEquals(verdictsOn(claimOf("L12"), "full-tail").length, 6);
+    assertEquals(verdictsOn(requirementOf("L12"), "full-tail").length, 6);
   });
 });
 
@@ -61,8 +61,8 @@ describe("where a node takes every step apart, and may crash between", () => {
     background: false,
   };
   const system = observableStorage(storageSystem("one record, step by step", bounds));
-  const verdicts = (claims: readonly LivenessRequirement[]) =>
-    checkLivenessOf(system, claims).map(({ liveness }) =>
+  const verdicts = (requirements: readonly LivenessRequirement[]) =>
+    checkLivenessOf(system, requirements).map(({ liveness }) =>
       [...new Set(liveness.verdicts.map(({ verdict }) => verdict))].join()
     );
 
@@ -75,26 +75,30 @@ describe("where a node takes every step apart, and may crash between", () => {
   it("but not to a client, if a node leaves in memory what it received", () => {
     const fairness =
       () => [strongEach("*.receives.*"), weakEach("*.restarts"), ...acksArriveFairly];
-    const lazy = livenessRequirements.map((claim): LivenessRequirement => ({ ...claim, fairness }));
+    const lazy = livenessRequirements.map((requirement): LivenessRequirement => ({
+      ...requirement,
+      fairness,
+    }));
     assertEquals(verdicts(lazy.filter(({ code }) => code === "C5")), ["violated"]);
   });
 });
 
 describe("where copies are down again and again", () => {
-  const weakly = (claim: LivenessRequirement): LivenessRequirement => ({
-    ...claim,
-    fairness: (bounds) => claim.fairness(bounds).map((each) => ({ ...each, strength: "weak" })),
+  const weakly = (requirement: LivenessRequirement): LivenessRequirement => ({
+    ...requirement,
+    fairness: (bounds) =>
+      requirement.fairness(bounds).map((each) => ({ ...each, strength: "weak" })),
   });
-  const withoutReturn = (claim: LivenessRequirement): LivenessRequirement => ({
-    ...claim,
-    fairness: (bounds) => claim.fairness(bounds).filter(({ action }) => !isReturn(action)),
+  const withoutReturn = (requirement: LivenessRequirement): LivenessRequirement => ({
+    ...requirement,
+    fairness: (bounds) => requirement.fairness(bounds).filter(({ action }) => !isReturn(action)),
   });
   const isReturn = (action: unknown) =>
     typeof action === "function" && action({ label: { action: "restart" } });
 
   it("weak fairness is not enough of what a copy must be up for", () => {
     const cycles = ["L12", "C4", "C5"].map((code) =>
-      firstOn(weakly(claimOf(code)), "outage").lasso?.cycle
+      firstOn(weakly(requirementOf(code)), "outage").lasso?.cycle
     );
     assertEquals(cycles, [
       ["a1.crashes", "a1.restarts", "c1.crashes", "c1.restarts"],
@@ -104,12 +108,12 @@ describe("where copies are down again and again", () => {
   });
 
   it("what is down must come back", () => {
-    const { lasso } = firstOn(withoutReturn(claimOf("L12")), "outage");
+    const { lasso } = firstOn(withoutReturn(requirementOf("L12")), "outage");
     assertEquals([lasso?.stem.at(-1), lasso?.cycle], ["a1.crashes", []]);
   });
 });
 
-describe("a mistake that keeps somebody waiting", () => {
+describe("a mutant that keeps somebody waiting", () => {
   for (const mutant of [...mutants, ...livenessMutants]) {
     const { name, scope, caughtBy } = mutant;
     const caught = livenessRequirements.filter(({ catches }) => catches.includes(name));
@@ -130,7 +134,7 @@ describe("a mistake that keeps somebody waiting", () => {
     });
   }
 
-  it("is known for each claim", () => {
+  it("is known for each requirement", () => {
     const names = [...mutants, ...livenessMutants].map(({ name }) => name);
     for (const { code, catches } of livenessRequirements) {
       assert(catches.length > 0 && catches.every((name) => names.includes(name)), code);
@@ -138,7 +142,7 @@ describe("a mistake that keeps somebody waiting", () => {
   });
 
   it("leaves a hole that no peer fills, for ever", () => {
-    const { property, lasso } = firstOn(claimOf("L12"), "tiny", "gossip-with-one-peer");
+    const { property, lasso } = firstOn(requirementOf("L12"), "tiny", "gossip-with-one-peer");
     assertEquals([property, lasso!.cycle], ["record 1 on a1", []]);
     assert(lasso!.stem.includes("b1.stores.1") && !lasso!.stem.includes("a1.stores.1"));
   });

@@ -1,5 +1,5 @@
 /**
- * Mutants: the published machines with one rule replaced by a mistake. An invariant that no mutant
+ * Mutants: the published machines with one rule replaced by a bug. An invariant that no mutant
  * breaks might as well check nothing.
  *
  * @module
@@ -8,14 +8,14 @@ import type { AnyStateMachine } from "xstate";
 import type { Bounds } from "../model/basics.ts";
 import type * as model from "../model/mod.ts";
 
-/** A mistake in one rule of one machine, and the invariant that catches it. */
+/** A bug in one rule of one machine, and the invariant that catches it. */
 export interface Mutant {
-  /** The mistake in a few words, with hyphens. */
+  /** The bug in a few words, with hyphens. */
   readonly name: string;
   /** Its number in the catalogue of mutations; absent for one of our own. */
   readonly number?: number;
-  /** The mistake, in one sentence. */
-  readonly says: string;
+  /** The bug, in one sentence. */
+  readonly summary: string;
   /** The smallest scope that shows it. */
   readonly scope: string;
   /** Code of the invariant, or of the liveness requirement, that must catch it. */
@@ -28,7 +28,7 @@ export interface Mutant {
   readonly replacement?: unknown;
   /** The same, where it depends on the bounds of the scope. */
   replacementFor?(bounds: never): unknown;
-  /** True if the mistake names a segment or an AZ: symmetry reduction would be unsound. */
+  /** True if the bug names a segment or an AZ: symmetry reduction would be unsound. */
   readonly namesCopies?: true;
 }
 
@@ -80,6 +80,6 @@ export function withMutant<Machines extends object>(
   const [machineName, ruleName] = rule.split(".") as [keyof Machines, string];
   const machine = machines[machineName] as AnyStateMachine;
   const kind = ruleName in machine.implementations.guards ? "guards" : "actions";
-  const mistake = replacementFor ? replacementFor(bounds as never) : replacement;
-  return { ...machines, [machineName]: machine.provide({ [kind]: { [ruleName]: mistake } }) };
+  const mutated = replacementFor ? replacementFor(bounds as never) : replacement;
+  return { ...machines, [machineName]: machine.provide({ [kind]: { [ruleName]: mutated } }) };
 }

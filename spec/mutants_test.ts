@@ -13,7 +13,7 @@ describe("mutants", () => {
     });
   }
 
-  it("cover every claim that the model can be asked", () => {
+  it("cover every invariant that the model can be asked", () => {
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(checkableInvariants.map(({ code }) => code).filter((code) => !by.has(code)), []);
   });

@@ -37,19 +37,25 @@ export interface ObservableSystem extends System {
    * The view of a state, where there are several volumes that of one of them, or of none. A part is
    * read from the state only when somebody asks for it.
    */
-  viewSource(world: GlobalState, volume?: VolumeId): ViewSource;
+  viewSource(state: GlobalState, volume?: VolumeId): ViewSource;
 }
 
-// Worlds of several kinds: each has machines of its own and is seen from outside in its own way.
+// Systems of several kinds: each has machines of its own and is seen from outside in its own way.
 
-/** The kinds of worlds. */
-export type SystemKindName = "storage" | "backups" | "backtracks" | "family" | "growth" | "life";
+/** The kinds of systems. */
+export type SystemKindName =
+  | "storage"
+  | "backups"
+  | "backtracks"
+  | "clones"
+  | "growth"
+  | "lifecycle";
 
-/** A scope of any kind of world. */
+/** A scope of any kind of system. */
 export interface Scope {
   /** What it exercises, in one sentence. */
-  readonly says: string;
-  /** What kind of world it is: a mistake can be looked for in scopes of its own kind only. */
+  readonly summary: string;
+  /** What kind of system it is: a mutant can be looked for in scopes of its own kind only. */
   readonly kind: SystemKindName;
   /** Is it explored by hand alone, since that takes minutes or hours? */
   readonly isLarge: boolean;
@@ -59,50 +65,50 @@ export interface Scope {
   system(mutant?: Mutant): ObservableSystem;
 }
 
-/** How the scopes of one kind of world are made into systems. */
+/** How the scopes of one kind of system are made into systems. */
 export interface SystemKind<
   Bounds,
   Machines extends object,
   Made extends ObservableSystem = ObservableSystem,
 > {
-  /** What kind of world it is. */
+  /** What kind of system it is. */
   readonly kind: SystemKindName;
   /** The published machines. */
   machinesFor(bounds: Bounds): Machines;
   /** The system of these machines, as it is seen. */
-  subject(name: string, bounds: Bounds, machines: Machines): Made;
+  system(name: string, bounds: Bounds, machines: Machines): Made;
 }
 
-/** A scope, whatever its world. */
+/** A scope, whatever its system. */
 interface ScopeDefinition<Bounds> {
-  readonly says: string;
+  readonly summary: string;
   readonly large?: true;
   readonly bounds: Bounds;
 }
 
 /** The system of a scope of one kind, of the published machines or of a mutant. */
 export function buildSystem<Bounds, Machines extends object, Made extends ObservableSystem>(
-  { machinesFor, subject }: SystemKind<Bounds, Machines, Made>,
+  { machinesFor, system }: SystemKind<Bounds, Machines, Made>,
   name: string,
   bounds: Bounds,
   mutant?: Mutant,
 ): Made {
   const machines = machinesFor(bounds);
-  return subject(name, bounds, mutant ? withMutant(machines, bounds, mutant) : machines);
+  return system(name, bounds, mutant ? withMutant(machines, bounds, mutant) : machines);
 }
 
-/** The scopes of one kind of world among those of others. */
+/** The scopes of one kind of system among those of others. */
 export function scopesOf<Bounds, Machines extends object, Made extends ObservableSystem>(
   scopes: Readonly<Record<string, ScopeDefinition<Bounds>>>,
-  making: SystemKind<Bounds, Machines, Made>,
+  kind: SystemKind<Bounds, Machines, Made>,
 ): Record<string, Scope> {
-  const named = Object.entries(scopes).map(([name, { says, bounds, large = false }]) => {
+  const named = Object.entries(scopes).map(([name, { summary, bounds, large = false }]) => {
     const scope: Scope = {
-      says,
-      kind: making.kind,
+      summary,
+      kind: kind.kind,
       isLarge: large,
-      machines: () => machinesByName(making.machinesFor(bounds)),
-      system: (mutant) => buildSystem(making, name, bounds, mutant),
+      machines: () => machinesByName(kind.machinesFor(bounds)),
+      system: (mutant) => buildSystem(kind, name, bounds, mutant),
     };
     return [name, scope] as const;
   });
@@ -165,7 +171,7 @@ export function requestEpochs({ system, move, before }: StorageStep): Epochs {
   if (recovery === undefined && membership === undefined) return {};
   const [{ to, event }] = move.plan(before)! as [Delivery];
   const request = event.type === "tellRecord"
-    ? recordRequest(before.state(to).context, event as unknown as RedoRecord)!
+    ? recordRequest(before.local(to).context, event as unknown as RedoRecord)!
     : event;
   const { epoch: vepoch, membership: mepoch = FIRST_EPOCH } = request;
   return {

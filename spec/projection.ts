@@ -85,16 +85,16 @@ import {
 } from "./writer/projection.ts";
 
 /** The view of a state. A part is read from the state only when somebody asks for it. */
-function projectStorage(system: StorageSystem, world: GlobalState): ViewSource {
+function projectStorage(system: StorageSystem, state: GlobalState): ViewSource {
   const { bounds } = system;
   const seen = storageEventKinds(bounds);
   const isCopy = (id: SegmentId) => segmentLocations(bounds).some(({ segment }) => segment === id);
   return {
     config() {
-      const groups = groupFacts(world.state("volume").context);
+      const groups = groupFacts(state.local("volume").context);
       const pg = changingGroup(system);
       if (pg !== undefined && groups[pg] !== undefined) {
-        const changing = changingGroupFacts(system, world);
+        const changing = changingGroupFacts(system, state);
         return {
           ...changing,
           groups: { ...groups, ...changing.groups },
@@ -105,57 +105,57 @@ function projectStorage(system: StorageSystem, world: GlobalState): ViewSource {
       return { groups, ...Object.keys(groups).length > 0 && { lal: bounds.lal }, declared: seen };
     },
     log() {
-      const after = lastRecovery(system, world);
-      const records = logRecordFacts(currentLog(system, world));
+      const after = lastRecovery(system, state);
+      const records = logRecordFacts(currentLog(system, state));
       const pg = changingGroup(system);
       return {
-        records: pg === undefined ? records : markAckedRecords(world, pg, records),
+        records: pg === undefined ? records : markAckedRecords(state, pg, records),
         ...after && { annulled: after.ranges.at(-1)!.to },
       };
     },
-    points: () => pointFacts(system, world),
-    commits: () => commitFacts(system, world),
-    transactions: () => transactionFacts(system, world),
-    segment: (id) => isCopy(id) ? segmentFacts(system, world, id) : UNSEEN_SEGMENT,
-    acks: (id) => ackFacts(system, world, id),
+    points: () => pointFacts(system, state),
+    commits: () => commitFacts(system, state),
+    transactions: () => transactionFacts(system, state),
+    segment: (id) => isCopy(id) ? segmentFacts(system, state, id) : UNSEEN_SEGMENT,
+    acks: (id) => ackFacts(system, state, id),
     recoveries() {
-      const over = finishedRecoveries(system, world);
+      const over = finishedRecoveries(system, state);
       return over.length === 0 ? NO_RECOVERY : {
         ...recoveryFacts(over),
         exposed: [
           ...over.slice(0, -1).map(({ vdl }) => vdl),
-          world.part("newWriter", exposedVdlBeforeCrash),
+          state.part("newWriter", exposedVdlBeforeCrash),
         ]
-          .reduce((a, b) => a > b ? a : b, world.part("writer", exposedVdlOfWriter)),
+          .reduce((a, b) => a > b ? a : b, state.part("writer", exposedVdlOfWriter)),
       };
     },
     instances() {
-      const after = lastRecovery(system, world);
-      const first = instanceNameOf(system, world, "writer");
+      const after = lastRecovery(system, state);
+      const first = instanceNameOf(system, state, "writer");
       if (after !== undefined) {
-        const writer = instanceNameOf(system, world, "newWriter");
+        const writer = instanceNameOf(system, state, "newWriter");
         return { writer, former: writer === first ? [] : [first], vepoch: after.epoch };
       }
-      const isOpen = bounds.recovery && !world.part("writer", isClosed);
+      const isOpen = bounds.recovery && !state.part("writer", isClosed);
       return isOpen ? { writer: first, former: [], vepoch: FIRST_EPOCH } : NO_INSTANCE;
     },
     cluster: () =>
       bounds.replicas && !bounds.cluster
-        ? { ...NO_CLUSTER, replicas: attachedReplicas(system, world) }
-        : clusterFacts(system, world),
-    replicas: () => replicaFacts(system, world),
-    readViews: () => readViewFacts(system, world),
+        ? { ...NO_CLUSTER, replicas: attachedReplicas(system, state) }
+        : clusterFacts(system, state),
+    replicas: () => replicaFacts(system, state),
+    readViews: () => readViewFacts(system, state),
     faults() {
-      const { azs, copies } = faultsIn(world);
-      const out = unreachableInstances(system, world);
+      const { azs, copies } = faultsIn(state);
+      const out = unreachableInstances(system, state);
       const isWriterGone = !bounds.cluster && bounds.recovery?.writer === "dead" &&
-        world.part("writer", isDeposed);
+        state.part("writer", isDeposed);
       const crashed = [
         ...Object.keys(copies),
         ...out.crashed,
         ...isWriterGone ? ["writer"] : [],
-        ...crashedReplicas(system, world),
-        ...isNewWriterDown(system, world) ? ["newWriter"] : [],
+        ...crashedReplicas(system, state),
+        ...isNewWriterDown(system, state) ? ["newWriter"] : [],
       ];
       return { azs: Object.keys(azs), crashed, frozen: [], partitioned: out.cut };
     },
@@ -208,11 +208,11 @@ export function observableStorage(system: StorageSystem): ObservableStorage {
     eventKinds: storageEventKinds(bounds),
     eventsOf: ({ move, before, after }) =>
       storageEvents(system, { move: move as StorageMove, before, after }),
-    viewSource: (world) => projectStorage(system, world),
+    viewSource: (state) => projectStorage(system, state),
   };
 }
 
-/** The kinds of events that a step can show in a world of these bounds. */
+/** The kinds of events that a step can show in a system of these bounds. */
 function storageEventKinds(bounds: Bounds): EventKind[] {
   const { steps, background, recovery, cluster, replicas, reads, damage } = bounds;
   const { membership } = bounds;
@@ -353,7 +353,7 @@ function storageEvents(
 /** The groups of a volume that was just created, its LAL, and who opens it where that is seen. */
 function volumeCreationEvents(step: StorageStep, lal: Lsn): TraceEvent[] {
   const { system, after } = step;
-  const { groups }: VolumeContext = after.state("volume").context;
+  const { groups }: VolumeContext = after.local("volume").context;
   const changing = changingGroup(system);
   const events: TraceEvent[] = [];
   if (changing !== undefined) {

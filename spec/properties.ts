@@ -29,7 +29,7 @@ import { STORAGE_EVENT_KINDS } from "./projection.ts";
 import { View } from "./view.ts";
 import type { Witness } from "./witness.ts";
 
-/** What the worlds of each kind can show. */
+/** What the systems of each kind can show. */
 const EVENT_KINDS_BY_SYSTEM = [
   STORAGE_EVENT_KINDS,
   BACKUP_EVENT_KINDS,
@@ -39,22 +39,22 @@ const EVENT_KINDS_BY_SYSTEM = [
   GROWTH_EVENT_KINDS,
 ];
 
-/** The claims that a step of the model can put to the test: some world shows what they need. */
+/** The invariants that a step of the model can put to the test: some system shows what they need. */
 export const checkableInvariants: readonly Invariant[] = invariants.filter(({ needs }) =>
   EVENT_KINDS_BY_SYSTEM.some((shown) => needsAreMet(needs, shown))
 );
 
-// The claims of the spec, asked of every step of the model. The same claims judge recorded traces:
+// The invariants of the spec, asked of every step of the model. The same invariants judge recorded traces:
 // here the view is what the model shows, and the events are what the step shows.
 
-/** What a claim is to a search: when it is asked, and what it answers. */
+/** What an invariant is to a search: when it is asked, and what it answers. */
 export type CheckedInvariant =
   & Pick<Invariant, "code" | "on" | "check">
   & Partial<Pick<Invariant, "needs">>;
 
-/** One claim about one event of a step, by its index. Asked of the state before the step. */
+/** One invariant about one event of a step, by its index. Asked of the state before the step. */
 interface InvariantCheck {
-  readonly claim: number;
+  readonly invariant: number;
   readonly ask: (before: GlobalState) => Finding;
 }
 
@@ -66,26 +66,28 @@ interface WitnessCheck {
 
 /** What the events of a step raise, in their order. */
 interface StepChecks {
-  readonly claims: readonly InvariantCheck[];
+  readonly checked: readonly InvariantCheck[];
   readonly witnesses: readonly WitnessCheck[];
-  /** What comes of all claims together. */
+  /** What comes of all invariants together. */
   readonly verdict: (before: GlobalState) => InvariantResults;
 }
 
 type InvariantResults = Pick<PropertyResults, "checks" | "violation">;
 
 /**
- * Asks claims and witnesses of a system of the model. As of a trace, a claim is asked only if what
+ * Asks invariants and witnesses of a system of the model. As of a trace, an invariant is asked only if what
  * it needs can be seen.
  */
 export function modelProperties(
   system: ObservableSystem,
-  claims: readonly CheckedInvariant[],
+  checked: readonly CheckedInvariant[],
   witnesses: readonly Witness[] = [],
 ): Properties {
-  const questionsAbout = stepChecksFor(system, claims, witnesses);
-  const questionsOf = memoizeTransitionRule((edge) => questionsAbout(system.eventsOf(edge)));
-  const atRest = questionsAbout([{ kind: "end" }]);
+  const questionsAbout = stepChecksFor(system, checked, witnesses);
+  const questionsOf = memoizeTransitionRule((transition) =>
+    questionsAbout(system.eventsOf(transition))
+  );
+  const atEnd = questionsAbout([{ kind: "end" }]);
   const judge = (
     questions: StepChecks,
     before: GlobalState,
@@ -95,29 +97,29 @@ export function modelProperties(
     const seen = questions.witnesses
       .filter(({ witness, ask }) => isSought(witness) && ask(before))
       .map(({ witness }) => witness);
-    const left = questions.claims.filter(({ claim }) => isAsked(claim));
-    const verdict = left.length === questions.claims.length
+    const left = questions.checked.filter(({ invariant }) => isAsked(invariant));
+    const verdict = left.length === questions.checked.length
       ? questions.verdict(before)
-      : runInvariantChecks(left, claims.length, before);
+      : runInvariantChecks(left, checked.length, before);
     return { ...verdict, witnessed: [...new Set(seen)] };
   };
   return {
-    always: claims.map(({ code }) => code),
+    always: checked.map(({ code }) => code),
     sometimes: witnesses.map(({ id }) => id),
-    onTransition: (edge, isSought, isAsked) =>
-      judge(questionsOf(edge), edge.before, isSought, isAsked),
-    onTerminalState: (world, isAsked) => judge(atRest, world, () => true, isAsked),
+    onTransition: (transition, isSought, isAsked) =>
+      judge(questionsOf(transition), transition.before, isSought, isAsked),
+    onTerminalState: (state, isAsked) => judge(atEnd, state, () => true, isAsked),
   };
 }
 
-/** What claims say, up to the first that is broken. */
+/** What invariants say, up to the first that is broken. */
 function runInvariantChecks(
   questions: readonly InvariantCheck[],
-  claims: number,
+  checked: number,
   before: GlobalState,
 ): InvariantResults {
-  const checks = new Array<number>(claims).fill(0);
-  for (const { claim: property, ask } of questions) {
+  const checks = new Array<number>(checked).fill(0);
+  for (const { invariant: property, ask } of questions) {
     const finding = ask(before);
     if (typeof finding !== "number") return { checks, violation: { property, why: finding.why } };
     checks[property]! += finding;
@@ -127,28 +129,28 @@ function runInvariantChecks(
 
 /**
  * The questions that the events of a step raise. Each remembers its answers by what it reads, so
- * that a claim about one segment is not asked again when another segment has changed.
+ * that an invariant about one segment is not asked again when another segment has changed.
  */
 function stepChecksFor(
   system: ObservableSystem,
-  claims: readonly CheckedInvariant[],
+  checked: readonly CheckedInvariant[],
   witnesses: readonly Witness[],
 ): (events: readonly TraceEvent[]) => StepChecks {
-  const asked = indexByKind(claims, ({ needs = [] }) => needsAreMet(needs, system.eventKinds));
+  const asked = indexByKind(checked, ({ needs = [] }) => needsAreMet(needs, system.eventKinds));
   const sought = indexByKind(witnesses);
   const known = new Map<string, StepChecks>();
   const questionsAbout = (events: readonly TraceEvent[]): StepChecks => {
     const viewAt = (before: GlobalState, at: number) =>
       viewAfterEvents(system, before, events[at]!.volume, events.slice(0, at));
     const about = events.flatMap((event, at) =>
-      (asked.get(event.kind) ?? []).map(([claim, { check }]) => ({
-        claim,
+      (asked.get(event.kind) ?? []).map(([invariant, { check }]) => ({
+        invariant,
         ask: memoizeRule((before) => check(viewAt(before, at), event)),
       }))
     );
     return {
-      claims: about,
-      verdict: memoizeRule((before) => runInvariantChecks(about, claims.length, before)),
+      checked: about,
+      verdict: memoizeRule((before) => runInvariantChecks(about, checked.length, before)),
       witnesses: events.flatMap((event, at) =>
         (sought.get(event.kind) ?? []).map(([witness, { seen }]) => ({
           witness,

@@ -1,5 +1,5 @@
 /**
- * The scopes of every kind of world, by one set of names.
+ * The scopes of every kind of system, by one set of names.
  *
  * @module
  */
@@ -37,16 +37,16 @@ import { type ObservableStorage, observableStorage } from "./projection.ts";
 const storageKind: SystemKind<Bounds, StorageMachines, ObservableStorage> = {
   kind: "storage",
   machinesFor: storageMachines,
-  subject: (name, bounds, machines) => observableStorage(storageSystem(name, bounds, machines)),
+  system: (name, bounds, machines) => observableStorage(storageSystem(name, bounds, machines)),
 };
 
 const cloneKind: SystemKind<CloneBounds, CloneMachines, ObservableSystem> = {
-  kind: "family",
+  kind: "clones",
   machinesFor: cloneMachines,
-  subject: (name, bounds, machines) => observableClones(cloneSystem(name, bounds, machines)),
+  system: (name, bounds, machines) => observableClones(cloneSystem(name, bounds, machines)),
 };
 
-/** The scopes by name: those of the storage, the smallest first, then other worlds. */
+/** The scopes by name: those of the storage, the smallest first, then other systems. */
 export const scopes: Readonly<Record<string, Scope>> = {
   ...scopesOf(storageScopes, storageKind),
   ...scopesOf(backupScopes, backupKind),
@@ -57,7 +57,7 @@ export const scopes: Readonly<Record<string, Scope>> = {
 };
 
 /** The names of those that are explored whenever all are, and of those explored by hand. */
-export const [everyTime, byHand] = [false, true].map((large) =>
+export const [smallScopes, largeScopes] = [false, true].map((large) =>
   Object.keys(scopes).filter((name) => scopes[name]!.isLarge === large)
 ) as [string[], string[]];
 
@@ -78,7 +78,7 @@ export function systemOfScope(scope: string, mutant?: Mutant, symmetry = true): 
   return mutant?.namesCopies || !symmetry ? { ...system, symmetry: [] } : system;
 }
 
-// The recorded size of every scope: how far the claims are proved. A test explores each scope again
+// The recorded size of every scope: how far the invariants are proved. A test explores each scope again
 // and finds the same counts, but for the large ones: what is recorded of them was found by hand, at the
 // revision that stands beside it. `deno task verify [SCOPE] --ledger spec/ledger.json` records anew.
 
@@ -91,26 +91,26 @@ export interface RecordedRun {
   /** Distinct states, with symmetry reduction. */
   readonly states: number;
   /** The same without symmetry reduction. */
-  readonly unreduced: number;
+  readonly statesWithoutSymmetry: number;
   /** Steps between them. */
   readonly steps: number;
   /** Longest shortest path. */
   readonly depth: number;
   /** How many renamings there are, the one that changes nothing included. */
   readonly symmetry: number;
-  /** Obligations that arose and were met, by the code of the claim. */
-  readonly obligations: Readonly<Record<string, number>>;
+  /** Checks that arose and were met, by the code of the invariant. */
+  readonly checks: Readonly<Record<string, number>>;
   /** How long it took when it was recorded, whatever else the machine did. Unit: seconds. */
   readonly seconds: number;
   /** Of what it was recorded: the first digits of a SHA-256 of all sources that decide a search. */
   readonly revision: string;
 }
 
-/** The obligations without those that did not arise: a new claim changes no entry that it is not asked in. */
+/** The checks without those that did not arise: a new invariant changes no entry that it is not asked in. */
 export function withoutZeros(
-  obligations: Readonly<Record<string, number>>,
+  checks: Readonly<Record<string, number>>,
 ): Readonly<Record<string, number>> {
-  return Object.fromEntries(Object.entries(obligations).filter(([, met]) => met > 0));
+  return Object.fromEntries(Object.entries(checks).filter(([, met]) => met > 0));
 }
 
 /** One entry for each scope. */
@@ -118,4 +118,4 @@ export const recordedRuns: readonly RecordedRun[] = recorded;
 
 /** Those of the scopes that are explored whenever all are. */
 export const recordedSmallRuns: readonly RecordedRun[] = recordedRuns
-  .filter(({ scope }) => everyTime.includes(scope));
+  .filter(({ scope }) => smallScopes.includes(scope));

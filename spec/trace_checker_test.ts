@@ -8,10 +8,10 @@ import { checkText, forEachSegment, verdictText } from "./testing/verdicts.ts";
 import { TraceChecker, type Verdict } from "./trace_checker.ts";
 
 function judged(events: Iterable<TraceEvent>, asked = invariants): TraceChecker {
-  const judging = new TraceChecker(asked);
+  const checker = new TraceChecker(asked);
   let line = 0;
-  for (const event of events) judging.take(event, ++line);
-  return judging;
+  for (const event of events) checker.take(event, ++line);
+  return checker;
 }
 
 const codes = (verdicts: readonly Verdict[], wanted: Verdict["verdict"]) =>
@@ -45,7 +45,7 @@ function* recording(commits: number): Generator<TraceEvent> {
 describe("a recording that shows flush reports and no single store", () => {
   const verdicts = judged(recording(1500)).finish();
 
-  it("is judged by all that it can show, with thousands of obligations", () => {
+  it("is judged by all that it can show, with thousands of checks", () => {
     const held = ["Q1", "Q2", "Q4", "Q5", "Q6", "L1", "L7", "L8", "C1", "C2", "C3", "C4", "D1"];
     assertEquals(codes(verdicts, "holds"), held);
     for (const code of ["C1", "C2", "C3", "D1"]) assertEquals(on(verdicts, code).checks, 1500);
@@ -70,18 +70,18 @@ describe("a recording that shows flush reports and no single store", () => {
 });
 
 describe("a judging", () => {
-  it("leaves a claim unjudged whose events never came", () => {
+  it("leaves an invariant unjudged whose events never came", () => {
     const verdicts = checkText(exampleTrace("write,store,commit-acked", SIX_COPIES)).finish();
     assertEquals(on(verdicts, "C2").unjudged, "the trace has no commit-acked or write");
     assertEquals(codes(verdicts, "holds"), ["Q1", "Q2", "Q4", "Q5", "Q6"]);
   });
 
-  it("keeps the first violation of a claim and counts the others", () => {
+  it("keeps the first violation of an invariant and counts the others", () => {
     const lines = ["vdl lsn=5", "vdl lsn=4", "vdl lsn=3", "vdl lsn=3"];
-    const judging = checkText(exampleTrace("vdl", SIX_COPIES, ...lines));
-    const { verdict, violations, checks, found } = on(judging.finish(), "L8");
+    const checker = checkText(exampleTrace("vdl", SIX_COPIES, ...lines));
+    const { verdict, violations, checks, found } = on(checker.finish(), "L8");
     assertEquals([verdict, violations, checks, found!.line], ["violated", 2, 1, 5]);
-    assertEquals(judging.violations.map(({ invariant }) => invariant.code), ["L8"]);
+    assertEquals(checker.violations.map(({ invariant }) => invariant.code), ["L8"]);
   });
 
   it("keeps the volumes of one trace apart", () => {
@@ -116,7 +116,7 @@ describe("a judging", () => {
     assertEquals(on(judged([...body, stored, acked]).finish(), "C2").verdict, "violated");
   });
 
-  it("asks nothing of a claim that the declared kinds cannot show", () => {
+  it("asks nothing of an invariant that the declared kinds cannot show", () => {
     let asked = 0;
     const [first] = invariants.filter(({ code }) => code === "C2");
     const spy = { ...first!, check: () => (asked++, 1) };
@@ -176,7 +176,7 @@ describe("an event that names no volume", () => {
   });
 });
 
-describe("a claim that cannot be judged", () => {
+describe("an invariant that cannot be judged", () => {
   it("says when its events came and were not declared", () => {
     const events = twoVolumes("end")
       .map((event) => event.kind === "declares" ? { ...event, kinds: ["write", "scl"] } : event);

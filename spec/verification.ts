@@ -9,12 +9,12 @@ export { type LivenessRequirement, livenessRequirements } from "./liveness_prope
 export { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
 export { checkableInvariants } from "./properties.ts";
 export {
-  byHand,
-  everyTime,
+  largeScopes,
   type RecordedRun,
   recordedRuns,
   recordedSmallRuns,
   scopes,
+  smallScopes,
   systemOfScope,
   withoutZeros,
 } from "./scopes.ts";

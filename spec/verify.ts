@@ -1,5 +1,5 @@
 /**
- * Verification of one scope: every reachable state, every claim, every witness.
+ * Verification of one scope: every reachable state, every invariant, every witness.
  *
  * @module
  */
@@ -49,9 +49,9 @@ export interface ScopeRun {
 
 /** What is verified. */
 export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
-  /** A mistake to verify instead of the published machines. */
+  /** A mutant to verify instead of the published machines. */
   readonly mutant?: Mutant | undefined;
-  /** The claims that are asked. Default: all that the model can put to the test. */
+  /** The invariants that are asked. Default: all that the model can put to the test. */
   readonly invariants?: readonly Invariant[] | undefined;
   /** False: no symmetry reduction. Default: true. */
   readonly symmetry?: boolean;
@@ -59,7 +59,7 @@ export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
 
 /** What was found, with its size. */
 export interface Verification extends ScopeRun {
-  /** Counts, obligations, witnesses, and the violation if there is one. */
+  /** Counts, checks, witnesses, and the violation if there is one. */
   readonly exploration: Exploration;
   /** Witnesses that the scope promises and that were not seen. */
   readonly missing: readonly string[];
@@ -98,18 +98,18 @@ function missingWitnesses(scope: string, { witnesses: seen }: Exploration): stri
  * The trace of a path, header included.
  *
  * @param path Names of moves, from the first state.
- * @param atRest True if the path ends in a state in which nothing but faults can happen.
+ * @param inTerminalState True if the path ends in a state in which nothing but faults can happen.
  * @throws {ModelError} for a name that is no move, or a move that cannot happen there.
  */
 export function traceOfPath(
   system: ObservableSystem,
   path: readonly string[],
-  atRest = false,
+  inTerminalState = false,
 ): TraceEvent[] {
   return [
     ...headerOf(system),
-    ...walkPath(system, path).flatMap((edge) => system.eventsOf(edge)),
-    ...atRest ? [{ kind: "end" } as const] : [],
+    ...walkPath(system, path).flatMap((transition) => system.eventsOf(transition)),
+    ...inTerminalState ? [{ kind: "end" } as const] : [],
   ];
 }
 
@@ -120,19 +120,19 @@ function headerOf({ name, eventKinds }: ObservableSystem): TraceEvent[] {
   ];
 }
 
-// Random walks through one scope, with every claim and every witness.
+// Random walks through one scope, with every invariant and every witness.
 
 /** What is walked through. */
 export interface SimulateScopeOptions extends Omit<SimulateOptions, "watch"> {
-  /** A mistake to walk through instead of the published machines. */
+  /** A mutant to walk through instead of the published machines. */
   readonly mutant?: Mutant;
-  /** The claims that are asked. Default: all that the model can put to the test. */
+  /** The invariants that are asked. Default: all that the model can put to the test. */
   readonly invariants?: readonly Invariant[];
 }
 
 /** What was found, with its size. */
 export interface SimulationResult extends ScopeRun {
-  /** Counts, obligations, and the violation if there is one. */
+  /** Counts, checks, and the violation if there is one. */
   readonly simulation: Simulation;
 }
 
@@ -198,15 +198,15 @@ export function verifyPath(
 
 /** What is verified. */
 export interface VerifyLivenessOptions extends LivenessBounds {
-  /** A mistake to verify instead of the published machines. */
+  /** A mutant to verify instead of the published machines. */
   readonly mutant?: Mutant;
-  /** The claims that are asked. Default: those that are made for the scope, or else all. */
+  /** The invariants that are asked. Default: those that are made for the scope, or else all. */
   readonly requirements?: readonly LivenessRequirement[];
 }
 
-/** What was found of one claim in one scope. */
+/** What was found of one invariant in one scope. */
 export interface LivenessFinding {
-  /** The claim. */
+  /** The invariant. */
   readonly requirement: LivenessRequirement;
   /** What is assumed in this scope, in one sentence. */
   readonly assumes: string;
@@ -216,12 +216,12 @@ export interface LivenessFinding {
 
 /** What was found in one scope. */
 export interface LivenessVerification extends ScopeRun {
-  /** Claim by claim. */
+  /** Invariant by invariant. */
   readonly findings: readonly LivenessFinding[];
 }
 
 /**
- * What must happen at last in a scope. Where no claim is made for it, any of them may be asked, but
+ * What must happen at last in a scope. Where no invariant is made for it, any of them may be asked, but
  * of a writer that another takes the place of: it owes nothing more.
  */
 function livenessRequirementsFor(
@@ -243,7 +243,7 @@ export function verifyLiveness(
   return { scope, size: system.size, ...mutant && { mutant }, findings };
 }
 
-/** The same of any storage system: claim by claim, of those that can be owed anything there. */
+/** The same of any storage system: invariant by invariant, of those that can be owed anything there. */
 export function checkLivenessOf(
   system: ObservableStorage,
   requirements: readonly LivenessRequirement[],
@@ -264,7 +264,7 @@ function temporalProperty(
   { of, from, goal }: EventualGoal,
 ): LivenessProperty {
   const seen = (is: (view: View) => boolean) =>
-    memoizeRule((world) => is(new View(system.viewSource(world))));
+    memoizeRule((state) => is(new View(system.viewSource(state))));
   return from === undefined
     ? eventuallyAlways(of, seen(goal))
     : leadsTo(of, seen(from), seen(goal));

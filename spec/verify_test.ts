@@ -5,7 +5,7 @@ import { invariants } from "./invariants.ts";
 import { mutants } from "./mutants.ts";
 import { checkableInvariants, modelProperties } from "./properties.ts";
 import { recoveryWitnesses } from "./recovery/witnesses.ts";
-import { byHand, recordedRuns, recordedSmallRuns, scopes, systemOfScope } from "./scopes.ts";
+import { largeScopes, recordedRuns, recordedSmallRuns, scopes, systemOfScope } from "./scopes.ts";
 import { assertScopeHolds, quickScopes, RECORD_COUNTS } from "./testing/searches.ts";
 import { simulateScope, verify } from "./verify.ts";
 import { witnesses } from "./witnesses.ts";
@@ -21,11 +21,11 @@ describe("the ledger", () => {
     const codes = checkableInvariants.map(({ code }) => code);
     const recorded = recordedRuns.map(({ scope }) => scope);
     const due = Object.keys(scopes)
-      .filter((scope) => recorded.includes(scope) || !byHand.includes(scope));
+      .filter((scope) => recorded.includes(scope) || !largeScopes.includes(scope));
     assertEquals(recorded, due);
-    for (const { scope, bounds, obligations, revision } of recordedRuns) {
+    for (const { scope, bounds, checks, revision } of recordedRuns) {
       assertEquals(bounds, systemOfScope(scope).size);
-      assertEquals(Object.keys(obligations).filter((code) => !codes.includes(code)), []);
+      assertEquals(Object.keys(checks).filter((code) => !codes.includes(code)), []);
       assertMatch(revision, /^[0-9a-f]{12}$/);
     }
   });
@@ -37,9 +37,11 @@ describe("the ledger", () => {
   it("three-commits is counted by hand", () => {
     // Absent; created and empty. Then two alike copies make one of C(k + 1, 2) AZs, and three alike AZs.
     const withRecords = [3, 9, 27].map((k) => choose3(choose2(k + 1) + 2));
-    const { states, unreduced } = recordedRuns.find(({ scope }) => scope === "three-commits")!;
+    const { states, statesWithoutSymmetry } = recordedRuns.find(({ scope }) =>
+      scope === "three-commits"
+    )!;
     assertEquals(states, 2 + withRecords.reduce((sum, states) => sum + states));
-    assertEquals(unreduced, 2 + 3 ** 6 + 9 ** 6 + 27 ** 6);
+    assertEquals(statesWithoutSymmetry, 2 + 3 ** 6 + 9 ** 6 + 27 ** 6);
   });
 
   it("tiny is counted by hand", () => {
@@ -47,11 +49,11 @@ describe("the ledger", () => {
     // gives C(k + 2, 3) states.
     const tiny = recordedSmallRuns.find(({ scope }) => scope === "tiny")!;
     assertEquals(tiny.states, 2 + choose3(3 + 2) + choose3(9 + 2));
-    assertEquals(tiny.unreduced, 2 + 3 ** 3 + 9 ** 3);
+    assertEquals(tiny.statesWithoutSymmetry, 2 + 3 ** 3 + 9 ** 3);
   });
 
   it("has a scope for each invariant that the model can put to the test", () => {
-    const asked = new Set(recordedSmallRuns.flatMap(({ obligations }) => Object.keys(obligations)));
+    const asked = new Set(recordedSmallRuns.flatMap(({ checks }) => Object.keys(checks)));
     const never = checkableInvariants.flatMap(({ code }) => asked.has(code) ? [] : [code]);
     assertEquals(never, [], RECORD_COUNTS);
   });
@@ -63,7 +65,7 @@ Deno.test("each witness is promised by scopes that there are", () => {
 });
 
 describe("a scope that takes minutes, and is explored by hand", () => {
-  for (const scope of byHand) {
+  for (const scope of largeScopes) {
     it(`keeps every invariant in its first 2,000 states: ${scope}`, () => {
       const { exploration } = verify(scope, { maxStates: 2000 });
       assertEquals([exploration.violation, exploration.complete], [undefined, false]);
@@ -87,8 +89,8 @@ describe("a scope that takes minutes, and is explored by hand", () => {
     const system = systemOfScope("recovery-of-five-twice");
     const { sometimes, onTransition } = modelProperties(system, [], recoveryWitnesses);
     const seen = walkPath(system, path)
-      .flatMap((edge) =>
-        onTransition(edge, () => true, () => true).witnessed.map((index) => sometimes[index])
+      .flatMap((transition) =>
+        onTransition(transition, () => true, () => true).witnessed.map((index) => sometimes[index])
       );
     assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
   });
@@ -97,9 +99,9 @@ describe("a scope that takes minutes, and is explored by hand", () => {
 describe("random walks", () => {
   it("find no way that is shorter than the shortest", () => {
     for (const mutant of mutants.filter(({ scope }) => scope === "tiny")) {
-      const claims = invariants.filter(({ code }) => code === mutant.caughtBy);
-      const { violation } = simulateScope("tiny", { mutant, invariants: claims }).simulation;
-      const shortest = verify("tiny", { mutant, invariants: claims }).exploration.violation!.path;
+      const asked = invariants.filter(({ code }) => code === mutant.caughtBy);
+      const { violation } = simulateScope("tiny", { mutant, invariants: asked }).simulation;
+      const shortest = verify("tiny", { mutant, invariants: asked }).exploration.violation!.path;
       assert(violation!.path.length >= shortest.length, mutant.name);
     }
   });

@@ -141,14 +141,14 @@ interface Judged extends RandomTraceOptions {
 
 function judged({ blind = [], ...options }: Judged, every: number, most?: number): TraceChecker {
   const window = most === undefined ? { every } : { every, most };
-  const judging = new TraceChecker(invariants, new View(undefined, window));
+  const checker = new TraceChecker(invariants, new View(undefined, window));
   let line = 0;
   for (const event of randomTrace(options)) {
     if (blind.includes(event.kind)) continue;
     const kinds = RANDOM_TRACE_KINDS.filter((kind) => !blind.includes(kind));
-    judging.take(event.kind === "declares" ? { ...event, kinds } : event, ++line);
+    checker.take(event.kind === "declares" ? { ...event, kinds } : event, ++line);
   }
-  return judging;
+  return checker;
 }
 
 /** How much a view keeps that could grow with the trace. */
@@ -170,8 +170,8 @@ const blindness = fc.constantFrom<readonly string[]>(
 );
 
 describe("what is forgotten", () => {
-  const verdicts = (judging: TraceChecker, except: readonly string[] = []) =>
-    judging.finish().filter(({ invariant }) => !except.includes(invariant.code))
+  const verdicts = (checker: TraceChecker, except: readonly string[] = []) =>
+    checker.finish().filter(({ invariant }) => !except.includes(invariant.code))
       .map(({ invariant, verdict, checks, violations, found }) => [
         invariant.code,
         verdict,
@@ -183,8 +183,8 @@ describe("what is forgotten", () => {
 
   it("makes no difference to any verdict, mistakes included (property)", () => {
     fc.assert(
-      fc.property(fc.nat(), fc.constantFrom(0, 40, 400), blindness, (seed, mistakes, blind) => {
-        const options = { seed, length: 1200, mistakes, blind };
+      fc.property(fc.nat(), fc.constantFrom(0, 40, 400), blindness, (seed, wrongEvery, blind) => {
+        const options = { seed, length: 1200, wrongEvery, blind };
         assertEquals(verdicts(judged(options, 1)), verdicts(judged(options, Infinity)));
       }),
       { seed: 2017, numRuns: 60 },
@@ -194,8 +194,8 @@ describe("what is forgotten", () => {
   it("makes no difference after a lost disk, but to the chain of that copy (property)", () => {
     const ofChains = ["L2", "P1"];
     // Of several records that are gone, it names one that it has not forgotten.
-    const unnamed = (judging: TraceChecker) =>
-      verdicts(judging, ofChains).map((row) => row.slice(0, 5));
+    const unnamed = (checker: TraceChecker) =>
+      verdicts(checker, ofChains).map((row) => row.slice(0, 5));
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const options = { seed, length: 1200, losses: 300 };
@@ -207,20 +207,20 @@ describe("what is forgotten", () => {
   });
 
   it("leaves a window that does not grow in 100,000 events", () => {
-    const judging = new TraceChecker(invariants, new View(undefined, { every: 256 }));
+    const checker = new TraceChecker(invariants, new View(undefined, { every: 256 }));
     const peaks: number[][] = [];
     let line = 0;
     for (const event of randomTrace({ seed: 1, length: 100_000 })) {
-      judging.take(event, ++line);
+      checker.take(event, ++line);
       if (line % 100 > 0) continue;
       const tenth = Math.min(9, Math.floor(line / 10_000));
-      const now = sizes(judging.view);
+      const now = sizes(checker.view);
       peaks[tenth] = now.map((size, i) => Math.max(size, peaks[tenth]?.[i] ?? 0));
     }
     const [early, late] = [Math.max(...peaks[0]!), Math.max(...peaks.slice(1).flat())];
     assertLess(late, 2 * early);
     assertLess(late, 800);
-    assertEquals(judging.violations, []);
+    assertEquals(checker.violations, []);
   });
 
   it("is every commit record that nobody asked about", () => {

@@ -11,7 +11,7 @@ export interface RefutedClaim {
   /** Its name: the claim in a few words, with hyphens. */
   readonly id: string;
   /** The claim, in one sentence: it is false. */
-  readonly says: string;
+  readonly summary: string;
   /** Who says so, or what suggests it. */
   readonly claimedBy: string;
   /** What is true instead, with its source. */
@@ -29,7 +29,7 @@ export interface Witness {
   /** Its name: the situation in a few words, with hyphens. */
   readonly id: string;
   /** The situation, in one sentence. */
-  readonly says: string;
+  readonly summary: string;
   /** The scopes in which it must be seen. */
   readonly scopes: readonly string[];
   /** The kind of event at which it comes about. */

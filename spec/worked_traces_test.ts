@@ -19,13 +19,13 @@ import type { View } from "./view.ts";
 function judged(text: string, upto?: string): TraceChecker {
   const lines = text.split("\n");
   const end = upto === undefined ? lines.length : lines.findIndex((line) => line.startsWith(upto));
-  const judging = new TraceChecker(invariants);
+  const checker = new TraceChecker(invariants);
   parse(lines.slice(0, end).map((line) => `${line}\n`).join(""))
-    .forEach((event, at) => judging.take(event, at));
-  return judging;
+    .forEach((event, at) => checker.take(event, at));
+  return checker;
 }
 
-/** The claims that a trace breaks, the first one first. */
+/** The invariants that a trace breaks, the first one first. */
 function broken(text: string): string[] {
   return judged(text).violations.map(({ invariant }) => invariant.code);
 }

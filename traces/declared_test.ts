@@ -129,7 +129,7 @@ Deno.test("a page of two groups is refused: names of pages are of the volume", (
   follow(lines(write(1, "p0", "7", " volume=v1"), write(2, "p1", "7", " volume=v2")));
 });
 
-Deno.test("a group that is written to before it is added is left to a claim, where growth is told", () => {
+Deno.test("a group that is written to before it is added is left to an invariant, where growth is told", () => {
   const grows = (...body: readonly string[]) =>
     [HEADER[0], `${HEADER[1]},geometry-epoch`, GROUP, ...body, ""].join("\n");
   const write = "write lsn=1 pg=p1 prev=0";

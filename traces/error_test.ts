@@ -242,7 +242,7 @@ const REFUSED: readonly (readonly [why: string, lines: readonly string[], says: 
   [
     "a kind that `declares` does not name",
     [TRACE, DECLARES, "vdl lsn=1", " vcl lsn=1"],
-    "4:2 Expected a kind of the `declares` line; add vcl to it, or claims about it are not judged",
+    "4:2 Expected a kind of the `declares` line; add vcl to it, or invariants about it are not judged",
   ],
   [
     "an event after events and the end",

@@ -90,15 +90,15 @@ export interface Field {
   /** The words it is one of, where the type is `oneOf`. */
   readonly words: readonly string[];
   /** Its meaning. */
-  readonly says: string;
+  readonly summary: string;
 }
 
-function field(name: string, [holds, says]: Cell): Field {
+function field(name: string, [holds, summary]: Cell): Field {
   if (typeof holds !== "string") {
-    return { name, type: "oneOf", optional: false, words: holds, says };
+    return { name, type: "oneOf", optional: false, words: holds, summary };
   }
   const type = holds.replace("?", "") as ValueType;
-  return { name, type, optional: holds.endsWith("?") || type === "flag", words: [], says };
+  return { name, type, optional: holds.endsWith("?") || type === "flag", words: [], summary };
 }
 
 const fieldsOf = (row: Row) => Object.entries(row).map(([name, cell]) => field(name, cell));

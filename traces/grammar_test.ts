@@ -45,10 +45,10 @@ function ruleOf(kind: string): string {
   return `${kind.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())}Event`;
 }
 
-type Form = Omit<Field, "says">;
+type Form = Omit<Field, "summary">;
 
 const withoutMeaning = (fields: readonly Field[]): Form[] =>
-  fields.map(({ says: _, ...form }) => form);
+  fields.map(({ summary: _, ...form }) => form);
 
 /** The fields that a sequence of field rules stands for. */
 function fieldsIn(sequence: ohm.PExpr): Form[] {

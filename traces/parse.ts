@@ -147,7 +147,7 @@ class Order {
     if (this.#at === "end" || this.#declared.has(event.kind) || !isKind(event.kind)) {
       return undefined;
     }
-    const hint = `add ${event.kind} to it, or claims about it are not judged`;
+    const hint = `add ${event.kind} to it, or invariants about it are not judged`;
     return { ...here, expected: "a kind of the `declares` line", hint };
   }
 

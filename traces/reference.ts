@@ -57,8 +57,8 @@ const TYPES: Readonly<Record<Exclude<FieldType, "oneOf">, Schema>> = {
 
 const VENDOR_FIELDS = { [VENDOR_NAME.source]: { type: "string" } };
 
-function property({ name, type, words, says }: Field): [string, Schema] {
-  return [name, { ...(type === "oneOf" ? { enum: words } : ref(type)), description: says }];
+function property({ name, type, words, summary }: Field): [string, Schema] {
+  return [name, { ...(type === "oneOf" ? { enum: words } : ref(type)), description: summary }];
 }
 
 function eventSchema(kind: Schema, description: string, fields: readonly Field[]): Schema {

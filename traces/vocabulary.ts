@@ -98,7 +98,10 @@ export type ValueType =
   | "flag";
 
 /** A field: its type, with `?` if it is optional, or the words that it is one of; its meaning. */
-export type Cell = readonly [holds: ValueType | `${ValueType}?` | readonly string[], says: string];
+export type Cell = readonly [
+  holds: ValueType | `${ValueType}?` | readonly string[],
+  summary: string,
+];
 
 /** The fields of an event, in the order in which a line has them. */
 export type Row = Readonly<Record<string, Cell>>;
@@ -509,7 +512,7 @@ export const EVENTS = {
     snapshot: ["name?", "The snapshot that it was restored from."],
   }],
   end: ["The last line, if the recorder knows that no message is in flight any more.", {}],
-} as const satisfies Readonly<Record<string, readonly [says: string, fields: Row]>>;
+} as const satisfies Readonly<Record<string, readonly [summary: string, fields: Row]>>;
 
 /** The fields that every event may end with, before those of a vendor. */
 export const TAIL_FIELDS = {

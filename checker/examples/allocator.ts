@@ -15,8 +15,8 @@ interface Needs {
 const client = variables({ wanted: [], held: [] });
 
 /** What a client wants and holds. */
-export function needsOf(world: GlobalState, client: string): Needs {
-  return world.state(client).context;
+export function needsOf(state: GlobalState, client: string): Needs {
+  return state.local(client).context;
 }
 
 /** Only what a client holds: who asks for no more need not be asked again when its wishes change. */
@@ -39,16 +39,16 @@ const get = (self: string, { wanted, held }: Needs, some: readonly string[]) =>
 export function allocator(clientCount: number, resourceCount: number): System {
   const clients = numberedNames("client", clientCount);
   const sets = subsets(numberedNames("r", resourceCount)).slice(1);
-  const isFree = (world: GlobalState, resource: string) =>
-    clients.every((name) => !world.part(name, heldOf).includes(resource));
+  const isFree = (state: GlobalState, resource: string) =>
+    clients.every((name) => !state.part(name, heldOf).includes(resource));
   const movesOf = (self: string, some: readonly string[]): Move[] => {
     const move = (
       what: string,
-      plan: (needs: Needs, world: GlobalState) => object | false,
+      plan: (needs: Needs, state: GlobalState) => object | false,
     ): Move => ({
       name: [self, what, ...some].join("."),
-      plan(world) {
-        const after = plan(needsOf(world, self), world);
+      plan(state) {
+        const after = plan(needsOf(state, self), state);
         return after === false ? undefined : [set(self, after)];
       },
     });
@@ -60,9 +60,9 @@ export function allocator(clientCount: number, resourceCount: number): System {
       ),
       {
         name: [self, "gets", ...some].join("."),
-        plan(world) {
-          const needs = needsOf(world, self);
-          const mayGet = includesAll(needs.wanted, some) && some.every((one) => isFree(world, one));
+        plan(state) {
+          const needs = needsOf(state, self);
+          const mayGet = includesAll(needs.wanted, some) && some.every((one) => isFree(state, one));
           return mayGet ? [get(self, needs, some)] : undefined;
         },
       },
@@ -89,24 +89,24 @@ export function allocator(clientCount: number, resourceCount: number): System {
 export function schedulingAllocator(clientCount: number, resourceCount: number): System {
   const clients = numberedNames("client", clientCount);
   const sets = subsets(numberedNames("resource", resourceCount)).slice(1);
-  const lineIn = (world: GlobalState): string[] => world.state("schedule").context.line;
+  const lineIn = (state: GlobalState): string[] => state.local("schedule").context.line;
   const movesOf = (self: string, some: readonly string[]): Move[] => [
     {
       name: [self, "requests", ...some].join("."),
-      plan(world) {
-        const { wanted, held } = needsOf(world, self);
+      plan(state) {
+        const { wanted, held } = needsOf(state, self);
         return wanted.length + held.length === 0 ? [set(self, { wanted: some })] : undefined;
       },
     },
     {
       name: [self, "obtains", ...some].join("."),
-      plan(world) {
-        const [needs, line] = [needsOf(world, self), lineIn(world)];
+      plan(state) {
+        const [needs, line] = [needsOf(state, self), lineIn(state)];
         if (!line.includes(self) || !includesAll(needs.wanted, some)) return undefined;
         const before = line.slice(0, line.indexOf(self));
         const isTaken = (resource: string) =>
-          clients.some((name) => needsOf(world, name).held.includes(resource)) ||
-          before.some((name) => needsOf(world, name).wanted.includes(resource));
+          clients.some((name) => needsOf(state, name).held.includes(resource)) ||
+          before.some((name) => needsOf(state, name).wanted.includes(resource));
         if (some.some(isTaken)) return undefined;
         const isAll = needs.wanted.length === some.length;
         const dropped = set("schedule", { line: without(line, [self]) });
@@ -115,8 +115,8 @@ export function schedulingAllocator(clientCount: number, resourceCount: number):
     },
     {
       name: [self, "gives.back", ...some].join("."),
-      plan(world) {
-        const { held } = needsOf(world, self);
+      plan(state) {
+        const { held } = needsOf(state, self);
         return includesAll(held, some) ? [set(self, { held: without(held, some) })] : undefined;
       },
     },
@@ -124,10 +124,10 @@ export function schedulingAllocator(clientCount: number, resourceCount: number):
   /** All who wait and are not in the line yet are lined up, in some order. */
   const lineUp = (order: readonly string[]): Move => ({
     name: ["lines.up", ...order].join("."),
-    plan(world) {
-      const line = lineIn(world);
+    plan(state) {
+      const line = lineIn(state);
       const due = clients.filter((name) =>
-        needsOf(world, name).wanted.length > 0 && !line.includes(name)
+        needsOf(state, name).wanted.length > 0 && !line.includes(name)
       );
       if (due.length !== order.length || !includesAll(due, order)) return undefined;
       return [set("schedule", { line: [...line, ...order] })];

@@ -11,8 +11,8 @@ const CAPACITIES = { small: 3, big: 5 } as const;
 type Jug = keyof typeof CAPACITIES;
 
 /** How much is in a jug. */
-export function litresIn(world: GlobalState, jug: Jug): number {
-  return world.state(jug).context.litres;
+export function litresIn(state: GlobalState, jug: Jug): number {
+  return state.local(jug).context.litres;
 }
 
 const fill = (jug: Jug): Move => ({
@@ -27,8 +27,8 @@ const empty = (jug: Jug): Move => ({
 
 const pour = (from: Jug, to: Jug): Move => ({
   name: `pour.${from}.into.${to}`,
-  plan(world) {
-    const litres = Math.min(litresIn(world, from), CAPACITIES[to] - litresIn(world, to));
+  plan(state) {
+    const litres = Math.min(litresIn(state, from), CAPACITIES[to] - litresIn(state, to));
     return [add(from, { litres: -litres }), add(to, { litres })];
   },
 });

@@ -100,17 +100,17 @@ function movesOfHander(name: string, self: number, count: number): Move[] {
   const [right, left] = [self % count + 1, (self + count - 2) % count + 1];
   const neighbours = { [`fork${self}`]: left, [`fork${right}`]: right };
   const forks = Object.keys(neighbours);
-  const forkIn = (world: GlobalState, fork: string): Fork => world.state(fork).context;
+  const forkIn = (state: GlobalState, fork: string): Fork => state.local(fork).context;
   const move = (what: string, plan: Move["plan"]): Move => ({
     name: `${name}.${what}s`,
-    plan: (world) => world.state(name).context.does === what ? plan(world) : undefined,
+    plan: (state) => state.local(name).context.does === what ? plan(state) : undefined,
   });
   return [
-    move("look", (world) => {
-      const own = forks.filter((fork) => forkIn(world, fork).holder === self);
-      const dirty = own.find((fork) => !forkIn(world, fork).isClean);
+    move("look", (state) => {
+      const own = forks.filter((fork) => forkIn(state, fork).holder === self);
+      const dirty = own.find((fork) => !forkIn(state, fork).isClean);
       const mayEat = own.length === 2 && dirty === undefined;
-      const does = !world.state(name).context.isHungry ? "think" : mayEat ? "eat" : "look";
+      const does = !state.local(name).context.isHungry ? "think" : mayEat ? "eat" : "look";
       const handOn = dirty ? [set(dirty, { holder: neighbours[dirty], isClean: true })] : [];
       return [set(name, { does }), ...handOn];
     }),

@@ -97,8 +97,8 @@ const put = (from: string, to: string, message: Event): Delivery => ({
 });
 
 /** How many processes are in the critical section. */
-export function insiders(world: GlobalState, count: number): number {
-  return numberedNames("process", count).filter((name) => world.state(name).context.isInside)
+export function insiders(state: GlobalState, count: number): number {
+  return numberedNames("process", count).filter((name) => state.local(name).context.isInside)
     .length;
 }
 
@@ -108,7 +108,7 @@ export function lamportMutex(count: number, latest: number): System {
   const peers = (self: string) => all.filter((other) => other !== self);
   const pairs = all.flatMap((from) => peers(from).map((to) => [from, to] as const));
   const own = (to: string, type: string): Delivery => ({ to, event: { type } });
-  const processIn = (world: GlobalState, name: string): Process => world.state(name).context;
+  const processIn = (state: GlobalState, name: string): Process => state.local(name).context;
   return {
     name: `Lamport's mutual exclusion of ${count}, clocks to ${latest}`,
     actors: {
@@ -119,8 +119,8 @@ export function lamportMutex(count: number, latest: number): System {
       ...all.flatMap((self): Move[] => [
         {
           name: `${self}.asks`,
-          plan(world) {
-            const message = { type: "request", clock: processIn(world, self).clock };
+          plan(state) {
+            const message = { type: "request", clock: processIn(state, self).clock };
             return [own(self, "ask"), ...peers(self).map((to) => put(self, to, message))];
           },
         },
@@ -141,8 +141,8 @@ export function lamportMutex(count: number, latest: number): System {
 function receives(from: string, to: string): Move {
   return {
     name: `${to}.hears.${from}`,
-    plan(world) {
-      const message = firstOf(world, from, to);
+    plan(state) {
+      const message = firstOf(state, from, to);
       if (message === undefined) return undefined;
       const heard = [
         { to: channelOf(from, to), event: { type: "shift" } },
@@ -158,9 +158,9 @@ function receives(from: string, to: string): Move {
 function overruns(from: string, to: string, latest: number): Move {
   return {
     name: `${to}.hears.${from}.too.late`,
-    plan(world) {
-      const message = firstOf(world, from, to);
-      const { clock }: Process = world.state(to).context;
+    plan(state) {
+      const message = firstOf(state, from, to);
+      const { clock }: Process = state.local(to).context;
       if (message?.type !== "request") return undefined;
       if (Math.max(clock, Number(message["clock"])) < latest) return undefined;
       return [{ to: channelOf(from, to), event: { type: "peek" } }];
@@ -168,7 +168,7 @@ function overruns(from: string, to: string, latest: number): Move {
   };
 }
 
-function firstOf(world: GlobalState, from: string, to: string): Event | undefined {
-  const { queue }: Channel = world.state(channelOf(from, to)).context;
+function firstOf(state: GlobalState, from: string, to: string): Event | undefined {
+  const { queue }: Channel = state.local(channelOf(from, to)).context;
   return queue[0];
 }

@@ -26,10 +26,10 @@ const thread: AnyStateMachine = setup({
 });
 
 /** True when the number counts the threads that are finished. */
-export function isExact(world: GlobalState, count: number): boolean {
+export function isExact(state: GlobalState, count: number): boolean {
   const threads = numberedNames("thread", count);
-  const finished = threads.filter((name) => world.state(name).matches("finished"));
-  return world.state("shared").context.number === finished.length;
+  const finished = threads.filter((name) => state.local(name).matches("finished"));
+  return state.local("shared").context.number === finished.length;
 }
 
 /**
@@ -38,20 +38,20 @@ export function isExact(world: GlobalState, count: number): boolean {
  */
 export function increment(count: number): System {
   const threads = numberedNames("thread", count);
-  const numberIn = (world: GlobalState): number => world.state("shared").context.number;
+  const numberIn = (state: GlobalState): number => state.local("shared").context.number;
   return {
     name: `increment by ${count} threads`,
     actors: { ...eachOf(threads, thread), shared: variables({ number: 0 }) },
     moves: threads.flatMap((self): Move[] => [
       {
         name: `${self}.reads`,
-        plan: (world) => [{ to: self, event: { type: "read", number: numberIn(world) } }],
+        plan: (state) => [{ to: self, event: { type: "read", number: numberIn(state) } }],
       },
       {
         name: `${self}.writes`,
-        plan: (world) => [
+        plan: (state) => [
           { to: self, event: { type: "write" } },
-          set("shared", { number: world.state(self).context.seen + 1 }),
+          set("shared", { number: state.local(self).context.seen + 1 }),
         ],
       },
     ]),
@@ -122,13 +122,13 @@ const petersonProcess: AnyStateMachine = setup({
 });
 
 /** True when a process is in its critical section, or about to tell that it is not. */
-export function isInside(world: GlobalState, process: string): boolean {
-  return ["critical", "leaving"].includes(String(world.state(process).value));
+export function isInside(state: GlobalState, process: string): boolean {
+  return ["critical", "leaving"].includes(String(state.local(process).value));
 }
 
-function mayEnter(world: GlobalState, self: string, other: string): boolean {
-  const isSilent = ["elsewhere", "asking"].includes(String(world.state(other).value));
-  return isSilent || world.state("turn").context.of === self;
+function mayEnter(state: GlobalState, self: string, other: string): boolean {
+  const isSilent = ["elsewhere", "asking"].includes(String(state.local(other).value));
+  return isSilent || state.local("turn").context.of === self;
 }
 
 function movesOfProcess(self: string, other: string, isPolite: boolean): Move[] {
@@ -142,7 +142,7 @@ function movesOfProcess(self: string, other: string, isPolite: boolean): Move[] 
     },
     {
       name: `${self}.enters`,
-      plan: (world) => !isPolite || mayEnter(world, self, other) ? [own("enter")] : undefined,
+      plan: (state) => !isPolite || mayEnter(state, self, other) ? [own("enter")] : undefined,
     },
     { name: `${self}.leaves`, plan: () => [own("leave")] },
     { name: `${self}.retracts`, plan: () => [own("retract")] },
@@ -179,7 +179,7 @@ const oneIsHighOrIn: Sight = (isOne) => isOne(isHighOrIn);
 const allAreOutOrLow: Sight = (isOne) => !isOne((place) => !isOutOrLow(place));
 const noneEnters: Sight = (isOne) => !isOne((place) => between(place, 2, 3));
 const always: Sight = () => true;
-const not = (sight: Sight): Sight => (isOne) => !sight(isOne);
+const not = (observation: Sight): Sight => (isOne) => !observation(isOne);
 
 /** From one place to another, where the others look so. */
 const STEPS: readonly (readonly [from: number, to: number, where: Sight])[] = [
@@ -226,8 +226,8 @@ const contender: AnyStateMachine = setup({
   })),
 });
 
-const placeOf = (world: GlobalState, name: string): number =>
-  Number(String(world.state(name).value).slice(2));
+const placeOf = (state: GlobalState, name: string): number =>
+  Number(String(state.local(name).value).slice(2));
 
 /**
  * Mutual exclusion of processes that are all alike and toss coins where they collide; here a coin falls
@@ -236,16 +236,16 @@ const placeOf = (world: GlobalState, name: string): number =>
  */
 export function pnueliZuck(count: number): System {
   const all = numberedNames("process", count);
-  const others = (world: GlobalState, self: string): IsOneOther => (at) =>
-    all.some((name) => name !== self && at(placeOf(world, name)));
+  const others = (state: GlobalState, self: string): IsOneOther => (at) =>
+    all.some((name) => name !== self && at(placeOf(state, name)));
   return {
     name: `mutual exclusion of ${count} coin tossers`,
     actors: eachOf(all, contender),
     moves: all.flatMap((self) =>
       STEPS.map(([from, to, where]): Move => ({
         name: `${self}.goes.from.${from}.to.${to}`,
-        plan(world) {
-          if (placeOf(world, self) !== from || !where(others(world, self))) return undefined;
+        plan(state) {
+          if (placeOf(state, self) !== from || !where(others(state, self))) return undefined;
           return [{ to: self, event: { type: `goTo${to}` } }];
         },
       }))
@@ -255,6 +255,6 @@ export function pnueliZuck(count: number): System {
 }
 
 /** True when at most one process is in its critical section, or on the way out of it. */
-export function isExclusive(world: GlobalState, count: number): boolean {
-  return numberedNames("process", count).filter((name) => placeOf(world, name) >= 10).length <= 1;
+export function isExclusive(state: GlobalState, count: number): boolean {
+  return numberedNames("process", count).filter((name) => placeOf(state, name) >= 10).length <= 1;
 }

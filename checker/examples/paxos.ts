@@ -15,7 +15,7 @@ interface Acceptor {
   readonly votes: Readonly<Record<number, string>>;
 }
 
-const acceptorIn = (world: GlobalState, name: string): Acceptor => world.state(name).context;
+const acceptorIn = (state: GlobalState, name: string): Acceptor => state.local(name).context;
 
 const [ACCEPTORS, VALUES, BALLOTS] = [
   numberedNames("acceptor", 3),
@@ -25,8 +25,8 @@ const [ACCEPTORS, VALUES, BALLOTS] = [
 const MAJORITIES = ACCEPTORS.map((out) => ACCEPTORS.filter((name) => name !== out));
 
 /** True when no two values have a majority, in whatever ballots. */
-export function isAgreed(world: GlobalState): boolean {
-  const votes = ACCEPTORS.map((name) => acceptorIn(world, name).votes);
+export function isAgreed(state: GlobalState): boolean {
+  const votes = ACCEPTORS.map((name) => acceptorIn(state, name).votes);
   const isChosen = (value: string) =>
     BALLOTS.some((ballot) => votes.filter((cast) => cast[ballot] === value).length >= 2);
   return VALUES.filter(isChosen).length <= 1;
@@ -48,8 +48,8 @@ export function voting(): System {
       BALLOTS.flatMap((ballot): Move[] => [
         {
           name: `${self}.joins.${ballot}`,
-          plan: (world) =>
-            ballot > acceptorIn(world, self).ballot ? [set(self, { ballot })] : undefined,
+          plan: (state) =>
+            ballot > acceptorIn(state, self).ballot ? [set(self, { ballot })] : undefined,
         },
         ...VALUES.flatMap((value) =>
           MAJORITIES.flatMap((majority) =>
@@ -84,12 +84,12 @@ function vote(
   const between = BALLOTS.filter((b) => b > (witness?.ballot ?? -1) && b < ballot);
   return {
     name: [self, "votes.for", value, "in", ballot, "safe.by", ...majority, ...since].join("."),
-    plan(world) {
-      const votesOf = (name: string) => acceptorIn(world, name).votes;
-      const own = acceptorIn(world, self);
+    plan(state) {
+      const votesOf = (name: string) => acceptorIn(state, name).votes;
+      const own = acceptorIn(state, self);
       const isSafe = ballot >= own.ballot && !(ballot in own.votes) &&
         ACCEPTORS.every((name) => (votesOf(name)[ballot] ?? value) === value) &&
-        majority.every((name) => acceptorIn(world, name).ballot >= ballot) &&
+        majority.every((name) => acceptorIn(state, name).ballot >= ballot) &&
         (witness === undefined || votesOf(witness.name)[witness.ballot] === value) &&
         majority.every((name) => between.every((b) => !(b in votesOf(name))));
       return isSafe ? [set(self, { ballot, votes: { ...own.votes, [ballot]: value } })] : undefined;

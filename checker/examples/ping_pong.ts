@@ -19,7 +19,7 @@ const next = (to: string, type: string, step: number) => ({ context }: { context
 
 const player = (
   hears: string,
-  says: ReturnType<typeof next>,
+  message: ReturnType<typeof next>,
   top: number,
   serves: boolean,
 ): AnyStateMachine =>
@@ -35,8 +35,8 @@ const player = (
   }).createMachine({
     id: `hears ${hears}`,
     context: { count: 0 },
-    entry: serves ? { type: "send", params: says } : [],
-    on: { [hears]: { guard: "isNext", actions: ["count", { type: "send", params: says }] } },
+    entry: serves ? { type: "send", params: message } : [],
+    on: { [hears]: { guard: "isNext", actions: ["count", { type: "send", params: message }] } },
   });
 
 /** Nobody counts beyond `top`. */
@@ -64,13 +64,13 @@ const lossyPlayer = (hears: Ball, top: number): AnyStateMachine =>
     on: { [hears]: { guard: "isNext", actions: "count" } },
   });
 
-const isCarried = (world: GlobalState, message: string): boolean =>
-  world.state(message).context.isCarried;
+const isCarried = (state: GlobalState, message: string): boolean =>
+  state.local(message).context.isCarried;
 
 const deliver = (to: string, ball: Ball, n: number, answer: string): Move => ({
   name: `${to}.hears.${ball}.${n}`,
-  plan: (world) =>
-    isCarried(world, `${ball}.${n}`)
+  plan: (state) =>
+    isCarried(state, `${ball}.${n}`)
       ? [{ to, event: { type: ball, n } }, set(answer, { isCarried: true })]
       : undefined,
 });
@@ -78,7 +78,7 @@ const deliver = (to: string, ball: Ball, n: number, answer: string): Move => ({
 const lose = (message: string): Move => ({
   name: `network.loses.${message}`,
   fault: true,
-  plan: (world) => isCarried(world, message) ? [set(message, { isCarried: false })] : undefined,
+  plan: (state) => isCarried(state, message) ? [set(message, { isCarried: false })] : undefined,
 });
 
 /**

@@ -110,7 +110,7 @@ describe("Stateright counts the states of a register, finds it linearizable, and
   for (const [system, servers, count, steps] of registers) {
     it(`after ${steps} steps: ${system.name}`, () => {
       const properties = stateProperties({ linearizable: isLinearizable }, {
-        read: (world) => isValueRead(world, servers),
+        read: (state) => isValueRead(state, servers),
       });
       const { states, violation, witnesses } = explore(system, { properties });
       assertEquals([states, violation, witnesses["read"]?.length], [count, undefined, steps]);
@@ -120,7 +120,7 @@ describe("Stateright counts the states of a register, finds it linearizable, and
 
 describe("a published violation is found by the same steps", () => {
   const violations: readonly (readonly [System, StatePredicate, readonly string[]])[] = [
-    [increment(2), (world) => isExact(world, 2), [
+    [increment(2), (state) => isExact(state, 2), [
       "thread1.reads",
       "thread2.reads",
       "thread1.writes",
@@ -142,10 +142,10 @@ describe("a published violation is found by the same steps", () => {
 });
 
 describe("what a protocol is for holds in all states, and not for want of trying", () => {
-  const sound = (isDetected: StatePredicate, count: number): StatePredicate => (world) =>
-    !isDetected(world) || isTerminated(world, count);
-  const hasOne = (name: string, is: (state: LocalState) => boolean): StatePredicate => (world) =>
-    numberedNames(name, 3).some((each) => is(world.state(each)));
+  const sound = (isDetected: StatePredicate, count: number): StatePredicate => (state) =>
+    !isDetected(state) || isTerminated(state, count);
+  const hasOne = (name: string, is: (state: LocalState) => boolean): StatePredicate => (state) =>
+    numberedNames(name, 3).some((each) => is(state.local(each)));
   const cases: readonly (readonly [System, StatePredicate, StatePredicate, number])[] = [
     [ewd840(4), sound(isDetectedByEwd840, 4), isDetectedByEwd840, 5],
     [ewd998(2), sound(isDetectedByEwd998, 2), isDetectedByEwd998, 5],

@@ -48,8 +48,8 @@ function verdictsOf(
   });
 }
 
-const is = (actor: string, state: string | object): StatePredicate => (world) =>
-  world.state(actor).matches(state);
+const is = (actor: string, state: string | object): StatePredicate => (globalState) =>
+  globalState.local(actor).matches(state);
 
 // TLC's verdicts. Source: Merz, "The specification language TLA+", 2008, sections 2.3 and 6.
 const clients = numberedNames("client", 3);
@@ -60,8 +60,8 @@ const obtains = clients.flatMap((client) =>
   numberedNames("r", 2).map((resource) =>
     leadsTo(
       `${client} obtains ${resource}`,
-      (world) => needsOf(world, client).wanted.includes(resource),
-      (world) => needsOf(world, client).held.includes(resource),
+      (state) => needsOf(state, client).wanted.includes(resource),
+      (state) => needsOf(state, client).held.includes(resource),
     )
   )
 );
@@ -86,8 +86,8 @@ verdictsOf("an allocator gives each client what it wants", allocator(3, 2), obta
   ],
 ]);
 const isSatisfied = clients.flatMap((client) => {
-  const wantsNothing: StatePredicate = (world) => needsOf(world, client).wanted.length === 0;
-  const holdsNothing: StatePredicate = (world) => needsOf(world, client).held.length === 0;
+  const wantsNothing: StatePredicate = (state) => needsOf(state, client).wanted.length === 0;
+  const holdsNothing: StatePredicate = (state) => needsOf(state, client).held.length === 0;
   return [
     leadsTo(`${client} returns`, wantsNothing, holdsNothing),
     alwaysEventually(`${client} is satisfied`, wantsNothing),
@@ -146,9 +146,9 @@ verdictsOf("a token ring serves every station", tokenRing(3), getsIn, [
   ]],
 ]);
 
-const areDone: StatePredicate = (world) =>
-  numberedNames("rm", 3).every((rm) => is(rm, "committed")(world) || is(rm, "aborted")(world));
-const isDecided: StatePredicate = (world) => !is("tm", "collecting")(world);
+const areDone: StatePredicate = (state) =>
+  numberedNames("rm", 3).every((rm) => is(rm, "committed")(state) || is(rm, "aborted")(state));
+const isDecided: StatePredicate = (state) => !is("tm", "collecting")(state);
 // A message may arrive again for ever: that changes nothing, so it takes no action.
 const arrive = [weakEach("rm*.commit"), weakEach("rm*.abort")];
 const ends = [leadsTo("a decision is carried out", isDecided, areDone)];

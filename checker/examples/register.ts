@@ -54,8 +54,8 @@ const ROOM = 2;
 function deliver(from: string, to: string, kind: string, index: number): Move {
   return {
     name: `${from}.${kind}.to.${to}${index === 0 ? "" : `.${index + 1}`}`,
-    plan(world) {
-      const { outbox }: Sender = world.state(from).context;
+    plan(state) {
+      const { outbox }: Sender = state.local(from).context;
       const keys = Object.keys(outbox).filter((key) => {
         const { mail } = outbox[key]!;
         return mail.to === to && mail.event.type === kind;
@@ -126,8 +126,8 @@ function toHistory(client: string, { type, value = null }: Event): Delivery[] {
 export const UNWRITTEN = "";
 
 /** True when the operations can be put in one order that their clients could have seen. */
-export function isLinearizable(world: GlobalState): boolean {
-  const { ended, begun }: Operations = world.state("history").context;
+export function isLinearizable(state: GlobalState): boolean {
+  const { ended, begun }: Operations = state.local("history").context;
   const clients = [...new Set([...Object.keys(ended), ...Object.keys(begun)])];
   const endedOf = (client: string) => ended[client] ?? [];
   const canGoOn = (taken: Readonly<Record<string, number>>, held: string): boolean => {
@@ -146,9 +146,9 @@ export function isLinearizable(world: GlobalState): boolean {
 }
 
 /** True when a client is about to be told of a value that was put. */
-export function isValueRead(world: GlobalState, servers: number): boolean {
+export function isValueRead(state: GlobalState, servers: number): boolean {
   return serverNames(servers).some((name) => {
-    const { outbox }: Sender = world.state(name).context;
+    const { outbox }: Sender = state.local(name).context;
     return Object.values(outbox).some(({ mail: { event } }) =>
       event.type === "getOk" && event["value"] !== UNWRITTEN
     );

@@ -38,13 +38,13 @@ function movesOf(self: string, next: string): Move[] {
     { name: `${self}.wants`, plan: () => [own("want")] },
     {
       name: `${self}.enters`,
-      plan: (world) => world.state(self).matches(HOLDS) ? [own("enter")] : undefined,
+      plan: (state) => state.local(self).matches(HOLDS) ? [own("enter")] : undefined,
     },
     { name: `${self}.leaves`, plan: () => [own("leave")] },
     {
       name: `${self}.passes`,
-      plan: (world) =>
-        world.state(self).matches({ work: "idle" })
+      plan: (state) =>
+        state.local(self).matches({ work: "idle" })
           ? [own("give"), { to: next, event: { type: "take" } }]
           : undefined,
     },
@@ -63,8 +63,8 @@ export function tokenRing(size: number): System {
     moves: [
       ...stations.map((to): Move => ({
         name: `${to}.starts`,
-        plan: (world) =>
-          stations.some((name) => world.state(name).matches(HOLDS))
+        plan: (state) =>
+          stations.some((name) => state.local(name).matches(HOLDS))
             ? undefined
             : [{ to, event: { type: "take" } }],
       })),
@@ -88,13 +88,13 @@ interface Node {
  */
 export function changRoberts(count: number): System {
   const nodes = numberedNames("node", count);
-  const nodeIn = (world: GlobalState, name: string): Node => world.state(name).context;
-  const send = (world: GlobalState, to: string, number: number) =>
-    set(to, { inbox: { ...nodeIn(world, to).inbox, [number]: true } });
+  const nodeIn = (state: GlobalState, name: string): Node => state.local(name).context;
+  const send = (state: GlobalState, to: string, number: number) =>
+    set(to, { inbox: { ...nodeIn(state, to).inbox, [number]: true } });
   const begin = (areInitiators: readonly boolean[]): Move => ({
     name: ["begins.with", ...nodes.filter((_, index) => areInitiators[index])].join("."),
-    plan: (world) =>
-      nodeIn(world, nodes[0]!).state === undefined
+    plan: (state) =>
+      nodeIn(state, nodes[0]!).state === undefined
         ? nodes.map((to, index) =>
           set(to, { isInitiator: areInitiators[index], state: "waiting", inbox: {} })
         )
@@ -105,23 +105,23 @@ export function changRoberts(count: number): System {
     return [
       {
         name: `${self}.starts`,
-        plan(world) {
-          const { state, isInitiator } = nodeIn(world, self);
+        plan(globalState) {
+          const { state, isInitiator } = nodeIn(globalState, self);
           if (state !== "waiting") return undefined;
           if (!isInitiator) return [set(self, { state: "lost" })];
-          return [set(self, { state: "candidate" }), send(world, next, own)];
+          return [set(self, { state: "candidate" }), send(globalState, next, own)];
         },
       },
       ...nodes.map((_, index): Move => ({
         name: `${self}.takes.${index + 1}`,
-        plan(world) {
+        plan(globalState) {
           const number = index + 1;
-          const { state, inbox = {} } = nodeIn(world, self);
+          const { state, inbox = {} } = nodeIn(globalState, self);
           if (state === "waiting" || !(number in inbox)) return undefined;
           const { [number]: _, ...others } = inbox;
           const isLost = state === "lost" || number < own;
           if (isLost) {
-            return [set(self, { state: "lost", inbox: others }), send(world, next, number)];
+            return [set(self, { state: "lost", inbox: others }), send(globalState, next, number)];
           }
           return [set(self, { state: number === own ? "won" : state, inbox: others })];
         },

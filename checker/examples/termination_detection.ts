@@ -27,14 +27,14 @@ interface Token {
 }
 
 const nameOf = (n: number): string => `node${n}`;
-const nodeIn = (world: GlobalState, n: number): Node => world.state(nameOf(n)).context;
-const tokenIn = (world: GlobalState): Token => world.state("token").context;
+const nodeIn = (state: GlobalState, n: number): Node => state.local(nameOf(n)).context;
+const tokenIn = (state: GlobalState): Token => state.local("token").context;
 const numbersTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 
 /** True when no node of so many is active, and no message is on its way. */
-export function isTerminated(world: GlobalState, count: number): boolean {
+export function isTerminated(state: GlobalState, count: number): boolean {
   return numbersTo(count).every((n) => {
-    const { isActive, pending = 0 } = nodeIn(world, n);
+    const { isActive, pending = 0 } = nodeIn(state, n);
     return isActive === false && pending === 0;
   });
 }
@@ -46,8 +46,8 @@ function begin(nodes: readonly Partial<Node>[], token: readonly Delivery[], suff
   );
   return {
     name: `begins.${words.join(".")}${suffix}`,
-    plan: (world) =>
-      nodeIn(world, 0).isActive === undefined
+    plan: (state) =>
+      nodeIn(state, 0).isActive === undefined
         ? [...nodes.map((node, n) => set(nameOf(n), node)), ...token]
         : undefined,
   };
@@ -57,7 +57,7 @@ function begin(nodes: readonly Partial<Node>[], token: readonly Delivery[], suff
 function moveOf(n: number, what: string, when: (node: Node) => boolean, ...to: Delivery[]): Move {
   return {
     name: `${nameOf(n)}.${what}`,
-    plan: (world) => when(nodeIn(world, n)) ? to : undefined,
+    plan: (state) => when(nodeIn(state, n)) ? to : undefined,
   };
 }
 
@@ -68,8 +68,8 @@ function moveOf(n: number, what: string, when: (node: Node) => boolean, ...to: D
 export function terminationDetection(count: number): System {
   const all = numbersTo(count);
   const detect = set("observer", { isSure: true });
-  const isDone = (world: GlobalState, n: number) => {
-    const { isActive, pending } = nodeIn(world, n);
+  const isDone = (state: GlobalState, n: number) => {
+    const { isActive, pending } = nodeIn(state, n);
     return isActive === false && pending === 0;
   };
   const idle = all.map(() => ({ isActive: false, pending: 0 }));
@@ -85,12 +85,12 @@ export function terminationDetection(count: number): System {
         moveOf(n, "stops", ({ isActive }) => isActive, set(nameOf(n), { isActive: false })),
         {
           name: `${nameOf(n)}.stops.as.is.seen`,
-          plan(world) {
-            const { isActive, pending } = nodeIn(world, n);
-            if (!isActive || pending > 0 || world.state("observer").context.isSure) {
+          plan(state) {
+            const { isActive, pending } = nodeIn(state, n);
+            if (!isActive || pending > 0 || state.local("observer").context.isSure) {
               return undefined;
             }
-            const areOthersDone = all.every((other) => other === n || isDone(world, other));
+            const areOthersDone = all.every((other) => other === n || isDone(state, other));
             return areOthersDone ? [set(nameOf(n), { isActive: false }), detect] : undefined;
           },
         },
@@ -103,16 +103,16 @@ export function terminationDetection(count: number): System {
         ),
         ...all.map((to): Move => ({
           name: `${nameOf(n)}.sends.to.${nameOf(to)}`,
-          plan(world) {
-            if (!nodeIn(world, n).isActive) return undefined;
+          plan(state) {
+            if (!nodeIn(state, n).isActive) return undefined;
             // TLC generates the state beyond the bound and does not follow it: nothing changes.
-            return [add(nameOf(to), { pending: nodeIn(world, to).pending < 3 ? 1 : 0 })];
+            return [add(nameOf(to), { pending: nodeIn(state, to).pending < 3 ? 1 : 0 })];
           },
         })),
       ]),
       {
         name: "observer.detects",
-        plan: (world) => all.every((n) => isDone(world, n)) ? [detect] : undefined,
+        plan: (state) => all.every((n) => isDone(state, n)) ? [detect] : undefined,
       },
     ],
   };
@@ -162,8 +162,8 @@ function passTokenOfEwd840(n: number, count: number): Move[] {
   };
   return Object.entries(reasons).map(([reason, holds]) => ({
     name: `${nameOf(n)}.passes.${reason}`,
-    plan(world) {
-      const [token, node] = [tokenIn(world), nodeIn(world, n)];
+    plan(state) {
+      const [token, node] = [tokenIn(state), nodeIn(state, n)];
       if (token.at !== n || !holds(node, token)) return undefined;
       const isBlack = n > 0 && (node.isBlack || token.isBlack);
       return [
@@ -175,8 +175,8 @@ function passTokenOfEwd840(n: number, count: number): Move[] {
 }
 
 /** True when node 0 of EWD840 knows that all are inactive. */
-export function isDetectedByEwd840(world: GlobalState): boolean {
-  const [token, node] = [tokenIn(world), nodeIn(world, 0)];
+export function isDetectedByEwd840(state: GlobalState): boolean {
+  const [token, node] = [tokenIn(state), nodeIn(state, 0)];
   return token.at === 0 && !token.isBlack && !node.isBlack && !node.isActive;
 }
 
@@ -245,9 +245,9 @@ function probe(count: number): Move[] {
   };
   return Object.entries(reasons).map(([reason, holds]) => ({
     name: `node0.probes.${reason}`,
-    plan(world) {
-      const token = tokenIn(world);
-      if (token.at !== 0 || !holds(nodeIn(world, 0), token)) return undefined;
+    plan(state) {
+      const token = tokenIn(state);
+      if (token.at !== 0 || !holds(nodeIn(state, 0), token)) return undefined;
       const anew = { at: count - 1, isBlack: false, sum: 0 };
       return [set(nameOf(0), { isBlack: false }), set("token", anew)];
     },
@@ -257,8 +257,8 @@ function probe(count: number): Move[] {
 function passTokenOfEwd998(n: number): Move {
   return {
     name: `${nameOf(n)}.passes.the.token`,
-    plan(world) {
-      const [token, { isActive, isBlack, balance }] = [tokenIn(world), nodeIn(world, n)];
+    plan(state) {
+      const [token, { isActive, isBlack, balance }] = [tokenIn(state), nodeIn(state, n)];
       if (token.at !== n || isActive) return undefined;
       const next = { at: n - 1, isBlack: isBlack || token.isBlack, sum: token.sum + balance };
       return [set(nameOf(n), { isBlack: false }), set("token", next)];
@@ -267,7 +267,7 @@ function passTokenOfEwd998(n: number): Move {
 }
 
 /** True when node 0 of EWD998 knows that all are inactive and nothing is on its way. */
-export function isDetectedByEwd998(world: GlobalState): boolean {
-  const [token, node] = [tokenIn(world), nodeIn(world, 0)];
-  return isDetectedByEwd840(world) && node.pending === 0 && token.sum + node.balance === 0;
+export function isDetectedByEwd998(state: GlobalState): boolean {
+  const [token, node] = [tokenIn(state), nodeIn(state, 0)];
+  return isDetectedByEwd840(state) && node.pending === 0 && token.sum + node.balance === 0;
 }

@@ -122,7 +122,7 @@ function answerQuestion(
   const constraints = fairness.flatMap((each) => constraintsOf(each, moves));
   return {
     states: graph.size,
-    transitions: graph.edges,
+    transitions: graph.transitions,
     complete: graph.complete,
     assumptions: constraints.map(({ name }) => name),
     verdicts: properties.map((property) => {

@@ -24,14 +24,14 @@ import {
   weakEach,
 } from "./temporal_properties.ts";
 
-const count = (counter: string): StatePredicate => (world) =>
-  world.state(counter).context.count === 3;
+const count = (counter: string): StatePredicate => (state) =>
+  state.local(counter).context.count === 3;
 const full = count("counter1");
 const neverTrue: StatePredicate = () => false;
 
 describe("a property is pending in so many states, which form so many components", () => {
   const one = counters(1, 3);
-  const is = (n: number): StatePredicate => (world) => world.state("counter1").context.count === n;
+  const is = (n: number): StatePredicate => (state) => state.local("counter1").context.count === n;
   // One counter to 3 has four states, the last of which is the goal.
   const cases: readonly (readonly [System, LivenessProperty, string, number, number])[] = [
     [one, eventually("full", full), "holds", 3, 3],
@@ -71,8 +71,8 @@ describe("a lasso", () => {
     const ring = tokenRing(2);
     const property = leadsTo(
       "station 1 gets in",
-      (world) => world.state("station1").matches({ work: "waiting" }),
-      (world) => world.state("station1").matches({ work: "critical" }),
+      (state) => state.local("station1").matches({ work: "waiting" }),
+      (state) => state.local("station1").matches({ work: "critical" }),
     );
     const fairness = [weak("station1.enters"), weakEach("station2.*")];
     const { assumptions, verdicts } = checkLiveness(ring, { properties: [property], fairness });
@@ -100,7 +100,7 @@ describe("a lasso", () => {
 
   it("is fair to the delivery of a message that it never sends", () => {
     const { verdicts } = checkLiveness(twoPhaseCommit(1), {
-      properties: [eventually("committed", (world) => world.state("rm1").matches("committed"))],
+      properties: [eventually("committed", (state) => state.local("rm1").matches("committed"))],
       fairness: [weak("rm1.commit"), weak("rm1.abort")],
     });
     assertEquals(verdicts[0]?.lasso, {
@@ -171,7 +171,7 @@ describe("a check of liveness", () => {
   });
 
   it("fails as a property fails, by name", () => {
-    const wrong = eventually("four", (world) => world.state("counter1").context.litres.big === 4);
+    const wrong = eventually("four", (state) => state.local("counter1").context.litres.big === 4);
     assertThrows(
       () => checkLiveness(counters(1, 3), { properties: [wrong] }),
       ModelError,

@@ -172,13 +172,13 @@ export class StronglyConnectedComponents {
 
   #follow(root: number, part: number, onComponent: OnComponent): void {
     const { offsets, targets } = this.#graph;
-    let length = this.#meet(root, 0);
+    let length = this.#visit(root, 0);
     while (length > 0) {
       const at = this.#path[length - 1]!;
       if (this.#next[at]! < offsets[at + 1]!) {
         const to = targets[this.#next[at]!++]!;
         if (this.part[to] !== part) continue;
-        if (this.#met[to] === 0) length = this.#meet(to, length);
+        if (this.#met[to] === 0) length = this.#visit(to, length);
         else this.#reaches(at, this.#met[to]!);
         continue;
       }
@@ -188,7 +188,7 @@ export class StronglyConnectedComponents {
     }
   }
 
-  #meet(state: number, length: number): number {
+  #visit(state: number, length: number): number {
     this.#met[state] = this.#low[state] = ++this.#meetings;
     this.#stack[this.#height++] = state;
     this.#next[state] = this.#graph.offsets[state]!;

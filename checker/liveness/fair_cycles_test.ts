@@ -60,7 +60,7 @@ function answer(target: number | undefined): object {
 
 /** The situation that is true in these states of a table. */
 function inStates(flags: readonly boolean[]): StatePredicate {
-  return (world) => flags[Number(String(world.state("it").value).slice(1))]!;
+  return (state) => flags[Number(String(state.local("it").value).slice(1))]!;
 }
 
 interface PlainStep {

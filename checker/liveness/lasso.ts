@@ -186,16 +186,16 @@ export function checkLasso(
  */
 function whyPropertyHolds(
   { name, from, goal, stays = false }: LivenessProperty,
-  worlds: readonly GlobalState[],
+  states: readonly GlobalState[],
   cycleAt: number,
 ): string | undefined {
-  const owed = worlds.findLastIndex((world, at) => from === "start" ? at === 0 : from(world));
+  const owed = states.findLastIndex((state, at) => from === "start" ? at === 0 : from(state));
   if (owed < 0) return `The goal of "${name}" is never owed`;
   if (stays) {
-    const isKept = worlds.slice(cycleAt).every((world) => goal(world));
+    const isKept = states.slice(cycleAt).every((state) => goal(state));
     return isKept ? `The goal of "${name}" is kept: it is true all along the cycle` : undefined;
   }
-  const met = worlds.findLastIndex((world) => goal(world));
+  const met = states.findLastIndex((state) => goal(state));
   return met < Math.min(owed, cycleAt) ? undefined : `The goal of "${name}" is met: step ${met}`;
 }
 

@@ -15,11 +15,12 @@ import {
 } from "./temporal_properties.ts";
 
 const system = lock(2);
-const is = (thread: string, state: string): StatePredicate => (world) =>
-  world.state(thread).matches(state);
+const is = (thread: string, state: string): StatePredicate => (globalState) =>
+  globalState.local(thread).matches(state);
 const property = alwaysEventually("thread 1 gets the lock", is("thread1", "holding"));
 const free = eventuallyAlways("thread 1 stays out", (at) => !is("thread1", "holding")(at));
-const round = (thread: string) => ["gets", "releases", "resets"].map((deed) => `${thread}.${deed}`);
+const round = (thread: string) =>
+  ["gets", "releases", "resets"].map((action) => `${thread}.${action}`);
 const starved = { stem: [], cycle: round("thread2") };
 
 describe("checkLasso()", () => {
@@ -69,7 +70,7 @@ describe("checkLasso()", () => {
     [
       "a step that changes nothing",
       () => {
-        const empty = eventually("4 litres", (world) => litresIn(world, "big") === 4);
+        const empty = eventually("4 litres", (state) => litresIn(state, "big") === 4);
         return checkLasso(dieHard, empty, [], { stem: ["empty.big"], cycle: [] });
       },
       'Step 1, "empty.big", changes nothing',

@@ -81,7 +81,7 @@ export class ExploredStateGraph implements StateGraph {
   targets = new Int32Array(1 << 12);
   moves = new Int32Array(1 << 12);
   /** Transitions, including those that change nothing: as `explore` counts them. */
-  edges = 0;
+  transitions = 0;
   readonly #model: TransitionSystem;
   readonly #store: StateStore;
   readonly #vector: Int32Array;
@@ -138,7 +138,7 @@ export class ExploredStateGraph implements StateGraph {
     this.#store.read(at, this.#vector);
     for (let move = 0; move < this.#model.moves; move++) {
       if (!this.#model.step(this.#vector, move, after)) continue;
-      this.edges++;
+      this.transitions++;
       const to = this.#store.add(after);
       if (to !== at) this.#addStep(move, to);
     }
@@ -168,7 +168,11 @@ export class ExploredStateGraph implements StateGraph {
   }
 
   #progress(): LivenessProgress {
-    return { states: this.size, frontier: this.size - this.expanded, transitions: this.edges };
+    return {
+      states: this.size,
+      frontier: this.size - this.expanded,
+      transitions: this.transitions,
+    };
   }
 }
 

@@ -107,9 +107,9 @@ class RenamedComparison {
 
   /** The first state must show the same under other names. */
   start(vector: Int32Array, by: VectorRenaming): void {
-    this.#demandSame(
+    this.#assertSame(
       this.#pair(vector, by),
-      (vector, isAsked) => this.#evaluator.start(vector, isAsked),
+      (vector, isChecked) => this.#evaluator.start(vector, isChecked),
       "at the start",
     );
   }
@@ -119,7 +119,7 @@ class RenamedComparison {
     const model = this.#model;
     const after = new Int32Array(vector.length);
     if (!model.step(vector, move, after)) return;
-    const shown = allResultsOf((isAsked) => this.#evaluator.step(move, vector, after, isAsked));
+    const shown = allResultsOf((isChecked) => this.#evaluator.step(move, vector, after, isChecked));
     const pair = this.#pair(vector, by);
     const goal = this.#group.renamed(after, by).join();
     const { name, fault = false } = model.move(move);
@@ -129,8 +129,8 @@ class RenamedComparison {
       const like = model.move(other);
       if ((like.fault ?? false) !== fault) continue;
       if (!model.step(pair.image, other, next) || next.join() !== goal) continue;
-      const found = allResultsOf((isAsked) =>
-        this.#evaluator.step(other, pair.image, next, isAsked)
+      const found = allResultsOf((isChecked) =>
+        this.#evaluator.step(other, pair.image, next, isChecked)
       );
       const difference = firstDifference(this.#evaluator.properties, shown, found);
       if (difference === undefined) return;
@@ -157,8 +157,8 @@ class RenamedComparison {
       throw new SymmetryError(`Move "${name}"`, one!, other!, pair);
     }
     if (isTerminal(steps, pair.image)) {
-      const show: ShowResults = (vector, isAsked) => this.#evaluator.rest(vector, isAsked);
-      this.#demandSame(pair, show, "at rest");
+      const show: ShowResults = (vector, isChecked) => this.#evaluator.terminal(vector, isChecked);
+      this.#assertSame(pair, show, "in a terminal state");
     }
     return [...steps.values()].flat();
   }
@@ -179,9 +179,9 @@ class RenamedComparison {
     for (let move = 0; move < model.moves; move++) if (move !== likely) yield move;
   }
 
-  #demandSame(pair: RenamedPair, show: ShowResults, where: string): void {
+  #assertSame(pair: RenamedPair, show: ShowResults, where: string): void {
     const [here, there] = [pair.vector, pair.image].map((vector) =>
-      allResultsOf((isAsked) => show(vector, isAsked))
+      allResultsOf((isChecked) => show(vector, isChecked))
     );
     const found = firstDifference(this.#evaluator.properties, here!, there!);
     if (found === undefined) return;
@@ -189,7 +189,7 @@ class RenamedComparison {
   }
 }
 
-type ShowResults = (vector: Int32Array, isAsked: IsPropertyChecked) => PropertyResults;
+type ShowResults = (vector: Int32Array, isChecked: IsPropertyChecked) => PropertyResults;
 
 /** The moves that do the same, by what they do. */
 type MovesByResult = ReadonlyMap<string, readonly number[]>;
@@ -236,15 +236,17 @@ interface Difference {
 }
 
 /** Asks until no property is hidden by a broken one. */
-function allResultsOf(ask: (isAsked: IsPropertyChecked) => PropertyResults): AllResults {
+function allResultsOf(ask: (isChecked: IsPropertyChecked) => PropertyResults): AllResults {
   const seen = new Set<number>();
   const broken = new Set<number>();
   for (;;) {
-    const outcome = ask((claim) => !broken.has(claim));
+    const outcome = ask((property) => !broken.has(property));
     for (const witness of outcome.witnessed) seen.add(witness);
-    const claim = outcome.violation?.property;
-    if (claim === undefined || broken.has(claim)) return { met: outcome.checks, seen, broken };
-    broken.add(claim);
+    const property = outcome.violation?.property;
+    if (property === undefined || broken.has(property)) {
+      return { met: outcome.checks, seen, broken };
+    }
+    broken.add(property);
   }
 }
 
@@ -254,11 +256,11 @@ function firstDifference(
   one: AllResults,
   other: AllResults,
 ): Difference | undefined {
-  for (const [claim, name] of properties.always.entries()) {
+  for (const [property, name] of properties.always.entries()) {
     const [first, second] = [one, other].map((shown) =>
-      shown.broken.has(claim) ? "is broken" : timesText(shown.met[claim] ?? 0)
+      shown.broken.has(property) ? "is broken" : timesText(shown.met[property] ?? 0)
     );
-    if (first !== second) return { what: `Claim "${name}"`, one: first!, other: second! };
+    if (first !== second) return { what: `Property "${name}"`, one: first!, other: second! };
   }
   for (const [witness, name] of properties.sometimes.entries()) {
     const [first, second] = [one, other].map((shown) =>

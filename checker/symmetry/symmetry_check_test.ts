@@ -107,7 +107,7 @@ describe("a search up to symmetry visits one state of each orbit, and counts all
 
 const three = symmetricCounters(3, 2);
 const all = numberedNames("counter", 3);
-const countOf = (world: GlobalState, name: string): number => world.state(name).context.count;
+const countOf = (state: GlobalState, name: string): number => state.local(name).context.count;
 
 describe("renamings", () => {
   const declare = (...symmetry: Renaming[]) => explore({ ...three, symmetry });
@@ -133,10 +133,10 @@ describe("renamings", () => {
 });
 
 /** Three counters, each of which counts where a rule lets it. */
-function countersThat(may: (world: GlobalState, name: string) => boolean): System {
+function countersThat(may: (state: GlobalState, name: string) => boolean): System {
   const moves = three.moves.map((move, index): Move => ({
     ...move,
-    plan: (world) => may(world, all[index]!) ? move.plan(world) : undefined,
+    plan: (state) => may(state, all[index]!) ? move.plan(state) : undefined,
   }));
   return { ...three, moves };
 }
@@ -168,7 +168,7 @@ describe("what tells interchangeable actors apart is refused", () => {
     assertEquals(path, undefined);
     return message;
   };
-  const counting = (checks: (world: GlobalState) => number): Properties => ({
+  const counting = (checks: (state: GlobalState) => number): Properties => ({
     always: ["met"],
     sometimes: [],
     onTransition: ({ after }) => ({ checks: [checks(after)], witnessed: [] }),
@@ -176,12 +176,12 @@ describe("what tells interchangeable actors apart is refused", () => {
 
   it("with both states", () => {
     const commit = symmetricTwoPhaseCommit(3);
-    const aborted = (world: GlobalState) =>
-      numberedNames("rm", 3).filter((rm) => world.state(rm).matches("aborted")).join();
-    const isNotFirst = (world: GlobalState) => aborted(world) !== "rm1";
+    const aborted = (state: GlobalState) =>
+      numberedNames("rm", 3).filter((rm) => state.local(rm).matches("aborted")).join();
+    const isNotFirst = (state: GlobalState) => aborted(state) !== "rm1";
     assertEquals(
       refusal(commit, stateProperties({ "rm1 is not the first to abort": isNotFirst })),
-      'Claim "rm1 is not the first to abort" tells apart what is declared alike. It is broken by ' +
+      'Property "rm1 is not the first to abort" tells apart what is declared alike. It is broken by ' +
         'rm1.giveUp in the state { rm1 "working", rm2 "working", rm3 "working" }, and where ' +
         "rm1 is rm3, rm2 is rm1, rm3 is rm2 it holds once by rm3.giveUp: " +
         '{ rm1 "working", rm2 "working", rm3 "working" }',
@@ -206,10 +206,10 @@ describe("what tells interchangeable actors apart is refused", () => {
     "a property of the first state": [
       "is broken at the start in the state",
       { ...three, actors: { ...three.actors, bold } },
-      stateProperties({ other: (at) => at.state("bold").context.name !== "counter2" }),
+      stateProperties({ other: (at) => at.local("bold").context.name !== "counter2" }),
     ],
     "a property of a terminal state": [
-      "at rest",
+      "in a terminal state",
       { ...ending, moves: [...ending.moves, ...faults] },
       {
         ...counting(() => 1),
@@ -257,7 +257,7 @@ describe("what is found up to a renaming", () => {
     };
   }
 
-  for (const partial of ["nothing", "a rule", "the claim", "the witness"] as const) {
+  for (const partial of ["nothing", "a rule", "the property", "the witness"] as const) {
     it(`is what is found by names, or refused, where ${partial} looks at one actor`, () => {
       fc.assert(
         fc.property(friendsCases(partial), (one) => {

@@ -72,7 +72,7 @@ function plainStart({ actors }: System): PlainState {
 
 /** All steps from a state. */
 export function plainSteps(system: System, state: PlainState): PlainStep[] {
-  const world = globalStateOf((actor) => state.actors[actor]!);
+  const globalState = globalStateOf((actor) => state.actors[actor]!);
   const arrivals = Object.values(state.sent).map(({ to, event }): Move => ({
     name: [to, event.type, ...Object.entries(event).filter(([key]) => key !== "type").flat()].join(
       ".",
@@ -80,7 +80,7 @@ export function plainSteps(system: System, state: PlainState): PlainStep[] {
     plan: () => [{ to, event }],
   }));
   return [...system.moves, ...arrivals].flatMap(({ name, fault = false, plan }) => {
-    const deliveries = plan(world);
+    const deliveries = plan(globalState);
     if (deliveries === undefined) return [];
     let next = state;
     for (const { to, event } of deliveries) {
@@ -109,7 +109,7 @@ export function plainWalk(system: System, path: readonly string[]): PlainState[]
 }
 
 /** A state as properties and plans see it. */
-export function worldOf({ actors }: PlainState): GlobalState {
+export function globalStateIn({ actors }: PlainState): GlobalState {
   return globalStateOf((actor) => actors[actor]!);
 }
 

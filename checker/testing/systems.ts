@@ -83,10 +83,10 @@ interface Rule extends Look {
 /** A system, a property and a witness. */
 export interface FriendsCase {
   readonly rules: readonly Rule[];
-  readonly claim: Look;
+  readonly property: Look;
   readonly witness: Look;
   /** What treats one actor, the favourite, differently. */
-  readonly partial: "nothing" | "a rule" | "the claim" | "the witness";
+  readonly partial: "nothing" | "a rule" | "the property" | "the witness";
   readonly favourite: number;
 }
 
@@ -102,7 +102,7 @@ export const friendsCases = (
       minLength: 2,
       maxLength: 4,
     }),
-    claim: fc.record(look),
+    property: fc.record(look),
     witness: fc.record(look),
     partial: fc.constantFrom(...partial),
     favourite: fc.nat(all.length - 1),
@@ -128,8 +128,8 @@ export function friendsSystem({ rules, partial, favourite }: FriendsCase): Syste
   const moves = rules.flatMap((rule, index) =>
     pairs.map(([me, other]): Move => ({
       name: `${me}.${other}.${index}`,
-      plan(world) {
-        const [mine, theirs] = [world.state(me!).context, world.state(other!).context];
+      plan(state) {
+        const [mine, theirs] = [state.local(me!).context, state.local(other!).context];
         if (mine.at !== rule.mine || theirs.at !== rule.friends) return undefined;
         const isShy = partial === "a rule" && index === 0 && me === all[favourite];
         if (isShy && mine.friend !== other) return undefined;
@@ -144,20 +144,22 @@ export function friendsSystem({ rules, partial, favourite }: FriendsCase): Syste
 }
 
 /** The property and the witness of a case. */
-export function friendsProperties({ claim, witness, partial, favourite }: FriendsCase): Properties {
+export function friendsProperties(
+  { property, witness, partial, favourite }: FriendsCase,
+): Properties {
   const one = all.slice(favourite, favourite + 1);
   return stateProperties(
-    { claim: (world) => !somebody(claim, partial === "the claim" ? one : all)(world) },
+    { property: (state) => !somebody(property, partial === "the property" ? one : all)(state) },
     { witness: somebody(witness, partial === "the witness" ? one : all) },
   );
 }
 
 function somebody({ mine, friends }: Look, asked: readonly string[]): StatePredicate {
-  const at = (world: GlobalState, name: string) => world.state(name).context.at;
-  return (world) =>
+  const at = (state: GlobalState, name: string) => state.local(name).context.at;
+  return (state) =>
     asked.some((name) => {
-      const { friend } = world.state(name).context;
-      return all.includes(friend) && at(world, name) === mine && at(world, friend) === friends;
+      const { friend } = state.local(name).context;
+      return all.includes(friend) && at(state, name) === mine && at(state, friend) === friends;
     });
 }
 

@@ -55,12 +55,12 @@ export const options = {
   format: {
     type: "string",
     value: FORMATS.join("|"),
-    says: "How to draw it; mermaid, unless --out ends in .svg or .json",
+    summary: "How to draw it; mermaid, unless --out ends in .svg or .json",
   },
   out: {
     type: "string",
     value: "FILE",
-    says: "Writes to this file; .mmd, .svg and .json tell the format",
+    summary: "Writes to this file; .mmd, .svg and .json tell the format",
   },
 } as const satisfies Options;
 

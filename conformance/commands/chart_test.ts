@@ -83,9 +83,9 @@ describe("chart", () => {
   });
 });
 
-Deno.test("every machine of a world can be drawn", () => {
-  const worlds = Object.values(scopes).map((scope) => scope.machines());
-  const all: Record<string, Machine> = Object.assign({}, ...worlds);
+Deno.test("every machine of a system can be drawn", () => {
+  const states = Object.values(scopes).map((scope) => scope.machines());
+  const all: Record<string, Machine> = Object.assign({}, ...states);
   const { newWriter: _aWriterToo, ...drawn } = all;
   assertEquals(Object.keys(modelMachines).sort(), Object.keys(drawn).sort());
 });

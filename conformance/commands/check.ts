@@ -49,33 +49,33 @@ import { hasHexLsns } from "../violation_context.ts";
 
 /** The options of `check`. */
 export const options = {
-  all: { type: "boolean", says: "Lists every invariant, and argues every violation" },
+  all: { type: "boolean", summary: "Lists every invariant, and argues every violation" },
   json: {
     type: "boolean",
-    says: "Prints the report as one JSON document",
+    summary: "Prints the report as one JSON document",
     besides: ["list", "junit", "merge", "only", "except", "strict"],
   },
-  merge: { type: "boolean", says: "Judges the traces as one: each is the log of one node" },
-  only: { type: "list", value: "CODE,...", says: "Judges only these invariants, by code or id" },
-  except: { type: "list", value: "CODE,...", says: "Leaves these invariants out" },
-  junit: { type: "string", value: "FILE", says: "Writes the report as JUnit XML, too" },
+  merge: { type: "boolean", summary: "Judges the traces as one: each is the log of one node" },
+  only: { type: "list", value: "CODE,...", summary: "Judges only these invariants, by code or id" },
+  except: { type: "list", value: "CODE,...", summary: "Leaves these invariants out" },
+  junit: { type: "string", value: "FILE", summary: "Writes the report as JUnit XML, too" },
   tap: {
     type: "boolean",
-    says: "Prints the report in the Test Anything Protocol",
+    summary: "Prints the report in the Test Anything Protocol",
     besides: ["junit", "merge", "only", "except", "strict"],
   },
-  strict: { type: "boolean", says: "Exits with 2 if any invariant is unjudged" },
+  strict: { type: "boolean", summary: "Exits with 2 if any invariant is unjudged" },
   shrink: {
     type: "boolean",
-    says: "Prints a smallest trace that still violates the invariant that is violated first",
+    summary: "Prints a smallest trace that still violates the invariant that is violated first",
     besides: ["merge", "only", "except"],
   },
   list: {
     type: "boolean",
-    says: "Lists the invariants with their sources, and judges nothing",
+    summary: "Lists the invariants with their sources, and judges nothing",
     besides: ["json", "only", "except"],
   },
-  quiet: { type: "boolean", says: "Prints violations and errors only" },
+  quiet: { type: "boolean", summary: "Prints violations and errors only" },
 } as const satisfies Options;
 
 type CheckValues = OptionValues<typeof options>;
@@ -211,10 +211,10 @@ async function writeTestCases(
 }
 
 function listJson(listed: readonly Invariant[]): string {
-  const rows = listed.map(({ id, code, says, source, needs }) => ({
+  const rows = listed.map(({ id, code, statement, source, needs }) => ({
     id,
     code,
-    says,
+    statement,
     source,
     needs,
   }));
@@ -238,7 +238,7 @@ async function printShrunk(
       return isJudged ? EXIT.holds : EXIT.unreadable;
     }
     const small = shrink(events, violated);
-    const title = `Breaks ${violated.code} on its last line: ${violated.says}`;
+    const title = `Breaks ${violated.code} on its last line: ${violated.statement}`;
     io.out(wrap(title, io.columns - 2).map((line) => `# ${line}\n`).join(""));
     io.out(small.map((event) => `${print(event, { lsn: form })}\n`).join(""));
     io.err(`${countOf(small.length, "event")} left of ${countOf(events.length, "event")}\n`);

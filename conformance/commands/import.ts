@@ -16,11 +16,11 @@ export const options = {
   out: {
     type: "string",
     value: "FILE",
-    says: "Where the trace goes; compressed if it ends in .gz; default standard output",
+    summary: "Where the trace goes; compressed if it ends in .gz; default standard output",
   },
   suggest: {
     type: "boolean",
-    says: "Prints the columns of the logs, and a first mapping to start from",
+    summary: "Prints the columns of the logs, and a first mapping to start from",
     besides: [],
   },
 } as const satisfies Options;

@@ -1,5 +1,5 @@
 /**
- * `mutants`: every known mistake, and the invariant that catches it.
+ * `mutants`: every known mutant, and the invariant that catches it.
  *
  * @module
  */
@@ -27,15 +27,15 @@ import { searchProgress } from "./search.ts";
 
 /** The options of `mutants`. */
 export const options = {
-  all: { type: "boolean", says: "Lists the mutants that are caught, too" },
-  ledger: { type: "string", value: "FILE", says: "Records how many steps show each of them" },
-  json: { type: "boolean", says: "Prints one JSON document" },
+  all: { type: "boolean", summary: "Lists the mutants that are caught, too" },
+  ledger: { type: "string", value: "FILE", summary: "Records how many steps show each of them" },
+  json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
 /** What the help lists. */
 export const names: NamedArguments = {
   title: "Mutants",
-  rows: allMutants.map(({ name, says }) => [name, says]),
+  rows: allMutants.map(({ name, summary }) => [name, summary]),
 };
 
 /** A mutant, and what came of looking for it with the one invariant that must catch it. */
@@ -99,17 +99,17 @@ function searchMutant(mutant: Mutant, io: Io): MutantSearch {
 type MutantFinding = Pick<MutantSearch, "states" | "path">;
 
 function searchSafety(mutant: Mutant, onProgress: (progress: Progress) => void): MutantFinding {
-  const claims = invariants.filter(({ code }) => code === mutant.caughtBy);
+  const asked = invariants.filter(({ code }) => code === mutant.caughtBy);
   const { states, violation } =
-    verify(mutant.scope, { mutant, invariants: claims, onProgress }).exploration;
+    verify(mutant.scope, { mutant, invariants: asked, onProgress }).exploration;
   return { states, path: violation?.path };
 }
 
 /** What liveness shows: a stem, and once round the cycle. */
 function searchLiveness(mutant: Mutant): MutantFinding {
-  const claims = livenessRequirements.filter(({ code }) => code === mutant.caughtBy);
+  const asked = livenessRequirements.filter(({ code }) => code === mutant.caughtBy);
   const { states, verdicts } =
-    verifyLiveness(mutant.scope, { mutant, requirements: claims }).findings[0]!
+    verifyLiveness(mutant.scope, { mutant, requirements: asked }).findings[0]!
       .liveness;
   const lasso = verdicts.find(({ lasso }) => lasso !== undefined)?.lasso;
   return { states, path: lasso && [...lasso.stem, ...lasso.cycle] };
@@ -133,7 +133,7 @@ function cells(cell: (column: typeof COLUMNS[number]) => string): string {
 }
 
 function mutantToJson({ mutant, states, path, seconds }: MutantSearch): unknown {
-  const { name, number, says, rule, scope, caughtBy } = mutant;
+  const { name, number, summary, rule, scope, caughtBy } = mutant;
   const found = { caught: path !== undefined, path, states, seconds: Number(seconds.toFixed(3)) };
-  return { name, number, says, rule, scope, caughtBy, ...found };
+  return { name, number, summary, rule, scope, caughtBy, ...found };
 }

@@ -13,34 +13,34 @@ export const options = {
   out: {
     type: "string",
     value: "FILE",
-    says: "Where the trace goes; compressed if it ends in .gz",
+    summary: "Where the trace goes; compressed if it ends in .gz",
   },
   transactions: {
     type: "number",
     value: "N",
     ...{ from: 10, to: 1_000_000 },
-    says: "Commits to wait for over all phases; default 1500",
+    summary: "Commits to wait for over all phases; default 1500",
   },
   stall: {
     type: "number",
     value: "SECONDS",
     ...{ from: 0, to: 600, fraction: true },
-    says: "How long commits stall while AZ+1 is frozen; default 2.5",
+    summary: "How long commits stall while AZ+1 is frozen; default 2.5",
   },
   clients: {
     type: "number",
     value: "N",
     ...{ from: 2, to: 40 },
-    says: "Clients side by side; default 8",
+    summary: "Clients side by side; default 8",
   },
   seed: {
     type: "number",
     value: "N",
     ...{ from: 0, to: 1_000_000_000 },
-    says: "What the clients' choices follow from; default 1",
+    summary: "What the clients' choices follow from; default 1",
   },
-  bindir: { type: "string", value: "DIR", says: "Where PostgreSQL's programs are" },
-  json: { type: "boolean", says: "Prints the summary as one JSON object" },
+  bindir: { type: "string", value: "DIR", summary: "Where PostgreSQL's programs are" },
+  json: { type: "boolean", summary: "Prints the summary as one JSON object" },
 } as const satisfies Options;
 
 /**

@@ -57,7 +57,7 @@ export function playPath(request: ReplayRequest): PlayedPath {
     system,
     title: `scope ${variantName(request)}`,
     path,
-    atRest: verdict.steps.length > path.length,
+    inTerminalState: verdict.steps.length > path.length,
     ...first && { ending: { property: first.invariant.code, why: first.violation.why } },
   };
   return { verdict, shown };
@@ -218,7 +218,7 @@ async function writeCounterexample(
   { out = [], all = false }: CounterexampleOptions,
   io: Io,
 ): Promise<JudgedCounterexample> {
-  const { property: code, path, inTerminalState: atRest } = violation;
+  const { property: code, path, inTerminalState } = violation;
   const { scope, mutant } = search;
   const traces = out.filter((file) => !isDiagram(file));
   if (traces.length === 0) traces.push(`counterexamples/${mutant?.name ?? scope}.trace`);
@@ -227,10 +227,12 @@ async function writeCounterexample(
   const system = systemOfScope(scope, mutant);
   const title = `scope ${variantName(search)}`;
   for (const file of files) {
-    await exportPath(file, { system, title, path, atRest, ending: violation }, io);
+    await exportPath(file, { system, title, path, inTerminalState, ending: violation }, io);
   }
   const [file] = files as [string];
-  const text = traceOfPath(system, path, atRest).map((event) => `${print(event)}\n`).join("");
+  const text = traceOfPath(system, path, inTerminalState).map((event) => `${print(event)}\n`).join(
+    "",
+  );
   const report = await checkTrace(text, { file, only: [code] });
   if (report.verdict === "violated") return { violation, files, report: report.files[0]! };
   throw new Error(`the model breaks ${code}, but its trace ${file} is ${report.verdict}`);

@@ -5,7 +5,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 const COMMIT = "volume.creates,writer.allocates,a1.stores.1,b1.stores.1,a1.acks.1,b1.acks.1";
 
 describe("verify --replay", () => {
-  it("tells each step with what it shows, and exits with 0 where no claim breaks", async () => {
+  it("tells each step with what it shows, and exits with 0 where no invariant breaks", async () => {
     const { code, out, err } = await runCli("verify", "--replay", `tiny/${COMMIT}`);
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /^tiny {2}Small enough to count by hand/);
@@ -25,7 +25,7 @@ describe("verify --replay", () => {
     assertEquals(await runCli("verify", "--replay", address), whole);
   });
 
-  it("tells every claim that breaks, where it breaks, and exits with 1", async () => {
+  it("tells every invariant that breaks, where it breaks, and exits with 1", async () => {
     const path = "volume.creates,writer.allocates,writer.allocates,a1.stores.2";
     const { code, out } = await runCli("verify", "--replay", `tiny/scl-is-the-highest-lsn/${path}`);
     assertEquals(code, 1);

@@ -7,10 +7,10 @@ import { encodeTrail } from "../../checker/mod.ts";
 import type { Invariant, Mutant } from "../../spec/mod.ts";
 import {
   checkableInvariants,
-  everyTime,
   livenessMutants,
   mutants,
   scopes,
+  smallScopes,
 } from "../../spec/verification.ts";
 import { type NamedArguments, suggestion, unknownName, UsageError } from "../command.ts";
 import { selectInvariants } from "../judge.ts";
@@ -22,7 +22,7 @@ export const allMutants: readonly Mutant[] = [...mutants, ...livenessMutants];
 /** The scopes, for a help text. */
 export const scopeNames: NamedArguments = {
   title: "Scopes",
-  rows: Object.entries(scopes).map(([name, { says }]) => [name, says]),
+  rows: Object.entries(scopes).map(([name, { summary }]) => [name, summary]),
 };
 
 /** The mutant of that name. Throws a {@link UsageError} for any other. */
@@ -57,7 +57,7 @@ export function scopesNamed(
     );
   }
   if (names.length > 0) return names;
-  return mutant ? [mutant.scope] : everyTime;
+  return mutant ? [mutant.scope] : smallScopes;
 }
 
 /** A scope, and what was changed in it. */
@@ -69,7 +69,10 @@ export interface ScopeVariant {
 /** The scope or the mutant, and what it is about. */
 export function scopeTitle({ scope, mutant }: ScopeVariant, { style, width }: Page): string[] {
   const name = variantName({ scope, mutant });
-  const [first = "", ...more] = wrap(`${name}  ${mutant?.says ?? scopes[scope]!.says}`, width);
+  const [first = "", ...more] = wrap(
+    `${name}  ${mutant?.summary ?? scopes[scope]!.summary}`,
+    width,
+  );
   return [style.strong(name) + first.slice(name.length), ...more.map((line) => `  ${line}`)];
 }
 

@@ -168,7 +168,7 @@ function searchSizes({ exploration }: TimedVerification): string {
     : `${formatCount(states)} ${renamings},`;
   return `${counted} ${countOf(transitions, "step")}, depth ${depth}, ${
     formatCount(terminalStates)
-  } at rest`;
+  } terminal`;
 }
 
 function searchSpeed({ exploration, seconds }: TimedVerification): string {

@@ -45,21 +45,28 @@ import { chartRows, checkRows } from "./search.ts";
 
 /** The options of `simulate`. */
 export const options = {
-  seed: { type: "number", value: "N", from: 0, says: "Same seed, same walks; default 1" },
-  steps: { type: "number", value: "N", says: "Ends after so many steps; default 100,000" },
-  seconds: { type: "number", value: "N", says: "Ends after so many seconds in each scope" },
-  depth: { type: "number", value: "N", says: "Ends a walk after so many steps; default 200" },
-  mutant: { type: "string", value: "NAME", says: "Walks through a mutant: one rule is replaced" },
-  only: { type: "list", value: "CODE,...", says: "Asks only these invariants" },
-  all: { type: "boolean", says: "Lists every invariant and chart" },
+  seed: { type: "number", value: "N", from: 0, summary: "Same seed, same walks; default 1" },
+  steps: { type: "number", value: "N", summary: "Ends after so many steps; default 100,000" },
+  seconds: { type: "number", value: "N", summary: "Ends after so many seconds in each scope" },
+  depth: { type: "number", value: "N", summary: "Ends a walk after so many steps; default 200" },
+  mutant: {
+    type: "string",
+    value: "NAME",
+    summary: "Walks through a mutant: one rule is replaced",
+  },
+  only: { type: "list", value: "CODE,...", summary: "Asks only these invariants" },
+  all: { type: "boolean", summary: "Lists every invariant and chart" },
   out: {
     type: "string",
     value: "FILE",
     multiple: true,
-    says: "Where a counterexample is written: .trace, .jsonl or .mmd",
+    summary: "Where a counterexample is written: .trace, .jsonl or .mmd",
   },
-  size: { type: "boolean", says: "Guesses how many states `verify` would find, and does no more" },
-  json: { type: "boolean", says: "Prints one JSON document" },
+  size: {
+    type: "boolean",
+    summary: "Guesses how many states `verify` would find, and does no more",
+  },
+  json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
 /** What the help lists. */
@@ -188,7 +195,7 @@ function statesText({ simulation }: TimedWalks): string {
   const { states, estimatedStates, terminalStates } = simulation;
   return `${formatCount(states)} met, ${
     countOf(terminalStates, "time")
-  } at rest; there are about ` +
+  } in a terminal state; there are about ` +
     `${formatCount(estimatedStates)}, estimated from below`;
 }
 

@@ -9,14 +9,14 @@ async function timeless(...args: string[]) {
 }
 
 describe("simulate", () => {
-  it("tells walks, states, moves, charts and obligations, and exits with 0", async () => {
+  it("tells walks, states, moves, charts and checks, and exits with 0", async () => {
     const { code, out, err } = await runCli("simulate", "tiny", "--steps", "2000", "--all");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /Bounds +group p1 \(3 copies, 2\/3\); 2 records/);
     assertMatch(out, /Walks +\d+ walks from seed 1, 2,000 steps, \d+ at most/);
     assertMatch(
       out,
-      /States +1\d\d met, \d+ times at rest; there are about \d+, estimated\s+from\s+below/,
+      /States +1\d\d met, \d+ times in a terminal state; there are about\s+\d+,\s+estimated\s+from\s+below/,
     );
     assertMatch(out, /Moves +26 of 26 taken/);
     assertMatch(out, /writer 2\/3 states, 4\/15 transitions/);
@@ -25,7 +25,7 @@ describe("simulate", () => {
     assertStringIncludes(out, "No invariant was violated on these walks");
   });
 
-  it("is no success where nothing was asked, or a mistake was not caught", async () => {
+  it("is no success where nothing was asked, or a mutant was not caught", async () => {
     const blind = await runCli("simulate", "tiny", "--steps", "200", "--only", "G1");
     assertEquals(blind.code, 3);
     assertStringIncludes(blind.err, "error: nothing on these walks puts G1 to the test");
@@ -38,25 +38,25 @@ describe("simulate", () => {
     const [one, again, other] = [await walks("7"), await walks("7"), await walks("8")];
     assertEquals(one, again);
     assertEquals([one[0].seed, other[0].seed, one[0].steps], [7, 8, 500]);
-    assert(one[0].states !== other[0].states || one[0].rests !== other[0].rests);
+    assert(one[0].states !== other[0].states || one[0].terminalStates !== other[0].terminalStates);
   });
 
-  it("writes a counterexample that check judges violated by the same claim", async () => {
+  it("writes a counterexample that check judges violated by the same invariant", async () => {
     await inTempFolder(async (folder) => {
       const file = `${folder}/counterexample.trace`;
       const { code, out } = await runCli("simulate", "--mutant", "own-record-only", "--out", file);
       assertEquals(code, 1);
-      const claim = /^VIOLATED +(\S+)$/m.exec(out)?.[1];
-      const checked = await runCli("check", file, "--only", claim!, "--quiet");
-      assertEquals([checked.code, claim], [1, "C1"]);
+      const property = /^VIOLATED +(\S+)$/m.exec(out)?.[1];
+      const checked = await runCli("check", file, "--only", property!, "--quiet");
+      assertEquals([checked.code, property], [1, "C1"]);
       const path = /--replay (\S+)/.exec(out)?.[1];
       assertStringIncludes((await runCli("verify", "--replay", path!)).out, "VIOLATED  C1");
     });
   });
 
-  it("asks only the claims that are named, and ends walks at a depth", async () => {
+  it("asks only the invariants that are named, and ends walks at a depth", async () => {
     const [found] = await timeless("simulate", "tiny", "--only", "C1,L2", "--depth", "9");
-    assertEquals(Object.keys(found.obligations), ["L2", "C1"]);
+    assertEquals(Object.keys(found.checks), ["L2", "C1"]);
     assertEquals([found.longest, found.ended, found.steps], [9, "steps", 100_000]);
   });
 

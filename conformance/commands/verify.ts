@@ -5,7 +5,7 @@
  */
 import type { Mutant } from "../../spec/mod.ts";
 import {
-  byHand,
+  largeScopes,
   type RecordedRun,
   recordedRuns,
   recordedSmallRuns,
@@ -47,53 +47,55 @@ export const options = {
   mutant: {
     type: "string",
     value: "NAME",
-    says: "Explores a mutant: the model with one rule replaced. Exit code 2 if nothing catches it",
+    summary:
+      "Explores a mutant: the model with one rule replaced. Exit code 2 if nothing catches it",
   },
-  only: { type: "list", value: "CODE,...", says: "Asks only these invariants" },
+  only: { type: "list", value: "CODE,...", summary: "Asks only these invariants" },
   "max-states": {
     type: "number",
     value: "N",
-    says: "Stops after so many states, with exit code 2",
+    summary: "Stops after so many states, with exit code 2",
   },
   all: {
     type: "boolean",
-    says: "Lists every invariant, witness and chart, and goes on after a violation: a shortest " +
+    summary:
+      "Lists every invariant, witness and chart, and goes on after a violation: a shortest " +
       "counterexample of every invariant that is violated",
   },
   "no-symmetry": {
     type: "boolean",
-    says: "Tells alike copies apart: more states, and the same verdicts",
+    summary: "Tells alike copies apart: more states, and the same verdicts",
   },
   liveness: {
     type: "boolean",
-    says: "Judges what must happen at last, in every fair behaviour, and what was assumed for " +
+    summary: "Judges what must happen at last, in every fair behaviour, and what was assumed for " +
       "it; a lasso where it need not happen",
     besides: ["json", "max-states", "mutant", "no-symmetry", "only"],
   },
   replay: {
     type: "string",
     value: "PATH",
-    says: "Plays one path instead, step by step: SCOPE/MOVE,... or SCOPE/MUTANT/MOVE,...",
+    summary: "Plays one path instead, step by step: SCOPE/MOVE,... or SCOPE/MUTANT/MOVE,...",
     besides: ["json", "mutant", "only", "out"],
   },
   out: {
     type: "string",
     value: "FILE",
     multiple: true,
-    says: "Where a counterexample is written: .trace, .jsonl, or .mmd for a sequence diagram; " +
+    summary: "Where a counterexample is written: .trace, .jsonl, or .mmd for a sequence diagram; " +
       "may be given again",
   },
   large: {
     type: "boolean",
-    says: "Explores the scopes that take minutes or hours, and that are left out unless named",
+    summary: "Explores the scopes that take minutes or hours, and that are left out unless named",
   },
   ledger: {
     type: "string",
     value: "FILE",
-    says: "Records the sizes of what was explored, and keeps what is known of other scopes",
+    summary: "Records the sizes of what was explored, and keeps what is known of other scopes",
     besides: ["all", "json", "large", "out"],
   },
-  json: { type: "boolean", says: "Prints one JSON document" },
+  json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
 /** What the help lists. */
@@ -112,7 +114,9 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     const scopes = livenessScopes(positionals, mutant);
     return runLiveness({ ...values, scopes, mutant, limit: values["max-states"] }, io);
   }
-  const names = values.large ? largeScopes(positionals, mutant) : scopesNamed(positionals, mutant);
+  const names = values.large
+    ? allLargeScopes(positionals, mutant)
+    : scopesNamed(positionals, mutant);
   const search: VerifyOptions = {
     mutant,
     invariants: invariantsAsked(values),
@@ -172,8 +176,8 @@ function printSummary(
   io.out(`${style.strong("Next")}  ${next}\n`);
 }
 
-function largeScopes(positionals: readonly string[], mutant: Mutant | undefined) {
-  if (positionals.length === 0 && mutant === undefined) return byHand;
+function allLargeScopes(positionals: readonly string[], mutant: Mutant | undefined) {
+  if (positionals.length === 0 && mutant === undefined) return largeScopes;
   throw new UsageError("--large is for all large scopes: name none, and no mutant");
 }
 
@@ -194,7 +198,7 @@ function requireChecks(runs: readonly TimedVerification[]): void {
   if (runs.some((run) => run.mutant || !run.exploration.complete || hasChecks(run))) return;
   const codes = Object.keys(runs[0]!.exploration.checks);
   const others = recordedSmallRuns
-    .filter(({ obligations }) => codes.some((code) => (obligations[code] ?? 0) > 0))
+    .filter(({ checks }) => codes.some((code) => (checks[code] ?? 0) > 0))
     .map(({ scope }) => scope);
   throw new UsageError(
     `nothing in ${runs.map(({ scope }) => scope).join(", ")} puts ${codes.join(", ")} to the test` +
@@ -252,12 +256,12 @@ async function recordsOf(runs: readonly TimedVerification[]): Promise<RecordedRu
         scope,
         bounds: size,
         states,
-        unreduced: exploration.statesWithoutSymmetry,
+        statesWithoutSymmetry: exploration.statesWithoutSymmetry,
         steps,
         depth,
         symmetry,
       },
-      obligations: withoutZeros(exploration.checks),
+      checks: withoutZeros(exploration.checks),
       seconds: Number(seconds.toFixed(1)),
       revision,
     };

@@ -179,7 +179,7 @@ function lassoLines(
   return [
     "",
     `${style.bad("VIOLATED")}  ${style.strong(`${requirement.code}  ${requirement.id}`)}`,
-    ...wrap(requirement.says, page.width - 2).map((line) => `  ${line}`),
+    ...wrap(requirement.statement, page.width - 2).map((line) => `  ${line}`),
     `  ${style.faint(`Source: ${requirement.source}`)}`,
     "",
     ...labelled("Owed", `${first.property}, and never paid${also}`, page),

@@ -9,7 +9,7 @@ async function said(...args: string[]) {
 }
 
 describe("verify --liveness", () => {
-  it("tells bounds, states, obligations, and what it assumes for each verdict", async () => {
+  it("tells bounds, states, checks, and what it assumes for each verdict", async () => {
     const { code, out, err } = await said("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /States +758, 6,464 steps; alike copies are told apart/);
@@ -18,7 +18,7 @@ describe("verify --liveness", () => {
     assertStringIncludes(out, "in every fair behaviour within these bounds.\n");
   });
 
-  it("judges all scopes that its claims are made for, if none is named", async () => {
+  it("judges all scopes that its requirements are made for, if none is named", async () => {
     const args = ["--only", "L12", "--max-states", "20", "--json"];
     const { code, out } = await said("verify", "--liveness", ...args);
     assertEquals(code, 2);
@@ -34,7 +34,7 @@ describe("verify --liveness", () => {
     assertEquals(runs[0].liveness[0].assumptions.length, 12);
   });
 
-  it("shows a lasso where a mistake keeps somebody waiting, which can be played", async () => {
+  it("shows a lasso where a mutant keeps somebody waiting, which can be played", async () => {
     const { code, out } = await said("verify", "--liveness", "--mutant", "strictly-below-vdl");
     assertEquals(code, 1);
     assertMatch(out, /VIOLATED {2}C4 {2}durable-commit-is-acknowledged-at-last\n/);
@@ -50,14 +50,14 @@ describe("verify --liveness", () => {
     const args = ["--mutant", "gossip-with-one-peer", "--only", "hole-is-closed-by-gossip"];
     const { code, out } = await said("verify", "--liveness", ...args, "--json");
     assertEquals(code, 1);
-    const [{ scope, mutant, liveness: [{ code: claim, verdict, debts }] }] = JSON.parse(out);
-    assertEquals([scope, mutant, claim, verdict], ["tiny", args[1], "L12", "violated"]);
+    const [{ scope, mutant, liveness: [{ code: requirement, verdict, debts }] }] = JSON.parse(out);
+    assertEquals([scope, mutant, requirement, verdict], ["tiny", args[1], "L12", "violated"]);
     const { of, lasso } = debts.find((debt: { lasso?: object }) => debt.lasso);
     assertEquals([of, lasso.cycle, lasso.fair.length], ["record 1 on a1", [], 12]);
     assertStringIncludes(lasso.replay, `deno task verify --replay tiny/${args[1]}/volume.creates,`);
   });
 
-  it("exits with 2 where it stopped before the end, or a mistake broke nothing", async () => {
+  it("exits with 2 where it stopped before the end, or a mutant broke nothing", async () => {
     const cut = await said("verify", "tiny", "--liveness", "--max-states", "20");
     assertEquals(cut.code, 2);
     assertStringIncludes(cut.out, "Stopped at the limit: not every state was reached.");
@@ -67,7 +67,7 @@ describe("verify --liveness", () => {
     assertStringIncludes(harmless.out, "Not caught: what must happen at last does.");
   });
 
-  it("is asked for where a claim about steps does not catch its mistake", async () => {
+  it("is asked for where a requirement about steps does not catch its mutant", async () => {
     const { code, out } = await said("verify", "--mutant", "gossip-with-one-peer");
     assertEquals(code, 2);
     assertStringIncludes(
@@ -86,7 +86,7 @@ describe("verify --liveness", () => {
     );
   });
 
-  it("says so where no claim of liveness is made for what a scope does", async () => {
+  it("says so where no requirement of liveness is made for what a scope does", async () => {
     const { code, out, err } = await said("verify", "failover-alone", "--liveness");
     assertEquals(code, 3);
     assertStringIncludes(out, "Nothing is owed within these bounds.");

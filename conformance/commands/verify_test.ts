@@ -11,7 +11,7 @@ const inTempFile = (use: (file: string) => Promise<void>) =>
   inTempFolder((folder) => use(`${folder}/counterexample.trace`));
 
 interface Found {
-  readonly claim: string;
+  readonly property: string;
   readonly path: readonly string[];
 }
 
@@ -49,62 +49,62 @@ describe("verify", () => {
     assertEquals([apart.violations, apart.missing], [alike.violations, alike.missing]);
   });
 
-  it("writes a counterexample that check judges violated by the same claim", async () => {
+  it("writes a counterexample that check judges violated by the same invariant", async () => {
     await inTempFile(async (file) => {
       const verified = await runCli("verify", "--mutant", "own-record-only", "--out", file);
       assertEquals(verified.code, 1);
       const told = /^VIOLATED {2}(\S+) first; C2 is violated, too \(--only C2 shows it\)$/m;
-      const claim = told.exec(verified.out)?.[1];
+      const property = told.exec(verified.out)?.[1];
       const checked = await runCli("check", file, "--json");
       assertEquals(checked.code, 1);
       const { invariants } = JSON.parse(checked.out).files[0];
       const violated = invariants.filter(({ verdict }: { verdict: string }) =>
         verdict === "violated"
       );
-      assert(violated.some(({ code }: { code: string }) => code === claim));
+      assert(violated.some(({ code }: { code: string }) => code === property));
     });
   });
 
-  it("writes it with --json too, and asks only the claims that are named", async () => {
+  it("writes it with --json too, and asks only the invariants that are named", async () => {
     await inTempFile(async (file) => {
       const args = ["--mutant", "own-record-only", "--only", "C2", "--json", "--out", file];
       const { code, out } = await runCli("verify", ...args);
       assertEquals(code, 1);
-      assertEquals(JSON.parse(out)[0].violation.claim, "C2");
+      assertEquals(JSON.parse(out)[0].violation.property, "C2");
       assertEquals((await runCli("check", file, "--only", "C2", "--quiet")).code, 1);
     });
   });
 
-  it("writes one counterexample for every claim that breaks, each judged by it, with --all", async () => {
+  it("writes one counterexample for every invariant that breaks, each judged by it, with --all", async () => {
     await inTempFile(async (file) => {
       const args = ["--mutant", "own-record-only", "--all", "--out", file];
       const { code, out } = await runCli("verify", ...args);
       assertEquals(code, 1);
-      const claims = [...out.matchAll(/^ {2}([A-Z]\d+) +(\d+) steps? {2}/gm)].map((row) => row[1]!);
+      const codes = [...out.matchAll(/^ {2}([A-Z]\d+) +(\d+) steps? {2}/gm)].map((row) => row[1]!);
       assertMatch(
         out,
-        new RegExp(`VIOLATED  ${claims.length} invariants, each by a shortest path:`),
+        new RegExp(`VIOLATED  ${codes.length} invariants, each by a shortest path:`),
       );
-      assert(claims.length > 1);
-      for (const claim of claims) {
-        const written = file.replace(".trace", `.${claim}.trace`);
-        assertStringIncludes(out, `deno task check ${written} --only ${claim}`);
-        assertEquals((await runCli("check", written, "--only", claim, "--quiet")).code, 1);
+      assert(codes.length > 1);
+      for (const property of codes) {
+        const written = file.replace(".trace", `.${property}.trace`);
+        assertStringIncludes(out, `deno task check ${written} --only ${property}`);
+        assertEquals((await runCli("check", written, "--only", property, "--quiet")).code, 1);
       }
     });
   });
 
-  it("finds with --all what each claim finds alone, by paths as short", async () => {
+  it("finds with --all what each invariant finds alone, by paths as short", async () => {
     await inTempFile(async (file) => {
       const args = ["tiny", "--mutant", "own-record-only", "--json", "--out", file];
       const [all] = JSON.parse((await runCli("verify", ...args, "--all")).out);
       assertEquals([all.complete, all.violation], [true, withoutReplay(all.violations[0])]);
       const lengths = Object.fromEntries(
-        all.violations.map(({ claim, path }: Found) => [claim, path.length]),
+        all.violations.map(({ property, path }: Found) => [property, path.length]),
       );
-      for (const claim of ["L4", "C1", "C2", "C4", "D1"]) {
-        const [alone] = JSON.parse((await runCli("verify", ...args, "--only", claim)).out);
-        assertEquals([claim, alone.violation?.path.length], [claim, lengths[claim]]);
+      for (const property of ["L4", "C1", "C2", "C4", "D1"]) {
+        const [alone] = JSON.parse((await runCli("verify", ...args, "--only", property)).out);
+        assertEquals([property, alone.violation?.path.length], [property, lengths[property]]);
       }
     });
   });
@@ -136,7 +136,7 @@ describe("verify", () => {
     assertStringIncludes(err, "error: cannot write /dev/null/x: ");
   });
 
-  it("says so when a mistake is shown outside the scope it is made for", async () => {
+  it("says so when a mutant is shown outside the scope it is made for", async () => {
     await inTempFile(async (file) => {
       const args = ["two-groups", "--mutant", "three-copies-in-one-az", "--out", file];
       const { code, out } = await runCli("verify", ...args);
@@ -156,7 +156,7 @@ describe("verify", () => {
     assertEquals(code, 0);
     const runs = JSON.parse(out);
     assertEquals(runs.map(({ states }: { states: number }) => states), [177, 429]);
-    assertEquals(runs[0].obligations.C2, 190);
+    assertEquals(runs[0].checks.C2, 190);
   });
 
   for (
@@ -198,7 +198,7 @@ describe("a scope that does not exist", () => {
 });
 
 describe("what a search does not prove", () => {
-  it("is that a mistake which it does not catch is harmless: that is no success", async () => {
+  it("is that a mutant which it does not catch is harmless: that is no success", async () => {
     const { code, out } = await runCli("verify", "long-mtr", "--mutant", "own-record-only");
     assertEquals(code, 2);
     const told = out.replaceAll("\n", " ");
@@ -209,7 +209,7 @@ describe("what a search does not prove", () => {
     );
   });
 
-  it("is a claim that nothing asks", async () => {
+  it("is an invariant that nothing asks", async () => {
     const { code, out, err } = await runCli("verify", "tiny", "mtr", "--only", "G1");
     assertEquals(code, 3);
     assertStringIncludes(
@@ -220,7 +220,7 @@ describe("what a search does not prove", () => {
     assertEquals((await runCli("verify", "tiny", "background", "--only", "G1")).code, 0);
   });
 
-  it("is a claim that was not asked", async () => {
+  it("is an invariant that was not asked", async () => {
     const { out } = await runCli("verify", "full-tail", "--only", "Q4,L1");
     assertEquals(out.match(/^ {2}(holds|unjudged) +\w+/gm), ["  holds     Q4", "  holds     L1"]);
     assertMatch(out, /lsns-increase +1 check\n/);
@@ -329,7 +329,7 @@ describe("charts in words", () => {
     assertStringIncludes(life.replaceAll(/\s+/g, " "), `never ${part}: ${why}`);
   });
 
-  it("say nothing of one scope, of a mistake, or of a search that was stopped", () => {
+  it("say nothing of one scope, of a mutant, or of a search that was stopped", () => {
     const [tiny, stopped] = [verify("tiny"), verify("tiny", { maxStates: 20 })];
     assertEquals(combinedChartsText([tiny], PLAIN), "");
     assertEquals(combinedChartsText([tiny, stopped], PLAIN), "");

@@ -119,16 +119,16 @@ export function readWalDump(text: string, layout: WalLayout): WalRecord[] {
 function readRecord(line: string, layout: WalLayout): { record: WalRecord; isSwitch: boolean } {
   const match = RECORD.exec(line);
   if (match === null) throw new WalDumpError(`not a line of pg_waldump: ${line.slice(0, 200)}`);
-  const [, manager, length, txn, at, before, deed] = match as unknown as string[];
+  const [, manager, length, txn, at, before, action] = match as unknown as string[];
   const start = lsnOf(at!)!;
   const record = {
     start,
     end: endOf(start, BigInt(length!), layout),
     prev: lsnOf(before!)!,
     ...txn === "0" ? {} : { txn: txn! },
-    commit: manager === "Transaction" && deed === "COMMIT",
+    commit: manager === "Transaction" && action === "COMMIT",
   };
-  return { record, isSwitch: manager === "XLOG" && deed === "SWITCH" };
+  return { record, isSwitch: manager === "XLOG" && action === "SWITCH" };
 }
 
 function checkLink(record: WalRecord, last: WalRecord | undefined, next: Lsn | undefined): void {

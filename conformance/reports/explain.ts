@@ -19,7 +19,7 @@ export function explain(
     readonly isFile?: boolean;
   } = {},
 ): string[] {
-  const { code, id, says, source, violation } = invariant;
+  const { code, id, statement, source, violation } = invariant;
   if (violation === undefined) return [];
   const { style, width } = page;
   const row = (label: string, lines: readonly string[]) =>
@@ -27,7 +27,7 @@ export function explain(
   const again = `deno task check ${shellQuoted(file.file)} --only ${code}`;
   return [
     `${style.bad("VIOLATED")}  ${style.strong(`${code}  ${id}`)}`,
-    ...wrap(says, width - 2).map((line) => `  ${line}`),
+    ...wrap(statement, width - 2).map((line) => `  ${line}`),
     ...wrap(`Source: ${source}`, width - 2).map((line) => `  ${style.faint(line)}`),
     "",
     `  ${printable(file.file)}:${violation.line}`,

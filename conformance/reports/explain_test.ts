@@ -25,7 +25,7 @@ const violation: ReportedViolation = {
 const invariant: InvariantReport = {
   id: "ack-waits-for-vdl",
   code: "C1",
-  says: "A commit is acknowledged only once VDL has reached its SCN.",
+  statement: "A commit is acknowledged only once VDL has reached its SCN.",
   source: "S17 §4.2.2",
   verdict: "violated",
   checks: 2,

@@ -35,7 +35,7 @@ const told = (found: readonly TestCase[][]) =>
   );
 
 describe("the cases of a run", () => {
-  it("are one for each claim, and one for what cannot be read", async () => {
+  it("are one for each invariant, and one for what cannot be read", async () => {
     assertEquals(told(await cases(["good", "bad", "damaged"])), [
       "good L8 passed",
       "good C3 skipped unjudged",
@@ -54,7 +54,7 @@ describe("the cases of a run", () => {
     assertEquals(told(all).slice(2), [error, ...silent]);
   });
 
-  it("fail where a claim is unjudged, if asked to be strict", async () => {
+  it("fail where an invariant is unjudged, if asked to be strict", async () => {
     assertEquals(told(await cases(["good"], { strict: true })), [
       "good L8 passed",
       "good C3 failed unjudged",

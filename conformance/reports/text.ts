@@ -268,7 +268,7 @@ export function invariantListText(
   return invariants.map((invariant) =>
     joinLines(
       style.strong(`${invariant.code.padEnd(code)}  ${invariant.id}`),
-      ...wrap(invariant.says, width - indent.length).map((line) => indent + line),
+      ...wrap(invariant.statement, width - indent.length).map((line) => indent + line),
       ...wrap(`Source: ${invariant.source}`, width - indent.length)
         .map((line) => style.faint(indent + line)),
     )

@@ -176,11 +176,11 @@ describe("every reachable state of", () => {
     "backtrack-replica": [1941, 8057, 19],
   };
   /** Who knows the epoch of now, and has all, shows each page as history has it. */
-  const isShown = (world: GlobalState) => {
-    if (!world.state("history").matches("available")) return true;
-    const { log } = historyIn(world);
-    const { epoch } = backtrackIn(world);
-    return THREE_COPIES.map((segment) => copyIn(world, segment))
+  const isShown = (state: GlobalState) => {
+    if (!state.local("history").matches("available")) return true;
+    const { log } = historyIn(state);
+    const { epoch } = backtrackIn(state);
+    return THREE_COPIES.map((segment) => copyIn(state, segment))
       .filter((one) => one.knows === epoch && hasEveryRecord(one, log))
       .every((one) =>
         log.every(({ page }) =>

@@ -63,19 +63,20 @@ const PLAIN = {
 /** The scopes with backtracks. */
 export const backtrackScopes: Scopes<BacktrackBounds> = {
   backtrack: {
-    says: "A volume goes back, forth and back again, and is written to in between.",
+    summary: "A volume goes back, forth and back again, and is written to in between.",
     bounds: { ...PLAIN, workload: [[["x"]], [["x", "y"], ["y"]], [["x"]]], backtracks: 3 },
   },
   "backtrack-broken-off": {
-    says: "Copies hear of a backtrack one by one; it breaks off anywhere, and starts again.",
+    summary: "Copies hear of a backtrack one by one; it breaks off anywhere, and starts again.",
     bounds: { ...PLAIN, workload: [[["x"]], [["x"]]], breaks: 1, piecewise: true },
   },
   "backtrack-absent": {
-    says: "A copy is away while the volume is rewound, and learns from another what is undone.",
+    summary: "A copy is away while the volume is rewound, and learns from another what is undone.",
     bounds: { ...PLAIN, workload: [[["x"]], [["y"]], [["x"]]], absence: true },
   },
   "backtrack-window": {
-    says: "Changes are kept for a while, less when much is written, and then the log is collected.",
+    summary:
+      "Changes are kept for a while, less when much is written, and then the log is collected.",
     bounds: {
       ...PLAIN,
       workload: [[["x"]], [["x"]], [["y"]]],
@@ -83,7 +84,7 @@ export const backtrackScopes: Scopes<BacktrackBounds> = {
     },
   },
   "backtrack-replica": {
-    says: "A replica has pages in its cache when the volume is rewound, back or forth.",
+    summary: "A replica has pages in its cache when the volume is rewound, back or forth.",
     bounds: { ...PLAIN, workload: [[["x"]], [["y", "x"]], [["x"]]], replica: true },
   },
 };
@@ -154,21 +155,21 @@ export function backtrackSystem(
 }
 
 /** The history in a state of the system. */
-export const historyIn = (world: GlobalState): HistoryContext => contextIn(world, "history");
+export const historyIn = (state: GlobalState): HistoryContext => contextIn(state, "history");
 
 /** The backtrack that is on its way in a state of the system, or the last one. */
-export const backtrackIn = (world: GlobalState): BacktrackContext => contextIn(world, "backtrack");
+export const backtrackIn = (state: GlobalState): BacktrackContext => contextIn(state, "backtrack");
 
 /** What the client knows in a state of the system. */
-export const clientIn = (world: GlobalState): ClientContext => contextIn(world, "client");
+export const clientIn = (state: GlobalState): ClientContext => contextIn(state, "client");
 
 /** What a segment knows in a state of the system. */
-export function copyIn(world: GlobalState, segment: SegmentId): CopyContext {
-  return contextIn(world, segment);
+export function copyIn(state: GlobalState, segment: SegmentId): CopyContext {
+  return contextIn(state, segment);
 }
 
 /** What the replica has in its cache in a state of the system. */
-export const cacheIn = (world: GlobalState): CacheContext => contextIn(world, "r1");
+export const cacheIn = (state: GlobalState): CacheContext => contextIn(state, "r1");
 
 /** The transactions that a backtrack cuts off. The client may know of it before the volume is open. */
 export function openTransactions({ at, isOpen, dropped }: ClientContext): TxnId[] {
@@ -241,21 +242,21 @@ function backtrackMoves(bounds: BacktrackBounds): BacktrackMove[] {
 
 /** What happens only while the volume is available, and not while it is rewound. */
 function whileOpen(plan: Move["plan"]): Move["plan"] {
-  return (world) => world.part("history", isAvailable) ? plan(world) : undefined;
+  return (state) => state.part("history", isAvailable) ? plan(state) : undefined;
 }
 
 const isAvailable = (history: LocalState): boolean => history.matches("available");
 
 /** The next mini-transaction goes to every segment that is there and knows the epoch. */
 function write({ workload, replica }: BacktrackBounds): BacktrackMove {
-  return move("client.writes", { action: "write" }, (world) => {
-    const batch = nextMtrPlan(clientIn(world), workload);
+  return move("client.writes", { action: "write" }, (state) => {
+    const batch = nextMtrPlan(clientIn(state), workload);
     if (batch === undefined) return undefined;
-    const { epoch } = backtrackIn(world);
-    const segments = present(world, THREE_COPIES)
-      .filter((segment) => copyIn(world, segment).knows === epoch);
+    const { epoch } = backtrackIn(state);
+    const segments = present(state, THREE_COPIES)
+      .filter((segment) => copyIn(state, segment).knows === epoch);
     if (!isWriteQuorum(segments)) return undefined;
-    const { log, highest, now } = historyIn(world);
+    const { log, highest, now } = historyIn(state);
     const records = recordsOfMtr(log, highest + 1n, batch, now + 1);
     return [
       to("history", "write", { batch }),
@@ -271,12 +272,12 @@ function serve(segment: SegmentId, page: PageId): BacktrackMove {
   return move(
     `${segment}.serves.${page}`,
     { action: "serve", segment, page, replica: false },
-    whileOpen((world) => [request(world, segment, page)]),
+    whileOpen((state) => [request(state, segment, page)]),
   );
 }
 
-function request(world: GlobalState, segment: SegmentId, page: PageId): Delivery {
-  return to(segment, "serve", { epoch: backtrackIn(world).epoch, page, log: historyIn(world).log });
+function request(state: GlobalState, segment: SegmentId, page: PageId): Delivery {
+  return to(segment, "serve", { epoch: backtrackIn(state).epoch, page, log: historyIn(state).log });
 }
 
 /** The replica reads a page as of VDL, and keeps it. */
@@ -285,10 +286,10 @@ function fetched(page: PageId) {
     move(
       `r1.fetches.${page}.from.${segment}`,
       { action: "serve", segment, page, replica: true },
-      whileOpen((world) =>
-        page in cacheIn(world).pages
+      whileOpen((state) =>
+        page in cacheIn(state).pages
           ? undefined
-          : [{ ...request(world, segment, page), replyTo: "r1" }]
+          : [{ ...request(state, segment, page), replyTo: "r1" }]
       ),
     );
 }
@@ -305,8 +306,8 @@ function look(page: PageId): BacktrackMove {
 function askAll({ workload }: BacktrackBounds): BacktrackMove[] {
   return Array.from({ length: workload.flat(2).length + 1 }, (_, lsn) => {
     const target: Lsn = BigInt(lsn);
-    return move(`volume.is.to.be.as.of.${lsn}`, { action: "ask" }, (world) => {
-      const records = reachableRecords(historyIn(world));
+    return move(`volume.is.to.be.as.of.${lsn}`, { action: "ask" }, (state) => {
+      const records = reachableRecords(historyIn(state));
       return records.length === 0
         ? undefined
         : [to("history", "pause", { target }), to("backtrack", "ask", { target, records })];
@@ -316,10 +317,10 @@ function askAll({ workload }: BacktrackBounds): BacktrackMove[] {
 
 /** These segments, as far as they are there, enter the epoch of the backtrack. */
 function fence(segments: readonly SegmentId[]): BacktrackMove {
-  return move(`${subject(segments)}.fenced`, { action: "fence" }, (world) => {
-    const { epoch } = backtrackIn(world);
+  return move(`${subject(segments)}.fenced`, { action: "fence" }, (state) => {
+    const { epoch } = backtrackIn(state);
     return toEach(
-      present(world, segments).filter((segment) => copyIn(world, segment).epoch < epoch),
+      present(state, segments).filter((segment) => copyIn(state, segment).epoch < epoch),
       (segment) => [to("backtrack", "fenced", { segment }), to(segment, "fence", { epoch })],
     );
   });
@@ -327,11 +328,11 @@ function fence(segments: readonly SegmentId[]): BacktrackMove {
 
 /** Those of these segments that are fenced learn which records are undone from now on. */
 function tell(segments: readonly SegmentId[]): BacktrackMove {
-  return move(`${subject(segments)}.told`, { action: "tell" }, (world) => {
-    const { epoch, actual } = backtrackIn(world);
-    const undone = undoneAt(historyIn(world), actual);
+  return move(`${subject(segments)}.told`, { action: "tell" }, (state) => {
+    const { epoch, actual } = backtrackIn(state);
+    const undone = undoneAt(historyIn(state), actual);
     return toEach(
-      present(world, segments).filter((segment) => copyIn(world, segment).epoch === epoch),
+      present(state, segments).filter((segment) => copyIn(state, segment).epoch === epoch),
       (segment) => [to("backtrack", "told", { segment }), to(segment, "tell", { epoch, undone })],
     );
   });
@@ -348,8 +349,8 @@ function subject(segments: readonly SegmentId[]): string {
   return segments.length === 1 ? `${segments[0]}.is` : "copies.are";
 }
 
-function present(world: GlobalState, segments: readonly SegmentId[]): SegmentId[] {
-  return segments.filter((segment) => world.part(segment, isHere));
+function present(state: GlobalState, segments: readonly SegmentId[]): SegmentId[] {
+  return segments.filter((segment) => state.part(segment, isHere));
 }
 
 const isHere = (copy: LocalState): boolean => copy.matches("here");
@@ -359,18 +360,18 @@ function learn(segment: SegmentId): BacktrackMove {
   return move(
     `${segment}.learns`,
     { action: "learn", segment },
-    whileOpen((world) => {
-      const peer = THREE_COPIES.find((peer) => isComplete(world, peer));
-      return peer === undefined ? undefined : [to(segment, "learn", { peer: copyIn(world, peer) })];
+    whileOpen((state) => {
+      const peer = THREE_COPIES.find((peer) => isComplete(state, peer));
+      return peer === undefined ? undefined : [to(segment, "learn", { peer: copyIn(state, peer) })];
     }),
   );
 }
 
-const reopen: BacktrackMove = move("volume.is.reopened", { action: "reopen" }, (world) => [
+const reopen: BacktrackMove = move("volume.is.reopened", { action: "reopen" }, (state) => [
   to("backtrack", "reopen"),
   to("history", "goTo", {
-    actual: backtrackIn(world).actual,
-    cutOff: openTransactions(clientIn(world)),
+    actual: backtrackIn(state).actual,
+    cutOff: openTransactions(clientIn(state)),
   }),
   to("client", "connect"),
 ]);
@@ -379,9 +380,9 @@ function collect(segment: SegmentId): BacktrackMove {
   return move(
     `${segment}.collects`,
     { action: "collect", segment },
-    whileOpen((world) => {
-      const history = historyIn(world);
-      return isComplete(world, segment)
+    whileOpen((state) => {
+      const history = historyIn(state);
+      return isComplete(state, segment)
         ? [to(segment, "collect", { floor: earliestPoint(history), vdl: historyVdl(history) })]
         : undefined;
     }),
@@ -389,7 +390,7 @@ function collect(segment: SegmentId): BacktrackMove {
 }
 
 /** Does a segment know the epoch of now, and have every record? */
-function isComplete(world: GlobalState, segment: SegmentId): boolean {
-  const copy = copyIn(world, segment);
-  return copy.knows === backtrackIn(world).epoch && hasEveryRecord(copy, historyIn(world).log);
+function isComplete(state: GlobalState, segment: SegmentId): boolean {
+  const copy = copyIn(state, segment);
+  return copy.knows === backtrackIn(state).epoch && hasEveryRecord(copy, historyIn(state).log);
 }

@@ -145,10 +145,10 @@ describe("every reachable state of", () => {
     backup: [8759, 27902, 16],
     "backup-retention": [12762, 33826, 15],
   };
-  const isConsistent = (world: GlobalState) => {
-    const { base, log, earliest, latest } = archiveIn(world);
-    const { now } = world.state("clock").context;
-    const source = databaseIn(world, SOURCE);
+  const isConsistent = (state: GlobalState) => {
+    const { base, log, earliest, latest } = archiveIn(state);
+    const { now } = state.local("clock").context;
+    const source = databaseIn(state, SOURCE);
     if (source?.log.some(({ lsn, cpl }) => lsn === base.at && !cpl)) return false;
     if (log.some(({ lsn }) => lsn <= base.at)) return false;
     return earliest === undefined || latest === undefined

@@ -50,7 +50,7 @@ export interface BackupBounds {
 /** The scopes with backups. */
 export const backupScopes: Scopes<BackupBounds> = {
   backup: {
-    says:
+    summary:
       "Two groups are staged apart; a volume is restored to any time, also while it is stopped.",
     bounds: {
       groups: ["p1", "p2"],
@@ -67,7 +67,7 @@ export const backupScopes: Scopes<BackupBounds> = {
     },
   },
   "backup-retention": {
-    says: "What is older than the retention is dropped; a snapshot outlives it.",
+    summary: "What is older than the retention is dropped; a snapshot outlives it.",
     bounds: {
       groups: ["p1"],
       workload: [
@@ -150,16 +150,16 @@ export function restoredVolumeNames({ restores }: BackupBounds): string[] {
 }
 
 /** What a volume has in a state of the system; undefined before it exists. */
-export function databaseIn(world: GlobalState, name: string): DatabaseContext | undefined {
-  return world.part(name, existing);
+export function databaseIn(state: GlobalState, name: string): DatabaseContext | undefined {
+  return state.part(name, existing);
 }
 
 /** What the backup store has in a state of the system. */
-export const archiveIn = (world: GlobalState): ArchiveContext => contextIn(world, "archive");
+export const archiveIn = (state: GlobalState): ArchiveContext => contextIn(state, "archive");
 
 /** What a segment has staged and collected in a state of the system. */
-export function nodeIn(world: GlobalState, segment: SegmentId): NodeContext {
-  return contextIn(world, segment);
+export function nodeIn(state: GlobalState, segment: SegmentId): NodeContext {
+  return contextIn(state, segment);
 }
 
 /** What a move of a system with backups does. */
@@ -185,7 +185,7 @@ function backupMoves(bounds: BackupBounds): BackupMove[] {
     move(
       "clock.ticks",
       { action: "tick" },
-      (world) => databaseIn(world, SOURCE) && [to("clock", "tick")],
+      (state) => databaseIn(state, SOURCE) && [to("clock", "tick")],
     ),
     ...[...stagingSegments(bounds)]
       .flatMap(([segment, pg]) => [stage(segment, pg), collect(segment, pg)]),
@@ -198,18 +198,18 @@ function backupMoves(bounds: BackupBounds): BackupMove[] {
 
 /** The next mini-transaction of the source. */
 function write({ workload }: BackupBounds): BackupMove {
-  return move("db.writes", { action: "write" }, (world) => {
-    const batch = workload[databaseIn(world, SOURCE)?.written ?? workload.length];
-    return batch && [to(SOURCE, "write", { batch, now: nowIn(world) })];
+  return move("db.writes", { action: "write" }, (state) => {
+    const batch = workload[databaseIn(state, SOURCE)?.written ?? workload.length];
+    return batch && [to(SOURCE, "write", { batch, now: nowIn(state) })];
   });
 }
 
 /** A segment sends its log to the backup store, whole mini-transactions or not. */
 function stage(segment: SegmentId, pg: PgId): BackupMove {
-  return move(`${segment}.stages`, { action: "stage", segment }, (world) => {
-    const log = world.part(SOURCE, logOf(pg));
-    if (!world.part(SOURCE, isRunning) || log.length === 0) return undefined;
-    const { staged, collected } = nodeIn(world, segment);
+  return move(`${segment}.stages`, { action: "stage", segment }, (state) => {
+    const log = state.part(SOURCE, logOf(pg));
+    if (!state.part(SOURCE, isRunning) || log.length === 0) return undefined;
+    const { staged, collected } = nodeIn(state, segment);
     const upto = log.at(-1)!.lsn;
     const records = log.filter(({ lsn }) => lsn > staged && lsn > collected);
     return [to(segment, "stage", { upto }), to("archive", "staged", { pg, upto, records })];
@@ -217,23 +217,23 @@ function stage(segment: SegmentId, pg: PgId): BackupMove {
 }
 
 function collect(segment: SegmentId, pg: PgId): BackupMove {
-  return move(`${segment}.collects`, { action: "collect", segment }, (world) => {
-    const upto: Lsn = world.part(SOURCE, logOf(pg)).at(-1)?.lsn ?? NO_LSN;
-    return upto > nodeIn(world, segment).collected ? [to(segment, "collect", { upto })] : undefined;
+  return move(`${segment}.collects`, { action: "collect", segment }, (state) => {
+    const upto: Lsn = state.part(SOURCE, logOf(pg)).at(-1)?.lsn ?? NO_LSN;
+    return upto > nodeIn(state, segment).collected ? [to(segment, "collect", { upto })] : undefined;
   });
 }
 
 /** The backup store announces new restorable times, but not while the source is stopped. */
-const refresh: BackupMove = move("archive.refreshes", { action: "refresh" }, (world) => {
-  if (!world.part(SOURCE, isRunning)) return undefined;
-  const now = nowIn(world);
-  return [to("archive", "refresh", { now, over: world.part(SOURCE, marksBefore(`${now}`)) })];
+const refresh: BackupMove = move("archive.refreshes", { action: "refresh" }, (state) => {
+  if (!state.part(SOURCE, isRunning)) return undefined;
+  const now = nowIn(state);
+  return [to("archive", "refresh", { now, over: state.part(SOURCE, marksBefore(`${now}`)) })];
 });
 
 function takeSnapshot(name: string): BackupMove {
-  return move(`archive.takes.${name}`, { action: "snapshot", name }, (world) => {
-    if (!world.part(SOURCE, isRunning) || archiveIn(world).snapshots[name]) return undefined;
-    return [to("archive", "takeSnapshot", { name, mark: world.part(SOURCE, lastMark) })];
+  return move(`archive.takes.${name}`, { action: "snapshot", name }, (state) => {
+    if (!state.part(SOURCE, isRunning) || archiveIn(state).snapshots[name]) return undefined;
+    return [to("archive", "takeSnapshot", { name, mark: state.part(SOURCE, lastMark) })];
   });
 }
 
@@ -248,12 +248,12 @@ function restoreTargets({ ticks, snapshots }: BackupBounds): RestoreTarget[] {
 /** A volume is made of what the backup store has, while the source runs or is stopped. */
 function restore(as: string, wanted: RestoreTarget): BackupMove {
   const target = "time" in wanted ? `time.${wanted.time}` : wanted.snapshot;
-  return move(`${as}.restores.${target}`, { action: "restore", as, wanted }, (world) => [
+  return move(`${as}.restores.${target}`, { action: "restore", as, wanted }, (state) => [
     to("archive", "time" in wanted ? "restoreTo" : "restoreSnapshot", wanted),
     to(as, "restore", {
       wanted,
-      holdings: world.part("archive", contents),
-      since: world.part(SOURCE, vdl),
+      holdings: state.part("archive", contents),
+      since: state.part(SOURCE, vdl),
     }),
   ]);
 }
@@ -285,6 +285,6 @@ const marksBefore = memoizeByName(
     ),
 );
 
-function nowIn(world: GlobalState): Tick {
-  return contextIn<ClockContext>(world, "clock").now;
+function nowIn(state: GlobalState): Tick {
+  return contextIn<ClockContext>(state, "clock").now;
 }

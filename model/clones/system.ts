@@ -39,7 +39,7 @@ export interface CloneBounds {
 /** The scopes with clones. */
 export const cloneScopes: Scopes<CloneBounds> = {
   clone: {
-    says: "Pages are shared and copied on write; the clone after the last that may share gets " +
+    summary: "Pages are shared and copied on write; the clone after the last that may share gets " +
       "copies; any volume is deleted.",
     bounds: {
       volumes: {
@@ -51,7 +51,7 @@ export const cloneScopes: Scopes<CloneBounds> = {
     },
   },
   "clone-of-clone": {
-    says: "A clone is cloned, and each of the three volumes is written to.",
+    summary: "A clone is cloned, and each of the three volumes is written to.",
     bounds: {
       volumes: {
         v1: { workload: [["p1"], ["p1"]] },
@@ -62,7 +62,7 @@ export const cloneScopes: Scopes<CloneBounds> = {
     },
   },
   "clone-rewound": {
-    says: "A volume or its clone is rewound, the one to before the other was made.",
+    summary: "A volume or its clone is rewound, the one to before the other was made.",
     bounds: {
       volumes: {
         v1: { workload: [["p1"], ["p1"]], rewinds: true },
@@ -130,12 +130,12 @@ export function cloneSystem(
 }
 
 /** What a volume knows in a state of the system. */
-export function branchIn(world: GlobalState, volume: VolumeId): BranchContext {
-  return contextIn(world, volume);
+export function branchIn(state: GlobalState, volume: VolumeId): BranchContext {
+  return contextIn(state, volume);
 }
 
 /** The pages of the family in a state of the system. */
-export const pageTableIn = (world: GlobalState): PagesContext => contextIn(world, "pages");
+export const pageTableIn = (state: GlobalState): PagesContext => contextIn(state, "pages");
 
 const isAvailable = (branch: LocalState): boolean => branch.matches("available");
 
@@ -178,14 +178,14 @@ function lifeOf(volume: VolumeId, { of, workload }: ClonePlan): CloneMove[] {
     ]);
   return [
     of === undefined ? withPages("create") : clone(of, volume),
-    move(`${volume}.allocates`, { action: "allocate", volume }, (world) => {
-      const branch = branchIn(world, volume);
+    move(`${volume}.allocates`, { action: "allocate", volume }, (state) => {
+      const branch = branchIn(state, volume);
       const pages = branch.rewound ? undefined : workload[mtrCount(branch)];
       return pages && [to(volume, "allocate", { pages })];
     }),
     move(`${volume}.completes`, { action: "complete", volume }, () => [to(volume, "complete")]),
-    move(`${volume}.applies`, { action: "apply", volume }, (world) => {
-      const record = nextToCoalesce(branchIn(world, volume));
+    move(`${volume}.applies`, { action: "apply", volume }, (state) => {
+      const record = nextToCoalesce(branchIn(state, volume));
       if (record === undefined) return undefined;
       const { page, lsn } = record;
       return [to(volume, "apply"), to("pages", "apply", { volume, page, lsn })];
@@ -196,10 +196,10 @@ function lifeOf(volume: VolumeId, { of, workload }: ClonePlan): CloneMove[] {
 
 /** A volume is cloned once its pages are those of its VDL. */
 function clone(of: VolumeId, volume: VolumeId): CloneMove {
-  return move(`${volume}.clones.${of}`, { action: "clone", of, volume }, (world) => {
-    const source = branchIn(world, of);
+  return move(`${volume}.clones.${of}`, { action: "clone", of, volume }, (state) => {
+    const source = branchIn(state, of);
     const isReady = source.vdl > NO_LSN && nextToCoalesce(source) === undefined && !source.rewound;
-    return isReady && world.part(of, isAvailable)
+    return isReady && state.part(of, isAvailable)
       ? [to(volume, "clone", { of, source }), to("pages", "clone", { of, volume })]
       : undefined;
   });
@@ -213,8 +213,8 @@ function rewindsOf(volume: VolumeId, { of, rewinds }: ClonePlan, records: number
     return move(
       `${volume}.goes.back.to.${lsn}`,
       { action: "rewind", volume, to: target },
-      (world) => {
-        const branch = branchIn(world, volume);
+      (state) => {
+        const branch = branchIn(state, volume);
         const { log, vdl, fork, rewound } = branch;
         const cpls = log.filter(({ cpl }) => cpl).map((record) => record.lsn);
         const points = [of === undefined || fork === undefined ? NO_LSN : fork.at, ...cpls];
@@ -234,8 +234,8 @@ function read(volume: VolumeId, page: PageId): CloneMove {
   return move(
     `${volume}.reads.${page}`,
     { action: "read", volume, page },
-    (world) =>
-      nextToCoalesce(branchIn(world, volume)) === undefined && world.part(volume, isAvailable)
+    (state) =>
+      nextToCoalesce(branchIn(state, volume)) === undefined && state.part(volume, isAvailable)
         ? [to("pages", "read", { volume, page })]
         : undefined,
   );

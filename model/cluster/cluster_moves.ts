@@ -14,8 +14,8 @@ import { FIRST_EPOCH, type InstanceId } from "../terms.ts";
 import { type ClusterContext, readerWithManagedCache } from "./failover_candidates.ts";
 
 /** What a cluster knows in a state of the system. */
-export function clusterIn(world: GlobalState): ClusterContext {
-  return world.state("cluster").context;
+export function clusterIn(state: GlobalState): ClusterContext {
+  return state.local("cluster").context;
 }
 
 /** The moves of a volume as those of a cluster, and the moves of the cluster itself. */
@@ -69,8 +69,8 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
   if (label.action === "replica" && label.step === "fetch" && bounds.cluster!.managesCaches) {
     return withDeliveries(
       move,
-      (world) =>
-        readerWithManagedCache(clusterIn(world), bounds.cluster!) === label.replica
+      (state) =>
+        readerWithManagedCache(clusterIn(state), bounds.cluster!) === label.replica
           ? []
           : undefined,
     );
@@ -84,12 +84,12 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
     case "recovery.starts":
       return withDeliveries(
         move,
-        (world) => world.part("cluster", target) === undefined ? undefined : [],
+        (state) => state.part("cluster", target) === undefined ? undefined : [],
       );
     case "recovery.opens":
-      return withDeliveries(move, (world) => {
-        const { epoch, recovered: { records } } = recoveryIn(world);
-        const chosen = world.part("cluster", target);
+      return withDeliveries(move, (state) => {
+        const { epoch, recovered: { records } } = recoveryIn(state);
+        const chosen = state.part("cluster", target);
         return [
           to("cluster", "promote", { epoch }),
           ...chosen !== undefined && replicas.includes(chosen)
@@ -107,12 +107,12 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
 /** A move in which other actors take part; impossible where they cannot. */
 function withDeliveries(
   move: StorageMove,
-  more: (world: GlobalState) => readonly Delivery[] | undefined,
+  more: (state: GlobalState) => readonly Delivery[] | undefined,
 ): StorageMove {
   return {
     ...move,
-    plan(world) {
-      const [some, others] = [move.plan(world), more(world)];
+    plan(state) {
+      const [some, others] = [move.plan(state), more(state)];
       return some && others && [...some, ...others];
     },
   };
@@ -120,8 +120,8 @@ function withDeliveries(
 
 /** An instance is out of reach. A writer that is dead is deposed, too. */
 function lose(instance: InstanceId, { cluster, recovery }: Bounds): StorageMove {
-  return fault(`${instance}.is.lost`, { action: "cluster", step: "lose", instance }, (world) => {
-    const { writer, missing, epoch } = clusterIn(world);
+  return fault(`${instance}.is.lost`, { action: "cluster", step: "lose", instance }, (state) => {
+    const { writer, missing, epoch } = clusterIn(state);
     const isWriter = instance === writer;
     // After a failover nobody is lost: a new writer can only crash while it recovers the volume.
     if (epoch !== FIRST_EPOCH) return undefined;
@@ -143,8 +143,8 @@ function attach(instance: InstanceId): StorageMove {
   return move(
     `${instance}.attaches`,
     { action: "cluster", step: "attach", instance },
-    (world) =>
-      clusterIn(world).writer === instance ? undefined : [to("cluster", "attach", { instance })],
+    (state) =>
+      clusterIn(state).writer === instance ? undefined : [to("cluster", "attach", { instance })],
   );
 }
 
@@ -152,10 +152,10 @@ function attach(instance: InstanceId): StorageMove {
 const promoteUnrecovered: StorageMove = move(
   "cluster.promotes.without.recovery",
   { action: "cluster", step: "promote" },
-  (world) =>
-    world.part("cluster", target) === undefined
+  (state) =>
+    state.part("cluster", target) === undefined
       ? undefined
-      : [to("cluster", "promote", { epoch: clusterIn(world).epoch })],
+      : [to("cluster", "promote", { epoch: clusterIn(state).epoch })],
 );
 
 const target = ({ context }: LocalState): InstanceId | undefined => context.targets[0];

@@ -19,7 +19,7 @@ const three: ClusterBounds["instances"] = {
 /** The scopes with a cluster. */
 export const clusterScopes: Scopes<Bounds> = {
   failover: {
-    says: "The writer is cut off and not dead; a reader takes over, and endpoints follow.",
+    summary: "The writer is cut off and not dead; a reader takes over, and endpoints follow.",
     bounds: {
       ...tiny,
       workload: ONE_COMMIT,
@@ -29,7 +29,7 @@ export const clusterScopes: Scopes<Bounds> = {
     },
   },
   "failover-alone": {
-    says: "With nobody to take over, the primary is made anew where it was.",
+    summary: "With nobody to take over, the primary is made anew where it was.",
     bounds: {
       ...tiny,
       workload: ONE_COMMIT,
@@ -39,7 +39,7 @@ export const clusterScopes: Scopes<Bounds> = {
     },
   },
   "failover-replica": {
-    says:
+    summary:
       "A replica takes over with the cache that it has, and with more than is durable on its way.",
     bounds: {
       ...tiny,
@@ -56,7 +56,7 @@ export const clusterScopes: Scopes<Bounds> = {
     },
   },
   "failover-choice": {
-    says: "Who takes over: by tier, by size, of equals any; readers are lost, tiers change.",
+    summary: "Who takes over: by tier, by size, of equals any; readers are lost, tiers change.",
     bounds: {
       ...tiny,
       workload: [],
@@ -70,7 +70,7 @@ export const clusterScopes: Scopes<Bounds> = {
     },
   },
   "failover-endpoints": {
-    says: "Custom and instance endpoints, when instances change roles, are lost and come back.",
+    summary: "Custom and instance endpoints, when instances change roles, are lost and come back.",
     bounds: {
       ...tiny,
       workload: [],
@@ -88,7 +88,7 @@ export const clusterScopes: Scopes<Bounds> = {
     },
   },
   "failover-twice": {
-    says: "The one that takes over crashes at any moment, and the next in line does.",
+    summary: "The one that takes over crashes at any moment, and the next in line does.",
     bounds: {
       ...tiny,
       workload: [],

@@ -12,8 +12,8 @@ import type { SegmentLocation } from "../segment/segment_locations.ts";
 import type { FaultsContext } from "./faults.ts";
 
 /** What is down in a state of the system. */
-export function faultsIn(world: GlobalState): FaultsContext {
-  return world.state("faults").context;
+export function faultsIn(state: GlobalState): FaultsContext {
+  return state.local("faults").context;
 }
 
 /** Every fault within the budget, and its end. */
@@ -33,17 +33,17 @@ export function faultMoves(sites: readonly SegmentLocation[], { faults }: Bounds
     ]),
     ...azs.flatMap((az) => {
       // A segment that crashed on its own was down before, and stays down when its AZ is back.
-      const toSegments = (world: GlobalState, type: "crash" | "restart") =>
-        sites.filter((site) => site.az === az && !faultsIn(world).copies[site.segment])
+      const toSegments = (state: GlobalState, type: "crash" | "restart") =>
+        sites.filter((site) => site.az === az && !faultsIn(state).copies[site.segment])
           .map(({ segment }) => to(segment, type));
       return [
-        fault(`${az}.goes.down`, { action: "loseAz", az }, (world) => [
+        fault(`${az}.goes.down`, { action: "loseAz", az }, (state) => [
           to("faults", "loseAz", { az }),
-          ...toSegments(world, "crash"),
+          ...toSegments(state, "crash"),
         ]),
-        move(`${az}.comes.back`, { action: "regainAz", az }, (world) => [
+        move(`${az}.comes.back`, { action: "regainAz", az }, (state) => [
           to("faults", "regainAz", { az }),
-          ...toSegments(world, "restart"),
+          ...toSegments(state, "restart"),
         ]),
       ];
     }),

@@ -21,9 +21,9 @@ const can = (...path: readonly string[]) => {
 describe("a volume that grows", () => {
   it("has one group more in each epoch, and a place for the pages of that group", () => {
     assertEquals([can(...OPEN, "writer.writes.b"), can(...OPEN, "writer.writes.c")], [true, false]);
-    const world = after(growthSystem("growth", bounds), ...GROWN, "writer.writes.c");
-    assertEquals(geometryIn(world), { epoch: 2, groups: 2 });
-    assertEquals(engineIn(world, "writer").log.map(({ pg }) => pg), ["p2"]);
+    const state = after(growthSystem("growth", bounds), ...GROWN, "writer.writes.c");
+    assertEquals(geometryIn(state), { epoch: 2, groups: 2 });
+    assertEquals(engineIn(state, "writer").log.map(({ pg }) => pg), ["p2"]);
   });
 
   it("grows once for a request that comes twice", () => {

@@ -34,11 +34,11 @@ export interface GrowthBounds {
 /** The scopes in which a volume grows. */
 export const growthScopes: Scopes<GrowthBounds> = {
   growth: {
-    says: "A volume gets a second group while it is written, and is full then.",
+    summary: "A volume gets a second group while it is written, and is full then.",
     bounds: { pages: ["a", "b", "c", "d", "e"], pagesPerGroup: 2, groups: 1, limit: 2, records: 2 },
   },
   "growth-twice": {
-    says: "A volume grows twice, and not every instance hears of it at once.",
+    summary: "A volume grows twice, and not every instance hears of it at once.",
     bounds: { pages: ["a", "b", "c"], pagesPerGroup: 1, groups: 1, limit: 3, records: 2 },
   },
 };
@@ -87,16 +87,16 @@ export function growthSystem(
 export type GrowthInstance = "writer" | "replica";
 
 /** The geometry in a state of the system. */
-export const geometryIn = (world: GlobalState): GeometryContext => contextIn(world, "geometry");
+export const geometryIn = (state: GlobalState): GeometryContext => contextIn(state, "geometry");
 
 /** What an instance knows in a state of the system. */
-export function engineIn(world: GlobalState, instance: GrowthInstance): EngineContext {
-  return contextIn(world, instance);
+export function engineIn(state: GlobalState, instance: GrowthInstance): EngineContext {
+  return contextIn(state, instance);
 }
 
 /** Was the volume created? */
-export function isCreated(world: GlobalState): boolean {
-  return !world.part("geometry", isAbsent);
+export function isCreated(state: GlobalState): boolean {
+  return !state.part("geometry", isAbsent);
 }
 
 const isFull = (geometry: LocalState): boolean => geometry.matches("full");
@@ -117,9 +117,9 @@ function growthMoves({ pages, groups, limit, records }: GrowthBounds): GrowthMov
   return [
     move("volume.creates", { action: "create" }, () => [to("geometry", "create")]),
     ...epochs.map(grow),
-    move("writer.is.refused.more", { action: "refuse" }, (world) => {
-      const { epoch: presents } = engineIn(world, "writer");
-      return world.part("geometry", isFull)
+    move("writer.is.refused.more", { action: "refuse" }, (state) => {
+      const { epoch: presents } = engineIn(state, "writer");
+      return state.part("geometry", isFull)
         ? [{ ...to("geometry", "grow", { presents }), replyTo: "writer" }]
         : undefined;
     }),
@@ -139,8 +139,8 @@ function growthMoves({ pages, groups, limit, records }: GrowthBounds): GrowthMov
       move(
         `writer.writes.${page}`,
         { action: "write", page },
-        (world) =>
-          engineIn(world, "writer").log.length < records
+        (state) =>
+          engineIn(state, "writer").log.length < records
             ? [to("writer", "write", { page, nth })]
             : undefined,
       )
@@ -153,8 +153,8 @@ function grow(presents: Epoch): GrowthMove {
   return move(
     `volume.grows.at.epoch.${presents}`,
     { action: "grow" },
-    (world) =>
-      engineIn(world, "writer").epoch >= presents && !world.part("geometry", isFull)
+    (state) =>
+      engineIn(state, "writer").epoch >= presents && !state.part("geometry", isFull)
         ? [to("geometry", "grow", { presents })]
         : undefined,
   );
@@ -164,6 +164,6 @@ function tellGeometry(action: "open" | "learn", instance: GrowthInstance): Growt
   return move(
     `${instance}.${action}s`,
     { action, instance },
-    (world) => isCreated(world) ? [to(instance, action, geometryIn(world))] : undefined,
+    (state) => isCreated(state) ? [to(instance, action, geometryIn(state))] : undefined,
   );
 }

@@ -63,7 +63,7 @@ const PLAIN: LifecycleBounds = {
 /** The scopes with the life of a cluster. */
 export const lifecycleScopes: Scopes<LifecycleBounds> = {
   "life-statuses": {
-    says: "Every status of a cluster: made in three ways, busy with ten things, its key lost.",
+    summary: "Every status of a cluster: made in three ways, busy with ten things, its key lost.",
     bounds: {
       ...PLAIN,
       instances: { i1: "A" },
@@ -74,7 +74,7 @@ export const lifecycleScopes: Scopes<LifecycleBounds> = {
     },
   },
   "life-deletion": {
-    says: "A cluster is deleted, protected or not, with a final snapshot or none.",
+    summary: "A cluster is deleted, protected or not, with a final snapshot or none.",
     bounds: {
       ...PLAIN,
       instances: { i1: "A" },
@@ -84,7 +84,7 @@ export const lifecycleScopes: Scopes<LifecycleBounds> = {
     },
   },
   "life-stops": {
-    says:
+    summary:
       "A cluster is stopped and started, by hand or by itself; one that replicates is promoted.",
     bounds: {
       ...PLAIN,
@@ -94,7 +94,7 @@ export const lifecycleScopes: Scopes<LifecycleBounds> = {
     },
   },
   "life-instances": {
-    says: "Instances are added, removed, modified and rebooted, down to none; the data stay.",
+    summary: "Instances are added, removed, modified and rebooted, down to none; the data stay.",
     bounds: { ...PLAIN, chores: ["modify", "reboot"], commits: 2 },
   },
 };
@@ -154,20 +154,20 @@ export function lifecycleSystem(
 }
 
 /** What a cluster knows of itself in a state of the system. */
-export const lifecycleIn = (world: GlobalState): LifecycleContext => contextIn(world, "lifecycle");
+export const lifecycleIn = (state: GlobalState): LifecycleContext => contextIn(state, "lifecycle");
 
 /** The status of the cluster, or of an instance, in a state of the system. */
-export function statusIn(world: GlobalState, name = "lifecycle"): string {
-  return world.part(name, statusOf);
+export function statusIn(state: GlobalState, name = "lifecycle"): string {
+  return state.part(name, statusOf);
 }
 
 const statusOf = (state: LocalState): string => String(state.value);
 
 /** What is in storage in a state of the system. */
-export const storeIn = (world: GlobalState): StoreContext => contextIn(world, "store");
+export const storeIn = (state: GlobalState): StoreContext => contextIn(state, "store");
 
 /** The weeks in a state of the system: `since` is the one in which the cluster was stopped last. */
-export const weeksIn = (world: GlobalState): ClockContext => contextIn(world, "clock");
+export const weeksIn = (state: GlobalState): ClockContext => contextIn(state, "clock");
 
 /** What a move in the life of a cluster does. */
 export type LifecycleActionLabel =
@@ -177,9 +177,9 @@ export type LifecycleActionLabel =
   | { readonly action: "protect"; readonly on: boolean }
   | { readonly action: "snapshot"; readonly name: string }
   | { readonly action: "delete"; readonly final?: string }
-  | { readonly action: InstanceDeed; readonly instance: InstanceId };
+  | { readonly action: InstanceAction; readonly instance: InstanceId };
 
-type InstanceDeed = InstanceTask | "vanish" | "modify" | "reboot" | "recover";
+type InstanceAction = InstanceTask | "vanish" | "modify" | "reboot" | "recover";
 
 /** A move in the life of a cluster. */
 export type LifecycleMove = LabelledMove<LifecycleActionLabel>;
@@ -195,9 +195,9 @@ function lifecycleMoves(bounds: LifecycleBounds): LifecycleMove[] {
         to("store", "make"),
       ])
     ),
-    move("cluster.settles", { action: "settle" }, (world) => [
+    move("cluster.settles", { action: "settle" }, (state) => [
       to("lifecycle", "settle"),
-      ...statusIn(world) === "stopping" ? [to("clock", "mark")] : [],
+      ...statusIn(state) === "stopping" ? [to("clock", "mark")] : [],
     ]),
     clusterMove("cluster.fails", "fail"),
     ...works.map((work) =>
@@ -252,7 +252,7 @@ function instanceMoves(
   /** The cluster hears one event, the instance another, and perhaps the storage a third. */
   const both = (
     name: string,
-    action: InstanceDeed,
+    action: InstanceAction,
     [ofCluster, ofInstance]: readonly [string, string],
     ...others: readonly Delivery[]
   ) =>
@@ -264,15 +264,15 @@ function instanceMoves(
   /** The instance is done with what its status says, and the cluster may hear of it. */
   const ends = (
     name: string,
-    action: InstanceDeed,
+    action: InstanceAction,
     status: string,
     ...heard: readonly Delivery[]
   ) =>
     move(
       `${instance}.${name}`,
       { action, instance },
-      (world) =>
-        statusIn(world, instance) === status ? [to(instance, "settle"), ...heard] : undefined,
+      (state) =>
+        statusIn(state, instance) === status ? [to(instance, "settle"), ...heard] : undefined,
     );
   return [
     both("is.added", "add", ["add", "add"]),
@@ -292,8 +292,8 @@ function instanceMoves(
     move(
       `${instance}.commits`,
       { action: "write", instance },
-      (world) =>
-        storeIn(world).end < BigInt(commits) && statusIn(world, instance) === "available"
+      (state) =>
+        storeIn(state).end < BigInt(commits) && statusIn(state, instance) === "available"
           ? [to("lifecycle", "write", { instance }), to("store", "write")]
           : undefined,
     ),

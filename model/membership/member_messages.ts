@@ -52,10 +52,10 @@ export function newWriterMemberPipeline(site: SegmentLocation, lsn: Lsn): Storag
 function onlyToMember(move: StorageMove, segment: SegmentId, from: string): StorageMove {
   return {
     ...move,
-    plan(world) {
-      const epoch = world.part(from, membershipEpochOf);
-      return world.part("membership", isMemberAt(`${segment} ${epoch}`))
-        ? move.plan(world)
+    plan(state) {
+      const epoch = state.part(from, membershipEpochOf);
+      return state.part("membership", isMemberAt(`${segment} ${epoch}`))
+        ? move.plan(state)
         : undefined;
     },
   };
@@ -65,7 +65,7 @@ function onlyToMember(move: StorageMove, segment: SegmentId, from: string): Stor
 function unlessDurable(move: StorageMove, lsn: Lsn, { pg }: SegmentLocation): StorageMove {
   return {
     ...move,
-    plan: (world) => writerIn(world).pgcl[pg]! < lsn ? move.plan(world) : undefined,
+    plan: (state) => writerIn(state).pgcl[pg]! < lsn ? move.plan(state) : undefined,
   };
 }
 
@@ -76,9 +76,9 @@ function ackFromPastEpoch(epoch: Epoch, { segment, pg }: SegmentLocation, lsn: L
   return {
     name: `${segment}.acks.${lsn}.of.membership.${epoch}`,
     label: { action: "ack", segment, pg, lsn },
-    plan(world) {
-      if (world.part(segment, membershipEpochOf) === epoch) return undefined;
-      const ack = world.part(segment, sent).find((ack) => ack.membership === membership);
+    plan(state) {
+      if (state.part(segment, membershipEpochOf) === epoch) return undefined;
+      const ack = state.part(segment, sent).find((ack) => ack.membership === membership);
       return ack && [{ to: "writer", event: ackEvent(segment, pg, ack) }];
     },
   };
@@ -106,12 +106,12 @@ function takeBaseline({ segment, pg }: SegmentLocation, from: SegmentId, upto: L
   return {
     name: `${segment}.takes.a.baseline.at.${upto}.from.${from}`,
     label: { action: "hydrate", segment, from },
-    plan(world) {
-      const epoch = world.part(from, membershipEpochOf);
-      if (!world.part("membership", isMemberAt(`${segment} ${epoch}`))) return undefined;
+    plan(state) {
+      const epoch = state.part(from, membershipEpochOf);
+      if (!state.part("membership", isMemberAt(`${segment} ${epoch}`))) return undefined;
       // A segment that is complete up to that point needs no baseline.
-      if (segmentIn(world, segment).scl >= upto) return undefined;
-      const event = { type: "fetchBaseline", upto, pgmrpl: pgmrplIn(world, pg) };
+      if (segmentIn(state, segment).scl >= upto) return undefined;
+      const event = { type: "fetchBaseline", upto, pgmrpl: pgmrplIn(state, pg) };
       return [{ to: from, event, replyTo: segment }];
     },
   };

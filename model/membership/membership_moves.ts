@@ -38,8 +38,8 @@ import {
 } from "./membership_state.ts";
 
 /** The state of the membership. */
-export function membershipIn(world: GlobalState): MembershipContext {
-  return world.state("membership").context;
+export function membershipIn(state: GlobalState): MembershipContext {
+  return state.local("membership").context;
 }
 
 /** Where the segments of the first group are placed. */
@@ -90,13 +90,13 @@ export function membershipMoves(
 /** The transitions of a group within some bounds. */
 class TransitionMoves {
   readonly #sites: readonly SegmentLocation[];
-  readonly #world: Bounds;
+  readonly #state: Bounds;
   readonly #bounds: MembershipBounds;
   readonly #placement: Placement;
 
-  constructor(sites: readonly SegmentLocation[], world: Bounds, bounds: MembershipBounds) {
+  constructor(sites: readonly SegmentLocation[], state: Bounds, bounds: MembershipBounds) {
     this.#sites = sites;
-    this.#world = world;
+    this.#state = state;
     this.#bounds = bounds;
     this.#placement = placementOf(sites);
   }
@@ -113,7 +113,7 @@ class TransitionMoves {
     ) => ({
       name: `membership.${name}.at.epoch.${presents}`,
       label: { action: "propose" },
-      plan: (world) => this.#request(world, presents, { name, type, to }),
+      plan: (state) => this.#request(state, presents, { name, type, to }),
     }));
   }
 
@@ -122,8 +122,8 @@ class TransitionMoves {
     return {
       name: `${segment}.enters.membership.${epoch}`,
       label: { action: "enter", segment },
-      plan: (world) => {
-        const group = membershipIn(world);
+      plan: (state) => {
+        const group = membershipIn(state);
         const isKnown = group.proposal?.epoch === epoch || group.epoch === epoch;
         return isKnown && isHeard(group, epoch, segment) ? [enterEpoch(segment, epoch)] : undefined;
       },
@@ -131,34 +131,34 @@ class TransitionMoves {
   }
 
   #request(
-    world: GlobalState,
+    state: GlobalState,
     presents: Epoch,
     { type, to }: MonitorRequest,
   ): Delivery[] | undefined {
-    const group = membershipIn(world);
-    if (!world.part("volume", isAvailable)) return undefined;
+    const group = membershipIn(state);
+    if (!state.part("volume", isAvailable)) return undefined;
     if (group.epoch > this.#bounds.transitions || group.proposal !== null) return undefined;
     const seen = presents > group.epoch ? undefined : quorumConfigAt(group, presents);
     const next = seen && to(seen.memberships);
-    if (next === undefined || !this.#areThere(world, next)) return undefined;
-    const reports = type === "complete" ? reportsOf(world, next) : [];
+    if (next === undefined || !this.#areThere(state, next)) return undefined;
+    const reports = type === "complete" ? reportsOf(state, next) : [];
     const asked = { type, presents, to: next };
     if (this.#bounds.steps === "apart") return [...reports, { to: "membership", event: asked }];
-    const entries = this.#entries(world, presents + 1, next);
+    const entries = this.#entries(state, presents + 1, next);
     return entries && [
       ...reports,
       { to: "membership", event: { ...asked, awaited: segmentSet(entries.map(({ to }) => to)) } },
       ...entries,
       // The transition has taken effect by then, since these segments are a write quorum.
-      ...tellWriters(world, this.#world),
+      ...tellWriters(state, this.#state),
     ];
   }
 
   /** All segments that are up enter an epoch in the step that proposes it, if they are enough. */
-  #entries(world: GlobalState, epoch: Epoch, to: readonly SegmentSet[]): Delivery[] | undefined {
-    const { configuration } = membershipIn(world);
+  #entries(state: GlobalState, epoch: Epoch, to: readonly SegmentSet[]): Delivery[] | undefined {
+    const { configuration } = membershipIn(state);
     const voters = this.#sites.map(({ segment }) => segment).filter((segment) =>
-      world.part(segment, isOnline) && !this.#bounds.silent?.includes(segment) &&
+      state.part(segment, isOnline) && !this.#bounds.silent?.includes(segment) &&
       (allMembers(configuration)[segment] || allMembers({ memberships: to })[segment])
     );
     const { write, members } = groupFor(configuration, this.#placement);
@@ -167,9 +167,9 @@ class TransitionMoves {
       : undefined;
   }
 
-  #areThere(world: GlobalState, memberships: readonly SegmentSet[]): boolean {
+  #areThere(state: GlobalState, memberships: readonly SegmentSet[]): boolean {
     const copies = Object.keys(allMembers({ memberships }));
-    return copies.every((copy) => !world.part(copy, isRetired));
+    return copies.every((copy) => !state.part(copy, isRetired));
   }
 }
 
@@ -179,8 +179,8 @@ function enterEpoch(segment: SegmentId, membership: Epoch): Delivery {
 }
 
 /** Those segments that are to remain and are up report what they have. */
-function reportsOf(world: GlobalState, memberships: readonly SegmentSet[]): Delivery[] {
-  return Object.keys(allMembers({ memberships })).filter((copy) => world.part(copy, isOnline))
+function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Delivery[] {
+  return Object.keys(allMembers({ memberships })).filter((copy) => state.part(copy, isOnline))
     .map((to) => ({ to, event: { type: "describe" }, replyTo: "membership" }));
 }
 
@@ -189,10 +189,10 @@ function learnAfterRefusal(sites: readonly SegmentLocation[]): StorageMove {
   return {
     name: "writer.learns.the.membership",
     label: { action: "learn" },
-    plan(world) {
-      const known = world.part("writer", membershipEpochOf);
-      const isRefused = sites.some(({ segment }) => world.part(segment, membershipEpochOf) > known);
-      const isBehind = world.part("membership", groupEpoch) > known;
+    plan(state) {
+      const known = state.part("writer", membershipEpochOf);
+      const isRefused = sites.some(({ segment }) => state.part(segment, membershipEpochOf) > known);
+      const isBehind = state.part("membership", groupEpoch) > known;
       return isRefused && isBehind ? [fetchMembers("writer")] : undefined;
     },
   };
@@ -202,8 +202,8 @@ function discardSegment(segment: SegmentId): StorageMove {
   return {
     name: `${segment}.is.discarded`,
     label: { action: "discard", segment },
-    plan: (world) =>
-      world.part("volume", isAvailable)
+    plan: (state) =>
+      state.part("volume", isAvailable)
         ? [{ to: "membership", event: { type: "discard", segment }, replyTo: segment }]
         : undefined,
   };
@@ -328,18 +328,18 @@ export const membershipEpochOf = ({ context }: LocalState): Epoch => context.mem
 
 /** The members, as a recovery learns them at its start. */
 export function quorumConfigIn(
-  world: GlobalState,
+  state: GlobalState,
   { membership }: Bounds,
 ): { readonly quorumConfig?: EpochQuorumConfig } {
-  return membership ? { quorumConfig: world.part("membership", quorumConfigOf) } : {};
+  return membership ? { quorumConfig: state.part("membership", quorumConfigOf) } : {};
 }
 
 /** The newcomers, as a recovery learns them before it computes the points. */
 export function newMembersIn(
-  world: GlobalState,
+  state: GlobalState,
   { membership }: Bounds,
 ): { readonly newMembers?: NewMembers } {
-  return membership ? { newMembers: world.part("membership", newMembers) } : {};
+  return membership ? { newMembers: state.part("membership", newMembers) } : {};
 }
 
 /** A recovery asks members only. */
@@ -347,22 +347,22 @@ export function onlyToMembers(segment: SegmentId, { membership }: Bounds) {
   return (move: StorageMove): StorageMove =>
     membership === undefined ? move : {
       ...move,
-      plan: (world) =>
-        world.part("membership", isMemberNow(segment)) ? move.plan(world) : undefined,
+      plan: (state) =>
+        state.part("membership", isMemberNow(segment)) ? move.plan(state) : undefined,
     };
 }
 
 /** The writers, and a recovery that is under way, learn of a transition in the same step. */
-function tellWriters(world: GlobalState, { recovery }: Bounds): Delivery[] {
+function tellWriters(state: GlobalState, { recovery }: Bounds): Delivery[] {
   if (recovery === undefined) return [fetchMembers("writer")];
-  const isRecovering = world.part("recovery", isUnderWay);
+  const isRecovering = state.part("recovery", isUnderWay);
   return ["writer", "newWriter", ...isRecovering ? ["recovery"] : []].map(fetchMembers);
 }
 
 /** The membership epoch that a recovery was told, or the writer after it. */
-export function membershipEpochTold(world: GlobalState): Epoch {
-  const told = world.part("recovery", membershipTold);
-  const writer = world.part("newWriter", membershipEpochOf);
+export function membershipEpochTold(state: GlobalState): Epoch {
+  const told = state.part("recovery", membershipTold);
+  const writer = state.part("newWriter", membershipEpochOf);
   return told > writer ? told : writer;
 }
 

@@ -21,21 +21,21 @@ import type { Lsn, PgId, SegmentId } from "../terms.ts";
 import { pgmrplOf, type WriterContext } from "../writer/writer_state.ts";
 
 /** The state of a segment. */
-export function segmentIn(world: GlobalState, segment: SegmentId): SegmentContext {
-  return world.state(segment).context;
+export function segmentIn(state: GlobalState, segment: SegmentId): SegmentContext {
+  return state.local(segment).context;
 }
 
 /** An instance that writes, or wrote: the first one of a volume, or the one that took its place. */
 export type WriterRole = "writer" | "newWriter";
 
 /** The state of the first writer. */
-export function writerIn(world: GlobalState): WriterContext {
-  return world.state("writer").context;
+export function writerIn(state: GlobalState): WriterContext {
+  return state.local("writer").context;
 }
 
 /** The lowest read point of a group that a writer may still use. */
-export function pgmrplIn(world: GlobalState, pg: PgId, by: WriterRole = "writer"): Lsn {
-  return pgmrplOf(world.state(by).context, pg);
+export function pgmrplIn(state: GlobalState, pg: PgId, by: WriterRole = "writer"): Lsn {
+  return pgmrplOf(state.local(by).context, pg);
 }
 
 /** A record of a writer's log reaches a segment: its incoming queue, or at once its hot log. */
@@ -63,10 +63,10 @@ export function deliverAck(
   return {
     name: `${segment}.acks.${lsn}`,
     label: { action: "ack", segment, pg, lsn },
-    plan(world) {
-      const epoch = world.part(to, epochOfWriter);
+    plan(state) {
+      const epoch = state.part(to, epochOfWriter);
       // Of several membership epochs, the acknowledgement of the latest.
-      const ack = world.part(segment, sent).findLast((ack) => ack.epoch === epoch);
+      const ack = state.part(segment, sent).findLast((ack) => ack.epoch === epoch);
       return ack && [{ to, event: ackEvent(segment, pg, ack) }];
     },
   };
@@ -87,10 +87,10 @@ export function deliverGossip(
   return {
     name: `${segment}.learns.${lsn}.from.${peer}`,
     label: { action: "gossip", segment, lsn, from: peer },
-    plan(world) {
-      const copy = world.state(segment);
+    plan(state) {
+      const copy = state.local(segment);
       if (copy.matches("crashed") || holds(copy.context, lsn)) return undefined;
-      const offer = world.part(peer, offered);
+      const offer = state.part(peer, offered);
       return offer && [{ to: segment, event: { type: "gossip", from: peer, ...offer } }];
     },
   };

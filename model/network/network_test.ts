@@ -28,46 +28,46 @@ const apart: Bounds = { ...tiny, steps: "apart" };
 
 /** A system, and the copies that are heard of. */
 interface Case {
-  readonly says: string;
+  readonly summary: string;
   readonly bounds: Bounds;
   readonly heard: string[];
 }
 
 const cases: Case[] = [
-  { says: "steps merged", bounds: tiny, heard: ["a1", "b1", "c1"] },
+  { summary: "steps merged", bounds: tiny, heard: ["a1", "b1", "c1"] },
   {
-    says: "steps merged, with crashes",
+    summary: "steps merged, with crashes",
     bounds: { ...tiny, faults: crashes },
     heard: ["a1", "b1"],
   },
   {
-    says: "steps merged, three records, with crashes",
+    summary: "steps merged, three records, with crashes",
     bounds: { ...tiny, workload: records(3), faults: crashes },
     heard: ["a1"],
   },
   {
-    says: "steps merged, four records",
+    summary: "steps merged, four records",
     bounds: { ...tiny, workload: records(4) },
     heard: ["a1"],
   },
   {
-    says: "steps merged, in the background",
+    summary: "steps merged, in the background",
     bounds: { ...tiny, background: true },
     heard: ["a1", "b1"],
   },
   {
-    says: "steps apart, one record, collected while a peer lacks it",
+    summary: "steps apart, one record, collected while a peer lacks it",
     bounds: { ...apart, workload: records(1), background: true },
     heard: ["a1", "b1", "c1"],
   },
   {
     // What the writer allocated last tells that it knew of other records before.
-    says: "steps merged, an MTR that LAL keeps waiting",
+    summary: "steps merged, an MTR that LAL keeps waiting",
     bounds: { ...tiny, lal: 2n, workload: [[{ pg: "1" }, { pg: "1" }], [{ pg: "1" }]] },
     heard: ["a1", "b1", "c1"],
   },
   {
-    says: "steps merged, two groups",
+    summary: "steps merged, two groups",
     bounds: {
       ...tiny,
       volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
@@ -76,28 +76,28 @@ const cases: Case[] = [
     heard: ["a1", "b1", "a2"],
   },
   {
-    says: "steps apart, one record, with crashes",
+    summary: "steps apart, one record, with crashes",
     bounds: { ...apart, workload: records(1), faults: crashes },
     heard: ["a1", "b1", "c1"],
   },
   {
     // A copy may persist 2, acknowledge it, and only then learn 1 from a peer.
-    says: "steps apart, two records, with crashes",
+    summary: "steps apart, two records, with crashes",
     bounds: { ...apart, faults: crashes },
     heard: ["a1", "b1"],
   },
   {
-    says: "steps apart, three records, with crashes",
+    summary: "steps apart, three records, with crashes",
     bounds: { ...apart, workload: records(3), faults: crashes },
     heard: ["a1"],
   },
   {
-    says: "steps apart, in the background",
+    summary: "steps apart, in the background",
     bounds: { ...apart, background: true },
     heard: ["a1", "b1"],
   },
   {
-    says: "steps apart, commits that LAL keeps waiting",
+    summary: "steps apart, commits that LAL keeps waiting",
     bounds: { ...apart, workload: records(3), lal: 1n },
     heard: ["a1", "b1"],
   },
@@ -112,9 +112,9 @@ const look: LocalView = (
 ) => [value, context];
 
 describe("a network in which a later acknowledgement takes the place of an earlier one", () => {
-  for (const { says, bounds, heard } of cases) {
-    it(`reaches the same states as one that keeps every message: ${says}`, () => {
-      const system = storageSystem(says, bounds);
+  for (const { summary, bounds, heard } of cases) {
+    it(`reaches the same states as one that keeps every message: ${summary}`, () => {
+      const system = storageSystem(summary, bounds);
       const names = new Names();
       const merged = reachableSets(onlyHearing(system, heard), look, names);
       const kept = reachableSets(withExplicitMessages(system, heard), look, names);

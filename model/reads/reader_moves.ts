@@ -18,19 +18,19 @@ import { lastLsnOf, type WriterContext, type WriterStart } from "../writer/write
 import type { PageRequest, ReaderContext } from "./reader.ts";
 
 /** The state of the reader. */
-export function readerIn(world: GlobalState): ReaderContext {
-  return world.state("reader").context;
+export function readerIn(state: GlobalState): ReaderContext {
+  return state.local("reader").context;
 }
 
 /** The writer that reads: the first one, or the one after a recovery. */
-export function readingWriter(world: GlobalState, { recovery }: Bounds): WriterRole {
-  return recovery && !world.part("newWriter", isClosed) ? "newWriter" : "writer";
+export function readingWriter(state: GlobalState, { recovery }: Bounds): WriterRole {
+  return recovery && !state.part("newWriter", isClosed) ? "newWriter" : "writer";
 }
 
 /** The lowest read point of a group, as last announced. */
-export function lowestReadPoint(world: GlobalState, bounds: Bounds, pg: PgId): Lsn {
-  const lowest = world.part("reader", lowestOf);
-  return lastLsnUpTo(world, bounds, pg, lowest);
+export function lowestReadPoint(state: GlobalState, bounds: Bounds, pg: PgId): Lsn {
+  const lowest = state.part("reader", lowestOf);
+  return lastLsnUpTo(state, bounds, pg, lowest);
 }
 
 /** Every move of a reader, and the answers of segments. */
@@ -50,7 +50,7 @@ export function readMoves(
     {
       name: "reader.announces.its.lowest.read.point",
       label: { action: "announce" },
-      plan: (world) => toReader({ type: "announce", vdl: vdlIn(world, bounds) }),
+      plan: (state) => toReader({ type: "announce", vdl: vdlIn(state, bounds) }),
     },
     ...sites.flatMap((site) => serveMoves(site, bounds, reads)),
   ];
@@ -61,14 +61,14 @@ export function withReader(move: StorageMove, bounds: Bounds, reads: ReadBounds)
   const joining = readerPart(move, bounds, reads);
   return joining === undefined ? move : {
     ...move,
-    plan(world) {
-      const plan = move.plan(world);
-      return plan && [...plan, ...joining(world, plan)];
+    plan(state) {
+      const plan = move.plan(state);
+      return plan && [...plan, ...joining(state, plan)];
     },
   };
 }
 
-type ReaderPart = (world: GlobalState, plan: readonly Delivery[]) => Delivery[];
+type ReaderPart = (state: GlobalState, plan: readonly Delivery[]) => Delivery[];
 
 function readerPart(
   { label }: StorageMove,
@@ -79,18 +79,18 @@ function readerPart(
   const empty = Object.fromEntries(Object.keys(reads.pages).map((page) => [page, []]));
   if (label.action === "create") return () => toReader({ type: "open", cache: empty });
   if (label.action === "allocate") {
-    return (world, [delivery]) =>
-      toReader({ type: "apply", records: world.part(delivery!.to, batchOf) });
+    return (state, [delivery]) =>
+      toReader({ type: "apply", records: state.part(delivery!.to, batchOf) });
   }
   if (label.action !== "recover") return undefined;
   const isDead = recovery?.writer === "dead";
   if (label.step === "start") return isDead ? () => toReader({ type: "close" }) : undefined;
   if (label.step !== "open") return undefined;
   // A writer that crashed restarts beside its cache; another instance has an empty one.
-  return (world) =>
+  return (state) =>
     toReader(
       isDead
-        ? { type: "reopen", vdl: world.part("recovery", recoveredVdl) }
+        ? { type: "reopen", vdl: state.part("recovery", recoveredVdl) }
         : { type: "open", cache: {} },
     );
 }
@@ -100,7 +100,7 @@ function viewMoves(bounds: Bounds, pages: readonly PageId[]): StorageMove[] {
     {
       name: "reader.opens.a.view",
       label: { action: "view" },
-      plan: (world) => toReader({ type: "openView", vdl: vdlIn(world, bounds), pages }),
+      plan: (state) => toReader({ type: "openView", vdl: vdlIn(state, bounds), pages }),
     },
     {
       name: "reader.closes.its.view",
@@ -114,9 +114,9 @@ function ask(bounds: Bounds, page: PageId, pg: PgId): StorageMove {
   return {
     name: `reader.asks.for.${page}`,
     label: { action: "ask", page },
-    plan(world) {
-      const vdl = vdlIn(world, bounds);
-      const needs = lastLsnUpTo(world, bounds, pg, vdl);
+    plan(state) {
+      const vdl = vdlIn(state, bounds);
+      const needs = lastLsnUpTo(state, bounds, pg, vdl);
       return toReader({ type: "ask", page, vdl, needs });
     },
   };
@@ -126,7 +126,7 @@ function look(bounds: Bounds, page: PageId): StorageMove {
   return {
     name: `reader.reads.${page}`,
     label: { action: "look", page },
-    plan: (world) => toReader({ type: "look", page, vdl: vdlIn(world, bounds) }),
+    plan: (state) => toReader({ type: "look", page, vdl: vdlIn(state, bounds) }),
   };
 }
 
@@ -134,7 +134,7 @@ function evict(bounds: Bounds, page: PageId): StorageMove {
   return {
     name: `reader.drops.${page}`,
     label: { action: "evict", page },
-    plan: (world) => toReader({ type: "evict", page, vdl: vdlIn(world, bounds) }),
+    plan: (state) => toReader({ type: "evict", page, vdl: vdlIn(state, bounds) }),
   };
 }
 
@@ -149,11 +149,11 @@ function serveMoves(
   return pages.map((page) => ({
     name: `${segment}.serves.${page}`,
     label: { action: "serve", segment, page },
-    plan(world) {
-      const request = world.part("reader", requestFor(page));
+    plan(state) {
+      const request = state.part("reader", requestFor(page));
       if (request === undefined) return undefined;
       const { at, needs } = request;
-      const epoch = world.part(readingWriter(world, bounds), epochOf);
+      const epoch = state.part(readingWriter(state, bounds), epochOf);
       const event = { type: "serve", page, at, needs, epoch };
       return [{ to: segment, event, replyTo: "reader" }];
     },
@@ -164,15 +164,15 @@ function toReader(event: Delivery["event"]): Delivery[] {
   return [{ to: "reader", event }];
 }
 
-function vdlIn(world: GlobalState, bounds: Bounds): Lsn {
-  return world.part(readingWriter(world, bounds), vdlOf);
+function vdlIn(state: GlobalState, bounds: Bounds): Lsn {
+  return state.part(readingWriter(state, bounds), vdlOf);
 }
 
 /** The last record of a group at or below a point. */
-function lastLsnUpTo(world: GlobalState, bounds: Bounds, pg: PgId, point: Lsn): Lsn {
-  const by = readingWriter(world, bounds);
-  const records = world.part(by, logOf).filter(({ lsn }) => lsn <= point);
-  return lastLsnOf(records, pg, world.part(by, collectedOf));
+function lastLsnUpTo(state: GlobalState, bounds: Bounds, pg: PgId, point: Lsn): Lsn {
+  const by = readingWriter(state, bounds);
+  const records = state.part(by, logOf).filter(({ lsn }) => lsn <= point);
+  return lastLsnOf(records, pg, state.part(by, collectedOf));
 }
 
 type Writer = { readonly context: WriterContext };

@@ -26,8 +26,8 @@ import { newWriterLsns } from "../writer/writer_moves.ts";
 import type { RecoveryContext } from "./recovery_state.ts";
 
 /** The state of the recovery. */
-export function recoveryIn(world: GlobalState): RecoveryContext {
-  return world.state("recovery").context;
+export function recoveryIn(state: GlobalState): RecoveryContext {
+  return state.local("recovery").context;
 }
 
 /** Every step from the start of a recovery until the next writer is open. */
@@ -46,13 +46,13 @@ export function recoveryMoves(
     {
       name: "recovery.starts",
       label: { action: "recover", step: "start" },
-      plan(world) {
-        const { epoch } = world.state("volume").context as { readonly epoch: Epoch };
+      plan(state) {
+        const { epoch } = state.local("volume").context as { readonly epoch: Epoch };
         if (!epochs.includes(epoch + 1)) return undefined;
         return [{ to: "volume", event: { type: "raiseEpoch" } }, {
           to: "recovery",
-          event: { type: "start", epoch: epoch + 1, ...quorumConfigIn(world, bounds) },
-        }, ...recovery.writer === "dead" ? deposeWriter(world) : []];
+          event: { type: "start", epoch: epoch + 1, ...quorumConfigIn(state, bounds) },
+        }, ...recovery.writer === "dead" ? deposeWriter(state) : []];
       },
     },
     ...sites.filter(({ segment }) => !recovery.absent?.includes(segment)).flatMap((site) =>
@@ -66,17 +66,17 @@ export function recoveryMoves(
     {
       name: "recovery.computes",
       label: { action: "recover", step: "compute" },
-      plan: (world) => [{
+      plan: (state) => [{
         to: "recovery",
-        event: { type: "compute", ...newMembersIn(world, bounds) },
+        event: { type: "compute", ...newMembersIn(state, bounds) },
       }],
     },
     {
       name: "recovery.opens",
       label: { action: "recover", step: "open" },
-      plan: (world) => [
+      plan: (state) => [
         { to: "recovery", event: { type: "open" }, replyTo: "newWriter" },
-        ...deposeWriter(world),
+        ...deposeWriter(state),
       ],
     },
     {
@@ -84,8 +84,8 @@ export function recoveryMoves(
       label: { action: "recover", step: "crash" },
       fault: true,
       // The last recovery does not crash, so that some recovery ends.
-      plan: (world) =>
-        recoveryIn(world).epoch === epochs.at(-1)
+      plan: (state) =>
+        recoveryIn(state).epoch === epochs.at(-1)
           ? undefined
           : [{ to: "recovery", event: { type: "crash" } }],
     },
@@ -93,8 +93,8 @@ export function recoveryMoves(
 }
 
 /** The old writer stops, if it has not yet. */
-function deposeWriter(world: GlobalState): Delivery[] {
-  return world.part("writer", isDeposed) ? [] : [{ to: "writer", event: { type: "depose" } }];
+function deposeWriter(state: GlobalState): Delivery[] {
+  return state.part("writer", isDeposed) ? [] : [{ to: "writer", event: { type: "depose" } }];
 }
 
 /** A segment enters an epoch, and refuses older writers from then on. */
@@ -102,11 +102,11 @@ function fence({ segment }: SegmentLocation, epoch: Epoch): StorageMove {
   return {
     name: `${segment}.enters.epoch.${epoch}`,
     label: { action: "fence", segment, epoch },
-    plan(world) {
-      const asks = isIn(world, "fencing", epoch);
-      const isAsked = epoch <= world.part("recovery", lastAsked);
+    plan(state) {
+      const asks = isIn(state, "fencing", epoch);
+      const isAsked = epoch <= state.part("recovery", lastAsked);
       // A segment that is asked again answers again, as long as the recovery waits.
-      if (!isAsked || !asks && world.part(segment, epochOf) >= epoch) return undefined;
+      if (!isAsked || !asks && state.part(segment, epochOf) >= epoch) return undefined;
       return [{ to: segment, event: { type: "fence", epoch }, replyTo: "recovery" }];
     },
   };
@@ -117,8 +117,8 @@ function answer({ segment, pg }: SegmentLocation): StorageMove {
   return {
     name: `${segment}.answers`,
     label: { action: "recover", step: "answer" },
-    plan(world) {
-      const epoch = world.part("recovery", epochIn("collecting"));
+    plan(state) {
+      const epoch = state.part("recovery", epochIn("collecting"));
       return epoch === undefined
         ? undefined
         : [{ to: segment, event: { type: "report", epoch, pg }, replyTo: "recovery" }];
@@ -139,11 +139,11 @@ function writeBack({ segment }: SegmentLocation, lsn: Lsn): StorageMove {
   return {
     name: `${segment}.takes.back.${lsn}`,
     label: { action: "writeBack", segment, lsn },
-    plan(world) {
-      const epoch = world.part("recovery", epochIn("repairing"));
-      const record = epoch && world.part("recovery", wanted);
+    plan(state) {
+      const epoch = state.part("recovery", epochIn("repairing"));
+      const record = epoch && state.part("recovery", wanted);
       if (!record) return undefined;
-      const event = { type: "writeBack", record, epoch, ...world.part("recovery", stamp) };
+      const event = { type: "writeBack", record, epoch, ...state.part("recovery", stamp) };
       return [{ to: segment, event, replyTo: "recovery" }];
     },
   };
@@ -156,10 +156,10 @@ function truncate({ segment }: SegmentLocation, epoch: Epoch): StorageMove {
   return {
     name: `${segment}.truncates.at.epoch.${epoch}`,
     label: { action: "truncate", segment, epoch },
-    plan(world) {
-      const truncation = world.part("recovery", sentAt);
-      const asks = isIn(world, "truncating", epoch);
-      if (truncation === undefined || !asks && world.part(segment, truncationEpochOf) >= epoch) {
+    plan(state) {
+      const truncation = state.part("recovery", sentAt);
+      const asks = isIn(state, "truncating", epoch);
+      if (truncation === undefined || !asks && state.part(segment, truncationEpochOf) >= epoch) {
         return undefined;
       }
       return [{ to: segment, event: { type: "truncate", ...truncation }, replyTo: "recovery" }];
@@ -179,6 +179,6 @@ const epochIn = memoizeByName((step) => (recovery: LocalState): Epoch | undefine
 );
 
 /** Is the recovery at this step, in this epoch? */
-function isIn(world: GlobalState, step: string, epoch: Epoch): boolean {
-  return world.part("recovery", epochIn(step)) === epoch;
+function isIn(state: GlobalState, step: string, epoch: Epoch): boolean {
+  return state.part("recovery", epochIn(step)) === epoch;
 }

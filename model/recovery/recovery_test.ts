@@ -278,7 +278,7 @@ const within = (lal: bigint): Bounds => ({
   lal,
 });
 
-describe("a world in which a volume is recovered", () => {
+describe("a system in which a volume is recovered", () => {
   it("is refused where an LSN may be of either writer, with the LAL that is enough", () => {
     const why =
       "LAL 1 is too small for a recovery: LSN 2 of group p1 may be a record of the first writer, " +

@@ -22,13 +22,13 @@ export function replicasOf({ replicas }: Bounds): InstanceId[] {
 }
 
 /** What a replica knows in a state of the system. */
-export function replicaIn(world: GlobalState, replica: InstanceId): ReplicaContext {
-  return world.state(replica).context;
+export function replicaIn(state: GlobalState, replica: InstanceId): ReplicaContext {
+  return state.local(replica).context;
 }
 
 /** Has a replica opened the volume? */
-export function isAttached(world: GlobalState, replica: InstanceId): boolean {
-  return world.state(replica).matches("attached");
+export function isAttached(state: GlobalState, replica: InstanceId): boolean {
+  return state.local(replica).matches("attached");
 }
 
 /** Everything that replicas do, and what is done to them. */
@@ -57,8 +57,8 @@ function crash(replica: InstanceId): StorageMove {
   return fault(
     `${replica}.crashes`,
     label(replica, { step: "crash" }),
-    (world) =>
-      isAttached(world, replica)
+    (state) =>
+      isAttached(state, replica)
         ? [to(replica, "crash"), to("writer", "miss", { replica })]
         : undefined,
   );
@@ -69,8 +69,8 @@ function attach(replica: InstanceId, before: readonly InstanceId[]): StorageMove
   return move(
     `${replica}.opens.the.volume`,
     label(replica, { step: "attach" }),
-    (world) =>
-      !isAttached(world, replica) && before.every((other) => isAttached(world, other))
+    (state) =>
+      !isAttached(state, replica) && before.every((other) => isAttached(state, other))
         ? [joinVolume(replica)]
         : undefined,
   );
@@ -97,15 +97,15 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
     move(
       `${replica}.receives.an.MTR`,
       label(replica, { step: "stream" }),
-      (world) => [fromWriter(replica, "tellMtr", { after: replicaIn(world, replica).received })],
+      (state) => [fromWriter(replica, "tellMtr", { after: replicaIn(state, replica).received })],
     ),
     // A control record comes behind the records that it covers.
     ...cpls.map((vdl) =>
       move(
         `${replica}.is.told.VDL.${vdl}`,
         label(replica, { step: "learn" }),
-        (world) =>
-          vdl <= replicaIn(world, replica).received
+        (state) =>
+          vdl <= replicaIn(state, replica).received
             ? [fromWriter(replica, "tellVdl", { vdl })]
             : undefined,
       )
@@ -114,8 +114,8 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
       move(
         `${replica}.notes.the.commit.at.${scn}`,
         label(replica, { step: "note" }),
-        (world) => [
-          fromWriter(replica, "tellCommit", { after: replicaIn(world, replica).noted, scn }),
+        (state) => [
+          fromWriter(replica, "tellCommit", { after: replicaIn(state, replica).noted, scn }),
         ],
       )
     ),
@@ -141,11 +141,11 @@ function pageMoves(
       move(
         `${replica}.gets.page.${page}.from.${segment}`,
         label(replica, { step: "arrive", page, segment }),
-        (world) => {
-          const at = replicaIn(world, replica).fetching[page]?.at;
+        (state) => {
+          const at = replicaIn(state, replica).fetching[page]?.at;
           if (at === undefined) return undefined;
-          const needs = lastLsnAt(world, pg!, at);
-          const epoch = world.part("writer", epochOfWriter);
+          const needs = lastLsnAt(state, pg!, at);
+          const epoch = state.part("writer", epochOfWriter);
           return [{ ...to(segment, "serve", { page, at, needs, epoch }), replyTo: replica }];
         },
       )
@@ -159,8 +159,8 @@ function pageMoves(
 }
 
 /** The last record of a group at a read point: what its segments must have. Source: S18 §3.4. */
-function lastLsnAt(world: GlobalState, pg: PgId, at: Lsn): Lsn {
-  return lastLsnOf(world.part("writer", logOf).filter((record) => record.lsn <= at), pg);
+function lastLsnAt(state: GlobalState, pg: PgId, at: Lsn): Lsn {
+  return lastLsnOf(state.part("writer", logOf).filter((record) => record.lsn <= at), pg);
 }
 
 function viewMoves(replica: InstanceId, view: string, pages: readonly PageId[]): StorageMove[] {

@@ -62,8 +62,8 @@ function coalesceAndStage({ segment }: SegmentLocation): StorageMove {
   return {
     name: `${segment}.coalesces.and.stages`,
     label: { action: "coalesce", segment },
-    plan(world) {
-      const copy = segmentIn(world, segment);
+    plan(state) {
+      const copy = segmentIn(state, segment);
       const events = eventsToCatchUp(copy, copy.scl);
       return events.length > 0 ? events.map((event) => ({ to: segment, event })) : undefined;
     },
@@ -75,17 +75,17 @@ function collectLog({ segment, pg }: SegmentLocation, bounds: Bounds, by: Writer
   return {
     name: `${segment}.collects${by === "writer" ? "" : ".for.the.next.writer"}`,
     label: { action: "collect", segment, pg },
-    plan(world) {
-      const epoch = world.part(by, epochOfWriter);
+    plan(state) {
+      const epoch = state.part(by, epochOfWriter);
       // A writer that has not opened the volume, or does not read any more, has no PGMRPL.
       if (by === "newWriter" && epoch === FIRST_EPOCH) return undefined;
-      if (bounds.reads && by !== readingWriter(world, bounds)) return undefined;
-      const readPoint = bounds.reads && world.part("reader", lowestOf);
+      if (bounds.reads && by !== readingWriter(state, bounds)) return undefined;
+      const readPoint = bounds.reads && state.part("reader", lowestOf);
       const event = { type: "tellPgmrpl", pg, ...readPoint !== undefined && { readPoint } };
       const collect: Delivery = { to: by, event, replyTo: segment };
       if (bounds.background !== "merged") return [collect];
-      const copy = segmentIn(world, segment);
-      const pgmrpl = pgmrplOf(world.state(by).context, pg, readPoint);
+      const copy = segmentIn(state, segment);
+      const pgmrpl = pgmrplOf(state.local(by).context, pg, readPoint);
       const isReady = copy.hotLog.some(({ lsn }) => lsn <= pgmrpl && lsn <= copy.scl);
       if (!isReady) return undefined;
       return [...eventsToCatchUp(copy, pgmrpl).map((event) => ({ to: segment, event })), collect];
@@ -148,8 +148,8 @@ function damageBlock(
     name: `${segment}.damages.${page}`,
     label: { action: "damage", segment, page },
     fault: true,
-    plan: (world) =>
-      sites.filter((site) => world.part(site.segment, isDamaged)).length < budget
+    plan: (state) =>
+      sites.filter((site) => state.part(site.segment, isDamaged)).length < budget
         ? [{ to: segment, event: { type: "damage", page } }]
         : undefined,
   };
@@ -168,8 +168,8 @@ function repair({ segment }: SegmentLocation, page: PageId, peer: SegmentId): St
   return {
     name: `${segment}.repairs.${page}.from.${peer}`,
     label: { action: "repair", segment, page, from: peer },
-    plan(world) {
-      const at = lastApplied(segmentIn(world, segment));
+    plan(state) {
+      const at = lastApplied(segmentIn(state, segment));
       return [{ to: peer, event: { type: "fetchBlock", page, at }, replyTo: segment }];
     },
   };

@@ -53,7 +53,7 @@ export function reachableSets(
   const project = projection(stepping, look, names);
   const heard: number[] = [];
   const listen = (row: Int32Array, move: number) =>
-    hear && (heard[stepping.effects(move).ask(row)!.id] ??= names.of(
+    hear && (heard[stepping.ruleOf(move).ask(row)!.id] ??= names.of(
       stepping.deliveries(row, move).map(hear),
     ));
   const size = walk(stepping, (row) => {

@@ -19,8 +19,8 @@ export function writerMoves({ volume, lal }: Bounds): StorageMove[] {
     {
       name: "volume.creates",
       label: { action: "create", lal },
-      plan: (world) =>
-        world.state("volume").matches("absent")
+      plan: (state) =>
+        state.local("volume").matches("absent")
           ? [{ to: "volume", event: { type: "create", plan: volume } }, {
             to: "writer",
             event: { type: "open" },
@@ -67,8 +67,8 @@ function undoMoves({ workload }: Bounds): StorageMove[] {
   return [{
     name: "newWriter.undoes",
     label: { action: "undo" },
-    plan(world) {
-      const lsn = world.part("newWriter", nextUndone);
+    plan(state) {
+      const lsn = state.part("newWriter", nextUndone);
       if (lsn === undefined) return undefined;
       return [
         { to: "newWriter", event: { type: "undo" } },
@@ -84,7 +84,7 @@ const isOpen = (recovery: LocalState): boolean => recovery.matches("open");
 
 /** A move that needs the volume to be open: an instance that crashed must recover it first. */
 function whileOpen({ plan, ...move }: StorageMove): StorageMove {
-  return { ...move, plan: (world) => world.part("recovery", isOpen) ? plan(world) : undefined };
+  return { ...move, plan: (state) => state.part("recovery", isOpen) ? plan(state) : undefined };
 }
 
 /** The LSNs that the next writer may give to the records of a group. Moves are named by them. */

@@ -17,7 +17,7 @@ import type { BacktrackOutcome } from "./view.ts";
 export const backtrackEndsAtThePointAskedFor = defineInvariant({
   id: "backtrack-ends-at-the-point-asked-for",
   code: "B1",
-  says:
+  statement:
     "A backtrack ends at a CPL as near to the requested point as the volume was without an open " +
     "transaction, and reads show exactly the records up to there.",
   source: "User Guide (Backtracking an Aurora DB cluster); that the target counts is derived",
@@ -89,7 +89,7 @@ const LONGEST_WINDOW = 72n * 3600n * 1_000_000n;
 export const backtrackStaysInTheWindow = defineInvariant({
   id: "backtrack-stays-in-the-window",
   code: "B2",
-  says:
+  statement:
     "A volume is rewound no further than changes are kept: as long as its backtrack window says, " +
     "at most 72 hours, and what is dropped does not come back.",
   source: "User Guide (Backtracking an Aurora DB cluster: Backtrack window)",
@@ -170,7 +170,7 @@ function checkWindow({ branches }: View, event: EventOf<"rewindable">): Finding 
 export const backtrackCutsEverybodyOff = defineInvariant({
   id: "backtrack-cuts-everybody-off",
   code: "B3",
-  says:
+  statement:
     "A backtrack closes every connection: no transaction that began before it commits after it.",
   source: "User Guide (Backtracking an Aurora DB cluster)",
   needs: [["begin"], ["backtrack"], ["write", "commit-acked"]],
@@ -209,7 +209,7 @@ function checkNotCutOff(
 export const lsnsAfterABacktrackAreNew = defineInvariant({
   id: "lsns-after-a-backtrack-are-new",
   code: "B4",
-  says:
+  statement:
     "A record that is written after a backtrack has an LSN above all that were allocated before " +
     "it, those of undone records included.",
   source: "S18 §6 (the log is never run backwards); that it holds here is derived",
@@ -239,7 +239,7 @@ export const lsnsAfterABacktrackAreNew = defineInvariant({
 export const forthAgainIsAsItWas = defineInvariant({
   id: "forth-again-is-as-it-was",
   code: "B5",
-  says:
+  statement:
     "When a volume goes forward again after a backtrack, reads show the undone records up to the " +
     "new point again, and none above it.",
   source: "User Guide (Backtracking an Aurora DB cluster)",

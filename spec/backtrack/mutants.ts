@@ -33,7 +33,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "backtrack-window-is-collected",
     number: 52,
-    says: "A segment collects its log up to VDL, whatever is kept for backtracks.",
+    summary: "A segment collects its log up to VDL, whatever is kept for backtracks.",
     scope: "backtrack-window",
     caughtBy: "G1",
     rule: "copy.letGo",
@@ -44,7 +44,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "backtrack-loses-its-target",
     number: 84,
-    says: "A backtrack leads to the last commit before the one that is asked for.",
+    summary: "A backtrack leads to the last commit before the one that is asked for.",
     scope: "backtrack",
     caughtBy: "B1",
     rule: "backtrack.choose",
@@ -55,7 +55,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "backtrack-keeps-one-commit-too-many",
     number: 85,
-    says: "A backtrack leads to the first commit after the one that is asked for.",
+    summary: "A backtrack leads to the first commit after the one that is asked for.",
     scope: "backtrack",
     caughtBy: "B1",
     rule: "backtrack.choose",
@@ -66,7 +66,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "backtrack-into-an-mtr",
     number: 86,
-    says: "A backtrack leads to the very LSN that is asked for, amid a mini-transaction.",
+    summary: "A backtrack leads to the very LSN that is asked for, amid a mini-transaction.",
     scope: "backtrack",
     caughtBy: "B1",
     rule: "backtrack.choose",
@@ -75,7 +75,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "backtrack-beyond-the-window",
     number: 87,
-    says: "A backtrack is begun whether or not the changes since then are kept.",
+    summary: "A backtrack is begun whether or not the changes since then are kept.",
     scope: "backtrack-window",
     caughtBy: "B2",
     rule: "history.isInWindow",
@@ -84,7 +84,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "session-outlives-the-backtrack",
     number: 88,
-    says: "A client keeps its session across a backtrack, and goes on with its transaction.",
+    summary: "A client keeps its session across a backtrack, and goes on with its transaction.",
     scope: "backtrack",
     caughtBy: "B3",
     rule: "client.drop",
@@ -93,7 +93,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "undone-lsns-given-again",
     number: 89,
-    says: "After a backtrack LSNs go on from the point that it led to.",
+    summary: "After a backtrack LSNs go on from the point that it led to.",
     scope: "backtrack",
     caughtBy: "B4",
     rule: "history.append",
@@ -107,7 +107,8 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "undone-records-come-back-by-gossip",
     number: 90,
-    says: "A segment that was away fetches records from a peer, and does not ask which are undone.",
+    summary:
+      "A segment that was away fetches records from a peer, and does not ask which are undone.",
     scope: "backtrack-absent",
     caughtBy: "B1",
     rule: "copy.takeUndone",
@@ -115,7 +116,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   },
   {
     name: "copy-that-missed-a-backtrack-serves",
-    says: "A segment answers reads though it missed a backtrack or lacks records.",
+    summary: "A segment answers reads though it missed a backtrack or lacks records.",
     scope: "backtrack-absent",
     caughtBy: "B1",
     rule: "copy.mayServe",
@@ -124,7 +125,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "replica-keeps-its-cache",
     number: 91,
-    says: "A replica keeps the pages that it had when the volume is rewound.",
+    summary: "A replica keeps the pages that it had when the volume is rewound.",
     scope: "backtrack-replica",
     caughtBy: "B1",
     rule: "cache.drop",
@@ -133,7 +134,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
   {
     name: "forth-and-still-undone",
     number: 92,
-    says:
+    summary:
       "A segment only adds to the records that are undone, so that a backtrack forwards brings none back.",
     scope: "backtrack",
     caughtBy: "B5",

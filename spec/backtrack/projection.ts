@@ -44,9 +44,9 @@ import type { BranchFacts } from "./view.ts";
 const ONLY_GROUP: PgId = "p0";
 
 /** The view of a state. */
-function projectBacktrack({ bounds }: BacktrackSystem, world: GlobalState): ViewSource {
-  const history = () => historyIn(world);
-  const isCreated = () => !world.part("history", isNotCreated);
+function projectBacktrack({ bounds }: BacktrackSystem, state: GlobalState): ViewSource {
+  const history = () => historyIn(state);
+  const isCreated = () => !state.part("history", isNotCreated);
   return {
     ...EMPTY_SOURCE,
     config: () => ({
@@ -62,15 +62,15 @@ function projectBacktrack({ bounds }: BacktrackSystem, world: GlobalState): View
       const { led } = history();
       return { ...NO_POINTS, vcl: led?.to ?? NO_LSN, vdl: historyVdl(history()) };
     },
-    commits: () => ({ open: {}, failed: [], acked: clientIn(world).committed }),
+    commits: () => ({ open: {}, failed: [], acked: clientIn(state).committed }),
     segment: (id) =>
       THREE_COPIES.includes(id)
-        ? { ...UNSEEN_SEGMENT, collected: copyIn(world, id).collected }
+        ? { ...UNSEEN_SEGMENT, collected: copyIn(state, id).collected }
         : UNSEEN_SEGMENT,
     backups: () => ({ ...NO_BACKUPS, start: history().led?.highest ?? NO_LSN }),
     branches: () => ({
       ...branchFacts(history()),
-      begun: openTransactions(clientIn(world)).filter((txn) => !history().cutOff.includes(txn)),
+      begun: openTransactions(clientIn(state)).filter((txn) => !history().cutOff.includes(txn)),
       ...isCreated() && {
         keeps: BigInt(bounds.window),
         window: { earliest: BigInt(history().earliest), at: earliestPoint(history()) },
@@ -118,9 +118,9 @@ function reachableRecordFacts(history: HistoryContext): RecordFacts[] {
   );
 }
 
-// What a step of a world with backtracks shows.
+// What a step of a system with backtracks shows.
 
-/** What a step of a world with backtracks can show. */
+/** What a step of a system with backtracks can show. */
 export const BACKTRACK_EVENT_KINDS: readonly EventKind[] = [
   "group",
   "backtrack-window",
@@ -213,14 +213,14 @@ function writeEvents(before: GlobalState, after: GlobalState): TraceEvent[] {
 export const backtrackKind: SystemKind<BacktrackBounds, BacktrackMachines> = {
   kind: "backtracks",
   machinesFor: backtrackMachines,
-  subject(name, bounds, machines) {
+  system(name, bounds, machines) {
     const system = backtrackSystem(name, bounds, machines);
     return {
       ...system,
       size: describeBacktrackBounds(system.bounds),
       eventKinds: BACKTRACK_EVENT_KINDS,
       eventsOf: (step) => backtrackEvents(system, step),
-      viewSource: (world) => projectBacktrack(system, world),
+      viewSource: (state) => projectBacktrack(system, state),
     };
   },
 };

@@ -41,7 +41,7 @@ const judged = (lines: readonly string[], view?: View) =>
   checkText(exampleTrace(KINDS, THREE_COPIES, OPENED, ...lines), invariants, view);
 
 /** What is violated, by which line. */
-function blamed(...lines: readonly string[]): string[] {
+function violated(...lines: readonly string[]): string[] {
   return judged(lines).finish()
     .filter(({ verdict }) => verdict === "violated")
     .map(({ invariant, found }) => `${invariant.code}: ${found!.violation.why}`);
@@ -49,11 +49,11 @@ function blamed(...lines: readonly string[]): string[] {
 
 describe("nobody is blamed", () => {
   it("for a backtrack, what follows on the branch, and what is forth again", () => {
-    assertEquals(blamed(...FIVE, back(2), ...written(6, 2, "x"), ...written(7, 6, "y")), []);
-    assertEquals(blamed(...FIVE, back(2), back(4), ...written(6, 4, "x")), []);
-    assertEquals(blamed(...FIVE, back(2), back(5), ...written(6, 5, "y")), []);
+    assertEquals(violated(...FIVE, back(2), ...written(6, 2, "x"), ...written(7, 6, "y")), []);
+    assertEquals(violated(...FIVE, back(2), back(4), ...written(6, 4, "x")), []);
+    assertEquals(violated(...FIVE, back(2), back(5), ...written(6, 5, "y")), []);
     assertEquals(
-      blamed(...FIVE, back(2), ...written(6, 2, "x"), back(4), ...written(7, 4, "y")),
+      violated(...FIVE, back(2), ...written(6, 2, "x"), back(4), ...written(7, 4, "y")),
       [],
     );
   });
@@ -61,19 +61,19 @@ describe("nobody is blamed", () => {
   it("for points that fall with VDL, or that copies and replicas tell anew", () => {
     const points = ["pgcl pg=p0 lsn=2", "vcl lsn=2", "vdl lsn=2", "pgmrpl pg=p0 lsn=2 instance=w"];
     assertEquals(
-      blamed(...FIVE, back(2), ...points, ...forEachSegment("scl", "a1 b1", "lsn=2")),
+      violated(...FIVE, back(2), ...points, ...forEachSegment("scl", "a1 b1", "lsn=2")),
       [],
     );
     assertEquals(
-      blamed(...FIVE, back(2), back(5), ...forEachSegment("scl", "a1 b1 c1", "lsn=5")),
+      violated(...FIVE, back(2), back(5), ...forEachSegment("scl", "a1 b1 c1", "lsn=5")),
       [],
     );
-    assertEquals(blamed(...FIVE, back(2), back(5), "end"), []);
+    assertEquals(violated(...FIVE, back(2), back(5), "end"), []);
     const replica = ["open instance=r1 role=replica", "replica-vdl instance=r1 lsn=5"];
     const anew = ["replica-vdl instance=r1 lsn=2", "read page=x at=2 instance=r1 lsn=1"];
-    assertEquals(blamed(...replica, ...FIVE, back(2), ...anew), []);
+    assertEquals(violated(...replica, ...FIVE, back(2), ...anew), []);
     assertEquals(
-      blamed(...replica, ...FIVE, back(2), back(4), "replica-vdl instance=r1 lsn=4"),
+      violated(...replica, ...FIVE, back(2), back(4), "replica-vdl instance=r1 lsn=4"),
       [],
     );
   });
@@ -90,8 +90,8 @@ describe("nobody is blamed", () => {
       "replica-vdl instance=r1 lsn=6",
       "apply instance=r1 lsn=6",
     ];
-    assertEquals(blamed(...cached, ...rest, back(2), back(5), ...anew, ...next), []);
-    assertEquals(blamed(...cached, ...rest, back(2), back(5), anew[0]!, ...next), []);
+    assertEquals(violated(...cached, ...rest, back(2), back(5), ...anew, ...next), []);
+    assertEquals(violated(...cached, ...rest, back(2), back(5), anew[0]!, ...next), []);
   });
 
   it("for what is forth again and was forgotten", () => {
@@ -108,23 +108,23 @@ describe("nobody is blamed", () => {
       ...["scl seg=c1 lsn=5", "ack seg=c1 lsn=5 scl=5", "coalesce seg=c1 lsn=5"],
       ...["vdl lsn=5", "vcl lsn=5", "pgcl pg=p0 lsn=5"],
     ];
-    assertEquals(blamed(...FIVE, back(2), ...late), []);
-    assertEquals(blamed(...FIVE, back(2), ...late, ...written(6, 2, "x"), ...late), []);
+    assertEquals(violated(...FIVE, back(2), ...late), []);
+    assertEquals(violated(...FIVE, back(2), ...late, ...written(6, 2, "x"), ...late), []);
   });
 
   it("for blocks that are made again, and for a read view of a history that is gone", () => {
     const again = forEachSegment("coalesce", "a1 b1 c1", "lsn=3");
-    assertEquals(blamed(...FIVE, back(2), back(4), ...again), []);
+    assertEquals(violated(...FIVE, back(2), back(4), ...again), []);
     const view = "read-view instance=w view=v at=5";
-    assertEquals(blamed(...FIVE, view, back(2), "read page=x at=5 instance=w view=v lsn=5"), [
+    assertEquals(violated(...FIVE, view, back(2), "read page=x at=5 instance=w view=v lsn=5"), [
       "B1: Page x is read with LSN 5, which was undone",
     ]);
-    assertEquals(blamed(...FIVE, view, back(2), "pgmrpl pg=p0 lsn=2 instance=w"), []);
+    assertEquals(violated(...FIVE, view, back(2), "pgmrpl pg=p0 lsn=2 instance=w"), []);
   });
 
   it("for a recovery amid it all", () => {
     const cut = "recovery vepoch=2 responders=a1,b1 vcl=2 vdl=2 from=2 to=20";
-    assertEquals(blamed(...FIVE, back(2), cut, OPENED, ...written(21, 2, "x")), []);
+    assertEquals(violated(...FIVE, back(2), cut, OPENED, ...written(21, 2, "x")), []);
   });
 });
 
@@ -163,7 +163,7 @@ describe("a trace of backtracks", () => {
     ],
     shown(scope, choices) {
       const system = systemOfScope(scope);
-      return randomWalk(system, choices).flatMap((edge) => system.eventsOf(edge));
+      return randomWalk(system, choices).flatMap((transition) => system.eventsOf(transition));
     },
     steps: 80,
     kinds: BACKTRACK_EVENT_KINDS,
@@ -173,7 +173,7 @@ describe("a trace of backtracks", () => {
     ],
     header: 1,
     late: 40,
-    claims: invariants,
+    asked: invariants,
     often: [20, "backtrack", "write", "begin", "read", "collect"],
     seed: 5284,
   });

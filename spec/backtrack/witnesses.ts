@@ -14,7 +14,7 @@ const BACKTRACK_SCOPES = [
 export const backtrackWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-undone-by-a-backtrack",
-    says: "A volume goes back behind a commit that was acknowledged.",
+    summary: "A volume goes back behind a commit that was acknowledged.",
     scopes: BACKTRACK_SCOPES,
     on: "backtrack",
     seen: ({ log, commits }, event) =>
@@ -24,7 +24,7 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "forth-again-over-a-commit",
-    says: "A volume goes forth again, and a commit that was undone is there.",
+    summary: "A volume goes forth again, and a commit that was undone is there.",
     scopes: BACKTRACK_SCOPES,
     on: "backtrack",
     seen: ({ branches: { undone } }, event) =>
@@ -32,7 +32,7 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "forth-but-not-all-the-way",
-    says: "A volume goes forth again, and something stays undone.",
+    summary: "A volume goes forth again, and something stays undone.",
     scopes: ["backtrack", "backtrack-absent", "backtrack-window", "backtrack-replica"],
     on: "backtrack",
     seen: ({ branches: { undone } }, event) =>
@@ -41,14 +41,14 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "branch-begins-where-a-backtrack-led",
-    says: "Something is written after a backtrack, and what is undone cannot come back.",
+    summary: "Something is written after a backtrack, and what is undone cannot come back.",
     scopes: BACKTRACK_SCOPES,
     on: "write",
     seen: ({ branches: { undone } }) => undone !== undefined,
   },
   {
     id: "back-behind-the-root-of-a-branch",
-    says: "A volume goes back behind the point at which an earlier backtrack began a branch.",
+    summary: "A volume goes back behind the point at which an earlier backtrack began a branch.",
     scopes: ["backtrack", "backtrack-absent", "backtrack-replica"],
     on: "backtrack",
     seen: ({ branches }, event) =>
@@ -56,21 +56,21 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "transaction-cut-off",
-    says: "A backtrack finds a transaction under way that has changed something.",
+    summary: "A backtrack finds a transaction under way that has changed something.",
     scopes: ["backtrack"],
     on: "backtrack",
     seen: ({ branches }) => branches.facts().open.length > 0,
   },
   {
     id: "target-between-two-points",
-    says: "What is asked for is no point at which nothing was under way.",
+    summary: "What is asked for is no point at which nothing was under way.",
     scopes: ["backtrack", "backtrack-replica"],
     on: "backtrack",
     seen: (_, event) => event.target !== event.actual,
   },
   {
     id: "window-keeps-less-than-it-may",
-    says: "Less is kept than the window, and the volume cannot go back to its beginning.",
+    summary: "Less is kept than the window, and the volume cannot go back to its beginning.",
     scopes: ["backtrack-window"],
     on: "rewindable",
     seen: (_, event) =>
@@ -79,7 +79,7 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "collected-and-rewound",
-    says: "A volume is rewound after its segments have let go of a part of the log.",
+    summary: "A volume is rewound after its segments have let go of a part of the log.",
     scopes: ["backtrack-window"],
     on: "backtrack",
     seen: (view) => view.segment("a1").collected > 0n,

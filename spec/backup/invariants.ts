@@ -14,7 +14,7 @@ import type { View } from "../view.ts";
 export const restoreHasTheCommitsOfItsTime = defineInvariant({
   id: "restore-has-the-commits-of-its-time",
   code: "T1",
-  says:
+  statement:
     "A volume that is restored to a time ends at a CPL and has exactly the commits up to that " +
     "time, and the time is one that could be restored.",
   source:
@@ -75,7 +75,7 @@ function restoreTooEarly({ backups }: View, time: bigint): Violation | undefined
 export const restoreMakesANewVolume = defineInvariant({
   id: "restore-makes-a-new-volume",
   code: "T2",
-  says: "A restore makes a new volume and changes nothing in its source.",
+  statement: "A restore makes a new volume and changes nothing in its source.",
   source: "User Guide (Restoring a DB cluster to a specified time; Restoring from a snapshot)",
   needs: [["write"], ["restore"]],
   example: `
@@ -120,7 +120,7 @@ export const restoreMakesANewVolume = defineInvariant({
 export const backupsDoNotRunAheadOfStaging = defineInvariant({
   id: "backups-do-not-run-ahead-of-staging",
   code: "T3",
-  says:
+  statement:
     "Snapshots, restores and the latest restorable time cover only records that a segment has " +
     "staged to the backup store, and that time is not before the earliest restorable one.",
   source: "S17 §3.3 (step 6), User Guide (Overview of backing up; LatestRestorableTime)",
@@ -168,7 +168,7 @@ function checkStaged({ backups }: View, upto: Lsn, what: string, field = "at"): 
 export const snapshotStaysWhatItWas = defineInvariant({
   id: "snapshot-stays-what-it-was",
   code: "T4",
-  says:
+  statement:
     "A snapshot is the volume as of a CPL, and restoring it yields exactly that, however old it " +
     "is.",
   source: "User Guide (Overview of backing up; Restoring from a snapshot)",

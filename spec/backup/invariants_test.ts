@@ -111,7 +111,7 @@ describe("T1 and T4, what is read in a restored volume", () => {
     expect("as of LSN 1, not of 3", "read page=x at=4 lsn=1 volume=r1");
   });
 
-  it("belongs to the claim on what it was restored from, and to no other", () => {
+  it("belongs to the invariant on what it was restored from, and to no other", () => {
     const read = "read page=y at=2 lsn=0 volume=r1";
     const taken = ["snapshot name=s1 at=2", `${RESTORED} at=2 snapshot=s1`];
     assertVerdict("unjudged", "T1", KINDS, THREE_TIMED_COMMITS, ...taken, read);

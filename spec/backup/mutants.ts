@@ -33,7 +33,7 @@ export const backupMutants: readonly BackupMutant[] = [
   {
     name: "log-gone-before-it-is-staged",
     number: 51,
-    says:
+    summary:
       "A segment collects its log whether or not the backup store has it, and stages what is left.",
     scope: "backup",
     caughtBy: "T1",
@@ -43,7 +43,7 @@ export const backupMutants: readonly BackupMutant[] = [
   {
     name: "restore-goes-on-to-the-end",
     number: 101,
-    says: "A restore to a time takes all of the log that is staged.",
+    summary: "A restore to a time takes all of the log that is staged.",
     scope: "backup",
     caughtBy: "T1",
     rule: "database.cut",
@@ -51,7 +51,8 @@ export const backupMutants: readonly BackupMutant[] = [
   },
   {
     name: "restore-cuts-inside-an-mtr",
-    says: "A restore ends before the first commit that is too late, whether or not it is at a CPL.",
+    summary:
+      "A restore ends before the first commit that is too late, whether or not it is at a CPL.",
     scope: "backup",
     caughtBy: "T1",
     rule: "database.cut",
@@ -65,7 +66,7 @@ export const backupMutants: readonly BackupMutant[] = [
   {
     name: "latest-restorable-time-is-now",
     number: 102,
-    says: "The latest restorable time follows the clock, whatever is staged.",
+    summary: "The latest restorable time follows the clock, whatever is staged.",
     scope: "backup",
     caughtBy: "T3",
     rule: "archive.advanceLatest",
@@ -75,7 +76,7 @@ export const backupMutants: readonly BackupMutant[] = [
   },
   {
     name: "latest-restorable-time-of-one-group",
-    says: "The latest restorable time waits for the staged log of the first group only.",
+    summary: "The latest restorable time waits for the staged log of the first group only.",
     scope: "backup",
     caughtBy: "T3",
     rule: "archive.advanceLatest",
@@ -90,7 +91,7 @@ export const backupMutants: readonly BackupMutant[] = [
   {
     name: "restore-overwrites-its-source",
     number: 103,
-    says: "A restore overwrites a volume that exists.",
+    summary: "A restore overwrites a volume that exists.",
     scope: "backup",
     caughtBy: "T2",
     rule: "database.mayBeOverwritten",
@@ -98,7 +99,7 @@ export const backupMutants: readonly BackupMutant[] = [
   },
   {
     name: "earliest-restorable-time-stays-behind",
-    says: "What is too old is dropped, and is announced as restorable all the same.",
+    summary: "What is too old is dropped, and is announced as restorable all the same.",
     scope: "backup-retention",
     caughtBy: "T1",
     rule: "archive.advanceEarliest",
@@ -106,7 +107,7 @@ export const backupMutants: readonly BackupMutant[] = [
   },
   {
     name: "window-is-not-looked-at",
-    says: "A restore is begun to any time, restorable or not.",
+    summary: "A restore is begun to any time, restorable or not.",
     scope: "backup-retention",
     caughtBy: "T1",
     rule: "archive.isInWindow",
@@ -114,7 +115,7 @@ export const backupMutants: readonly BackupMutant[] = [
   },
   {
     name: "snapshot-before-it-is-staged",
-    says: "A snapshot is complete before all of its log is staged.",
+    summary: "A snapshot is complete before all of its log is staged.",
     scope: "backup-retention",
     caughtBy: "T3",
     rule: "archive.isStaged",
@@ -122,7 +123,7 @@ export const backupMutants: readonly BackupMutant[] = [
   },
   {
     name: "snapshot-dropped-with-the-retention",
-    says: "The blocks of a snapshot are dropped when its time is too old to be restored.",
+    summary: "The blocks of a snapshot are dropped when its time is too old to be restored.",
     scope: "backup-retention",
     caughtBy: "T4",
     rule: "archive.dropExpired",
@@ -143,7 +144,7 @@ export const backupMutants: readonly BackupMutant[] = [
   },
   {
     name: "snapshot-moves-with-the-retention",
-    says: "A snapshot is a name for the oldest blocks that are kept.",
+    summary: "A snapshot is a name for the oldest blocks that are kept.",
     scope: "backup-retention",
     caughtBy: "T4",
     rule: "archive.keepSnapshot",

@@ -40,12 +40,12 @@ import {
 } from "./view.ts";
 
 /** The view of a state: of the source, or of a volume that was restored, of whose log nothing is seen. */
-function projectBackup(system: BackupSystem, world: GlobalState, volume?: VolumeId): ViewSource {
+function projectBackup(system: BackupSystem, state: GlobalState, volume?: VolumeId): ViewSource {
   const { bounds } = system;
   if (volume !== undefined) {
     return { ...EMPTY_SOURCE, config: () => ({ groups: {}, declared: BACKUP_EVENT_KINDS }) };
   }
-  const source = () => databaseIn(world, SOURCE);
+  const source = () => databaseIn(state, SOURCE);
   return {
     ...EMPTY_SOURCE,
     config: () => ({
@@ -66,10 +66,10 @@ function projectBackup(system: BackupSystem, world: GlobalState, volume?: Volume
     },
     segment: (id) =>
       stagingSegments(bounds).has(id)
-        ? { ...UNSEEN_SEGMENT, ...nodeIn(world, id) }
+        ? { ...UNSEEN_SEGMENT, ...nodeIn(state, id) }
         : UNSEEN_SEGMENT,
-    backups: () => backupsOf(system, world).facts(),
-    volumes: () => volumesOf(system, world),
+    backups: () => backupsOf(system, state).facts(),
+    volumes: () => volumesOf(system, state),
   };
 }
 
@@ -79,8 +79,8 @@ function blocksWritten({ log }: DatabaseContext, at?: Lsn): BlockVersions {
 }
 
 /** The times that are announced as restorable; undefined before the first ones are. */
-function restoreWindow(world: GlobalState): RestoreWindow | undefined {
-  const { earliest, latest } = archiveIn(world);
+function restoreWindow(state: GlobalState): RestoreWindow | undefined {
+  const { earliest, latest } = archiveIn(state);
   if (earliest === undefined || latest === undefined) return undefined;
   return { earliest: BigInt(earliest), latest: BigInt(latest) };
 }
@@ -96,38 +96,38 @@ function commitsOf(source: DatabaseContext | undefined) {
 }
 
 /** What is seen of backups: what was written and staged, in this order, for no other matters. */
-function backupsOf({ bounds }: BackupSystem, world: GlobalState): Backups {
+function backupsOf({ bounds }: BackupSystem, state: GlobalState): Backups {
   const backups = new Backups();
-  const source = databaseIn(world, SOURCE);
+  const source = databaseIn(state, SOURCE);
   source?.log.forEach(({ time, commits, ...record }, nth) => {
     const commit = commits !== undefined && { commit: true, time: BigInt(time) };
     backups.write({ kind: "write", ...record, ...commit }, nth === 0);
     backups.awaitStage(record.pg, record.lsn);
   });
   for (const [segment, pg] of stagingSegments(bounds)) {
-    backups.stage(pg, nodeIn(world, segment).staged);
+    backups.stage(pg, nodeIn(state, segment).staged);
   }
-  for (const [name, { at }] of Object.entries(archiveIn(world).snapshots)) {
+  for (const [name, { at }] of Object.entries(archiveIn(state).snapshots)) {
     backups.takeSnapshot(name, at);
   }
-  backups.restoredAt = restoredVolumeFacts(world, bounds)
+  backups.restoredAt = restoredVolumeFacts(state, bounds)
     .reduce((last, { since }) => since > last ? since : last, NO_LSN);
-  const window = restoreWindow(world);
+  const window = restoreWindow(state);
   if (window !== undefined) backups.announce(window);
   return backups;
 }
 
 /** The volumes that were restored. */
-function restoredVolumeFacts(world: GlobalState, bounds: BackupBounds) {
+function restoredVolumeFacts(state: GlobalState, bounds: BackupBounds) {
   return restoredVolumeNames(bounds).flatMap((name) => {
-    const { at, restored } = databaseIn(world, name) ?? {};
+    const { at, restored } = databaseIn(state, name) ?? {};
     return at === undefined || restored === undefined ? [] : [{ name, at, ...restored }];
   });
 }
 
 /** What must be in the volumes that were restored: what the source had. */
-function volumesOf({ bounds }: BackupSystem, world: GlobalState): Volumes {
-  const restored = restoredVolumeFacts(world, bounds).map((
+function volumesOf({ bounds }: BackupSystem, state: GlobalState): Volumes {
+  const restored = restoredVolumeFacts(state, bounds).map((
     { name, at, from },
   ): [string, RestoredVolume] => [
     name,
@@ -135,7 +135,7 @@ function volumesOf({ bounds }: BackupSystem, world: GlobalState): Volumes {
       of: SOURCE,
       ..."snapshot" in from && from,
       at,
-      blocks: blocksWritten(databaseIn(world, SOURCE)!, at),
+      blocks: blocksWritten(databaseIn(state, SOURCE)!, at),
       isWhole: at > NO_LSN,
     },
   ]);
@@ -143,9 +143,9 @@ function volumesOf({ bounds }: BackupSystem, world: GlobalState): Volumes {
   return new Volumes({ restored: Object.fromEntries(restored), used });
 }
 
-// What a step of a world with backups shows.
+// What a step of a system with backups shows.
 
-/** What a step of a world with backups can show. */
+/** What a step of a system with backups can show. */
 export const BACKUP_EVENT_KINDS: readonly EventKind[] = [
   "group",
   "write",
@@ -237,7 +237,7 @@ function readEvent(page: string, at: Lsn, blocks: PageVersions) {
 export const backupKind: SystemKind<BackupBounds, BackupMachines> = {
   kind: "backups",
   machinesFor: backupMachines,
-  subject(name, bounds, machines) {
+  system(name, bounds, machines) {
     const system = backupSystem(name, bounds, machines);
     return {
       ...system,
@@ -245,7 +245,7 @@ export const backupKind: SystemKind<BackupBounds, BackupMachines> = {
       eventKinds: BACKUP_EVENT_KINDS,
       volumes: restoredVolumeNames(system.bounds),
       eventsOf: (step) => backupEvents(system, step),
-      viewSource: (world, volume) => projectBackup(system, world, volume),
+      viewSource: (state, volume) => projectBackup(system, state, volume),
     };
   },
 };

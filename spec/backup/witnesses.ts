@@ -10,7 +10,7 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const backupWitnesses: readonly WitnessDefinition[] = [
   {
     id: "restored-without-later-commits",
-    says: "A volume is restored to a time, and leaves out what its source committed since.",
+    summary: "A volume is restored to a time, and leaves out what its source committed since.",
     scopes: ["backup", "backup-retention"],
     on: "restore",
     seen: ({ backups }, event) =>
@@ -19,7 +19,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "staging-behind-and-the-past-restorable",
-    says: "A latest restorable time is announced while a later commit is not staged yet.",
+    summary: "A latest restorable time is announced while a later commit is not staged yet.",
     scopes: ["backup", "backup-retention"],
     on: "restorable",
     seen: ({ backups, points }) => {
@@ -29,7 +29,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "group-waits-for-another-to-be-staged",
-    says: "A whole group is staged, and a record of another is not that lies below.",
+    summary: "A whole group is staged, and a record of another is not that lies below.",
     scopes: ["backup"],
     on: "restorable",
     seen: (view) => {
@@ -43,14 +43,15 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "source-written-to-after-a-restore",
-    says: "The source goes on after a volume was restored from it.",
+    summary: "The source goes on after a volume was restored from it.",
     scopes: ["backup", "backup-retention"],
     on: "write",
     seen: ({ volumes }) => volumes.restored("r1") !== undefined,
   },
   {
     id: "snapshot-outlives-the-retention",
-    says: "A volume is restored from a snapshot that is older than the earliest restorable time.",
+    summary:
+      "A volume is restored from a snapshot that is older than the earliest restorable time.",
     scopes: ["backup-retention"],
     on: "restore",
     seen: ({ backups }, event) => event.snapshot !== undefined && event.at < backups.start,
@@ -63,7 +64,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
 export const refutedAboutBackups: readonly RefutedClaim[] = [
   {
     id: "what-was-acknowledged-can-be-restored",
-    says: "Backups are continuous, so a restore has every commit that was acknowledged.",
+    summary: "Backups are continuous, so a restore has every commit that was acknowledged.",
     claimedBy: "a first reading of what is said of continuous backup",
     instead: "Copies stage in the background: the latest restorable time lags behind, by minutes " +
       "(S17 §3.3, User Guide, LatestRestorableTime).",

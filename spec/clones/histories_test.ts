@@ -1,6 +1,6 @@
 /**
  * Histories of volumes and their clones, made step by step: a plain second model, for tests. Each
- * volume keeps all versions of all its pages. It may make one mistake.
+ * volume keeps all versions of all its pages. It may have one bug.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { examples } from "../testing/runs.ts";
 import { TraceChecker } from "../trace_checker.ts";
 
 /** What may go wrong in a family. */
-type CloneMistake =
+type CloneBug =
   | "clone above VDL"
   | "page missing in the clone"
   | "written in place"
@@ -45,7 +45,7 @@ interface HistoryVolume {
 /** One history, as far as it has got. */
 class CloneHistory {
   readonly events: TraceEvent[] = [];
-  readonly #mistake: CloneMistake | undefined;
+  readonly #bug: CloneBug | undefined;
   #volumes: HistoryVolume[] = [];
   /** The record that each physical page holds, and its family. */
   readonly #held = new Map<PhysicalId, { readonly lsn: Lsn; readonly family: VolumeId }>();
@@ -54,8 +54,8 @@ class CloneHistory {
   #epoch = 1;
 
   /** Two volumes that have nothing to do with each other. */
-  constructor(mistake?: CloneMistake) {
-    this.#mistake = mistake;
+  constructor(bug?: CloneBug) {
+    this.#bug = bug;
     for (const name of ["v0", "v00"]) this.#volumes.push(newVolume(name, name));
   }
 
@@ -121,7 +121,7 @@ class CloneHistory {
     const physical = one.pointers.get(page);
     if (lsn === 0n || physical !== undefined && this.#held.get(physical)?.lsn === lsn) return;
     const shares = (other: HistoryVolume) => other.pointers.get(page) === physical;
-    const mayChange = physical !== undefined && (this.#mistake === "written in place" ||
+    const mayChange = physical !== undefined && (this.#bug === "written in place" ||
       this.#volumes.filter(shares).every((other) =>
         other === one || lastVersionAt(other, page, other.vdl) === lsn && lsn <= other.fork
       ));
@@ -138,7 +138,7 @@ class CloneHistory {
     const points = [one.vdl, ...one.cpls.filter((cpl) => cpl >= one.fork && cpl <= one.vdl)];
     const at = points[some % points.length]!;
     const other = this.#volumes.find((other) => other !== one && other.family === one.family);
-    const from = this.#mistake === "read of a relative" ? other ?? one : one;
+    const from = this.#bug === "read of a relative" ? other ?? one : one;
     const lsn = lastVersionAt(from, page, from === one ? at : from.vdl);
     this.events.push({ kind: "read", page, at, lsn, volume: one.name });
   }
@@ -168,15 +168,15 @@ class CloneHistory {
     if (this.#volumes.length >= MAX_VOLUMES) return;
     const sharers =
       this.#volumes.filter(({ name, family }) => family === of.family && name !== family).length;
-    const isFull = this.#mistake !== "limit ignored" && (sharers >= CLONE_LIMIT || some % 5 === 0);
+    const isFull = this.#bug !== "limit ignored" && (sharers >= CLONE_LIMIT || some % 5 === 0);
     const as = `v${++this.#named}`;
-    const at = this.#mistake === "clone above VDL" ? of.highest : of.vdl;
+    const at = this.#bug === "clone above VDL" ? of.highest : of.vdl;
     if (at === 0n) return;
     const one = newVolume(as, isFull ? as : of.family, of, at);
     this.#volumes.push(one);
     const full = isFull && { full: true };
     this.events.push({ kind: "clone", of: of.name, as, at, ...full });
-    if (this.#mistake === "page missing in the clone") one.versions.delete(PAGE_NAMES[0]!);
+    if (this.#bug === "page missing in the clone") one.versions.delete(PAGE_NAMES[0]!);
     if (!isFull) return;
     for (const page of [...one.pointers.keys()]) {
       this.#point(one, page, `x${++this.#allocated}`, lastVersionAt(one, page, at));
@@ -187,7 +187,7 @@ class CloneHistory {
     if (this.#volumes.length === 1) return;
     this.#volumes = this.#volumes.filter((other) => other !== one);
     this.events.push({ kind: "delete-volume", name: one.name });
-    if (this.#mistake !== "freed with the deleted") return;
+    if (this.#bug !== "freed with the deleted") return;
     for (const physical of one.pointers.values()) this.#free(physical);
   }
 
@@ -199,19 +199,19 @@ class CloneHistory {
 
   #free(physical: PhysicalId): void {
     this.#held.delete(physical);
-    if (this.#mistake !== "never freed") this.events.push({ kind: "free", physical });
+    if (this.#bug !== "never freed") this.events.push({ kind: "free", physical });
   }
 
   #use({ name, family }: HistoryVolume): void {
     const all = this.#volumes.filter((other) => other.family === family)
       .flatMap(({ pointers }) => [...pointers.values()]);
-    const pages = this.#mistake === "charged to each" ? all.length : new Set(all).size;
+    const pages = this.#bug === "charged to each" ? all.length : new Set(all).size;
     this.events.push({ kind: "usage", of: name, pages });
   }
 
   #garbage(): PhysicalId[] {
     const isUsed = (physical: PhysicalId, { name, pointers }: HistoryVolume) =>
-      (this.#mistake !== "freed though needed" || name.length > 2) &&
+      (this.#bug !== "freed though needed" || name.length > 2) &&
       [...pointers.values()].includes(physical);
     return [...this.#held.keys()]
       .filter((physical) => !this.#volumes.some((one) => isUsed(physical, one)));
@@ -247,24 +247,24 @@ function lastVersionAt(one: HistoryVolume, page: PageId, at: Lsn): Lsn {
   return versionsOf(one, page).findLast((lsn) => lsn <= at) ?? 0n;
 }
 
-/** Claims asked of histories of volumes that are cloned, written, rewound and deleted in any order. */
+/** Invariants asked of histories of volumes that are cloned, written, rewound and deleted in any order. */
 
 const KINDS = [
   ...["write", "vdl", "read", "clone", "page", "free", "usage", "delete-volume"],
   ...["recovery", "backtrack"],
 ];
-const claims = invariants.filter(({ code }) => code.startsWith("K"));
+const asked = invariants.filter(({ code }) => code.startsWith("K"));
 
 interface Recorder {
-  readonly mistake?: CloneMistake;
+  readonly bug?: CloneBug;
   /** What it cannot see. That history is taken back, it can. */
   readonly unseen?: readonly string[];
   /** How many events it comes too late for. */
   readonly late?: number;
 }
 
-function told(choices: readonly number[], { mistake, unseen = [], late = 0 }: Recorder): Located[] {
-  const history = new CloneHistory(mistake);
+function told(choices: readonly number[], { bug, unseen = [], late = 0 }: Recorder): Located[] {
+  const history = new CloneHistory(bug);
   for (const choice of choices) history.step(choice);
   history.end();
   const kinds = KINDS.filter((kind) => !unseen.includes(kind));
@@ -275,12 +275,12 @@ function told(choices: readonly number[], { mistake, unseen = [], late = 0 }: Re
 }
 
 function judged(events: readonly Located[]): TraceChecker {
-  const judging = new TraceChecker(claims);
-  for (const { event, line } of events) judging.take(event, line);
-  return judging;
+  const checker = new TraceChecker(asked);
+  for (const { event, line } of events) checker.take(event, line);
+  return checker;
 }
 
-/** The claims that break, each with its reason. */
+/** The invariants that break, each with its reason. */
 function broken(events: readonly Located[]): string[] {
   return judged(events).violations.map(({ invariant, violation }) =>
     `${invariant.code}: ${violation.why}`
@@ -289,8 +289,8 @@ function broken(events: readonly Located[]): string[] {
 
 const steps = fc.array(fc.nat({ max: 1 << 20 }), { minLength: 150, maxLength: 150 });
 
-/** For each mistake the claim that must catch it. */
-const CAUGHT: readonly (readonly [CloneMistake, string])[] = [
+/** For each bug the invariant that must catch it. */
+const CAUGHT: readonly (readonly [CloneBug, string])[] = [
   ["written in place", "K1"],
   ["read of a relative", "K1"],
   ["clone above VDL", "K2"],
@@ -303,22 +303,22 @@ const CAUGHT: readonly (readonly [CloneMistake, string])[] = [
 ];
 
 describe("in histories of clones", () => {
-  it("no claim breaks, and each is met", () => {
+  it("no invariant breaks, and each is met", () => {
     const met = new Set<string>();
     fc.assert(
       fc.property(steps, (choices) => {
-        const judging = judged(told(choices, {}));
-        assertEquals(judging.violations.map(({ violation }) => violation.why), []);
-        for (const { checks, invariant } of judging.finish()) {
+        const checker = judged(told(choices, {}));
+        assertEquals(checker.violations.map(({ violation }) => violation.why), []);
+        for (const { checks, invariant } of checker.finish()) {
           if (checks > 0) met.add(invariant.code);
         }
       }),
       { seed: 20191, numRuns: examples(150) },
     );
-    assertEquals([...met].sort(), claims.map(({ code }) => code));
+    assertEquals([...met].sort(), asked.map(({ code }) => code));
   });
 
-  it("no claim breaks for a recorder that is late, or does not see all of it", () => {
+  it("no invariant breaks for a recorder that is late, or does not see all of it", () => {
     const recorder = fc.record({
       unseen: fc.subarray(KINDS.slice(0, -2)),
       late: fc.oneof(fc.constant(0), fc.nat({ max: 100 })),
@@ -331,11 +331,11 @@ describe("in histories of clones", () => {
     );
   });
 
-  for (const [mistake, code] of CAUGHT) {
-    it(`${mistake}: ${code} finds it`, () => {
+  for (const [bug, code] of CAUGHT) {
+    it(`${bug}: ${code} finds it`, () => {
       const { failed } = fc.check(
         fc.property(steps, (choices) => {
-          return !broken(told(choices, { mistake })).some((why) => why.startsWith(code));
+          return !broken(told(choices, { bug })).some((why) => why.startsWith(code));
         }),
         { seed: 20193, numRuns: 100, endOnFailure: true },
       );

@@ -14,7 +14,7 @@ import type { CloneFamilies } from "./view.ts";
 export const volumesOfAFamilyAreApart = defineInvariant({
   id: "volumes-of-a-family-are-apart",
   code: "K1",
-  says:
+  statement:
     "What is written to a volume after a clone was made never shows in the other volume, neither " +
     "in a read nor in a page that both share.",
   source: "User Guide (Cloning a volume)",
@@ -77,7 +77,7 @@ function checkOwnRecord(
 export const cloneBeginsAsItsSourceWas = defineInvariant({
   id: "clone-begins-as-its-source-was",
   code: "K2",
-  says:
+  statement:
     "A clone is made at a CPL up to the VDL of its source, and shows each page as the source had " +
     "it there until it writes to the page itself.",
   source: "User Guide (Cloning a volume), S17 §4.1 (that it is at VDL is derived)",
@@ -152,7 +152,7 @@ function checkInherited(
 export const pageIsFreedWhenNobodyPointsAtIt = defineInvariant({
   id: "page-is-freed-when-nobody-points-at-it",
   code: "K3",
-  says:
+  statement:
     "A physical page is freed when no volume points at it any more, and not before, and a family " +
     "of clones is charged for it once.",
   source: "User Guide (Cloning a volume; the sets of those who point at a page are derived)",
@@ -214,7 +214,8 @@ export const pageIsFreedWhenNobodyPointsAtIt = defineInvariant({
 export const deletionTakesNothingFromOthers = defineInvariant({
   id: "deletion-takes-nothing-from-others",
   code: "K4",
-  says: "Deleting a volume takes no page, and no record in a page, from the other volumes of its " +
+  statement:
+    "Deleting a volume takes no page, and no record in a page, from the other volumes of its " +
     "family.",
   source: "User Guide (Cloning a volume)",
   needs: [["clone"], ["page"], ["delete-volume"], ["free", "read"]],
@@ -269,7 +270,7 @@ function deletedRelative(clones: CloneFamilies, volume: VolumeId): VolumeId | un
 export const clonesBeyondTheLimitAreFull = defineInvariant({
   id: "clones-beyond-the-limit-are-full",
   code: "K5",
-  says:
+  statement:
     "Only as many clones of a family as its limit allows share pages at once; the next one is a " +
     "full copy.",
   source: "User Guide (Cloning a volume: 15 clones)",
@@ -304,7 +305,8 @@ export const clonesBeyondTheLimitAreFull = defineInvariant({
 export const clonesAreNotRewound = defineInvariant({
   id: "clones-are-not-rewound",
   code: "B6",
-  says: "Rewinding a volume takes nothing from its clones nor from its source, and no clone is " +
+  statement:
+    "Rewinding a volume takes nothing from its clones nor from its source, and no clone is " +
     "rewound to before it was made.",
   source: "User Guide (Backtracking an Aurora DB cluster: Limitations of backtracking)",
   needs: [["clone"], ["backtrack"]],

@@ -33,7 +33,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-writes-in-place",
     number: 94,
-    says: "A clone writes to the page that it shares, and its source sees it.",
+    summary: "A clone writes to the page that it shares, and its source sees it.",
     scope: "clone",
     caughtBy: "K1",
     rule: "pages.isShared",
@@ -42,7 +42,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "source-writes-in-place",
     number: 95,
-    says: "The first volume writes to its own page, though a clone points at it.",
+    summary: "The first volume writes to its own page, though a clone points at it.",
     scope: "clone",
     caughtBy: "K1",
     rule: "pages.isShared",
@@ -51,7 +51,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-of-clone-by-reference",
     number: 97,
-    says: "A clone of a clone has no pointers of its own, but looks at those of its source.",
+    summary: "A clone of a clone has no pointers of its own, but looks at those of its source.",
     scope: "clone-of-clone",
     caughtBy: "K1",
     rule: "pages.point",
@@ -72,7 +72,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-at-vcl",
     number: 96,
-    says: "A clone begins at the VCL of its source, inside a mini-transaction.",
+    summary: "A clone begins at the VCL of its source, inside a mini-transaction.",
     scope: "clone",
     caughtBy: "K2",
     rule: "branch.forkAtVdl",
@@ -82,7 +82,8 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "clone-of-what-the-source-wrote",
-    says: "A clone gets the pages that its source wrote itself, and not what that has by cloning.",
+    summary:
+      "A clone gets the pages that its source wrote itself, and not what that has by cloning.",
     scope: "clone-of-clone",
     caughtBy: "K2",
     rule: "pages.sharePointers",
@@ -96,7 +97,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "free-though-a-clone-points-at-it",
     number: 53,
-    says: "A page is freed once the volume that wrote it first points at another one.",
+    summary: "A page is freed once the volume that wrote it first points at another one.",
     scope: "clone",
     caughtBy: "K3",
     rule: "pages.isUnreferenced",
@@ -108,7 +109,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "pages-of-the-deleted-stay",
-    says: "What a deleted volume wrote is never freed.",
+    summary: "What a deleted volume wrote is never freed.",
     scope: "clone",
     caughtBy: "K3",
     rule: "pages.isUnreferenced",
@@ -120,7 +121,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "shared-pages-charged-to-each",
     number: 100,
-    says: "A page that several volumes share is charged once for each of them.",
+    summary: "A page that several volumes share is charged once for each of them.",
     scope: "clone",
     caughtBy: "K3",
     rule: "pages.charge",
@@ -136,7 +137,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "deletion-frees-what-is-shared",
     number: 98,
-    says: "A volume that is deleted takes its pages along, whoever else points at them.",
+    summary: "A volume that is deleted takes its pages along, whoever else points at them.",
     scope: "clone",
     caughtBy: "K4",
     rule: "pages.dropPointers",
@@ -152,7 +153,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-limit-ignored",
     number: 99,
-    says: "The clone after the last that may share pages shares them, too.",
+    summary: "The clone after the last that may share pages shares them, too.",
     scope: "clone",
     caughtBy: "K5",
     rule: "pages.mayShare",
@@ -161,7 +162,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-rewound-with-its-source",
     number: 93,
-    says: "A volume that is rewound changes its pages in place, whoever shares them.",
+    summary: "A volume that is rewound changes its pages in place, whoever shares them.",
     scope: "clone-rewound",
     caughtBy: "B6",
     rule: "pages.rewindPages",
@@ -171,7 +172,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "clone-rewound-to-before-its-birth",
-    says: "A clone is rewound to what its source was before it was cloned.",
+    summary: "A clone is rewound to what its source was before it was cloned.",
     scope: "clone-rewound",
     caughtBy: "B6",
     rule: "branch.isAfterBirth",

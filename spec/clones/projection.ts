@@ -36,8 +36,8 @@ import {
 const ONLY_GROUP = "p0";
 
 /** Has a clone a copy of each page? */
-function isFullCopy(world: GlobalState, volume: VolumeId): boolean {
-  return pageTableIn(world).sources[volume] === undefined;
+function isFullCopy(state: GlobalState, volume: VolumeId): boolean {
+  return pageTableIn(state).sources[volume] === undefined;
 }
 
 /** What the pages of a volume point at, and hold. */
@@ -53,8 +53,8 @@ function pagePointers(
 }
 
 /** The view of a state, of one volume or of none. */
-function projectClones(system: CloneSystem, world: GlobalState, volume?: VolumeId): ViewSource {
-  const families = () => cloneFacts(system, world);
+function projectClones(system: CloneSystem, state: GlobalState, volume?: VolumeId): ViewSource {
+  const families = () => cloneFacts(system, state);
   const config = () => ({ groups: {}, declared: cloneEventKinds(system.bounds) });
   if (volume === undefined) return { ...EMPTY_SOURCE, config, clones: families };
   return {
@@ -62,27 +62,27 @@ function projectClones(system: CloneSystem, world: GlobalState, volume?: VolumeI
     config,
     clones: families,
     log() {
-      const { log, rewound } = branchIn(world, volume);
+      const { log, rewound } = branchIn(state, volume);
       const records = log.map((record) => ({ ...record, pg: ONLY_GROUP }));
       return { records, ...rewound && { annulled: rewound.log.at(-1)!.lsn } };
     },
-    branches: () => branchFacts(branchIn(world, volume)),
+    branches: () => branchFacts(branchIn(state, volume)),
     backups: () => ({
       ...NO_BACKUPS,
-      start: branchIn(world, volume).rewound?.log.at(-1)?.lsn ?? NO_LSN,
+      start: branchIn(state, volume).rewound?.log.at(-1)?.lsn ?? NO_LSN,
     }),
     points() {
-      const { fork, vcl, vdl, rewound } = branchIn(world, volume);
+      const { fork, vcl, vdl, rewound } = branchIn(state, volume);
       const told = (point: bigint) => point === fork?.at && !rewound ? NO_LSN : point;
       return { ...NO_POINTS, vcl: told(vcl), vdl: told(vdl) };
     },
   };
 }
 
-function cloneFacts({ bounds }: CloneSystem, world: GlobalState): CloneFamilyFacts {
-  const table = pageTableIn(world);
+function cloneFacts({ bounds }: CloneSystem, state: GlobalState): CloneFamilyFacts {
+  const table = pageTableIn(state);
   const volumes = Object.keys(bounds.volumes).flatMap((volume) => {
-    const lineage = clonedVolumeFacts(world, table, volume);
+    const lineage = clonedVolumeFacts(state, table, volume);
     return lineage === undefined ? [] : [[volume, lineage] as const];
   });
   const garbage = Object.keys(table.contents)
@@ -91,29 +91,29 @@ function cloneFacts({ bounds }: CloneSystem, world: GlobalState): CloneFamilyFac
   return {
     volumes: Object.fromEntries(volumes),
     garbage: Object.fromEntries(garbage),
-    ...isFirstVolumeCreated(world, bounds) && { limit: bounds.sharing },
+    ...isFirstVolumeCreated(state, bounds) && { limit: bounds.sharing },
   };
 }
 
 /** Was the first volume created? */
-function isFirstVolumeCreated(world: GlobalState, { volumes }: CloneSystem["bounds"]): boolean {
+function isFirstVolumeCreated(state: GlobalState, { volumes }: CloneSystem["bounds"]): boolean {
   return Object.entries(volumes)
-    .some(([volume, { of }]) => of === undefined && !world.state(volume).matches("absent"));
+    .some(([volume, { of }]) => of === undefined && !state.local(volume).matches("absent"));
 }
 
 /** A volume that a trace has named. */
 function clonedVolumeFacts(
-  world: GlobalState,
+  state: GlobalState,
   table: PagesContext,
   volume: VolumeId,
 ): ClonedVolumeFacts | undefined {
-  const branch = branchIn(world, volume);
-  const isDeleted = world.state(volume).matches("deleted");
+  const branch = branchIn(state, volume);
+  const isDeleted = state.local(volume).matches("deleted");
   const { fork, log, vdl } = branch;
   const isKnown = fork !== undefined || log.length > 0 || branch.rewound !== undefined;
   if (!isKnown && !isDeleted) return undefined;
   return {
-    ...fork && { fork: { of: fork.of, at: fork.at, full: isFullCopy(world, volume) } },
+    ...fork && { fork: { of: fork.of, at: fork.at, full: isFullCopy(state, volume) } },
     ...isKnown && { above: fork?.at ?? NO_LSN },
     isWhole: isKnown,
     vdl,
@@ -277,6 +277,6 @@ export function observableClones(system: CloneSystem): CloneSystem & ObservableS
     eventKinds: cloneEventKinds(system.bounds),
     volumes: Object.keys(system.bounds.volumes),
     eventsOf: (step) => cloneEvents(system, step),
-    viewSource: (world, volume) => projectClones(system, world, volume),
+    viewSource: (state, volume) => projectClones(system, state, volume),
   };
 }

@@ -58,11 +58,11 @@ describe("four pages, a clone, a write on each side, and the source is deleted",
     ]);
   });
 
-  it("keeps every claim, and asks each of the family", () => {
-    const judging = new TraceChecker(invariants);
-    traceOfPath(system, READ, true).forEach((event, at) => judging.take(event, at + 1));
-    assertEquals(judging.violations, []);
-    const asked = judging.finish().filter(({ invariant, verdict }) =>
+  it("keeps every invariant, and asks each of the family", () => {
+    const checker = new TraceChecker(invariants);
+    traceOfPath(system, READ, true).forEach((event, at) => checker.take(event, at + 1));
+    assertEquals(checker.violations, []);
+    const asked = checker.finish().filter(({ invariant, verdict }) =>
       invariant.code.startsWith("K") && verdict === "holds"
     );
     assertEquals(asked.map(({ invariant }) => invariant.code), ["K1", "K2", "K3", "K4"]);

@@ -26,7 +26,7 @@ function cloneWitness<Kind extends EventKind>(
 export const cloneWitnesses: readonly Witness[] = [
   cloneWitness({
     id: "page-copied-on-write",
-    says: "A volume gets a page of its own where it shared one.",
+    summary: "A volume gets a page of its own where it shared one.",
     scopes: ["clone", "clone-of-clone"],
     on: "page",
     seen: (families, { volume, page, physical }) =>
@@ -34,7 +34,7 @@ export const cloneWitnesses: readonly Witness[] = [
   }),
   cloneWitness({
     id: "last-sharer-writes-in-place",
-    says: "A clone changes a page in place that it has by cloning: all others have left it.",
+    summary: "A clone changes a page in place that it has by cloning: all others have left it.",
     scopes: ["clone-of-clone"],
     on: "page",
     seen(families, { volume, page, physical, lsn }) {
@@ -46,7 +46,7 @@ export const cloneWitnesses: readonly Witness[] = [
   }),
   cloneWitness({
     id: "clone-reads-what-a-deleted-source-wrote",
-    says: "A clone reads what its source wrote, after that was deleted.",
+    summary: "A clone reads what its source wrote, after that was deleted.",
     scopes: ["clone", "clone-of-clone"],
     on: "read",
     seen(families, { volume, lsn }) {
@@ -57,14 +57,14 @@ export const cloneWitnesses: readonly Witness[] = [
   }),
   cloneWitness({
     id: "full-copy-beyond-the-limit",
-    says: "A clone is a full copy, since as many as may share pages do.",
+    summary: "A clone is a full copy, since as many as may share pages do.",
     scopes: ["clone"],
     on: "clone",
     seen: (_, { full }) => full === true,
   }),
   cloneWitness({
     id: "same-lsn-in-two-volumes",
-    says: "Two volumes of a family give the same LSN to a record each, of the same page.",
+    summary: "Two volumes of a family give the same LSN to a record each, of the same page.",
     scopes: ["clone-of-clone"],
     on: "write",
     seen: (families, { volume, page, lsn }) =>
@@ -72,7 +72,7 @@ export const cloneWitnesses: readonly Witness[] = [
   }),
   cloneWitness({
     id: "page-freed-with-the-last-of-two-volumes",
-    says: "A page is freed when two volumes are deleted, and no sooner.",
+    summary: "A page is freed when two volumes are deleted, and no sooner.",
     scopes: ["clone", "clone-of-clone"],
     on: "free",
     seen: (families) =>
@@ -80,7 +80,7 @@ export const cloneWitnesses: readonly Witness[] = [
   }),
   cloneWitness({
     id: "source-rewound-behind-its-clone",
-    says: "A volume goes back to before another was cloned from it.",
+    summary: "A volume goes back to before another was cloned from it.",
     scopes: ["clone-rewound"],
     on: "backtrack",
     seen: (families, { volume, actual }) =>
@@ -99,7 +99,7 @@ function isPageShared(families: CloneFamilies, volume: VolumeId, page: PageId): 
 export const refutedAboutClones: readonly RefutedClaim[] = [
   {
     id: "updates-of-the-source-appear-in-the-clone",
-    says: "What is updated in a volume later appears in its clone, too; what is added does not.",
+    summary: "What is updated in a volume later appears in its clone, too; what is added does not.",
     claimedBy: "notes on two talks about Aurora",
     instead:
       "Neither does: each side gets a page of its own where it writes (User Guide, Cloning).",

@@ -21,7 +21,7 @@ import type { CustomEndpointFacts, FailoverAttributes } from "./view.ts";
 export const endpointsLeadToTheirInstances = defineInvariant({
   id: "endpoints-lead-to-their-instances",
   code: "E1",
-  says:
+  statement:
     "Once nothing is in flight, the writer endpoint leads to the instance that opened the volume " +
     "last to write, and the reader endpoint to replicas only, if there are any.",
   source: "User Guide (Connection management)",
@@ -107,7 +107,7 @@ function checkReaderEndpoint(
 export const failoverPicksTheFirstInLine = defineInvariant({
   id: "failover-picks-the-first-in-line",
   code: "E2",
-  says:
+  statement:
     "A failover promotes, of the replicas that have been ready since it began, one of the lowest " +
     "promotion tier, and of those one of the largest, and none that is out of reach.",
   source: "User Guide (High availability)",
@@ -181,7 +181,7 @@ function isPreferred(one: FailoverAttributes, other: FailoverAttributes): boolea
 export const keptPagesHoldNothingAnnulled = defineInvariant({
   id: "kept-pages-hold-nothing-annulled",
   code: "E4",
-  says:
+  statement:
     "After a recovery no instance keeps a cached page with a record that the recovery annulled.",
   source:
     "User Guide (Storage and reliability: the cache survives), S17 §4.3 (what it may keep is derived)",
@@ -219,7 +219,7 @@ export const keptPagesHoldNothingAnnulled = defineInvariant({
 export const customEndpointsLeadToWhomTheyAreFor = defineInvariant({
   id: "custom-endpoints-lead-to-whom-they-are-for",
   code: "E5",
-  says:
+  statement:
     "Once nothing is in flight, a custom endpoint leads to exactly those instances that its list " +
     "allows, that are in reach and that have the role it is for.",
   source: "User Guide (Connection management: membership rules for custom endpoints)",
@@ -306,7 +306,7 @@ function whyNotServed(
 export const instanceEndpointsStayWithTheirInstance = defineInvariant({
   id: "instance-endpoints-stay-with-their-instance",
   code: "E6",
-  says: "The endpoint of an instance always leads to that instance, or nowhere.",
+  statement: "The endpoint of an instance always leads to that instance, or nowhere.",
   source: "User Guide (Connection management: instance endpoints)",
   needs: [["endpoint"]],
   example: `

@@ -29,7 +29,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   {
     name: "promoted-without-recovery",
     number: 78,
-    says: "A replica takes over with the volume epoch that the writer has.",
+    summary: "A replica takes over with the volume epoch that the writer has.",
     scope: "failover",
     caughtBy: "R4",
     rule: "cluster.isFenced",
@@ -38,7 +38,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   {
     name: "two-replicas-promoted",
     number: 81,
-    says: "A second replica is chosen while the first one recovers the volume.",
+    summary: "A second replica is chosen while the first one recovers the volume.",
     scope: "failover-choice",
     caughtBy: "R4",
     rule: "cluster.isUnchosen",
@@ -48,7 +48,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   {
     name: "highest-tier-promoted",
     number: 82,
-    says: "The replica of the highest tier number is promoted.",
+    summary: "The replica of the highest tier number is promoted.",
     scope: "failover",
     caughtBy: "E2",
     rule: "cluster.isLowestTier",
@@ -58,7 +58,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "size-ignored",
-    says: "Of one tier any replica is promoted, the smallest as well.",
+    summary: "Of one tier any replica is promoted, the smallest as well.",
     scope: "failover-choice",
     caughtBy: "E2",
     rule: "cluster.isLargest",
@@ -67,7 +67,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   {
     name: "endpoint-stays-with-the-old-writer",
     number: 83,
-    says: "The endpoint of the writer does not follow.",
+    summary: "The endpoint of the writer does not follow.",
     scope: "failover",
     caughtBy: "E1",
     rule: "cluster.pointWriterEndpoint",
@@ -75,7 +75,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "readers-led-to-the-writer",
-    says: "The endpoint of the readers leads to the new writer as well.",
+    summary: "The endpoint of the readers leads to the new writer as well.",
     scope: "failover",
     caughtBy: "E1",
     rule: "cluster.pointReaderEndpoint",
@@ -85,7 +85,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "promoted-reader-stays-in-a-custom-endpoint",
-    says: "An endpoint for readers goes on leading to one that is the writer now.",
+    summary: "An endpoint for readers goes on leading to one that is the writer now.",
     scope: "failover-endpoints",
     caughtBy: "E5",
     rule: "cluster.pointCustomEndpoint",
@@ -95,7 +95,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "newcomer-left-out-of-the-rest",
-    says: "An endpoint with a list of exclusions is for those that were there when it was made.",
+    summary: "An endpoint with a list of exclusions is for those that were there when it was made.",
     scope: "failover-endpoints",
     caughtBy: "E5",
     rule: "cluster.pointCustomEndpoint",
@@ -107,7 +107,8 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "custom-endpoint-falls-back-to-the-writer",
-    says: "An endpoint of which nobody is left leads to the writer, as that of the readers does.",
+    summary:
+      "An endpoint of which nobody is left leads to the writer, as that of the readers does.",
     scope: "failover-endpoints",
     caughtBy: "E5",
     rule: "cluster.pointCustomEndpoint",
@@ -118,7 +119,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "instance-endpoint-follows-the-writer",
-    says: "The endpoint of the instance that wrote leads to the one that writes now.",
+    summary: "The endpoint of the instance that wrote leads to the one that writes now.",
     scope: "failover-endpoints",
     caughtBy: "E6",
     rule: "cluster.pointInstanceEndpoints",

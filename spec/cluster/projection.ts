@@ -22,20 +22,20 @@ import { type ClusterFacts, type EndpointFacts, NO_CLUSTER } from "./view.ts";
 /** Who writes or recovers: an instance of the cluster, or one of two that need no other name. */
 export function instanceNameOf(
   { bounds }: StorageSystem,
-  world: GlobalState,
-  scribe: WriterRole,
+  state: GlobalState,
+  role: WriterRole,
 ): InstanceId {
-  if (bounds.cluster === undefined) return scribe;
-  if (scribe === "writer") return bounds.cluster.writer;
-  const { targets, writer } = clusterIn(world);
+  if (bounds.cluster === undefined) return role;
+  if (role === "writer") return bounds.cluster.writer;
+  const { targets, writer } = clusterIn(state);
   return targets[0] ?? writer;
 }
 
 /** The instances and endpoints as they are told. */
-export function clusterFacts({ bounds }: StorageSystem, world: GlobalState): ClusterFacts {
+export function clusterFacts({ bounds }: StorageSystem, state: GlobalState): ClusterFacts {
   const { cluster } = bounds;
-  if (cluster === undefined || world.part("cluster", isCreating)) return NO_CLUSTER;
-  const context = clusterIn(world);
+  if (cluster === undefined || state.part("cluster", isCreating)) return NO_CLUSTER;
+  const context = clusterIn(state);
   return {
     attributes: failoverAttributes(cluster, context),
     replicas: Object.keys(context.readers),
@@ -72,10 +72,10 @@ function failoverAttributes({ instances }: ClusterBounds, { tiers }: ClusterCont
 /** Which instances are down, and which cut off: a writer that may be alive is cut off. */
 export function unreachableInstances(
   { bounds: { cluster, recovery } }: StorageSystem,
-  world: GlobalState,
+  state: GlobalState,
 ): { readonly crashed: readonly InstanceId[]; readonly cut: readonly InstanceId[] } {
   if (cluster === undefined) return { crashed: [], cut: [] };
-  const missing = Object.keys(clusterIn(world).missing);
+  const missing = Object.keys(clusterIn(state).missing);
   const isCut = (name: InstanceId) => name === cluster.writer && recovery!.writer === "alive";
   return { crashed: missing.filter((name) => !isCut(name)), cut: missing.filter(isCut) };
 }
@@ -160,8 +160,8 @@ export function clusterEvents(
   }
 }
 
-function isPartitioned({ system }: StorageStep, world: GlobalState, instance: InstanceId): boolean {
-  return unreachableInstances(system, world).cut.includes(instance);
+function isPartitioned({ system }: StorageStep, state: GlobalState, instance: InstanceId): boolean {
+  return unreachableInstances(system, state).cut.includes(instance);
 }
 
 function writerOpenEvent(instance: InstanceId, vepoch: Epoch): TraceEvent {

@@ -11,14 +11,14 @@ import type { WitnessDefinition } from "../witness.ts";
 export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "replica-promoted",
-    says: "A replica takes the place of the writer.",
+    summary: "A replica takes the place of the writer.",
     scopes: ["failover", "failover-choice", "failover-replica", "failover-twice"],
     on: "promote",
     seen: () => true,
   },
   {
     id: "equal-passed-over",
-    says: "One of two replicas of the same tier and size is promoted.",
+    summary: "One of two replicas of the same tier and size is promoted.",
     scopes: ["failover-choice"],
     on: "promote",
     seen: (view, event) =>
@@ -28,21 +28,22 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "next-in-line-promoted",
-    says: "A replica is promoted after one that was before it in line began to recover the volume.",
+    summary:
+      "A replica is promoted after one that was before it in line began to recover the volume.",
     scopes: ["failover-twice"],
     on: "promote",
     seen: (view) => view.points.epoch("volume") > 2,
   },
   {
     id: "primary-made-anew",
-    says: "With nobody to take over, the writer that was lost opens the volume again.",
+    summary: "With nobody to take over, the writer that was lost opens the volume again.",
     scopes: ["failover-alone"],
     on: "open",
     seen: (view, event) => event.instance === view.instances.writer,
   },
   {
     id: "reader-endpoint-leads-to-the-new-writer-for-a-while",
-    says: "The endpoint of the writer follows before that of the readers does.",
+    summary: "The endpoint of the writer follows before that of the readers does.",
     scopes: ["failover", "failover-choice", "failover-twice"],
     on: "endpoint",
     seen: (view, event) =>
@@ -53,7 +54,8 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "custom-endpoint-leads-nowhere",
-    says: "The only instance on the list of an endpoint for readers is promoted: it leads nowhere.",
+    summary:
+      "The only instance on the list of an endpoint for readers is promoted: it leads nowhere.",
     scopes: ["failover-endpoints"],
     on: "endpoint",
     seen: (view, event) =>
@@ -62,7 +64,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "old-writer-joins-the-rest",
-    says: "The old writer reads, and an endpoint for all readers but one leads to it.",
+    summary: "The old writer reads, and an endpoint for all readers but one leads to it.",
     scopes: ["failover-endpoints"],
     on: "endpoint",
     seen: (view, event) =>
@@ -71,7 +73,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "promoted-with-a-warm-cache",
-    says: "A replica takes over with a page in its cache.",
+    summary: "A replica takes over with a page in its cache.",
     scopes: ["failover-replica"],
     on: "cache",
     seen: (view, event) =>
@@ -80,14 +82,14 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "old-page-dropped-by-the-promoted",
-    says: "A replica that takes over drops a page that lacks a record of the recovered volume.",
+    summary: "A replica that takes over drops a page that lacks a record of the recovered volume.",
     scopes: ["failover-replica"],
     on: "cache",
     seen: (view, event) => event.result === "dropped" && view.recoveries.vepoch > 0,
   },
   {
     id: "old-writer-reads",
-    says: "The old writer comes back and opens the volume to read.",
+    summary: "The old writer comes back and opens the volume to read.",
     scopes: ["failover", "failover-choice", "failover-twice"],
     on: "open",
     seen: (view, event) => event.role === "replica" && view.instances.isFormer(event.instance),

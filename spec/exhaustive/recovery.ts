@@ -5,7 +5,7 @@ import { recovery, storageMachines, storageSystem, writerConfig } from "../../mo
 import { observableStorage } from "../projection.ts";
 import { checkableInvariants, modelProperties } from "../properties.ts";
 
-Deno.test("that a write quorum is fenced before anybody is asked is more than the claims need", () => {
+Deno.test("that a write quorum is fenced before anybody is asked is more than the invariants need", () => {
   const { bounds } = storageScopes["recovery"]!;
   const hasty = recovery(writerConfig(bounds)).provide({
     guards: { isFenced: ({ context }) => Object.keys(context.fenced).length > 0 },

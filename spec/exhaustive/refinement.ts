@@ -20,9 +20,9 @@ describe("the events of a step tell all that it changes", () => {
       const choices = fc.array(fc.nat(), { minLength: 40, maxLength: 40 });
       fc.assert(
         fc.property(choices, (choices) => {
-          for (const edge of randomWalk(system, choices)) {
-            const { applied, projected } = viewsAfterStep(system, edge);
-            assertEquals(applied, projected, edge.move.name);
+          for (const transition of randomWalk(system, choices)) {
+            const { applied, projected } = viewsAfterStep(system, transition);
+            assertEquals(applied, projected, transition.move.name);
             steps++;
           }
         }),

@@ -3,12 +3,12 @@ import { describe, it } from "@std/testing/bdd";
 import { unexercisedIn } from "../../checker/coverage.ts";
 import { type ChartCoverage, explore, mergeCoverage } from "../../checker/mod.ts";
 import { unexercised } from "../../model/basics.ts";
-import { everyTime, systemOfScope } from "../scopes.ts";
+import { smallScopes, systemOfScope } from "../scopes.ts";
 import { assertScopeHolds, quickScopes } from "../testing/searches.ts";
 
 describe("every invariant holds in every state of", () => {
   const charts: (readonly ChartCoverage[])[] = [];
-  for (const scope of everyTime.filter((scope) => !quickScopes.has(scope))) {
+  for (const scope of smallScopes.filter((scope) => !quickScopes.has(scope))) {
     it(scope, () => {
       charts.push(assertScopeHolds(scope).exploration.charts);
     });

@@ -29,7 +29,7 @@ describe("random walks", () => {
     "hydrated-without-a-baseline",
   ];
   for (const mutant of mutants.filter(({ name }) => !missed.includes(name))) {
-    it(`find the mistake ${mutant.name}`, () => {
+    it(`find the mutant ${mutant.name}`, () => {
       const { simulation } = simulateScope(mutant.scope, { mutant, steps: stepsIn(mutant.scope) });
       assertNotEquals(simulation.violation, undefined);
     });

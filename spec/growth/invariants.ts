@@ -10,7 +10,7 @@ import { checkEpochRaise, defineInvariant, listNames, violation } from "../invar
 export const groupsAreUsedOnceTheyStand = defineInvariant({
   id: "groups-are-used-once-they-stand",
   code: "N1",
-  says:
+  statement:
     "A record is written to a protection group only once the group is part of the geometry of " +
     "the volume.",
   source: "S18 §4.1 (that the epoch is durable before: derived)",
@@ -41,7 +41,7 @@ export const groupsAreUsedOnceTheyStand = defineInvariant({
 export const geometryEpochsFollowEachOther = defineInvariant({
   id: "geometry-epochs-follow-each-other",
   code: "N2",
-  says:
+  statement:
     "Each change of the geometry raises its epoch by exactly one and adds at most one group to a " +
     "volume in use, and no instance learns an epoch that was not raised.",
   source: "S18 §4.1",
@@ -87,7 +87,8 @@ export const geometryEpochsFollowEachOther = defineInvariant({
 export const pagesStayInTheirGroup = defineInvariant({
   id: "pages-stay-in-their-group",
   code: "N3",
-  says: "All records of a page are written to one protection group, however much the volume grows.",
+  statement:
+    "All records of a page are written to one protection group, however much the volume grows.",
   source: "S17 §2.2, S18 §2.1 (that no page moves: derived)",
   needs: [["geometry-epoch"], ["write"]],
   example: `
@@ -116,7 +117,7 @@ export const pagesStayInTheirGroup = defineInvariant({
 export const volumeGrowsUpToItsLimit = defineInvariant({
   id: "volume-grows-up-to-its-limit",
   code: "N4",
-  says:
+  statement:
     "A volume has no more protection groups than its limit, and is out of space only when it has " +
     "that many.",
   source: "S17 §2.2, User Guide (Size limits; AuroraVolumeBytesLeftTotal)",

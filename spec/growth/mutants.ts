@@ -13,7 +13,7 @@ export const growthMutants: readonly GrowthMutant[] = [
   {
     name: "group-used-before-its-epoch",
     number: 70,
-    says: "A group is written to before it stands in the geometry of the volume.",
+    summary: "A group is written to before it stands in the geometry of the volume.",
     scope: "growth",
     caughtBy: "N1",
     rule: "engine.isPlaced",
@@ -21,7 +21,7 @@ export const growthMutants: readonly GrowthMutant[] = [
   },
   {
     name: "geometry-epoch-not-raised",
-    says: "A group is added, and the geometry epoch stays.",
+    summary: "A group is added, and the geometry epoch stays.",
     scope: "growth",
     caughtBy: "N2",
     rule: "geometry.raiseEpoch",
@@ -29,7 +29,7 @@ export const growthMutants: readonly GrowthMutant[] = [
   },
   {
     name: "growth-from-a-stale-geometry",
-    says: "A request to grow that comes late, or twice, adds another group.",
+    summary: "A request to grow that comes late, or twice, adds another group.",
     scope: "growth-twice",
     caughtBy: "N2",
     rule: "geometry.isCurrentEpoch",
@@ -37,7 +37,7 @@ export const growthMutants: readonly GrowthMutant[] = [
   },
   {
     name: "pages-placed-by-the-size-of-now",
-    says:
+    summary:
       "The group of a page follows from how many groups there are, so that it moves with growth.",
     scope: "growth",
     caughtBy: "N3",
@@ -48,7 +48,7 @@ export const growthMutants: readonly GrowthMutant[] = [
   },
   {
     name: "size-limit-ignored",
-    says: "A volume grows beyond its limit.",
+    summary: "A volume grows beyond its limit.",
     scope: "growth",
     caughtBy: "N4",
     rule: "geometry.isFull",
@@ -56,7 +56,7 @@ export const growthMutants: readonly GrowthMutant[] = [
   },
   {
     name: "full-one-group-too-early",
-    says: "A volume with room for one group more is out of space.",
+    summary: "A volume with room for one group more is out of space.",
     scope: "growth",
     caughtBy: "N4",
     rule: "geometry.isFull",
@@ -64,7 +64,8 @@ export const growthMutants: readonly GrowthMutant[] = [
   },
   {
     name: "unknown-group-read-as-empty",
-    says: "An instance takes a page of a group that it has not heard of for one that is not there.",
+    summary:
+      "An instance takes a page of a group that it has not heard of for one that is not there.",
     scope: "growth",
     caughtBy: "P1",
     rule: "engine.isFound",

@@ -36,10 +36,10 @@ function groupIndexOf({ bounds }: GrowthSystem, page: PageId): number {
 }
 
 /** The view of a state. */
-function projectGrowth({ bounds }: GrowthSystem, world: GlobalState): ViewSource {
-  const isThere = isCreated(world);
-  const { epoch, groups } = geometryIn(world);
-  const log = () => engineIn(world, "writer").log;
+function projectGrowth({ bounds }: GrowthSystem, state: GlobalState): ViewSource {
+  const isThere = isCreated(state);
+  const { epoch, groups } = geometryIn(state);
+  const log = () => engineIn(state, "writer").log;
   return {
     ...EMPTY_SOURCE,
     config: () => ({ groups: isThere ? firstGroups(groups) : {}, declared: GROWTH_EVENT_KINDS }),
@@ -49,8 +49,8 @@ function projectGrowth({ bounds }: GrowthSystem, world: GlobalState): ViewSource
       vdl: log().at(-1)?.lsn ?? NO_LSN,
       epochs: {
         ...isThere && { geometry: epoch },
-        ...geometryEpochOn(world, "writer"),
-        ...geometryEpochOn(world, "replica"),
+        ...geometryEpochOn(state, "writer"),
+        ...geometryEpochOn(state, "replica"),
       },
     }),
     geometry: () => ({
@@ -62,10 +62,10 @@ function projectGrowth({ bounds }: GrowthSystem, world: GlobalState): ViewSource
 }
 
 function geometryEpochOn(
-  world: GlobalState,
+  state: GlobalState,
   instance: "writer" | "replica",
 ): Record<string, number> {
-  const { epoch } = engineIn(world, instance);
+  const { epoch } = engineIn(state, instance);
   return epoch === 0 ? {} : { [`geometry on ${instance}`]: epoch };
 }
 
@@ -127,14 +127,14 @@ function growthEvents(system: GrowthSystem, { move, before, after }: Transition)
 export const growthKind: SystemKind<GrowthBounds, GrowthMachines> = {
   kind: "growth",
   machinesFor: growthMachines,
-  subject(name, bounds, machines) {
+  system(name, bounds, machines) {
     const system = growthSystem(name, bounds, machines);
     return {
       ...system,
       size: describeGrowth(bounds),
       eventKinds: GROWTH_EVENT_KINDS,
       eventsOf: (step) => growthEvents(system, step),
-      viewSource: (world) => projectGrowth(system, world),
+      viewSource: (state) => projectGrowth(system, state),
     };
   },
 };

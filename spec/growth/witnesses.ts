@@ -9,21 +9,21 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const growthWitnesses: readonly WitnessDefinition[] = [
   {
     id: "added-group-written",
-    says: "A page is written to a group that was added.",
+    summary: "A page is written to a group that was added.",
     scopes: ["growth", "growth-twice"],
     on: "write",
     seen: (_, event) => event.pg !== "p1",
   },
   {
     id: "refused-when-full",
-    says: "A writer asks for more room than the volume may have, and is refused.",
+    summary: "A writer asks for more room than the volume may have, and is refused.",
     scopes: ["growth", "growth-twice"],
     on: "out-of-space",
     seen: () => true,
   },
   {
     id: "page-read-by-an-older-geometry",
-    says: "An instance that has not heard of the last group reads a page of another.",
+    summary: "An instance that has not heard of the last group reads a page of another.",
     scopes: ["growth", "growth-twice"],
     on: "read",
     seen: ({ points }, event) =>
@@ -38,7 +38,7 @@ export const growthWitnesses: readonly WitnessDefinition[] = [
 export const refutedAboutGrowth: readonly RefutedClaim[] = [
   {
     id: "every-instance-knows-every-group",
-    says: "An instance that has the volume open knows every group of it.",
+    summary: "An instance that has the volume open knows every group of it.",
     claimedBy: "what a list of groups that is read at the start suggests",
     instead:
       "A group is added while instances are at work: who finds no group for a page asks again, and " +

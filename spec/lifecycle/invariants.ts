@@ -15,7 +15,7 @@ const LONGEST_STOP = 7n * 24n * 3600n * 1_000_000n;
 export const stoppedClusterIsLeftAlone = defineInvariant({
   id: "stopped-cluster-is-left-alone",
   code: "E3",
-  says:
+  statement:
     "A stopped cluster accepts no request but to start it, and is not stopped for longer than " +
     "seven days.",
   source: "User Guide (Stopping and starting an Aurora DB cluster; Deleting a stopped cluster)",
@@ -62,7 +62,7 @@ export const stoppedClusterIsLeftAlone = defineInvariant({
 export const instancesStopTogetherReadersFirst = defineInvariant({
   id: "instances-stop-together-readers-first",
   code: "E7",
-  says:
+  statement:
     "Instances stop only with their cluster, the writer last; the cluster is stopped once all of " +
     "them are, and available again once none of them is.",
   source: "User Guide (Stopping and starting an Aurora DB cluster)",
@@ -132,7 +132,8 @@ const BLOCKER_DESCRIPTIONS: Readonly<Record<string, string>> = {
 export const onlyUnboundClustersAreStopped = defineInvariant({
   id: "only-unbound-clusters-are-stopped",
   code: "E8",
-  says: "A cluster is stopped only while it is available, and never while it is part of a global " +
+  statement:
+    "A cluster is stopped only while it is available, and never while it is part of a global " +
     "database, replicates, or is one of Serverless v1.",
   source: "User Guide (Stopping and starting an Aurora DB cluster: limitations)",
   needs: [["admin"], ["cluster", "cluster-status"]],
@@ -170,7 +171,8 @@ export const onlyUnboundClustersAreStopped = defineInvariant({
 export const clusterIsDeletedEmptyAndUnprotected = defineInvariant({
   id: "cluster-is-deleted-empty-and-unprotected",
   code: "E9",
-  says: "A cluster is deleted only if it is not protected against that and all its instances are " +
+  statement:
+    "A cluster is deleted only if it is not protected against that and all its instances are " +
     "deleted, or are being, and its final snapshot takes a name that is free.",
   source: "User Guide (Deleting Aurora DB clusters and DB instances)",
   needs: [["admin"], ["cluster", "instance-status", "snapshot"]],
@@ -218,7 +220,7 @@ export const clusterIsDeletedEmptyAndUnprotected = defineInvariant({
 export const finalSnapshotHasAll = defineInvariant({
   id: "final-snapshot-has-all",
   code: "E10",
-  says:
+  statement:
     "A cluster that is deleted with a final snapshot is gone only once that snapshot exists, and " +
     "the snapshot holds everything up to VDL.",
   source: "User Guide (Deleting Aurora DB clusters: the final snapshot)",
@@ -255,7 +257,7 @@ export const finalSnapshotHasAll = defineInvariant({
 export const statusesLeadWhereTheyMay = defineInvariant({
   id: "statuses-lead-where-they-may",
   code: "E11",
-  says:
+  statement:
     "A cluster begins by being created or migrated, and once that has failed, its key is lost or " +
     "it is being deleted, it can only be deleted.",
   source: "User Guide (Viewing DB cluster status)",

@@ -20,7 +20,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   {
     name: "instance-sets-the-volume-up-anew",
     number: 104,
-    says: "An instance that is added sets the volume up anew: all segments begin empty.",
+    summary: "An instance that is added sets the volume up anew: all segments begin empty.",
     scope: "life-instances",
     caughtBy: "D1",
     rule: "store.openVolume",
@@ -29,7 +29,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   {
     name: "last-instance-takes-the-data",
     number: 105,
-    says: "With the last instance the data go, though the cluster stays.",
+    summary: "With the last instance the data go, though the cluster stays.",
     scope: "life-instances",
     caughtBy: "D1",
     rule: "store.closeVolume",
@@ -43,7 +43,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   {
     name: "changed-while-stopped",
     number: 106,
-    says: "A cluster that is stopped is modified, and gets an instance.",
+    summary: "A cluster that is stopped is modified, and gets an instance.",
     scope: "life-stops",
     caughtBy: "E3",
     rule: "lifecycle.mayBeChanged",
@@ -51,7 +51,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "stopped-for-ever",
-    says: "A cluster that is stopped is started by hand only.",
+    summary: "A cluster that is stopped is started by hand only.",
     scope: "life-stops",
     caughtBy: "E3",
     rule: "lifecycle.isStartedByItself",
@@ -59,7 +59,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "writer-stops-first",
-    says: "The instances of a cluster are stopped in any order.",
+    summary: "The instances of a cluster are stopped in any order.",
     scope: "life-stops",
     caughtBy: "E7",
     rule: "lifecycle.isNextToHalt",
@@ -67,7 +67,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "stopped-while-instances-run",
-    says: "A cluster is stopped before all of its instances are.",
+    summary: "A cluster is stopped before all of its instances are.",
     scope: "life-stops",
     caughtBy: "E7",
     rule: "lifecycle.areAllHalted",
@@ -75,7 +75,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "available-before-its-instances",
-    says: "A cluster that was started is available before all of its instances are.",
+    summary: "A cluster that was started is available before all of its instances are.",
     scope: "life-stops",
     caughtBy: "E7",
     rule: "lifecycle.areAllRunning",
@@ -83,7 +83,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "replicating-cluster-stopped",
-    says: "A cluster is stopped though another replicates from it.",
+    summary: "A cluster is stopped though another replicates from it.",
     scope: "life-stops",
     caughtBy: "E8",
     rule: "lifecycle.isUnbound",
@@ -91,7 +91,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "protection-ignored",
-    says: "A cluster is deleted though it is protected from that.",
+    summary: "A cluster is deleted though it is protected from that.",
     scope: "life-deletion",
     caughtBy: "E9",
     rule: "lifecycle.isUnprotected",
@@ -99,7 +99,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "deleted-under-its-instances",
-    says: "A cluster is deleted though it has an instance.",
+    summary: "A cluster is deleted though it has an instance.",
     scope: "life-deletion",
     caughtBy: "E9",
     rule: "lifecycle.hasNoInstances",
@@ -107,7 +107,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "final-snapshot-overwrites",
-    says: "A final snapshot takes the place of one that has its name.",
+    summary: "A final snapshot takes the place of one that has its name.",
     scope: "life-deletion",
     caughtBy: "E9",
     rule: "store.isFree",
@@ -115,7 +115,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "final-snapshot-of-what-is-backed-up",
-    says: "The final snapshot lacks what was written last.",
+    summary: "The final snapshot lacks what was written last.",
     scope: "life-deletion",
     caughtBy: "E10",
     rule: "store.keepSnapshot",
@@ -129,7 +129,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "final-snapshot-forgotten",
-    says: "A cluster is deleted, and the snapshot that was asked for is not taken.",
+    summary: "A cluster is deleted, and the snapshot that was asked for is not taken.",
     scope: "life-deletion",
     caughtBy: "E10",
     rule: "store.keepSnapshot",
@@ -139,7 +139,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "started-without-its-key",
-    says: "A cluster whose key is gone for good is started again.",
+    summary: "A cluster whose key is gone for good is started again.",
     scope: "life-statuses",
     caughtBy: "E11",
     rule: "lifecycle.mayBeDecrypted",

@@ -46,9 +46,9 @@ const ONLY_GROUP: PgId = "p0";
 const WEEK_IN_MICROSECONDS = 7n * 24n * 3600n * 1_000_000n;
 
 /** The view of a state. */
-function projectLifecycle(system: LifecycleSystem, world: GlobalState): ViewSource {
-  const group = groupOfCluster(world);
-  const { end } = storeIn(world);
+function projectLifecycle(system: LifecycleSystem, state: GlobalState): ViewSource {
+  const group = groupOfCluster(state);
+  const { end } = storeIn(state);
   const lsns = Array.from({ length: Number(end) }, (_, at) => BigInt(at + 1));
   return {
     ...EMPTY_SOURCE,
@@ -73,9 +73,9 @@ function projectLifecycle(system: LifecycleSystem, world: GlobalState): ViewSour
       ...end > NO_LSN && { lastAcked: { txn: commitTxn(end), scn: end } },
     }),
     segment: (id) =>
-      id in storeIn(world).places ? segmentFactsIn(storeIn(world), id) : UNSEEN_SEGMENT,
-    backups: () => backupsOf(storeIn(world), lsns).facts(),
-    lifecycle: () => lifecycleFacts(system, world),
+      id in storeIn(state).places ? segmentFactsIn(storeIn(state), id) : UNSEEN_SEGMENT,
+    backups: () => backupsOf(storeIn(state), lsns).facts(),
+    lifecycle: () => lifecycleFacts(system, state),
   };
 }
 
@@ -85,21 +85,21 @@ function commitTxn(lsn: Lsn): TxnId {
 }
 
 /** The protection group as it is placed now; undefined before there is a volume. */
-function groupOfCluster(world: GlobalState): Group | undefined {
-  return world.part("store", groupInStore);
+function groupOfCluster(state: GlobalState): Group | undefined {
+  return state.part("store", groupInStore);
 }
 
 /** The status of the cluster; undefined before there is one. */
-function clusterStatusIn(world: GlobalState): LifecycleFacts["status"] {
-  const status = statusIn(world);
+function clusterStatusIn(state: GlobalState): LifecycleFacts["status"] {
+  const status = statusIn(state);
   return status === "absent" ? undefined : status as LifecycleFacts["status"];
 }
 
 /** What an instance is; undefined for one that is not there. */
-function instanceStatusIn(world: GlobalState, name: InstanceId): InstanceStatusFacts | undefined {
-  const status = statusIn(world, name);
+function instanceStatusIn(state: GlobalState, name: InstanceId): InstanceStatusFacts | undefined {
+  const status = statusIn(state, name);
   if (status === "absent") return undefined;
-  const isWriter = lifecycleIn(world).writer.includes(name);
+  const isWriter = lifecycleIn(state).writer.includes(name);
   return { status: status as InstanceStatusFacts["status"], isWriter };
 }
 
@@ -115,18 +115,18 @@ function clusterEvent({ isProtected, bonds }: LifecycleContext): EventOf<"cluste
 }
 
 /** The time of the cluster. Unit: microseconds. */
-function clusterTime(world: GlobalState): bigint {
-  return BigInt(weeksIn(world).now) * WEEK_IN_MICROSECONDS;
+function clusterTime(state: GlobalState): bigint {
+  return BigInt(weeksIn(state).now) * WEEK_IN_MICROSECONDS;
 }
 
-function lifecycleFacts({ bounds }: LifecycleSystem, world: GlobalState): LifecycleFacts {
-  const status = clusterStatusIn(world);
-  const { final, snapshots } = storeIn(world);
+function lifecycleFacts({ bounds }: LifecycleSystem, state: GlobalState): LifecycleFacts {
+  const status = clusterStatusIn(state);
+  const { final, snapshots } = storeIn(state);
   const [asked] = final.filter((name) => snapshots[name] === undefined);
   const life = new Lifecycle();
-  if (status !== undefined) life.setBlockers(clusterEvent(lifecycleIn(world)));
+  if (status !== undefined) life.setBlockers(clusterEvent(lifecycleIn(state)));
   const members = Object.keys(bounds.instances).flatMap((name) => {
-    const member = instanceStatusIn(world, name);
+    const member = instanceStatusIn(state, name);
     return member === undefined ? [] : [[name, member] as const];
   });
   return {
@@ -134,7 +134,7 @@ function lifecycleFacts({ bounds }: LifecycleSystem, world: GlobalState): Lifecy
     members: Object.fromEntries(members),
     ...status !== undefined && { status },
     ...status === "stopped" &&
-      { stopped: { t: BigInt(weeksIn(world).since) * WEEK_IN_MICROSECONDS } },
+      { stopped: { t: BigInt(weeksIn(state).since) * WEEK_IN_MICROSECONDS } },
     ...asked !== undefined && { final: asked },
   };
 }
@@ -254,7 +254,7 @@ function requestEvents(label: LifecycleActionLabel): TraceEvent[] {
 /** The protection group, if its segments were placed in other AZs. */
 function placementEvents({ before, after }: LifecycleStep): TraceEvent[] {
   const now = groupOfCluster(after);
-  const azs = (world: GlobalState) => Object.values(storeIn(world).places).join();
+  const azs = (state: GlobalState) => Object.values(storeIn(state).places).join();
   const isSame = groupOfCluster(before) !== undefined && azs(before) === azs(after);
   return now === undefined || isSame ? [] : [{ kind: "group", pg: ONLY_GROUP, ...now }];
 }
@@ -318,16 +318,16 @@ function snapshotEvents({ before, after }: LifecycleStep): TraceEvent[] {
 
 /** How the lives of clusters are made into systems. */
 export const lifecycleKind: SystemKind<LifecycleBounds, LifecycleMachines> = {
-  kind: "life",
+  kind: "lifecycle",
   machinesFor: lifecycleMachines,
-  subject(name, bounds, machines) {
+  system(name, bounds, machines) {
     const system = lifecycleSystem(name, bounds, machines);
     return {
       ...system,
       size: describeLifecycleBounds(system.bounds),
       eventKinds: LIFECYCLE_EVENT_KINDS,
       eventsOf: (step) => lifecycleEvents(system, step),
-      viewSource: (world) => projectLifecycle(system, world),
+      viewSource: (state) => projectLifecycle(system, state),
     };
   },
 };

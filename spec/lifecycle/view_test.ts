@@ -33,7 +33,7 @@ describe("the chart of a cluster", () => {
     assertEquals(statuses.toSorted(), CLUSTER_STATUSES.toSorted());
   });
 
-  it("leads where a claim says that statuses may lead", () => {
+  it("leads where an invariant says that statuses may lead", () => {
     for (const before of statuses as ClusterStatus[]) {
       const told = statuses.filter((after) => mayStatusFollow(before, after as ClusterStatus));
       assertEquals(reachedFrom(before).toSorted(), told.toSorted(), before);

@@ -11,7 +11,7 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   {
     id: "written-again-after-no-instance",
-    says: "A cluster without instances gets one, which writes behind what was there.",
+    summary: "A cluster without instances gets one, which writes behind what was there.",
     scopes: ["life-instances"],
     on: "write",
     seen: (view, event) =>
@@ -20,7 +20,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "reader-takes-over-from-a-removed-writer",
-    says: "The writer is removed while a reader runs, which writes then.",
+    summary: "The writer is removed while a reader runs, which writes then.",
     scopes: ["life-instances"],
     on: "instance-status",
     seen: ({ lifecycle }, event) =>
@@ -29,7 +29,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "started-by-itself",
-    says: "A cluster that is stopped is started, and nobody asked for it.",
+    summary: "A cluster that is stopped is started, and nobody asked for it.",
     scopes: ["life-stops"],
     on: "cluster-status",
     seen: ({ lifecycle }, event) =>
@@ -38,7 +38,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "stopped-after-its-promotion",
-    says: "A cluster that replicated is promoted, and can be stopped then.",
+    summary: "A cluster that replicated is promoted, and can be stopped then.",
     scopes: ["life-stops"],
     on: "admin",
     seen: ({ lifecycle }, event) =>
@@ -46,7 +46,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "deleted-while-its-last-instance-is-being-deleted",
-    says: "A cluster is deleted before its last instance is gone.",
+    summary: "A cluster is deleted before its last instance is gone.",
     scopes: ["life-deletion", "life-instances"],
     on: "admin",
     seen: ({ lifecycle }, event) =>
@@ -55,7 +55,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "final-snapshot-beside-another",
-    says: "A final snapshot is taken where there is one already.",
+    summary: "A final snapshot is taken where there is one already.",
     scopes: ["life-deletion"],
     on: "snapshot",
     seen: ({ lifecycle, backups }, event) =>
@@ -63,7 +63,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "key-lost-for-good",
-    says: "The key of a cluster is not back after seven days: the cluster can only be deleted.",
+    summary: "The key of a cluster is not back after seven days: the cluster can only be deleted.",
     scopes: ["life-statuses"],
     on: "admin",
     seen: ({ lifecycle }, event) =>
@@ -84,7 +84,7 @@ function deletedInstances({ lifecycle }: View): string[] {
 export const refutedAboutLifecycle: readonly RefutedClaim[] = [
   {
     id: "cluster-has-an-instance",
-    says: "A cluster that is available has at least one instance.",
+    summary: "A cluster that is available has at least one instance.",
     claimedBy: "whoever thinks of a cluster as of a server with replicas",
     instead: "By API a cluster is made without instances, and keeps its data without any " +
       "(User Guide, Deleting Aurora DB clusters and DB instances).",
@@ -94,7 +94,7 @@ export const refutedAboutLifecycle: readonly RefutedClaim[] = [
   },
   {
     id: "data-go-with-the-last-instance",
-    says: "Once the last instance of a cluster is deleted, what was committed is gone.",
+    summary: "Once the last instance of a cluster is deleted, what was committed is gone.",
     claimedBy: "the console of the service, which deletes the cluster with its last instance",
     instead: "Data go with the cluster only: a new instance finds them " +
       "(User Guide, Storage and reliability; Deleting Aurora DB clusters and DB instances).",

@@ -35,9 +35,9 @@ function endsWith(copy: "c1" | "c2", mutant?: typeof membershipMutants[number]):
     ...system,
     moves: moves.filter(({ name }) => !name.includes(other)),
   });
-  const isJoint = (world: GlobalState) => world.state("membership").matches("joint");
-  const isOver = (world: GlobalState) => {
-    const { configuration: { memberships: [only, ...others] } } = membershipIn(world);
+  const isJoint = (state: GlobalState) => state.local("membership").matches("joint");
+  const isOver = (state: GlobalState) => {
+    const { configuration: { memberships: [only, ...others] } } = membershipIn(state);
     return others.length === 0 && only![copy] === true;
   };
   const properties = [leadsTo(`the end with ${copy}`, isJoint, isOver)];
@@ -61,11 +61,12 @@ describe("M4: a change that is under way, wherever it stands", () => {
 
 describe("M6: a commit that is written while members change is not sure to be acknowledged", () => {
   const verdictOn = (scope: string, ...fair: readonly string[]) => {
-    const claim = {
+    const requirement = {
       ...writesGoOnWhileMembersChange,
       fairness: () => fair.map((move) => weakEach(move)),
     };
-    return checkLivenessOf(storageSystemOfScope(scope), [claim])[0]!.liveness.verdicts[0]!.verdict;
+    return checkLivenessOf(storageSystemOfScope(scope), [requirement])[0]!.liveness.verdicts[0]!
+      .verdict;
   };
 
   it("where records or answers never arrive", () => {
@@ -87,7 +88,7 @@ describe("an AZ and one copy more", () => {
     const { after } = walkPath(system, ["volume.creates", ...path]).at(-1)!;
     const group = changingGroupFacts(system, after).groups["p1"]!;
     const up = group.members.map(({ segment }) => segment)
-      .filter((segment) => after.state(segment).matches("online"));
+      .filter((segment) => after.local(segment).matches("online"));
     return meets(group.write, up, group.members);
   };
   const givesUp = ["membership.suspects.C.at.epoch.1", "membership.gives.up.C.at.epoch.2"];
@@ -164,7 +165,7 @@ describe("a change of members that meets a recovery", () => {
     ];
     const steps = walkPath(storageSystem("annulled", twice), path);
     assertEquals(membershipIn(steps.at(-2)!.after).owed, [1n]);
-    assert(steps.at(-1)!.after.state("membership").matches("stable"));
+    assert(steps.at(-1)!.after.local("membership").matches("stable"));
   });
 
   const alive: Bounds = { ...twice, recovery: { ...twice.recovery!, writer: "alive" } };
@@ -202,11 +203,11 @@ describe("a change of members that meets a recovery", () => {
       ...each("truncates.at.epoch.2", "a1 c2"),
       "recovery.opens",
     ];
-    const judging = new TraceChecker(invariants.filter(({ code }) => code === "R7"));
+    const checker = new TraceChecker(invariants.filter(({ code }) => code === "R7"));
     const trace = traceOfPath(observableStorage(storageSystem("hasty", alive, machines)), path);
     parse(trace.map((event) => `${print(event)}\n`).join(""))
-      .forEach((event, at) => judging.take(event, at + 1));
-    const [verdict] = judging.finish();
+      .forEach((event, at) => checker.take(event, at + 1));
+    const [verdict] = checker.finish();
     assertEquals(verdict?.verdict, "violated");
   });
 });
@@ -261,9 +262,9 @@ describe("what can be seen of a change of members that meets a recovery", () => 
   for (const [says, path] of Object.entries(paths)) {
     it(says, () => {
       const system = observableStorage(storageSystem("both", both));
-      for (const edge of walkPath(system, path)) {
-        const { applied, projected } = viewsAfterStep(system, edge);
-        assertEquals(applied, projected, edge.move.name);
+      for (const transition of walkPath(system, path)) {
+        const { applied, projected } = viewsAfterStep(system, transition);
+        assertEquals(applied, projected, transition.move.name);
       }
     });
   }

@@ -39,7 +39,8 @@ import type { View } from "../view.ts";
 export const membershipEpochsFollowEachOther = defineInvariant({
   id: "membership-epochs-follow-each-other",
   code: "M1",
-  says: "Each change of a group's members or rules raises its membership epoch by exactly one.",
+  statement:
+    "Each change of a group's members or rules raises its membership epoch by exactly one.",
   source: "S18 §4.1 (that the epoch rises at each transition: Figure 5)",
   needs: [["membership-epoch"], ["group"]],
   example: `
@@ -91,7 +92,7 @@ function ruleKey(rule: QuorumRule): string {
 export const jointWritesReachEveryMembership = defineInvariant({
   id: "joint-writes-reach-every-membership",
   code: "M2",
-  says:
+  statement:
     "While a change of members is under way, each write quorum is one for every membership that " +
     "may stand in the end.",
   source: "S18 §4.1, Figure 5",
@@ -129,7 +130,7 @@ export const jointWritesReachEveryMembership = defineInvariant({
 export const newMembershipHasWhatWasDurable = defineInvariant({
   id: "new-membership-has-what-was-durable",
   code: "M3",
-  says:
+  statement:
     "A new membership replaces the old one, or answers a recovery, only once each of its read " +
     "quorums finds every record that was durable.",
   source: "S18 §4.1 (that an unhydrated segment does not count: derived)",
@@ -200,7 +201,8 @@ function haveMembersChanged(old: Group, next: Group): boolean {
 export const replacedCopiesCountNoMore = defineInvariant({
   id: "replaced-copies-count-no-more",
   code: "M5",
-  says: "A PGCL counts only acknowledgements of current members in the membership epoch that the " +
+  statement:
+    "A PGCL counts only acknowledgements of current members in the membership epoch that the " +
     "writer knows, and a segment is discarded only when nothing durable depends on it.",
   source: "S18 §4.1",
   needs: [["group"], ["pgcl", "discard"]],
@@ -271,7 +273,8 @@ type MemberRequest = EventOf<"receive" | "store" | "gossip" | "baseline">;
 export const copiesRefuseOlderMemberships = defineInvariant({
   id: "copies-refuse-older-memberships",
   code: "M7",
-  says: "A segment that has installed a membership epoch of its group takes no record, and sends " +
+  statement:
+    "A segment that has installed a membership epoch of its group takes no record, and sends " +
     "none to a peer, on a request of an older one.",
   source: "S18 §4.1",
   needs: [["membership-epoch"], ["receive", "store", "gossip", "baseline"]],

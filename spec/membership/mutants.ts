@@ -11,7 +11,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "change-from-a-stale-view",
     number: 66,
-    says: "A monitor that has seen older members overwrites a change that it has not seen.",
+    summary: "A monitor that has seen older members overwrites a change that it has not seen.",
     scope: "second-fault",
     caughtBy: "M1",
     rule: "membership.isCurrentEpoch",
@@ -20,7 +20,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "membership-epoch-not-raised",
     number: 65,
-    says: "The members change, and their epoch stays.",
+    summary: "The members change, and their epoch stays.",
     scope: "replacement",
     caughtBy: "M1",
     rule: "membership.raiseEpoch",
@@ -29,7 +29,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "joint-writes-to-either",
     number: 62,
-    says: "While two memberships stand, a write quorum of one of them is enough.",
+    summary: "While two memberships stand, a write quorum of one of them is enough.",
     scope: "replacement",
     caughtBy: "M2",
     rule: "membership.writeToEvery",
@@ -40,7 +40,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "single-step-change",
     number: 61,
-    says: "One segment takes the place of another in a single transition.",
+    summary: "One segment takes the place of another in a single transition.",
     scope: "replacement",
     caughtBy: "Q1",
     rule: "membership.adopt",
@@ -54,7 +54,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "switch-before-hydration",
     number: 64,
-    says: "A newcomer takes the place of another segment before it has every durable record.",
+    summary: "A newcomer takes the place of another segment before it has every durable record.",
     scope: "replacement",
     caughtBy: "M3",
     rule: "membership.isHydrated",
@@ -62,7 +62,8 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "hydrated-without-a-baseline",
-    says: "A newcomer counts once it has what is left in the logs, whatever was collected before.",
+    summary:
+      "A newcomer counts once it has what is left in the logs, whatever was collected before.",
     scope: "hydration",
     caughtBy: "M3",
     rule: "membership.isHydrated",
@@ -74,7 +75,8 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "hydrated-up-to-the-gc-point",
-    says: "A newcomer counts once it has what its peers have collected, and not the records above.",
+    summary:
+      "A newcomer counts once it has what its peers have collected, and not the records above.",
     scope: "hydration-above",
     caughtBy: "M3",
     rule: "membership.isHydrated",
@@ -88,7 +90,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "az-given-up-without-spreading",
     number: 68,
-    says: "Four segments go on alone before each record is on three of them.",
+    summary: "Four segments go on alone before each record is on three of them.",
     scope: "az-given-up",
     caughtBy: "M3",
     rule: "membership.isSpread",
@@ -97,7 +99,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "az-back-without-hydration",
     number: 69,
-    says: "Segments that were away count again before they have what was written meanwhile.",
+    summary: "Segments that were away count again before they have what was written meanwhile.",
     scope: "az-given-up",
     caughtBy: "M3",
     rule: "membership.isReturned",
@@ -106,7 +108,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "thrown-away-before-repair",
     number: 56,
-    says: "The records of a segment are discarded, whether they are needed for repair or not.",
+    summary: "The records of a segment are discarded, whether they are needed for repair or not.",
     scope: "repair",
     caughtBy: "M5",
     rule: "membership.isRepaired",
@@ -115,7 +117,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "no-way-back",
     number: 67,
-    says:
+    summary:
       "A segment under suspicion is discarded at once, so that the change cannot be taken back.",
     scope: "repair",
     caughtBy: "M5",

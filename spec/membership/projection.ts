@@ -57,54 +57,54 @@ const groupFactsReader =
   };
 
 /** Who counts in it now, and who did before. */
-export function changingGroupFacts(system: StorageSystem, world: GlobalState): ConfigFacts {
+export function changingGroupFacts(system: StorageSystem, state: GlobalState): ConfigFacts {
   const pg = changingGroup(system)!;
   const facts = groupFactsReaders.get(system) ??
     groupFactsReader(pg, placementOf(segmentLocations(system.bounds)));
   groupFactsReaders.set(system, facts);
-  return world.part("membership", facts);
+  return state.part("membership", facts);
 }
 
 /** Its records, with what the writer was told before it learned who counts now. */
 export function markAckedRecords(
-  world: GlobalState,
+  state: GlobalState,
   pg: PgId,
   records: readonly RecordFacts[],
 ): readonly RecordFacts[] {
-  const pgcl = world.part("writer", pgclPart);
+  const pgcl = state.part("writer", pgclPart);
   return records.map((record) => record.lsn <= pgcl[pg]! ? { ...record, acked: true } : record);
 }
 
 /** Its membership epochs: that of a new group is told by nobody but who keeps it. */
-export function membershipEpochs(system: StorageSystem, world: GlobalState): [string, Epoch][] {
+export function membershipEpochs(system: StorageSystem, state: GlobalState): [string, Epoch][] {
   const pg = changingGroup(system);
   if (pg === undefined) return [];
   const of = `membership of ${pg}`;
   const copies = segmentLocations(system.bounds).filter((site) => site.pg === pg);
-  const isThere = world.part("volume", isAvailable);
-  const next = instanceNameOf(system, world, "newWriter");
+  const isThere = state.part("volume", isAvailable);
+  const next = instanceNameOf(system, state, "newWriter");
   const epochs: [string, Epoch][] = [
-    [`${of} on writer`, world.part("writer", memberEpochPart)],
+    [`${of} on writer`, state.part("writer", memberEpochPart)],
     ...system.bounds.recovery
-      ? [[`${of} on ${next}`, membershipEpochTold(world)] as [string, Epoch]]
+      ? [[`${of} on ${next}`, membershipEpochTold(state)] as [string, Epoch]]
       : [],
     ...copies.map(({ segment }): [string, Epoch] => [
       `${of} on ${segment}`,
-      world.part(segment, memberEpochPart),
+      state.part(segment, memberEpochPart),
     ]),
   ];
   const told = epochs.filter(([, epoch]) => epoch > FIRST_EPOCH);
-  return isThere ? [[of, membershipEpochOfGroup(world)], ...told] : told;
+  return isThere ? [[of, membershipEpochOfGroup(state)], ...told] : told;
 }
 
 /** The membership epoch of the group, as who keeps it knows it. */
-function membershipEpochOfGroup(world: GlobalState): Epoch {
-  return world.part("membership", groupEpochPart);
+function membershipEpochOfGroup(state: GlobalState): Epoch {
+  return state.part("membership", groupEpochPart);
 }
 
 /** The membership epoch of a segment or of the writer. */
-function membershipEpochOn(world: GlobalState, who: SegmentId | "writer"): Epoch {
-  return world.part(who, memberEpochPart);
+function membershipEpochOn(state: GlobalState, who: SegmentId | "writer"): Epoch {
+  return state.part(who, memberEpochPart);
 }
 
 const pgclPart = ({ context }: { readonly context: WriterContext }) => context.pgcl;
@@ -169,7 +169,7 @@ export function writerNoticeEvents(step: StorageStep): TraceEvent[] {
 function writersToNotify({ system, after }: StorageStep) {
   const writer = {
     instance: "writer",
-    epochIn: (world: GlobalState) => membershipEpochOn(world, "writer"),
+    epochIn: (state: GlobalState) => membershipEpochOn(state, "writer"),
   };
   if (system.bounds.recovery === undefined) return [writer];
   return [writer, {

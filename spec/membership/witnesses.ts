@@ -13,14 +13,14 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const membershipWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-while-members-change",
-    says: "A commit is acknowledged while several memberships stand.",
+    summary: "A commit is acknowledged while several memberships stand.",
     scopes: ["replacement", "repair", "hydration", "second-fault", "az-given-up"],
     on: "commit-acked",
     seen: ({ config }) => config.groups.some(isJointMembership),
   },
   {
     id: "copy-replaced",
-    says: "One segment has taken the place of another, which holds a record that is durable.",
+    summary: "One segment has taken the place of another, which holds a record that is durable.",
     scopes: ["replacement", "repair", "second-fault", "full-replaced", "tail-replaced"],
     on: "group",
     seen: (view, event) =>
@@ -34,7 +34,8 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "commit-without-the-segment-that-is-replaced",
-    says: "Four segments of any kind, or three full ones, complete a commit without the suspect.",
+    summary:
+      "Four segments of any kind, or three full ones, complete a commit without the suspect.",
     scopes: ["full-replaced", "tail-replaced"],
     on: "commit-acked",
     seen: (view, event) => {
@@ -51,7 +52,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "late-quorum-of-an-older-membership",
-    says: "A record reaches a write quorum of the members of before, after others count too.",
+    summary: "A record reaches a write quorum of the members of before, after others count too.",
     scopes: ["replacement"],
     on: "pgcl",
     seen: (view, event) => {
@@ -63,7 +64,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "commit-without-an-az-that-is-given-up",
-    says: "Three of the four segments that are left acknowledge a commit.",
+    summary: "Three of the four segments that are left acknowledge a commit.",
     scopes: ["az-given-up"],
     on: "commit-acked",
     seen: ({ config }) =>
@@ -71,14 +72,14 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "baseline-where-no-log-is-left",
-    says: "A newcomer takes a baseline when a1 and b1 have both collected what it lacks.",
+    summary: "A newcomer takes a baseline when a1 and b1 have both collected what it lacks.",
     scopes: ["hydration"],
     on: "baseline",
     seen: (view, event) => !["a1", "b1"].some((copy) => view.segment(copy).collected < event.upto),
   },
   {
     id: "record-above-a-baseline",
-    says: "A segment that took a baseline fetches the record above it from a peer.",
+    summary: "A segment that took a baseline fetches the record above it from a peer.",
     scopes: ["hydration-above"],
     on: "gossip",
     seen: (view, event) => {
@@ -88,7 +89,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "replaced-by-a-copy-with-a-baseline",
-    says: "A segment that took a baseline takes the place of another.",
+    summary: "A segment that took a baseline takes the place of another.",
     scopes: ["hydration", "hydration-above"],
     on: "group",
     seen: (view, event) =>
@@ -101,14 +102,14 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "recovered-while-members-change",
-    says: "A recovery comes to its end while several memberships stand.",
+    summary: "A recovery comes to its end while several memberships stand.",
     scopes: ["recovery-joint", "recovery-replacement"],
     on: "recovery",
     seen: ({ config }) => config.groups.some(isJointMembership),
   },
   {
     id: "hydrated-newcomer-read",
-    says: "A recovery hears a newcomer that has what was durable, in place of an older segment.",
+    summary: "A recovery hears a newcomer that has what was durable, in place of an older segment.",
     scopes: ["recovery-joint"],
     on: "recovery",
     seen: (view, event) =>
@@ -125,7 +126,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   ...(["replaced", "taken-back"] as const).map((end): WitnessDefinition => ({
     id: `copy-${end}-after-a-recovery`,
-    says: end === "replaced"
+    summary: end === "replaced"
       ? "A change of members that met a recovery is completed once a commit was acknowledged after it."
       : "A change of members that met a recovery is taken back after it.",
     scopes: ["recovery-replacement"],
@@ -137,7 +138,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   })),
   {
     id: "replaced-copy-thrown-away",
-    says: "A segment that holds a record is thrown away, since another has taken its place.",
+    summary: "A segment that holds a record is thrown away, since another has taken its place.",
     scopes: ["repair"],
     on: "discard",
     seen: (view, event) => [...view.log.records()].some(({ lsn }) => view.holds(event.seg, lsn)),
@@ -150,7 +151,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
 export const refutedAboutMembership: readonly RefutedClaim[] = [
   {
     id: "either-read-quorum-of-a-change-will-do",
-    says:
+    summary:
       "While two memberships stand, a read quorum of either finds every record that is durable.",
     claimedBy: "S18 §4.1, where a read needs three of the old members or three of the new ones",
     instead:
@@ -172,7 +173,7 @@ export const refutedAboutMembership: readonly RefutedClaim[] = [
   },
   {
     id: "one-step-is-enough-to-replace-a-copy",
-    says:
+    summary:
       "A newcomer can take the place of a member at once: two of the three find what is durable.",
     claimedBy: "common practice: the list of members is edited",
     instead: "Both memberships stand until the newcomer has what was durable (S18 §4.1).",
@@ -182,7 +183,7 @@ export const refutedAboutMembership: readonly RefutedClaim[] = [
   },
   {
     id: "four-copies-can-go-on-at-once",
-    says: "When an AZ is gone, the four segments that are left can go on with 3 of 4 at once.",
+    summary: "When an AZ is gone, the four segments that are left can go on with 3 of 4 at once.",
     claimedBy: "S18 §4.1, which names 3 of 4 and no condition",
     instead: "Each record must be on three of the four first: two may have it alone (derived).",
     scope: "az-given-up",
@@ -199,7 +200,7 @@ export const refutedAboutMembership: readonly RefutedClaim[] = [
   },
   {
     id: "three-copies-of-any-kind-are-a-read-quorum",
-    says: "Three of six segments find every record that is durable, whatever they keep.",
+    summary: "Three of six segments find every record that is durable, whatever they keep.",
     claimedBy: "S17 §2.1, read of full and tail segments",
     instead: "One of them must be full: the three full ones are a write quorum (S18 §4.2).",
     scope: "full-tail",

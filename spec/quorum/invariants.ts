@@ -51,7 +51,7 @@ function whyNotCompared({ config }: View): string | undefined {
 export const writeQuorumsMeetReadQuorums = defineInvariant({
   id: "write-quorums-meet-read-quorums",
   code: "Q1",
-  says:
+  statement:
     "Each read quorum of a protection group overlaps each write quorum, and after a change of " +
     "members or rules it still finds every record that was durable before.",
   source: "S17 §2.1 (Vr + Vw > V), S18 §4.1",
@@ -121,7 +121,8 @@ function canReadOldMembership(old: Group, next: Group): boolean {
 export const writeQuorumsMeet = defineInvariant({
   id: "write-quorums-meet",
   code: "Q2",
-  says: "Any two write quorums of a protection group overlap, even if members or rules change " +
+  statement:
+    "Any two write quorums of a protection group overlap, even if members or rules change " +
     "between them.",
   source: "S17 §2.1 (Vw > V/2), S18 §4.1",
   needs: [["group"]],
@@ -165,7 +166,7 @@ function disjointWriteQuorums(
 export const pgclCountsDistinctCurrentMembers = defineInvariant({
   id: "pgcl-counts-distinct-current-members",
   code: "Q3",
-  says:
+  statement:
     "A PGCL is announced only once a write quorum has acknowledged each record up to it to the " +
     "writer, counting only current members, and each of them once.",
   source: "S17 §2.1, S18 §2.3, §4.1",
@@ -203,7 +204,7 @@ export const pgclCountsDistinctCurrentMembers = defineInvariant({
 export const membersAreSpreadOverAzs = defineInvariant({
   id: "members-are-spread-over-azs",
   code: "Q4",
-  says:
+  statement:
     "The members of a protection group are distinct segments of no other group, at most two in " +
     "an AZ, and where there are tail segments each AZ has exactly one full one.",
   source: "S17 §2.1, §2.2; S18 §4.2 (the placement of full segments is derived)",
@@ -282,7 +283,7 @@ function whyAzsUnknown({ config }: View): string | undefined {
 export const azLossLeavesAWriteQuorum = defineInvariant({
   id: "az-loss-leaves-a-write-quorum",
   code: "Q5",
-  says:
+  statement:
     "When any one AZ is lost, the remaining members still meet the write rule and the read rule, " +
     "unless the group has given up an AZ already.",
   source: "S17 §2.1, S18 §1, §4.1",
@@ -329,7 +330,7 @@ export const azLossLeavesAWriteQuorum = defineInvariant({
 export const azPlusOneLeavesAReadQuorum = defineInvariant({
   id: "az-plus-one-leaves-a-read-quorum",
   code: "Q6",
-  says:
+  statement:
     "Where each AZ holds two members, the loss of any AZ and one more segment (AZ+1) leaves a " +
     "read quorum with a full segment in it.",
   source: "S17 §2.1, S18 §1, §4.2",

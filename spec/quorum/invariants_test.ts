@@ -99,14 +99,14 @@ describe("a change of members", () => {
 
   it("looks at records that were forgotten since", () => {
     const [q1] = invariants.filter(({ code }) => code === "Q1");
-    const judging = new TraceChecker([q1!], new View(undefined, { every: 1 }));
+    const checker = new TraceChecker([q1!], new View(undefined, { every: 1 }));
     const next = ["write lsn=2 pg=p0 prev=1 cpl", "write lsn=3 pg=p0 prev=2 cpl"];
     const wiped = ["disk-loss node=a1", "disk-loss node=a2"];
     const all = forEachSegment("store", "a1 a2 b1 b2 c1 c2", "lsn=1");
     const lines = [SIX_COPIES, RECORD, ...all, ...next, ...wiped, FINAL];
-    for (const { event, line } of locate(exampleTrace(KINDS, ...lines))) judging.take(event, line);
-    assertEquals(judging.view.log.record(1n), undefined);
-    assertMatch(judging.violations[0]!.violation.why, /read quorum \{a1, a2, c3\} can miss/);
+    for (const { event, line } of locate(exampleTrace(KINDS, ...lines))) checker.take(event, line);
+    assertEquals(checker.view.log.record(1n), undefined);
+    assertMatch(checker.violations[0]!.violation.why, /read quorum \{a1, a2, c3\} can miss/);
   });
 
   it("may not leave two write quorums apart", () => {

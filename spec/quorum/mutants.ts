@@ -48,7 +48,7 @@ export const quorumMutants: readonly StorageMutant[] = [
   {
     name: "three-copies-in-one-az",
     number: 57,
-    says: "Three segments of a group stand in one AZ.",
+    summary: "Three segments of a group stand in one AZ.",
     scope: "small",
     caughtBy: "Q5",
     namesCopies: true,
@@ -58,7 +58,7 @@ export const quorumMutants: readonly StorageMutant[] = [
   {
     name: "two-fulls-in-one-az",
     number: 58,
-    says: "Two full segments stand in one AZ.",
+    summary: "Two full segments stand in one AZ.",
     scope: "full-tail",
     caughtBy: "Q6",
     namesCopies: true,
@@ -68,7 +68,7 @@ export const quorumMutants: readonly StorageMutant[] = [
   {
     name: "read-quorum-without-a-full",
     number: 59,
-    says: "Three segments of any kind are taken for a read quorum.",
+    summary: "Three segments of any kind are taken for a read quorum.",
     scope: "full-tail",
     caughtBy: "Q1",
     rule: "volume.setQuorums",
@@ -77,7 +77,7 @@ export const quorumMutants: readonly StorageMutant[] = [
   {
     name: "write-quorum-of-tails",
     number: 60,
-    says: "The three tail segments are taken for a write quorum.",
+    summary: "The three tail segments are taken for a write quorum.",
     scope: "full-tail",
     caughtBy: "Q1",
     rule: "volume.setQuorums",
@@ -87,7 +87,7 @@ export const quorumMutants: readonly StorageMutant[] = [
   },
   {
     name: "write-quorum-of-half",
-    says:
+    summary:
       "Three of six segments are a write quorum, so two write quorums need not share a segment.",
     scope: "small",
     caughtBy: "Q2",
@@ -96,7 +96,7 @@ export const quorumMutants: readonly StorageMutant[] = [
   },
   {
     name: "three-members-of-one-az",
-    says: "An AZ holds three members of a group of six.",
+    summary: "An AZ holds three members of a group of six.",
     scope: "small",
     caughtBy: "Q4",
     namesCopies: true,

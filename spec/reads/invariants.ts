@@ -16,7 +16,7 @@ import type { View } from "../view.ts";
 export const pageIsTheFoldOfItsRecords = defineInvariant({
   id: "page-is-the-fold-of-its-records",
   code: "P1",
-  says:
+  statement:
     "A segment applies each record that it holds once, in the order of its block, and a page that " +
     "is read has all its records up to the read point, none above, and one value for them.",
   source: "S17 §3.2, §3.3 (step 5), §4.2.3; S18 §2.1, §2.2",
@@ -132,7 +132,7 @@ function checkPageValue(
 export const droppedPagesAreDurable = defineInvariant({
   id: "dropped-pages-are-durable",
   code: "P2",
-  says:
+  statement:
     "An instance drops a page from its cache only once VDL has reached the last record of the " +
     "page, or that record was annulled.",
   source: "S17 §4.2.3 (its reasons; the printed test is the wrong way round), S18 §3.1",
@@ -168,7 +168,7 @@ export const droppedPagesAreDurable = defineInvariant({
 export const whoAnswersAReadHasItAll = defineInvariant({
   id: "who-answers-a-read-has-it-all",
   code: "P3",
-  says:
+  statement:
     "A segment answers a read only if it holds every record of its group up to the read point, " +
     "and has not collected its log above it.",
   source: "S17 §4.2.3, S18 §3.1, §3.4",
@@ -211,7 +211,7 @@ export const whoAnswersAReadHasItAll = defineInvariant({
 export const oneViewReadsAtOnePoint = defineInvariant({
   id: "one-view-reads-at-one-point",
   code: "P4",
-  says:
+  statement:
     "All that is read through one read view is as it was at its point, and segments are asked for " +
     "pages only as of a CPL that VDL has reached.",
   source: "S17 §4.2.3, S18 §3.1, §3.4",
@@ -274,7 +274,8 @@ function checkReadPoint(view: View, { page, at, seg }: EventOf<"read">): Finding
 export const givenUpPointsAreNotRead = defineInvariant({
   id: "given-up-points-are-not-read",
   code: "P6",
-  says: "An instance gives up a read point, by a PGMRPL above it, only when it has no read view " +
+  statement:
+    "An instance gives up a read point, by a PGMRPL above it, only when it has no read view " +
     "open there, and asks no segment for a page as of a point that it gave up.",
   source: "S17 §4.2.3, S18 §3.4",
   needs: [["group"], ["pgmrpl"], ["read", "read-view"]],

@@ -10,7 +10,7 @@ import type { StorageMutant } from "../mutant.ts";
 export const readMutants: readonly StorageMutant[] = [
   {
     name: "read-point-of-its-own-records",
-    says: "The read point is the last record that is in the cache, durable or not.",
+    summary: "The read point is the last record that is in the cache, durable or not.",
     scope: "reads-twice",
     caughtBy: "P4",
     rule: "reader.noteRequest",
@@ -25,7 +25,8 @@ export const readMutants: readonly StorageMutant[] = [
   {
     name: "read-point-of-long-ago",
     number: 46,
-    says: "The next writer reads as of the point that the one before it announced, not as of VDL.",
+    summary:
+      "The next writer reads as of the point that the one before it announced, not as of VDL.",
     scope: "reads-after-recovery",
     caughtBy: "P1",
     rule: "reader.noteRequest",
@@ -38,7 +39,7 @@ export const readMutants: readonly StorageMutant[] = [
   {
     name: "late-answer-overwrites",
     number: 45,
-    says:
+    summary:
       "A second answer to the same request takes the place of the first, and of what came since.",
     scope: "reads-twice",
     caughtBy: "P1",
@@ -48,7 +49,7 @@ export const readMutants: readonly StorageMutant[] = [
   },
   {
     name: "view-reads-at-vdl",
-    says: "A read view reads as of the current VDL, not as of its own read point.",
+    summary: "A read view reads as of the current VDL, not as of its own read point.",
     scope: "reads-twice",
     caughtBy: "P4",
     rule: "reader.readPage",
@@ -61,7 +62,7 @@ export const readMutants: readonly StorageMutant[] = [
   {
     name: "page-dropped-above-vdl",
     number: 42,
-    says: "A page is dropped from the cache whatever VDL is.",
+    summary: "A page is dropped from the cache whatever VDL is.",
     scope: "reads-twice",
     caughtBy: "P2",
     rule: "reader.isDurable",
@@ -69,7 +70,7 @@ export const readMutants: readonly StorageMutant[] = [
   },
   {
     name: "lowest-point-without-open-reads",
-    says: "The lowest read point announced is VDL, though a read below it is still open.",
+    summary: "The lowest read point announced is VDL, though a read below it is still open.",
     scope: "reads-background",
     caughtBy: "P5",
     liveness: true,
@@ -78,7 +79,8 @@ export const readMutants: readonly StorageMutant[] = [
   },
   {
     name: "lowest-point-without-the-read-view",
-    says: "The lowest read point announced counts the page that is waited for, not the read view.",
+    summary:
+      "The lowest read point announced counts the page that is waited for, not the read view.",
     scope: "reads",
     caughtBy: "P6",
     rule: "reader.advanceLowest",
@@ -90,7 +92,7 @@ export const readMutants: readonly StorageMutant[] = [
   {
     name: "cache-kept-as-it-was",
     number: 80,
-    says: "A cache that outlives a crash keeps every page, be it annulled or not.",
+    summary: "A cache that outlives a crash keeps every page, be it annulled or not.",
     scope: "reads-after-recovery",
     caughtBy: "E4",
     rule: "reader.keepDurable",

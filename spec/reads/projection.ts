@@ -24,13 +24,13 @@ const readerViewPart = ({ context }: { readonly context: ReaderContext }): ReadV
 const replicaViewsPart = ({ context }: { readonly context: ReplicaContext }) => context.views;
 
 /** The read views that are open. */
-export function readViewFacts(system: StorageSystem, world: GlobalState): ReadViewFacts {
+export function readViewFacts(system: StorageSystem, state: GlobalState): ReadViewFacts {
   const { bounds } = system;
-  const open = bounds.reads ? world.part("reader", readerViewPart) : null;
+  const open = bounds.reads ? state.part("reader", readerViewPart) : null;
   return {
-    ...open && { [readingWriter(world, bounds)]: { [READ_VIEW]: open.at } },
+    ...open && { [readingWriter(state, bounds)]: { [READ_VIEW]: open.at } },
     ...Object.fromEntries(
-      attachedReplicas(system, world).map((id) => [id, world.part(id, replicaViewsPart)] as const)
+      attachedReplicas(system, state).map((id) => [id, state.part(id, replicaViewsPart)] as const)
         .filter(([, views]) => Object.keys(views).length > 0),
     ),
   };
@@ -95,8 +95,8 @@ export function cacheAfterRecoveryEvents(
 }
 
 /** Did the engine crash, so that the cache waits for another? */
-function isEngineDown(world: GlobalState): boolean {
-  return world.state("reader").matches("closed");
+function isEngineDown(state: GlobalState): boolean {
+  return state.local("reader").matches("closed");
 }
 
 function blockFields(block: Block): Pick<EventOf<"read">, "lsn" | "value"> {

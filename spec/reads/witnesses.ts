@@ -10,7 +10,7 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "older-version-read-from-a-copy",
-    says: "A segment answers with a page as of a point, and has a later record of it.",
+    summary: "A segment answers with a page as of a point, and has a later record of it.",
     scopes: ["reads-twice", "reads-background"],
     on: "read",
     seen: (view, event) =>
@@ -19,7 +19,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "view-shows-what-was-before",
-    says: "What is read through a read view lacks a record that VDL has passed since.",
+    summary: "What is read through a read view lacks a record that VDL has passed since.",
     scopes: ["reads", "reads-twice", "reads-two-groups"],
     on: "read",
     seen: (view, event) =>
@@ -28,7 +28,8 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "answer-below-the-read-point",
-    says: "A segment answers whose group has no record at the read point: its last one lies below.",
+    summary:
+      "A segment answers whose group has no record at the read point: its last one lies below.",
     scopes: ["reads-two-groups"],
     on: "read",
     seen: (view, event) =>
@@ -37,7 +38,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "dirty-page-stays",
-    says: "A cached page is read whose last record VDL has not reached.",
+    summary: "A cached page is read whose last record VDL has not reached.",
     scopes: ["reads", "reads-twice"],
     on: "read",
     seen: (view, event) =>
@@ -46,21 +47,21 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "collected-and-read",
-    says: "A segment answers with a block of which it has collected the log.",
+    summary: "A segment answers with a block of which it has collected the log.",
     scopes: ["reads-background"],
     on: "read",
     seen: (view, event) => event.seg !== undefined && view.segment(event.seg).collected > 0n,
   },
   {
     id: "old-writer-reads-while-the-next-one-recovers",
-    says: "A segment that has not heard of the next epoch answers the old writer.",
+    summary: "A segment that has not heard of the next epoch answers the old writer.",
     scopes: ["reads-recovery"],
     on: "read",
     seen: (view, event) => event.vepoch === 1 && view.points.epoch("volume") > 1,
   },
   {
     id: "page-read-after-a-recovery",
-    says: "The next writer reads a page with a record that the one before it wrote.",
+    summary: "The next writer reads a page with a record that the one before it wrote.",
     scopes: ["reads-recovery", "reads-after-recovery"],
     on: "read",
     seen: (view, event) =>
@@ -80,7 +81,7 @@ function holdsLaterVersion(view: View, seg: string, page: string, above: bigint)
 export const refutedAboutReads: readonly RefutedClaim[] = [
   {
     id: "page-above-vdl-can-be-dropped",
-    says: "A page can be dropped from the cache if its page LSN is at or above VDL.",
+    summary: "A page can be dropped from the cache if its page LSN is at or above VDL.",
     claimedBy: "the eviction test as S17 §4.2.3 prints it",
     instead:
       "At or below VDL: who drops a page reads it again as of VDL (the reasons that S17 §4.2.3 " +
@@ -94,7 +95,7 @@ export const refutedAboutReads: readonly RefutedClaim[] = [
   },
   {
     id: "complete-copy-reaches-vdl",
-    says: "A segment that has all that VDL has passed has an SCL at or above VDL.",
+    summary: "A segment that has all that VDL has passed has an SCL at or above VDL.",
     claimedBy: "S17 §4.2.3, where a segment is eligible whose SCL is greater than the read point",
     instead:
       "VDL may be an LSN of another group: SCL is compared with the last record of its own group " +

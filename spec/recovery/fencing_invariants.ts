@@ -27,7 +27,8 @@ import type { AnnulledRange } from "./view.ts";
 export const newerEpochsFenceOlderOnes = defineInvariant({
   id: "newer-epochs-fence-older-ones",
   code: "R3",
-  says: "A segment that has installed a volume epoch takes no record, serves no read and sends " +
+  statement:
+    "A segment that has installed a volume epoch takes no record, serves no read and sends " +
     "nothing to a peer on a request of an older one.",
   source: "S18 §2.4",
   needs: [["volume-epoch"], ["receive", "store", "gossip", "read", "fence"]],
@@ -61,7 +62,7 @@ type EpochUse = EventOf<"recovery"> | EventOf<"open">;
 export const oneWriterHasEachEpoch = defineInvariant({
   id: "one-writer-has-each-epoch",
   code: "R4",
-  says:
+  statement:
     "Each recovery, and each writer that opens the volume, has a volume epoch of its own, which " +
     "a write quorum of every group has installed by then.",
   source: "S18 §2.4",
@@ -130,7 +131,8 @@ type WriterEvent = EventOf<"ack" | "pgcl" | "vcl" | "vdl" | "read">;
 export const annulledRecordsStayDead = defineInvariant({
   id: "annulled-records-stay-dead",
   code: "R1",
-  says: "A record that a recovery annulled is never used again: no segment that knows of the " +
+  statement:
+    "A record that a recovery annulled is never used again: no segment that knows of the " +
     "recovery stores, applies or reports it, and no acknowledgement, point or page of the present " +
     "writer counts it.",
   source: "S17 §4.3, S18 §2.4 (Figure 4)",

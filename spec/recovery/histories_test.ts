@@ -7,14 +7,14 @@ import { invariants } from "../invariants.ts";
 import {
   CrashHistory,
   LAL,
-  type ProtocolMistake,
+  type ProtocolBug,
   type QuorumShape,
 } from "../testing/crash_histories.ts";
 import { examples } from "../testing/runs.ts";
 import { TraceChecker } from "../trace_checker.ts";
 import { View } from "../view.ts";
 
-/** Claims asked of histories with crashes, recoveries and writers that do not know that they are gone. */
+/** Invariants asked of histories with crashes, recoveries and writers that do not know that they are gone. */
 
 const KINDS = [
   ...["write", "store", "ack", "gossip", "pgcl", "vcl", "vdl", "commit-requested", "commit-acked"],
@@ -38,12 +38,12 @@ const HEADERS = new Map([[THREE, THREE_COPIES], [SIX, SIX_COPIES], [TWO, TWO_GRO
 function told(
   shape: QuorumShape,
   choices: readonly number[],
-  { mistake, unseen = [] }: {
-    readonly mistake?: ProtocolMistake;
+  { bug, unseen = [] }: {
+    readonly bug?: ProtocolBug;
     readonly unseen?: readonly string[];
   } = {},
 ): Located[] {
-  const history = new CrashHistory(shape, mistake);
+  const history = new CrashHistory(shape, bug);
   for (const choice of choices) history.step(choice);
   const kinds = KINDS.filter((kind) => !unseen.includes(kind));
   const header = [HEADERS.get(shape)!, `lal records=${LAL}`];
@@ -51,11 +51,11 @@ function told(
   return locate(exampleTrace(kinds.join(), ...header, ...seen.map((event) => print(event))));
 }
 
-/** The claims that break first, all on one line. */
+/** The invariants that break first, all on one line. */
 function broken(events: readonly Located[], view = new View()): string[] {
-  const judging = new TraceChecker(invariants, view);
-  for (const { event, line } of events) judging.take(event, line);
-  const { violations } = judging;
+  const checker = new TraceChecker(invariants, view);
+  for (const { event, line } of events) checker.take(event, line);
+  const { violations } = checker;
   return violations.filter(({ line }) => line === violations[0]!.line)
     .map(({ invariant }) => invariant.code);
 }
@@ -64,8 +64,8 @@ const steps = fc.array(fc.nat({ max: 1 << 20 }), { minLength: 200, maxLength: 20
 
 const shapes = fc.constantFrom(THREE, TWO);
 
-/** For each mistake, by its number in the catalogue: the claim that must be the first to break. */
-const CAUGHT: readonly (readonly [number: string, ProtocolMistake, code: string, QuorumShape])[] = [
+/** For each bug, by its number in the catalogue: the invariant that must be the first to break. */
+const CAUGHT: readonly (readonly [number: string, ProtocolBug, code: string, QuorumShape])[] = [
   ["19", "cut at VCL", "R2", THREE],
   ["20", "cut one CPL too low", "D1", THREE],
   ["21", "too few responders", "R7", THREE],
@@ -87,7 +87,7 @@ const CAUGHT: readonly (readonly [number: string, ProtocolMistake, code: string,
 describe("a history of crashes and recoveries", () => {
   const named = { "three copies": THREE, "six copies": SIX, "two groups": TWO };
   for (const [name, shape] of Object.entries(named)) {
-    it(`on ${name} breaks no claim (property)`, () => {
+    it(`on ${name} breaks no invariant (property)`, () => {
       const counts = { recovery: 0, "commit-acked": 0, open: 0 };
       fc.assert(
         fc.property(steps, (choices) => {
@@ -117,10 +117,10 @@ describe("a history of crashes and recoveries", () => {
     );
   });
 
-  for (const [number, mistake, code, shape] of CAUGHT) {
-    it(`with mistake ${number}, ${mistake}, breaks ${code} first`, () => {
+  for (const [number, bug, code, shape] of CAUGHT) {
+    it(`with bug ${number}, ${bug}, breaks ${code} first`, () => {
       const histories = fc.sample(steps, { seed: 12, numRuns: 400 });
-      assert(histories.some((choices) => broken(told(shape, choices, { mistake })).includes(code)));
+      assert(histories.some((choices) => broken(told(shape, choices, { bug })).includes(code)));
     });
   }
 });

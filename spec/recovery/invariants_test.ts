@@ -403,7 +403,7 @@ describe("a copy that is told again what an earlier recovery annulled", () => {
   });
 });
 
-/** What the claims on log, points and commits say of a volume that was recovered. */
+/** What the invariants on log, points and commits say of a volume that was recovered. */
 
 const writeLine = (lsn: number, prev: number, rest = "cpl") =>
   `write lsn=${lsn} pg=p0 prev=${prev} ${rest}`;

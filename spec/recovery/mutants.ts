@@ -39,7 +39,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "epoch-taken-twice",
     number: 27,
-    says: "Every recovery takes the same epoch.",
+    summary: "Every recovery takes the same epoch.",
     scope: "recovery-twice",
     caughtBy: "R4",
     rule: "recovery.enterEpoch",
@@ -47,7 +47,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "recovery-not-told-of-members",
-    says: "A recovery asks the members of an older membership epoch.",
+    summary: "A recovery asks the members of an older membership epoch.",
     scope: "recovery-replacement",
     caughtBy: "R4",
     rule: "recovery.learnMembers",
@@ -56,7 +56,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "newcomer-read-before-hydration",
     number: 63,
-    says: "A recovery counts a newcomer that lacks records which were durable before it came.",
+    summary: "A recovery counts a newcomer that lacks records which were durable before it came.",
     scope: "recovery-joint",
     caughtBy: "M3",
     rule: "recovery.isHydrated",
@@ -65,7 +65,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "recovery-from-one-copy",
     number: 21,
-    says: "A recovery starts from the answer of one segment, without a read quorum.",
+    summary: "A recovery starts from the answer of one segment, without a read quorum.",
     scope: "recovery",
     caughtBy: "R7",
     rule: "recovery.hasReadQuorum",
@@ -74,7 +74,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "one-group-recovered",
     number: 22,
-    says: "A recovery waits for a read quorum of one group only, and takes the other for idle.",
+    summary: "A recovery waits for a read quorum of one group only, and takes the other for idle.",
     scope: "recovery-of-two",
     caughtBy: "D1",
     rule: "recovery.hasReadQuorum",
@@ -86,7 +86,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "all-copies-asked",
-    says: "A recovery waits until every segment of the volume has answered.",
+    summary: "A recovery waits until every segment of the volume has answered.",
     scope: "recovery-outage",
     caughtBy: "R8",
     liveness: true,
@@ -97,7 +97,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "recovery-by-highest-scl",
     number: 18,
-    says: "A recovery takes the highest SCL of a read quorum, though records count one by one.",
+    summary: "A recovery takes the highest SCL of a read quorum, though records count one by one.",
     scope: "recovery-gaps",
     caughtBy: "D1",
     rule: "recovery.computePoints",
@@ -108,7 +108,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "truncation-at-vcl",
     number: 19,
-    says: "A recovery annuls what is above VCL, and half an MTR stays.",
+    summary: "A recovery annuls what is above VCL, and half an MTR stays.",
     scope: "recovery-mtr",
     caughtBy: "R2",
     rule: "recovery.computePoints",
@@ -121,7 +121,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "truncation-one-cpl-too-low",
     number: 20,
-    says: "A recovery annuls the last mini-transaction that is complete.",
+    summary: "A recovery annuls the last mini-transaction that is complete.",
     scope: "recovery",
     caughtBy: "D1",
     rule: "recovery.computePoints",
@@ -134,7 +134,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "earlier-truncation-forgotten",
-    says: "A recovery does not ask what earlier ones annulled.",
+    summary: "A recovery does not ask what earlier ones annulled.",
     scope: "recovery-twice",
     caughtBy: "R6",
     rule: "recovery.computePoints",
@@ -144,7 +144,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "recovery-from-nothing",
-    says: "A recovery goes by the records in the logs of segments, and ignores GC points.",
+    summary: "A recovery goes by the records in the logs of segments, and ignores GC points.",
     scope: "recovery-background",
     caughtBy: "D1",
     rule: "recovery.computePoints",
@@ -155,7 +155,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "annulled-up-to-what-was-seen",
     number: 31,
-    says: "A recovery annuls no more than the LSNs that it saw.",
+    summary: "A recovery annuls no more than the LSNs that it saw.",
     scope: "recovery",
     caughtBy: "R5",
     rule: "recovery.sendTruncation",
@@ -171,7 +171,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "truncation-in-memory-only",
     number: 28,
-    says: "A volume is opened before any segment knows what is annulled.",
+    summary: "A volume is opened before any segment knows what is annulled.",
     scope: "recovery",
     caughtBy: "R9",
     rule: "recovery.isTruncated",
@@ -180,7 +180,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "no-write-back",
     number: 34,
-    says: "A volume is opened with records that one segment alone has.",
+    summary: "A volume is opened with records that one segment alone has.",
     scope: "recovery",
     caughtBy: "D2",
     rule: "recovery.isWrittenBack",
@@ -189,7 +189,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "committed-change-undone",
     number: 39,
-    says: "A recovery undoes every change that it finds, committed or not.",
+    summary: "A recovery undoes every change that it finds, committed or not.",
     scope: "undo",
     caughtBy: "D1",
     rule: "recovery.listInFlight",
@@ -199,7 +199,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "collected-change-forgotten",
-    says:
+    summary:
       "A recovery looks for changes to undo in the log only, and misses those that were collected.",
     scope: "undo-collected",
     caughtBy: "U1",

@@ -24,31 +24,31 @@ const NO_RECOVERIES: readonly FinishedRecovery[] = [];
 /** The recoveries that came to their end. */
 export function finishedRecoveries(
   { bounds }: StorageSystem,
-  world: GlobalState,
+  state: GlobalState,
 ): readonly FinishedRecovery[] {
-  return bounds.recovery ? world.part("recovery", finishedRecoveriesPart) : NO_RECOVERIES;
+  return bounds.recovery ? state.part("recovery", finishedRecoveriesPart) : NO_RECOVERIES;
 }
 
 /** The last of them. */
 export function lastRecovery(
   { bounds }: StorageSystem,
-  world: GlobalState,
+  state: GlobalState,
 ): FinishedRecovery | undefined {
-  return bounds.recovery && world.part("recovery", finishedRecoveriesPart).at(-1);
+  return bounds.recovery && state.part("recovery", finishedRecoveriesPart).at(-1);
 }
 
 /** Did the one that recovers the volume crash, and is it not back yet? Clusters tell it otherwise. */
-export function isNewWriterDown({ bounds }: StorageSystem, world: GlobalState): boolean {
+export function isNewWriterDown({ bounds }: StorageSystem, state: GlobalState): boolean {
   return !bounds.cluster && bounds.recovery !== undefined &&
-    world.part("recovery", hasNewWriterCrashed);
+    state.part("recovery", hasNewWriterCrashed);
 }
 
 const hasNewWriterCrashed = (recovery: LocalState): boolean =>
   recovery.matches("closed") && recovery.context.lastEpochAsked > FIRST_EPOCH;
 
 /** Who writes: what anybody else announces is not heard. */
-export function currentWriter(system: StorageSystem, world: GlobalState): WriterRole {
-  return lastRecovery(system, world) === undefined ? "writer" : "newWriter";
+export function currentWriter(system: StorageSystem, state: GlobalState): WriterRole {
+  return lastRecovery(system, state) === undefined ? "writer" : "newWriter";
 }
 
 /** A segment without its annulled records, whether it knows of them or not. */

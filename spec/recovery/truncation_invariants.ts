@@ -31,7 +31,7 @@ import { takenBack } from "./elections.ts";
 export const recoveryLeavesWholeMtrs = defineInvariant({
   id: "recovery-leaves-whole-mtrs",
   code: "R2",
-  says:
+  statement:
     "A recovery annuls exactly what lies above the VDL that it computes, which is a CPL at or " +
     "below its VCL, or lies before the first record.",
   source: "S17 §4.1, §4.3 (S18 §2.4 cuts above VCL: rejected)",
@@ -78,7 +78,7 @@ export const recoveryLeavesWholeMtrs = defineInvariant({
 export const newLsnsLieAboveAnnulledOnes = defineInvariant({
   id: "new-lsns-lie-above-annulled-ones",
   code: "R5",
-  says:
+  statement:
     "A recovery annuls every LSN above its VDL that an earlier writer can have allocated, and " +
     "new LSNs lie above all annulled ones.",
   source: "S17 §4.3, S18 §2.4 (the bound is derived)",
@@ -145,7 +145,7 @@ function rangeTooShort(to: Lsn, fact: string, reached: Lsn): Violation {
 export const laterRecoveriesHonourEarlierOnes = defineInvariant({
   id: "later-recoveries-honour-earlier-ones",
   code: "R6",
-  says: "A recovery computes no VCL and no VDL that an earlier recovery has annulled.",
+  statement: "A recovery computes no VCL and no VDL that an earlier recovery has annulled.",
   source: "S17 §4.3 (ranges are versioned by epoch and stored durably), S18 §2.4",
   needs: [["recovery"]],
   assumesNewLsns: true,
@@ -181,7 +181,7 @@ export const laterRecoveriesHonourEarlierOnes = defineInvariant({
 export const recoveryKeepsWhatWasExposed = defineInvariant({
   id: "recovery-keeps-what-was-exposed",
   code: "R7",
-  says:
+  statement:
     "A recovery hears a read quorum of every group, and keeps all that was announced, acknowledged or " +
     "read before; what a client has read is lost in no other way either.",
   source: "S18 §2.4, S17 §4.3 (the comparison is derived)",
@@ -245,7 +245,7 @@ function opensToWrite({ recoveries }: View, event: EventOf<"open">): boolean {
 export const openedVolumeIsDurable = defineInvariant({
   id: "opened-volume-is-durable",
   code: "D2",
-  says:
+  statement:
     "Before a writer opens the volume after a recovery, each record up to the recovered VDL has " +
     "been durable on a write quorum: written back, where fewer segments had it.",
   source: "S18 §2.4, S17 §2.1, §4.3 (that it comes before the opening is derived)",
@@ -289,7 +289,7 @@ function checkWrittenBack(view: View, { instance }: { readonly instance: string 
 export const openedVolumeIsCut = defineInvariant({
   id: "opened-volume-is-cut",
   code: "R9",
-  says:
+  statement:
     "Before a writer opens the volume after a recovery, or writes to it, a write quorum of every " +
     "group knows which LSNs that recovery annulled.",
   source: "S17 §4.3 (ranges are stored durably), S18 §2.4 (that it comes before is derived)",

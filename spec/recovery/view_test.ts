@@ -158,8 +158,8 @@ Deno.test("an epoch that one copy alone has when the volume opens breaks R4", ()
   });
   const machines = { ...storageMachines(bounds), recovery: hasty };
   const system = observableStorage(storageSystem("on one copy", bounds, machines));
-  const claims = checkableInvariants.filter(({ code }) => code === "R4");
-  const { violation } = explore(system, { properties: modelProperties(system, claims) });
+  const asked = checkableInvariants.filter(({ code }) => code === "R4");
+  const { violation } = explore(system, { properties: modelProperties(system, asked) });
   assertEquals(
     violation?.why,
     "A recovery ends with volume epoch 2, but of group p1 only a1 installed it",

@@ -13,7 +13,7 @@ import type { LogRecord } from "../writer/log.ts";
 export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
     id: "record-annulled",
-    says: "A segment drops a record that a recovery annuls.",
+    summary: "A segment drops a record that a recovery annuls.",
     scopes: ["recovery", "recovery-mtr", "recovery-gaps", "recovery-twice", "recovery-of-two"],
     on: "truncate",
     seen: (view, event) =>
@@ -23,14 +23,14 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "half-an-mtr-annulled",
-    says: "A recovery finds a record that is complete, and annuls it with its MTR.",
+    summary: "A recovery finds a record that is complete, and annuls it with its MTR.",
     scopes: ["recovery-mtr"],
     on: "recovery",
     seen: (_, event) => event.vdl < event.vcl,
   },
   {
     id: "unacknowledged-commit-survives",
-    says: "A recovery keeps a commit of which its client was never told.",
+    summary: "A recovery keeps a commit of which its client was never told.",
     scopes: ["recovery", "recovery-mtr", "recovery-gaps", "recovery-twice", "recovery-of-two"],
     on: "recovery",
     seen: (view, event) =>
@@ -38,28 +38,28 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "old-writer-acknowledges-while-the-next-one-recovers",
-    says: "The old writer acknowledges a commit after the next epoch was raised.",
+    summary: "The old writer acknowledges a commit after the next epoch was raised.",
     scopes: ["recovery", "recovery-twice"],
     on: "commit-acked",
     seen: (view) => view.points.epoch("volume") > 0 && view.recoveries.vepoch === 0,
   },
   {
     id: "commit-after-a-recovery",
-    says: "A commit of the next writer is acknowledged.",
+    summary: "A commit of the next writer is acknowledged.",
     scopes: ["recovery"],
     on: "commit-acked",
     seen: (view) => view.recoveries.vepoch > 0,
   },
   {
     id: "recovered-without-a-copy-that-is-down",
-    says: "A recovery opens the volume while a segment is down.",
+    summary: "A recovery opens the volume while a segment is down.",
     scopes: ["recovery-outage"],
     on: "recovery",
     seen: ({ faults }) => [...faults.crashed].some((node) => node !== "writer"),
   },
   {
     id: "idle-group-asked",
-    says: "A recovery opens a volume of which one group has no record at all.",
+    summary: "A recovery opens a volume of which one group has no record at all.",
     scopes: ["recovery-of-two"],
     on: "recovery",
     seen: ({ config, log }, event) =>
@@ -68,7 +68,7 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "packet-of-the-dead-arrives-while-the-next-one-recovers",
-    says: "A record of a writer that crashed is stored after the next epoch was raised.",
+    summary: "A record of a writer that crashed is stored after the next epoch was raised.",
     scopes: ["recovery-of-the-next"],
     on: "store",
     seen: (view) =>
@@ -77,7 +77,7 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "second-commit-outlives-a-second-crash",
-    says: "A recovery finds a commit of the writer after an earlier recovery.",
+    summary: "A recovery finds a commit of the writer after an earlier recovery.",
     scopes: ["recovery-of-the-next"],
     on: "recovery",
     seen: (view) =>
@@ -86,7 +86,7 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "annulled-on-a-copy-and-alive-after-all",
-    says: "A recovery keeps a record that an interrupted one annulled on some segment.",
+    summary: "A recovery keeps a record that an interrupted one annulled on some segment.",
     scopes: ["recovery-of-five-twice"],
     on: "recovery",
     seen: (view, event) =>
@@ -108,7 +108,8 @@ function segmentNames({ config }: View): string[] {
 export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   {
     id: "whole-log-collected",
-    says: "A volume is recovered of which every segment that answered has collected the whole log.",
+    summary:
+      "A volume is recovered of which every segment that answered has collected the whole log.",
     scopes: ["recovery-background", "recovery-collected", "recovery-collected-twice"],
     on: "recovery",
     seen: (view, event) =>
@@ -117,7 +118,8 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "one-answers-who-collected-more",
-    says: "A segment that has collected a record answers a recovery beside one that still has it.",
+    summary:
+      "A segment that has collected a record answers a recovery beside one that still has it.",
     scopes: ["recovery-background", "recovery-collected", "undo-collected"],
     on: "recovery",
     seen: (view, event) =>
@@ -127,7 +129,7 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "one-answers-who-never-had-what-is-collected",
-    says: "A segment answers a recovery that lacks a record which another has collected.",
+    summary: "A segment answers a recovery that lacks a record which another has collected.",
     scopes: ["recovery-background"],
     on: "recovery",
     seen: (view, event) =>
@@ -138,7 +140,7 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "blocks-above-what-was-annulled",
-    says:
+    summary:
       "The next writer lets go of a record that lies above what the recovery before it annulled.",
     scopes: ["recovery-collected", "recovery-collected-twice", "undo-collected"],
     on: "collect",
@@ -146,7 +148,7 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "collected-change-taken-back",
-    says: "A change is taken back of which no segment that was asked had the record any more.",
+    summary: "A change is taken back of which no segment that was asked had the record any more.",
     scopes: ["undo-collected"],
     on: "write",
     seen: (view, event) =>
@@ -171,7 +173,7 @@ function recordsStillLogged(view: View, event: EventOf<"recovery">): LogRecord[]
 export const refutedAboutRecoveries: readonly RefutedClaim[] = [
   {
     id: "highest-scl-of-a-read-quorum-is-enough",
-    says: "The highest SCL of any read quorum reaches every record that is on a write quorum.",
+    summary: "The highest SCL of any read quorum reaches every record that is on a write quorum.",
     claimedBy: "S18 §2.4, where a recovery is told by read-quorum points over SCLs",
     instead: "Each of them may have its own gap: only the union of their records has no hole.",
     scope: "tiny",
@@ -192,7 +194,7 @@ export const refutedAboutRecoveries: readonly RefutedClaim[] = [
   },
   {
     id: "vcl-is-a-place-to-cut",
-    says: "A recovery can cut the log above VCL.",
+    summary: "A recovery can cut the log above VCL.",
     claimedBy: "S18 §2.4 and its Figure 4",
     instead: "VCL may stand inside an MTR; the last CPL at or below it is VDL (S17 §4.1, §4.3).",
     scope: "mtr",

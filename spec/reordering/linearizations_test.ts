@@ -9,7 +9,7 @@ import {
   THREE_COPIES,
 } from "../example_traces.ts";
 import { invariants } from "../invariants.ts";
-import { CrashHistory, LAL, type ProtocolMistake } from "../testing/crash_histories.ts";
+import { CrashHistory, LAL, type ProtocolBug } from "../testing/crash_histories.ts";
 import { examples } from "../testing/runs.ts";
 import { forEachSegment } from "../testing/verdicts.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
@@ -301,8 +301,8 @@ const choices = fc.array(fc.nat({ max: 1 << 20 }), { minLength: 500, maxLength: 
 const skews = fc.array(fc.nat({ max: 6 }), { minLength: 9, maxLength: 9 });
 
 /** A history, each event by the node that it happened on. */
-function events(choices: readonly number[], mistake?: ProtocolMistake): TraceEvent[] {
-  const history = new CrashHistory(SHAPE, mistake);
+function events(choices: readonly number[], bug?: ProtocolBug): TraceEvent[] {
+  const history = new CrashHistory(SHAPE, bug);
   for (const choice of choices) history.step(choice);
   const raised = new Map<number, string>();
   return history.events.filter(({ kind }) => kind !== "end").map((event) => {
@@ -332,7 +332,7 @@ const violatedCodes = (trace: string, asked = invariants) =>
     .map(({ invariant }) => invariant.code);
 
 describe("a long history of recoveries that was merged by wall clocks", () => {
-  it("breaks no claim, though it does in the order of the lines (property)", () => {
+  it("breaks no invariant, though it does in the order of the lines (property)", () => {
     let wrong = 0;
     fc.assert(
       fc.property(choices, skews, fc.constantFrom(60, undefined), (choices, skews, error) => {
@@ -347,7 +347,7 @@ describe("a long history of recoveries that was merged by wall clocks", () => {
   });
 
   for (
-    const [mistake, code] of [
+    const [bug, code] of [
       ["cut at VCL", "R2"],
       ["too few responders", "R7"],
       ["copies do not check epochs", "R3"],
@@ -355,11 +355,11 @@ describe("a long history of recoveries that was merged by wall clocks", () => {
       ["range in memory only", "R9"],
     ] as const
   ) {
-    it(`with the mistake "${mistake}" breaks ${code} all the same`, () => {
+    it(`with the bug "${bug}" breaks ${code} all the same`, () => {
       const asked = invariants.filter((invariant) => invariant.code === code);
       const histories = fc.sample(fc.tuple(choices, skews), { seed: 5, numRuns: 20 });
       assert(histories.some(([choices, skews]) => {
-        const lines = byClocks(events(choices, mistake), skews);
+        const lines = byClocks(events(choices, bug), skews);
         return violatedCodes(mergedTrace([...HISTORY_HEADER, ...lines], 60), asked).length > 0;
       }));
     });
@@ -377,7 +377,7 @@ const judged = (code: string, kinds: string, ...lines: readonly string[]) =>
 
 const COMMIT = "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit";
 
-describe("a claim that the order of wall clocks alone speaks against", () => {
+describe("an invariant that the order of wall clocks alone speaks against", () => {
   const kinds = "write,store,commit-acked";
   const asked = (...lines: readonly string[]) => verdictText(judged("C2", kinds, ...lines));
   const [acked, first, second] = [
@@ -473,7 +473,7 @@ describe("orders that are tried", () => {
 
 /** What is true if one clock is off, and once was refused: lines around which all others stayed. */
 
-/** What a claim says of these lines, and with the same lines by one node. */
+/** What an invariant says of these lines, and with the same lines by one node. */
 function asked(code: string, kinds: string, ...lines: readonly string[]): [string, string] {
   const one = lines.map((line) => line.replace(/ by=\w+/, " by=all"));
   return [
@@ -484,7 +484,7 @@ function asked(code: string, kinds: string, ...lines: readonly string[]): [strin
 
 const toldByClocks = (code: string, trace: string) => verdictText(verdictByClocks(code, trace));
 
-/** What a claim says of these lines where clocks are exact enough to tell their order. */
+/** What an invariant says of these lines where clocks are exact enough to tell their order. */
 function toldInTime(code: string, kinds: string, ...lines: readonly string[]): string {
   const trace = exampleTrace(kinds, ...lines.map((line, i) => `${line} t=${10 * i}`));
   return toldByClocks(code, trace.replace("clock=order", "clock=wall error=9"));

@@ -16,7 +16,7 @@ import type { LogRecord } from "../writer/log.ts";
 export const replicaStaysBehindVdl = defineInvariant({
   id: "replica-stays-behind-vdl",
   code: "V1",
-  says:
+  statement:
     "A replica applies no record above the VDL that it was told, and is told none above the VDL " +
     "of the writer.",
   source: "S17 §4.2.4, S18 §3.3-3.4",
@@ -72,7 +72,7 @@ export const replicaStaysBehindVdl = defineInvariant({
 export const replicaAppliesWholeMtrs = defineInvariant({
   id: "replica-applies-whole-mtrs",
   code: "V2",
-  says:
+  statement:
     "A replica applies mini-transactions whole and in the order of the log, and its readers see " +
     "none that is applied in part.",
   source: "S17 §4.2.4 (rule b), S18 §3.3",
@@ -141,7 +141,7 @@ function lastApplied(
 export const cachedPageFollowsTheLog = defineInvariant({
   id: "cached-page-follows-the-log",
   code: "V3",
-  says:
+  statement:
     "A replica applies each record once and in order to the pages in its cache, and a cached page " +
     "has all its records up to the read point when it is read.",
   source: "S17 §4.2.4, S18 §3.2 (that records are held while their page is fetched is derived)",
@@ -222,7 +222,7 @@ function cachedPageLacksRecord(
 export const replicaViewIsAViewOfTheWriter = defineInvariant({
   id: "replica-view-is-a-view-of-the-writer",
   code: "V4",
-  says:
+  statement:
     "A replica opens a read view only at a CPL up to the VDL that it was told, and shows no commit " +
     "above that VDL or above the view, and none without the earlier ones.",
   source: "S18 §3.3-3.4",
@@ -294,7 +294,7 @@ function checkReadView(view: View, event: EventOf<"read-view">): Finding {
 export const replicasOnlyRead = defineInvariant({
   id: "replicas-only-read",
   code: "V5",
-  says:
+  statement:
     `A replica allocates no LSN and sends no record to a segment, and at most ${MAX_REPLICAS} ` +
     "replicas have the volume open.",
   source: "S17 §4.2.4, S18 §3.2",

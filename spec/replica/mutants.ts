@@ -11,7 +11,7 @@ import type { StorageMutant } from "../mutant.ts";
 export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "sixteenth-replica",
-    says: "More than 15 replicas open a volume.",
+    summary: "More than 15 replicas open a volume.",
     scope: "replica-sixteen",
     caughtBy: "V5",
     rule: "writer.hasRoom",
@@ -20,7 +20,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "vdl-of-the-stream",
     number: 73,
-    says: "A replica takes the last LSN that it received for VDL.",
+    summary: "A replica takes the last LSN that it received for VDL.",
     scope: "replica",
     caughtBy: "V1",
     rule: "replica.takeChunk",
@@ -33,7 +33,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "dropped-while-fetched",
     number: 74,
-    says: "A replica drops the records of a page that is on its way from storage.",
+    summary: "A replica drops the records of a page that is on its way from storage.",
     scope: "replica",
     caughtBy: "V3",
     rule: "replica.holdForFetch",
@@ -42,7 +42,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "half-an-mtr-applied",
     number: 71,
-    says: "A replica applies the records of an MTR but for its last one.",
+    summary: "A replica applies the records of an MTR but for its last one.",
     scope: "replica",
     caughtBy: "V2",
     rule: "replica.applyToCache",
@@ -53,7 +53,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "applied-above-vdl",
     number: 72,
-    says: "A replica applies records as they come, durable or not.",
+    summary: "A replica applies records as they come, durable or not.",
     scope: "replica",
     caughtBy: "V1",
     rule: "replica.applyToCache",
@@ -62,7 +62,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "page-from-nothing",
     number: 75,
-    says: "A replica applies records to pages that are not in its cache, starting from nothing.",
+    summary: "A replica applies records to pages that are not in its cache, starting from nothing.",
     scope: "replica",
     caughtBy: "V3",
     rule: "replica.applyToCache",
@@ -80,7 +80,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "promoted-with-all-it-received",
     number: 79,
-    says: "A replica that takes over applies all records that came, be they annulled or not.",
+    summary: "A replica that takes over applies all records that came, be they annulled or not.",
     scope: "failover-replica",
     caughtBy: "E4",
     rule: "replica.applyRecovered",
@@ -88,7 +88,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "view-above-vdl",
-    says: "A replica anchors a read view to what it received, not to VDL.",
+    summary: "A replica anchors a read view to what it received, not to VDL.",
     scope: "replica",
     caughtBy: "V4",
     rule: "replica.anchorView",
@@ -99,7 +99,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "commit-shown-too-soon",
     number: 76,
-    says: "A replica shows a commit when it hears of it, its records applied or not.",
+    summary: "A replica shows a commit when it hears of it, its records applied or not.",
     scope: "replica-commits",
     caughtBy: "V4",
     rule: "replica.isVisible",
@@ -108,7 +108,7 @@ export const replicaMutants: readonly StorageMutant[] = [
   {
     name: "old-view-kept-over-a-crash",
     number: 49,
-    says: "A replica that comes back after a crash goes on with the read views of before.",
+    summary: "A replica that comes back after a crash goes on with the read views of before.",
     scope: "replica-collect",
     caughtBy: "L8",
     rule: "replica.loseMemory",

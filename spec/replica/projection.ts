@@ -30,25 +30,25 @@ import { writerLog } from "../recovery/projection.ts";
 import { NO_REPLICA, type ReplicaFacts } from "./view.ts";
 
 /** The replicas that have opened the volume. */
-export function attachedReplicas({ bounds }: StorageSystem, world: GlobalState): InstanceId[] {
-  return replicasOf(bounds).filter((id) => isAttached(world, id));
+export function attachedReplicas({ bounds }: StorageSystem, state: GlobalState): InstanceId[] {
+  return replicasOf(bounds).filter((id) => isAttached(state, id));
 }
 
 /** Those that crashed. */
-export function crashedReplicas({ bounds }: StorageSystem, world: GlobalState): InstanceId[] {
-  return replicasOf(bounds).filter((id) => world.part(id, isCrashed));
+export function crashedReplicas({ bounds }: StorageSystem, state: GlobalState): InstanceId[] {
+  return replicasOf(bounds).filter((id) => state.part(id, isCrashed));
 }
 
 /** What each of them knows. */
 export function replicaFacts(
   system: StorageSystem,
-  world: GlobalState,
+  state: GlobalState,
 ): Record<string, ReplicaFacts> {
-  const readers = system.bounds.cluster ? Object.keys(clusterIn(world).readers) : [];
+  const readers = system.bounds.cluster ? Object.keys(clusterIn(state).readers) : [];
   return Object.fromEntries([
     ...readers.map((id) => [id, NEWLY_OPENED_REPLICA] as const),
-    ...attachedReplicas(system, world).map((id) =>
-      [id, factsOfReplica(replicaIn(world, id))] as const
+    ...attachedReplicas(system, state).map((id) =>
+      [id, factsOfReplica(replicaIn(state, id))] as const
     ),
   ]);
 }
@@ -56,18 +56,18 @@ export function replicaFacts(
 /** The lowest record of a group that each of them may still read: its PGMRPL. */
 export function replicaReadPoints(
   system: StorageSystem,
-  world: GlobalState,
+  state: GlobalState,
   pg: PgId,
 ): Record<string, Lsn> {
   return Object.fromEntries(
-    attachedReplicas(system, world).map((id) => [id, pgmrplOfReplica(world, id, pg)]),
+    attachedReplicas(system, state).map((id) => [id, pgmrplOfReplica(state, id, pg)]),
   );
 }
 
 /** The PGMRPL of one replica. */
-function pgmrplOfReplica(world: GlobalState, id: InstanceId, pg: PgId): Lsn {
-  const readPoint = readPointOf(replicaIn(world, id));
-  return lastLsnOf(world.part("writer", writerLog).filter(({ lsn }) => lsn <= readPoint), pg);
+function pgmrplOfReplica(state: GlobalState, id: InstanceId, pg: PgId): Lsn {
+  const readPoint = readPointOf(replicaIn(state, id));
+  return lastLsnOf(state.part("writer", writerLog).filter(({ lsn }) => lsn <= readPoint), pg);
 }
 
 /** The instances of a cluster open the volume, and show no more of what they read. */
@@ -210,7 +210,7 @@ function replicaReadPointEvents(
   instance: InstanceId,
   isNew = false,
 ): TraceEvent[] {
-  const { groups }: VolumeContext = after.state("volume").context;
+  const { groups }: VolumeContext = after.local("volume").context;
   return Object.keys(groups).flatMap((pg): TraceEvent[] => {
     const lsn = pgmrplOfReplica(after, instance, pg);
     const isMoved = isNew || lsn !== pgmrplOfReplica(before, instance, pg);

@@ -73,7 +73,7 @@ describe("a trace of a replica", () => {
       const whole = systemOfScope(scope);
       const moves = whole.moves.filter(({ name }) => !/^c1|learns|late|crashes/.test(name));
       const system = { ...whole, moves, symmetry: [] };
-      return randomWalk(system, choices).flatMap((edge) => system.eventsOf(edge));
+      return randomWalk(system, choices).flatMap((transition) => system.eventsOf(transition));
     },
     steps: 100,
     kinds: STORAGE_EVENT_KINDS,
@@ -84,7 +84,7 @@ describe("a trace of a replica", () => {
     ],
     header: 2,
     late: 60,
-    claims: invariants.filter(({ code }) => /^([VPG]\d|L8)$/.test(code)),
+    asked: invariants.filter(({ code }) => /^([VPG]\d|L8)$/.test(code)),
     often: [4, "apply", "commit-noted", "read-view", "read", "cache", "replica-vdl"],
     seed: 4915,
   });

@@ -9,21 +9,21 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
     id: "record-held-for-a-page",
-    says: "A replica applies a record after a later one: its page was on its way.",
+    summary: "A replica applies a record after a later one: its page was on its way.",
     scopes: ["replica"],
     on: "apply",
     seen: (view, event) => (view.replicas.find(event.instance)?.applied ?? 0n) > event.lsn,
   },
   {
     id: "replica-lags",
-    says: "A replica opens a read view below the VDL of the writer.",
+    summary: "A replica opens a read view below the VDL of the writer.",
     scopes: ["replica", "replica-commits", "replica-collect"],
     on: "read-view",
     seen: (view, event) => !event.closed && event.at < view.points.vdl,
   },
   {
     id: "commit-acknowledged-before-a-replica-has-it",
-    says: "A commit is acknowledged that a replica knows nothing of.",
+    summary: "A commit is acknowledged that a replica knows nothing of.",
     scopes: ["replica", "replica-commits", "replica-lag", "replica-collect"],
     on: "commit-acked",
     seen: ({ commits, replicas }, event) =>
@@ -33,7 +33,7 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "newer-page-read-in-an-older-view",
-    says: "A read view is older than a page in the cache: what came later is backed out.",
+    summary: "A read view is older than a page in the cache: what came later is backed out.",
     scopes: ["replica", "replica-commits", "replica-collect"],
     on: "read",
     seen: (view, event) =>
@@ -42,7 +42,7 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "collection-held-back-by-a-replica",
-    says: "PGMRPL stays below VDL, for a replica may still read there.",
+    summary: "PGMRPL stays below VDL, for a replica may still read there.",
     scopes: ["replica-collect"],
     on: "stage",
     seen: ({ points, replicas }) =>
@@ -56,7 +56,7 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
 export const refutedAboutReplicas: readonly RefutedClaim[] = [
   {
     id: "acknowledged-is-seen-everywhere",
-    says: "Who was told that a commit is durable finds it on every replica.",
+    summary: "Who was told that a commit is durable finds it on every replica.",
     claimedBy: "the shared storage: all instances read the same volume",
     instead:
       "Commits never wait for replicas (S17 §4.2.4, S18 §3.2): a replica shows what it was told, " +

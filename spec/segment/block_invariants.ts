@@ -15,7 +15,8 @@ import type { LogRecord } from "../writer/log.ts";
 export const collectionStaysBelowPgmrpl = defineInvariant({
   id: "collection-stays-below-pgmrpl",
   code: "G1",
-  says: "A segment collects its log no further than every instance has read (the PGMRPL of its " +
+  statement:
+    "A segment collects its log no further than every instance has read (the PGMRPL of its " +
     "group), and no further than the volume can be rewound.",
   source: "S17 §4.2.3, S18 §3.4 (that backtracks count is derived)",
   needs: [["group"], ["collect"], ["pgmrpl", "rewindable"]],
@@ -61,7 +62,8 @@ export const collectionStaysBelowPgmrpl = defineInvariant({
 export const collectionFollowsCoalesceAndStage = defineInvariant({
   id: "collection-follows-coalesce-and-stage",
   code: "G2",
-  says: "A segment collects only log that it has staged to the backup store and, if it keeps " +
+  statement:
+    "A segment collects only log that it has staged to the backup store and, if it keeps " +
     "blocks, applied to them.",
   source: "S18 §2.1, §3.4; S17 §3.3 (steps 5 to 7)",
   needs: [["group"], ["write"], ["collect"], ["coalesce"], ["stage"]],
@@ -109,7 +111,7 @@ function firstUnapplied(view: View, seg: SegmentId): Lsn | undefined {
 export const blocksCanBeMadeFromFullSegments = defineInvariant({
   id: "blocks-can-be-made-from-full-segments",
   code: "G3",
-  says:
+  statement:
     "Where a group has tail segments, which keep log only, each record that VDL passes has been " +
     "durable on a full one, and only full segments serve pages.",
   source: "S18 §4.2 (derived from its quorums)",
@@ -172,7 +174,7 @@ function* recordsNewlyPassed({ log, points }: View, vdl: Lsn): Generator<LogReco
 export const baselineIsWhatItsSourceHad = defineInvariant({
   id: "baseline-is-what-its-source-had",
   code: "G4",
-  says:
+  statement:
     "A segment takes a baseline (the blocks as of a point) only from a full peer that has held " +
     "every record of their group up to there, and only up to a point that VDL can have reached.",
   source: "S17 §2.2, S18 §2.1, §4.2 (up to which point: derived)",
@@ -249,7 +251,8 @@ function firstRecordAbove(
 export const damagedBlocksAreFoundAndNotUsed = defineInvariant({
   id: "damaged-blocks-are-found-and-not-used",
   code: "S1",
-  says: "A scrub overlooks no damaged block, and a damaged block serves no read and repairs no " +
+  statement:
+    "A scrub overlooks no damaged block, and a damaged block serves no read and repairs no " +
     "other until a full peer has repaired it.",
   source: "S17 §2.2, §3.3 (step 8); S18 §2.1; User Guide (Aurora storage reliability)",
   needs: [["scrub", "damage"]],

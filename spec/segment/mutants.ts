@@ -28,7 +28,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "ack-from-the-incoming-queue",
     number: 5,
-    says: "A record is acknowledged while it is in memory only.",
+    summary: "A record is acknowledged while it is in memory only.",
     scope: "pipeline",
     caughtBy: "L3",
     rule: "segment.enqueue",
@@ -44,7 +44,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "record-filed-one-too-high",
-    says: "A segment files each record under the next LSN.",
+    summary: "A segment files each record under the next LSN.",
     scope: "tiny",
     caughtBy: "L11",
     rule: "segment.enqueue",
@@ -56,7 +56,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "ack-of-what-never-came",
-    says: "A segment that stores a record acknowledges the one before it, too.",
+    summary: "A segment that stores a record acknowledges the one before it, too.",
     scope: "tiny",
     caughtBy: "L9",
     rule: "segment.sendAcks",
@@ -73,7 +73,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "scl-is-the-highest-lsn",
     number: 15,
-    says: "SCL is the highest LSN received, gaps or not.",
+    summary: "SCL is the highest LSN received, gaps or not.",
     scope: "tiny",
     caughtBy: "L2",
     rule: "segment.advanceScl",
@@ -82,7 +82,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "scl-is-exclusive",
     number: 16,
-    says: "SCL stops short of the last record of the unbroken chain.",
+    summary: "SCL stops short of the last record of the unbroken chain.",
     scope: "tiny",
     caughtBy: "L2",
     rule: "segment.advanceScl",
@@ -96,7 +96,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "gossip-takes-the-scl",
     number: 55,
-    says: "A segment that learns a record from a peer counts all below it as learned, too.",
+    summary: "A segment that learns a record from a peer counts all below it as learned, too.",
     scope: "tiny",
     caughtBy: "L2",
     rule: "segment.keepGossiped",
@@ -108,7 +108,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "gossip-with-one-peer",
-    says: "Every segment asks a1 alone for what it lacks, and a1 has nobody to ask.",
+    summary: "Every segment asks a1 alone for what it lacks, and a1 has nobody to ask.",
     scope: "tiny",
     caughtBy: "L12",
     liveness: true,
@@ -122,7 +122,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "old-writer-not-fenced",
     number: 23,
-    says: "A segment stores the records of a writer whatever its epoch.",
+    summary: "A segment stores the records of a writer whatever its epoch.",
     scope: "recovery",
     caughtBy: "R3",
     rule: "segment.isCurrent",
@@ -131,7 +131,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "fence-after-reading",
     number: 25,
-    says: "A segment answers a recovery before it is fenced against the old writer.",
+    summary: "A segment answers a recovery before it is fenced against the old writer.",
     scope: "recovery",
     caughtBy: "D1",
     rule: "segment.isOfThisEpoch",
@@ -139,7 +139,8 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "blocks-before-the-ranges",
-    says: "A segment that has entered an epoch applies a record before it knows what is annulled.",
+    summary:
+      "A segment that has entered an epoch applies a record before it knows what is annulled.",
     scope: "recovery-background",
     caughtBy: "R1",
     rule: "segment.knowsItsEpoch",
@@ -147,7 +148,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "gossip-before-the-ranges",
-    says:
+    summary:
       "A segment that has entered an epoch learns from its peers before it knows what is annulled.",
     // Three copies are too few: beside a write quorum there must be two that differ.
     scope: "recovery-of-five",
@@ -158,7 +159,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "gossip-of-the-dead",
     number: 29,
-    says: "A segment takes an annulled record from a peer that was absent.",
+    summary: "A segment takes an annulled record from a peer that was absent.",
     scope: "recovery",
     caughtBy: "R1",
     rule: "segment.isAlive",
@@ -167,7 +168,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "all-that-is-old-dropped",
     number: 35,
-    says: "A segment that enters an epoch drops every older record, those below VDL included.",
+    summary: "A segment that enters an epoch drops every older record, those below VDL included.",
     scope: "recovery",
     caughtBy: "L8",
     rule: "segment.dropAnnulled",
@@ -181,7 +182,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "older-members-not-refused",
-    says: "A segment accepts requests of a membership epoch that it has left.",
+    summary: "A segment accepts requests of a membership epoch that it has left.",
     scope: "replacement",
     caughtBy: "M7",
     rule: "segment.isOfThisMembership",
@@ -192,7 +193,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "redo-applied-twice",
     number: 36,
-    says: "Coalescing applies the last record again before it goes on.",
+    summary: "Coalescing applies the last record again before it goes on.",
     scope: "background",
     caughtBy: "P1",
     rule: "segment.applyNext",
@@ -203,7 +204,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "coalesce-skips-a-record",
     number: 37,
-    says: "Coalescing goes straight to the last record it has.",
+    summary: "Coalescing goes straight to the last record it has.",
     scope: "background",
     caughtBy: "P1",
     rule: "segment.applyNext",
@@ -212,7 +213,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "collect-above-pgmrpl",
     number: 47,
-    says: "The log is collected above the lowest read point in use.",
+    summary: "The log is collected above the lowest read point in use.",
     scope: "background",
     caughtBy: "G1",
     rule: "segment.advanceGcPoint",
@@ -223,7 +224,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "collect-before-coalescing",
     number: 50,
-    says: "The log is collected before it was applied to blocks.",
+    summary: "The log is collected before it was applied to blocks.",
     scope: "background",
     caughtBy: "G2",
     rule: "segment.advanceGcPoint",
@@ -234,7 +235,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "collect-before-staging",
     number: 51,
-    says: "The log is collected before it was staged to the backup store.",
+    summary: "The log is collected before it was staged to the backup store.",
     scope: "background",
     caughtBy: "G2",
     rule: "segment.advanceGcPoint",
@@ -246,7 +247,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "pgmrpl-of-another-epoch",
-    says: "A segment that was away collects up to the PGMRPL of a newer epoch.",
+    summary: "A segment that was away collects up to the PGMRPL of a newer epoch.",
     scope: "recovery-collected",
     caughtBy: "G2",
     rule: "segment.isCurrentPgmrpl",
@@ -254,7 +255,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "annulled-below-the-gc-point",
-    says: "A segment acknowledges every LSN up to its GC point, annulled or not.",
+    summary: "A segment acknowledges every LSN up to its GC point, annulled or not.",
     scope: "recovery-collected",
     caughtBy: "R1",
     rule: "segment.dropCollected",
@@ -266,7 +267,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "baseline-of-an-incomplete-copy",
-    says: "A segment takes a baseline from a peer that lacks records below the point asked for.",
+    summary: "A segment takes a baseline from a peer that lacks records below the point asked for.",
     scope: "hydration",
     caughtBy: "G4",
     rule: "segment.isWholeThere",
@@ -274,7 +275,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "baseline-above-the-read-points",
-    says: "A segment takes a baseline with records that may not be durable.",
+    summary: "A segment takes a baseline with records that may not be durable.",
     scope: "hydration",
     caughtBy: "G4",
     rule: "segment.isBelowReadPoints",
@@ -283,7 +284,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "baseline-with-the-scl-of-its-source",
     number: 55,
-    says: "A segment that takes a baseline takes the SCL of its source, too.",
+    summary: "A segment that takes a baseline takes the SCL of its source, too.",
     scope: "hydration-above",
     caughtBy: "L2",
     rule: "segment.startAtBaseline",
@@ -294,7 +295,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "epoch-not-checked-on-reads",
     number: 24,
-    says: "A segment answers the reads of a writer whatever its epoch.",
+    summary: "A segment answers the reads of a writer whatever its epoch.",
     scope: "reads-recovery",
     caughtBy: "R3",
     rule: "segment.isCurrentRead",
@@ -303,7 +304,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "absent-copy-answers",
     number: 30,
-    says: "A segment that was away during a recovery answers reads of the newer epoch.",
+    summary: "A segment that was away during a recovery answers reads of the newer epoch.",
     scope: "reads-absent",
     caughtBy: "R1",
     rule: "segment.isCurrentRead",
@@ -312,7 +313,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "incomplete-copy-answers",
     number: 43,
-    says: "A segment answers a read though it lacks records below the read point.",
+    summary: "A segment answers a read though it lacks records below the read point.",
     scope: "reads-twice",
     caughtBy: "P3",
     rule: "segment.isComplete",
@@ -321,7 +322,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "scl-against-the-volume-point",
     number: 17,
-    says: "A segment answers only if its SCL has reached the read point, an LSN of the volume.",
+    summary: "A segment answers only if its SCL has reached the read point, an LSN of the volume.",
     scope: "reads-two-groups",
     caughtBy: "P5",
     liveness: true,
@@ -331,7 +332,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "newest-version-served",
     number: 44,
-    says: "A segment answers with the newest version of a page, whatever the read point is.",
+    summary: "A segment answers with the newest version of a page, whatever the read point is.",
     scope: "reads-twice",
     caughtBy: "P1",
     rule: "segment.sendBlock",
@@ -342,7 +343,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "damaged-block-served",
-    says: "A segment answers a read without looking at the checksum of the block.",
+    summary: "A segment answers a read without looking at the checksum of the block.",
     scope: "scrub",
     caughtBy: "S1",
     rule: "segment.isIntact",
@@ -351,7 +352,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "bad-block-repairs",
     number: 54,
-    says: "A block is repaired from a peer on which it is damaged, too.",
+    summary: "A block is repaired from a peer on which it is damaged, too.",
     scope: "scrub",
     caughtBy: "S1",
     rule: "segment.isGoodSource",
@@ -359,7 +360,7 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "checksum-ignored",
-    says: "A scrub finds every block intact.",
+    summary: "A scrub finds every block intact.",
     scope: "scrub",
     caughtBy: "S1",
     rule: "segment.checkBlock",

@@ -63,17 +63,17 @@ const collectedUpto = (context: SegmentContext) => context.collected;
 /** The facts about a segment, without annulled records. */
 export function segmentFacts(
   system: StorageSystem,
-  world: GlobalState,
+  state: GlobalState,
   id: SegmentId,
 ): SegmentFacts {
   const ask = <T>(of: (context: SegmentContext) => T): T =>
-    world.part(id, survivingFact(of, lastRecovery(system, world)));
+    state.part(id, survivingFact(of, lastRecovery(system, state)));
   return {
     get held() {
       return ask(heldRecords);
     },
     holds: (lsn) => ask(isDurableOn(`${lsn}`)),
-    // Otherwise nothing is ever dropped: not to look makes every claim quicker.
+    // Otherwise nothing is ever dropped: not to look makes every invariant quicker.
     get lostRecords() {
       const { recovery, membership } = system.bounds;
       return (recovery ?? membership) && ask(droppedRecords);
@@ -132,12 +132,12 @@ function survivingFact<T>(
 
 // Events of the steps of a segment.
 
-type GossipDeed = Extract<ActionLabel, { readonly action: "gossip" }>;
+type GossipAction = Extract<ActionLabel, { readonly action: "gossip" }>;
 
 /** A record that a peer had. */
 export function gossipEvent(
   step: StorageStep,
-  { segment: seg, from, lsn }: GossipDeed,
+  { segment: seg, from, lsn }: GossipAction,
 ): TraceEvent {
   return { kind: "gossip", seg, from, lsn, ...peerEpoch(step, from) };
 }

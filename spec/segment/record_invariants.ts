@@ -17,7 +17,7 @@ import type { View } from "../view.ts";
 export const sclHasNoGap = defineInvariant({
   id: "scl-has-no-gap",
   code: "L2",
-  says:
+  statement:
     "A segment holds every record of its group up to the SCL that it reports, and once nothing " +
     "is in flight its SCL is the last record of its unbroken chain.",
   source: "S18 §2.3, S17 §4.2.1",
@@ -94,7 +94,7 @@ function comparableChainEnd(view: View, seg: SegmentId, scl: Lsn): Lsn | undefin
 export const acknowledgedRecordIsDurable = defineInvariant({
   id: "acknowledged-record-is-durable",
   code: "L9",
-  says: "A segment acknowledges a record only once the record is durable on it.",
+  statement: "A segment acknowledges a record only once the record is durable on it.",
   source: "S17 §3.3 (step 2), S18 §2.3",
   needs: [["store"], ["ack"]],
   example: `
@@ -126,7 +126,7 @@ export const acknowledgedRecordIsDurable = defineInvariant({
 export const copyStoresWhatReachedIt = defineInvariant({
   id: "copy-stores-what-reached-it",
   code: "L11",
-  says:
+  statement:
     "A segment stores only records of its own group that reached it, from the writer or from a " +
     "peer that has held them, and stores nothing while it is down.",
   source: "S17 §3.3 (steps 1, 2 and 4), S18 §2.1, §2.2",

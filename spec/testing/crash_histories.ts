@@ -13,7 +13,7 @@ export interface QuorumShape {
 }
 
 /** What may be done wrong. */
-export type ProtocolMistake =
+export type ProtocolBug =
   | "cut at VCL"
   | "cut one CPL too low"
   | "too few responders"
@@ -231,7 +231,7 @@ class HistoryWriter {
 }
 
 // Histories of crashes and recoveries, made step by step: a plain second model of the protocol, for
-// tests. It may make one mistake of the catalogue.
+// tests. It may have one bug of the catalogue.
 
 /** LSN Allocation Limit of every history. */
 export const LAL = 6;
@@ -243,15 +243,15 @@ const ONE_IN = 24;
 export class CrashHistory {
   readonly events: TraceEvent[] = [];
   readonly #shape: QuorumShape;
-  readonly #mistake: ProtocolMistake | undefined;
+  readonly #bug: ProtocolBug | undefined;
   readonly #copies: readonly HistorySegment[];
   readonly #instances: HistoryWriter[] = [];
   #epoch = 1;
 
   /** A volume that is opened for the first time. */
-  constructor(shape: QuorumShape, mistake?: ProtocolMistake) {
+  constructor(shape: QuorumShape, bug?: ProtocolBug) {
     this.#shape = shape;
-    this.#mistake = mistake;
+    this.#bug = bug;
     this.#copies = Object.entries(shape.groups)
       .flatMap(([pg, names]) => names.map((name) => new HistorySegment(name, pg)));
     const first = new HistoryWriter("w1", 1);
@@ -287,8 +287,8 @@ export class CrashHistory {
     this.events.push(event);
   }
 
-  #has(...mistakes: readonly ProtocolMistake[]): boolean {
-    return this.#mistake !== undefined && mistakes.includes(this.#mistake);
+  #has(...bugs: readonly ProtocolBug[]): boolean {
+    return this.#bug !== undefined && bugs.includes(this.#bug);
   }
 
   #begin(): void {

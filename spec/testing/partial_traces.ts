@@ -28,8 +28,8 @@ export interface PartialTraces {
   readonly header: number;
   /** How many lines after them whoever begins late may miss. */
   readonly late: number;
-  /** The claims that are asked. */
-  readonly claims: readonly Invariant[];
+  /** The invariants that are asked. */
+  readonly asked: readonly Invariant[];
   /** Kinds that must come more often than so in all walks together. */
   readonly often: readonly [least: number, ...kinds: EventKind[]];
   /** The first seed; the next one is for late beginnings. */
@@ -44,7 +44,7 @@ export function testPartialTraces(walks: PartialTraces): void {
   const broken = (events: readonly TraceEvent[], unseen: readonly EventKind[], from = 0) =>
     violationsOf(walks, [...events.slice(0, header), ...events.slice(header + from)], unseen);
 
-  it("breaks no claim, whatever kinds a recorder leaves out (property)", () => {
+  it("breaks no invariant, whatever kinds a recorder leaves out (property)", () => {
     const met = new Map<string, number>();
     fc.assert(
       fc.property(scope, choices, fc.subarray([...leftOut]), (scope, choices, unseen) => {
@@ -61,7 +61,7 @@ export function testPartialTraces(walks: PartialTraces): void {
     }
   });
 
-  it("breaks no claim if it begins in the middle (property)", () => {
+  it("breaks no invariant if it begins in the middle (property)", () => {
     fc.assert(
       fc.property(scope, choices, fc.nat({ max: late }), (scope, choices, from) => {
         const events = shown(scope, choices);
@@ -74,17 +74,17 @@ export function testPartialTraces(walks: PartialTraces): void {
 
 /** What breaks where nothing of some kinds is seen. Nothing is remembered longer than it must be. */
 function violationsOf(
-  { claims, kinds: all }: PartialTraces,
+  { asked, kinds: all }: PartialTraces,
   events: readonly TraceEvent[],
   unseen: readonly EventKind[],
 ): string[] {
-  const judging = new TraceChecker(claims, new View(undefined, { every: 1 }));
+  const checker = new TraceChecker(asked, new View(undefined, { every: 1 }));
   const kinds = all.filter((kind) => !unseen.includes(kind));
   const seen = events.filter(({ kind }) => (kinds as readonly string[]).includes(kind));
   [{ kind: "declares", kinds } as const, ...seen].forEach((event, at) =>
-    judging.take(event, at + 1)
+    checker.take(event, at + 1)
   );
-  return judging.violations.map(({ invariant, violation }) =>
+  return checker.violations.map(({ invariant, violation }) =>
     `${invariant.code}: ${violation.why}`
   );
 }

@@ -14,7 +14,7 @@ export interface RandomTraceOptions {
   /** About how many events there are. */
   readonly length: number;
   /** One step in so many is a mistake; 0 for none. */
-  readonly mistakes?: number;
+  readonly wrongEvery?: number;
   /** One step in so many loses a disk; 0 for none. */
   readonly losses?: number;
   /** A copy that nothing reaches. */
@@ -34,12 +34,12 @@ export const RANDOM_TRACE_KINDS: readonly EventKind[] = [
 
 /** The events of a made-up store. */
 export function* randomTrace(options: RandomTraceOptions): Generator<TraceEvent> {
-  const { length, mistakes = 0, losses = 0 } = options;
+  const { length, wrongEvery = 0, losses = 0 } = options;
   const store = new RandomStore(options.seed, options.lagging);
   const header = [...store.header()];
   yield* header;
   for (let count = header.length; count < length;) {
-    for (const event of store.step(mistakes, losses)) {
+    for (const event of store.step(wrongEvery, losses)) {
       count++;
       yield event;
     }
@@ -77,8 +77,8 @@ class RandomStore {
     }
   }
 
-  *step(mistakes: number, losses: number): Generator<TraceEvent> {
-    if (mistakes > 0 && this.#below(mistakes) === 0) yield this.#mistake();
+  *step(wrongEvery: number, losses: number): Generator<TraceEvent> {
+    if (wrongEvery > 0 && this.#below(wrongEvery) === 0) yield this.#wrongEvent();
     if (losses > 0 && this.#below(losses) === 0) yield this.#loseDisk();
     if (this.#owed.length < 30 || this.#below(8) === 0) yield* this.#write();
     else yield* this.#deliver();
@@ -170,7 +170,7 @@ class RandomStore {
     return { kind: "disk-loss", node };
   }
 
-  #mistake(): TraceEvent {
+  #wrongEvent(): TraceEvent {
     const lsn = (this.#log.at(-1)?.lsn ?? 0n) - BigInt(this.#below(4));
     const seg = this.#oneOf(Object.values(GROUPS).flat());
     return this.#oneOf<TraceEvent>([

@@ -30,7 +30,7 @@ const bySize = recordedSmallRuns.toSorted((one, other) => one.steps - other.step
 export const quickScopes: ReadonlySet<string> = new Set([
   "tiny",
   ...checkableInvariants.flatMap(({ code }) => {
-    const smallest = bySize.find(({ obligations }) => obligations[code]);
+    const smallest = bySize.find(({ checks }) => checks[code]);
     return smallest !== undefined && smallest.steps <= 50_000 ? [smallest.scope] : [];
   }),
 ]);
@@ -79,11 +79,11 @@ export const RECORD_COUNTS =
 export function assertScopeHolds(scope: string): Verification {
   const run = verify(scope);
   const { violation, complete, checks, states, depth } = run.exploration;
-  const { statesWithoutSymmetry: unreduced, transitions: steps } = run.exploration;
+  const { statesWithoutSymmetry, transitions: steps } = run.exploration;
   assertEquals([violation, complete, run.missing], [undefined, true, []]);
   const recorded = recordedSmallRuns.find((entry) => entry.scope === scope)!;
   assertEquals(
-    { ...recorded, states, unreduced, steps, depth, obligations: withoutZeros(checks) },
+    { ...recorded, states, statesWithoutSymmetry, steps, depth, checks: withoutZeros(checks) },
     recorded,
     RECORD_COUNTS,
   );
@@ -139,7 +139,9 @@ export function assertEventsTellEachStep(scope: string): void {
 }
 
 /** Searches the scope of a claim: a state refutes it after as many steps as its path has. */
-export function assertRefutedByNoShorterPath({ id, scope, holds, says, path }: RefutedClaim): void {
+export function assertRefutedByNoShorterPath(
+  { id, scope, holds, summary, path }: RefutedClaim,
+): void {
   const system = systemOfScope(scope);
   const { violation } = explore(system, {
     properties: {
@@ -147,7 +149,11 @@ export function assertRefutedByNoShorterPath({ id, scope, holds, says, path }: R
       sometimes: [],
       onTransition({ after }) {
         if (holds(new View(system.viewSource(after)))) return { checks: [1], witnessed: [] };
-        return { checks: [0], witnessed: [], violation: { property: 0, why: `Not so: ${says}` } };
+        return {
+          checks: [0],
+          witnessed: [],
+          violation: { property: 0, why: `Not so: ${summary}` },
+        };
       },
     },
   });

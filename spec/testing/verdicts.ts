@@ -24,7 +24,7 @@ export function checkText(trace: string, asked = invariants, view?: View): Trace
   return checker;
 }
 
-/** What a claim says of a trace that can show these kinds. */
+/** What an invariant says of a trace that can show these kinds. */
 export function verdictOn(code: string, kinds: string, ...lines: readonly string[]): TraceVerdict {
   const asked = invariants.filter((invariant) => invariant.code === code);
   return checkText(exampleTrace(kinds, ...lines), asked).finish()[0]!;

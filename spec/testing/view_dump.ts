@@ -131,17 +131,17 @@ function isEmpty(value: unknown): boolean {
 /** What the events of a step make of the view before it, and the view of the state after it. */
 export function viewsAfterStep(
   system: ObservableSystem,
-  edge: Transition,
+  transition: Transition,
 ): { readonly applied: readonly PlainData[]; readonly projected: readonly PlainData[] } {
-  const events = system.eventsOf(edge);
+  const events = system.eventsOf(transition);
   const volumes = [undefined, ...system.volumes ?? []];
   // Copies that are no members yet, or not any more, are looked at, too.
   const copies = Object.keys(system.actors).filter((actor) => /^[a-e]\d$/.test(actor));
   const applied = volumes.map((volume) =>
-    dumpView(viewAfterEvents(system, edge.before, volume, events), copies)
+    dumpView(viewAfterEvents(system, transition.before, volume, events), copies)
   );
   const projected = volumes.map((volume) =>
-    dumpView(viewAfterEvents(system, edge.after, volume, []), copies)
+    dumpView(viewAfterEvents(system, transition.after, volume, []), copies)
   );
   return { applied, projected };
 }

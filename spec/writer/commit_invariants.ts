@@ -30,7 +30,8 @@ import type { CommitRecord, Transaction } from "./view.ts";
 export const ackWaitsForVdl = defineInvariant({
   id: "ack-waits-for-vdl",
   code: "C1",
-  says: "A commit is acknowledged only once VDL has reached its SCN, the LSN of its commit record.",
+  statement:
+    "A commit is acknowledged only once VDL has reached its SCN, the LSN of its commit record.",
   source: "S17 §4.2.2, S18 §2.3",
   needs: [["commit-acked"], ["vdl", "write"], ["vdl", "group"], ["vdl", "store", "scl", "ack"]],
   example: `
@@ -63,7 +64,7 @@ export const ackWaitsForVdl = defineInvariant({
 export const ackLeavesNoLowerRecordBehind = defineInvariant({
   id: "ack-leaves-no-lower-record-behind",
   code: "C2",
-  says:
+  statement:
     "A commit is acknowledged only once its record and every lower record of the volume, of any " +
     "group and any transaction, have been durable on a write quorum.",
   source: "S17 §4.2.2, S18 §2.3, User Guide (Best practices with Aurora MySQL)",
@@ -153,7 +154,7 @@ function checkAckByScls(view: View, txn: TxnId, scn: Lsn): Finding {
 export const commitIsAnsweredOnce = defineInvariant({
   id: "commit-is-answered-once",
   code: "C3",
-  says: "Each commit that a client asks for gets one answer, acknowledged or failed, and an " +
+  statement: "Each commit that a client asks for gets one answer, acknowledged or failed, and an " +
     "acknowledgement names the SCN of its commit record.",
   source: "S17 §4.2.2, S18 §2.3",
   needs: [["commit-acked"]],
@@ -207,7 +208,8 @@ function checkOneAnswer(view: View, txn: TxnId, answer: string): Finding {
 export const durableCommitIsAcknowledged = defineInvariant({
   id: "durable-commit-is-acknowledged",
   code: "C4",
-  says: "Once nothing is in flight, every requested commit whose record and all lower ones are " +
+  statement:
+    "Once nothing is in flight, every requested commit whose record and all lower ones are " +
     "durable has been acknowledged, unless its client or the writer is gone, or the writer cannot " +
     "know.",
   source: "S17 §4.2.2, S18 §2.3, S17 §4.2.1 (whole mini-transactions under LAL: derived)",
@@ -305,7 +307,7 @@ function waitsForRestOfMtr(view: View, scn: Lsn, point: Lsn): boolean {
 export const failedCommitIsNeverSeen = defineInvariant({
   id: "failed-commit-is-never-seen",
   code: "C6",
-  says:
+  statement:
     "A client is told that its transaction failed only if nobody will ever see it: its commit " +
     "record is not written, or is annulled before it is durable.",
   source: "S17 §4.2.2, S18 §2.3-2.4 (derived: what is durable outlives every recovery)",
@@ -409,7 +411,8 @@ const ACKED_STAYS = checkNothingIsLost({
 export const ackedCommitSurvives = defineInvariant({
   id: "acked-commit-survives",
   code: "D1",
-  says: "An acknowledged commit survives every loss that its groups must survive (an AZ and one " +
+  statement:
+    "An acknowledged commit survives every loss that its groups must survive (an AZ and one " +
     "more segment, where AZs hold two), every recovery and every rollback.",
   source: "S17 §2.1, §4.2.2; S18 §1, §2.3",
   // A recovery tells by itself what it annuls.
@@ -541,7 +544,7 @@ function firstLsnBetween({ log }: View, from: Lsn, to: Lsn): Lsn | undefined {
 export const uncommittedChangesAreUndone = defineInvariant({
   id: "uncommitted-changes-are-undone",
   code: "U1",
-  says:
+  statement:
     "Only transactions that did not commit are rolled back, each with all of its changes, on each " +
     "page the last one first, and once nothing is in flight so is every one that a recovery or a " +
     "backtrack found unfinished.",

@@ -25,7 +25,7 @@ import type { View } from "../view.ts";
 export const lsnsIncrease = defineInvariant({
   id: "lsns-increase",
   code: "L1",
-  says:
+  statement:
     "Each new LSN is higher than every LSN of the volume before it, and than every SCL that a " +
     "segment of its group has reported.",
   source: "S17 §4.1, S18 §2.1, §2.4",
@@ -71,7 +71,8 @@ function coveredByEarlierScl(view: View, pg: PgId, lsn: Lsn): Violation | undefi
 export const lsnsStayWithinLal = defineInvariant({
   id: "lsns-stay-within-lal",
   code: "L6",
-  says: "No LSN is allocated above VDL plus the LSN Allocation Limit (LAL); annulled LSNs do not " +
+  statement:
+    "No LSN is allocated above VDL plus the LSN Allocation Limit (LAL); annulled LSNs do not " +
     "count.",
   source: "S17 §4.2.1, §4.3",
   needs: [["lal"], ["write"], ["vdl"]],
@@ -106,7 +107,8 @@ export const lsnsStayWithinLal = defineInvariant({
 export const linksNameThePredecessor = defineInvariant({
   id: "links-name-the-predecessor",
   code: "L7",
-  says: "Each record links back to the record before it in its group and, where these links are " +
+  statement:
+    "Each record links back to the record before it in its group and, where these links are " +
     "given, in the volume and in its block.",
   source: "S18 §2.2, S17 §4.2.1",
   needs: [["write"]],
@@ -174,7 +176,8 @@ function wrongBackLink(lsn: Lsn, field: string, of: string, link: Lsn, last: Lsn
 export const mtrEndsWithItsOnlyCpl = defineInvariant({
   id: "mtr-ends-with-its-only-cpl",
   code: "L10",
-  says: "The records of a mini-transaction follow each other in the log without others between " +
+  statement:
+    "The records of a mini-transaction follow each other in the log without others between " +
     "them, and the last of them, and no other, is a CPL.",
   source: "S17 §4.1, S18 §3.3",
   needs: [["write"]],
@@ -211,7 +214,7 @@ export const mtrEndsWithItsOnlyCpl = defineInvariant({
 export const pgclHasReachedAWriteQuorum = defineInvariant({
   id: "pgcl-has-reached-a-write-quorum",
   code: "L3",
-  says:
+  statement:
     "Each record of a group up to its PGCL has been durable on a write quorum, not necessarily " +
     "the same one for each record.",
   source: "S18 §2.3, Figure 3",
@@ -239,7 +242,8 @@ export const pgclHasReachedAWriteQuorum = defineInvariant({
 export const vclLeavesNoRecordBehind = defineInvariant({
   id: "vcl-leaves-no-record-behind",
   code: "L4",
-  says: "Each record up to VCL, in every group of the volume, has been durable on a write quorum " +
+  statement:
+    "Each record up to VCL, in every group of the volume, has been durable on a write quorum " +
     "of its group.",
   source: "S17 §4.1, S18 §2.3",
   needs: [["group"], ["write"], ["store", "scl"], ["vcl"]],
@@ -285,7 +289,7 @@ function checkPointIsDurable(view: View, point: string, lsn: Lsn, pg?: PgId): Fi
 export const vdlIsACplAtOrBelowVcl = defineInvariant({
   id: "vdl-is-a-cpl-at-or-below-vcl",
   code: "L5",
-  says: "VDL is a CPL at or below VCL, or lies before the first record.",
+  statement: "VDL is a CPL at or below VCL, or lies before the first record.",
   source: "S17 §4.1, S18 §3.3",
   needs: [["write"], ["vdl"], ["vcl", "group"], ["vcl", "store", "scl", "ack"]],
   example: `
@@ -326,7 +330,7 @@ function knownVcl(view: View): Lsn | undefined {
 export const pointsNeverGoBack = defineInvariant({
   id: "points-never-go-back",
   code: "L8",
-  says:
+  statement:
     "SCL, PGCL, VCL, VDL, PGMRPL and epochs never fall, except by a recovery, a backtrack, the " +
     "loss of a disk, or an SCL where a segment starts again; nor does an instance that opens the " +
     "volume bring PGMRPL down.",

@@ -28,7 +28,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "lal-ignored",
     number: 40,
-    says: "LSNs are allocated however far VDL is behind.",
+    summary: "LSNs are allocated however far VDL is behind.",
     scope: "mtr",
     caughtBy: "L6",
     rule: "writer.isWithinLal",
@@ -37,7 +37,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "lal-record-by-record",
     number: 41,
-    says: "An MTR is allocated record by record, and LAL stops it halfway.",
+    summary: "An MTR is allocated record by record, and LAL stops it halfway.",
     scope: "long-mtr",
     caughtBy: "C4",
     rule: "writer.cutBatch",
@@ -46,7 +46,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "cpl-on-every-record",
-    says: "Every record is marked as a CPL, not only the last of its MTR.",
+    summary: "Every record is marked as a CPL, not only the last of its MTR.",
     scope: "mtr",
     caughtBy: "L10",
     rule: "writer.cutBatch",
@@ -57,7 +57,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "lsn-given-twice",
-    says: "Every MTR starts again at LSN 1.",
+    summary: "Every MTR starts again at LSN 1.",
     scope: "tiny",
     caughtBy: "L1",
     rule: "writer.cutBatch",
@@ -71,7 +71,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "back-link-across-groups",
-    says: "The back-link names the record before it in the volume, not in its group.",
+    summary: "The back-link names the record before it in the volume, not in its group.",
     scope: "two-groups",
     caughtBy: "L7",
     rule: "writer.cutBatch",
@@ -86,7 +86,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "annulled-lsns-reused",
     number: 32,
-    says: "The writer after a recovery allocates the LSNs right above VDL, which are annulled.",
+    summary: "The writer after a recovery allocates the LSNs right above VDL, which are annulled.",
     scope: "recovery",
     caughtBy: "L1",
     rule: "newWriter.cutBatch",
@@ -101,7 +101,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "link-into-the-annulled",
     number: 33,
-    says: "The first record after a recovery links to an LSN that is annulled.",
+    summary: "The first record after a recovery links to an LSN that is annulled.",
     scope: "recovery",
     caughtBy: "L7",
     rule: "newWriter.cutBatch",
@@ -114,7 +114,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "link-to-nothing",
-    says: "The first record after a recovery has no back-link, where the log was collected.",
+    summary: "The first record after a recovery has no back-link, where the log was collected.",
     scope: "recovery-collected",
     caughtBy: "L7",
     rule: "newWriter.cutBatch",
@@ -125,7 +125,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "collected-commit-done-again",
-    says: "The writer after a recovery repeats a commit whose record was collected.",
+    summary: "The writer after a recovery repeats a commit whose record was collected.",
     scope: "recovery-collected",
     caughtBy: "C3",
     rule: "newWriter.cutBatch",
@@ -137,7 +137,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "undo-skipped",
     number: 38,
-    says: "The writer after a recovery undoes nothing.",
+    summary: "The writer after a recovery undoes nothing.",
     scope: "undo-alone",
     caughtBy: "U1",
     rule: "newWriter.cutCompensation",
@@ -148,7 +148,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "duplicate-ack-counts-twice",
     number: 2,
-    says: "A second acknowledgement of one segment is counted as that of another.",
+    summary: "A second acknowledgement of one segment is counted as that of another.",
     scope: "tiny",
     caughtBy: "Q3",
     namesCopies: true,
@@ -170,7 +170,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "ack-of-an-older-membership",
     number: 3,
-    says: "The writer counts an acknowledgement of a membership epoch that it has left.",
+    summary: "The writer counts an acknowledgement of a membership epoch that it has left.",
     scope: "replacement",
     caughtBy: "M5",
     rule: "writer.isOfThisMembership",
@@ -178,7 +178,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "members-never-learned",
-    says: "A writer that is refused for its membership does not ask who the members are now.",
+    summary: "A writer that is refused for its membership does not ask who the members are now.",
     scope: "repair",
     caughtBy: "C4",
     rule: "writer.learnMembership",
@@ -187,7 +187,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "ack-at-three",
     number: 1,
-    says: "Three acknowledgements of six are taken for a write quorum.",
+    summary: "Three acknowledgements of six are taken for a write quorum.",
     scope: "small",
     caughtBy: "D1",
     rule: "writer.advancePgcl",
@@ -201,7 +201,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "ack-of-a-replaced-copy",
     number: 4,
-    says: "The writer still counts a segment after another has taken its place.",
+    summary: "The writer still counts a segment after another has taken its place.",
     scope: "repair",
     caughtBy: "M5",
     rule: "writer.advancePgcl",
@@ -221,7 +221,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "three-tails-are-enough",
-    says: "The writer takes three tail segments for a write quorum.",
+    summary: "The writer takes three tail segments for a write quorum.",
     scope: "full-tail",
     caughtBy: "G3",
     rule: "writer.advancePgcl",
@@ -240,7 +240,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "vcl-is-the-greatest-pgcl",
     number: 13,
-    says: "VCL is the greatest PGCL of the volume.",
+    summary: "VCL is the greatest PGCL of the volume.",
     scope: "two-groups",
     caughtBy: "L4",
     rule: "writer.advanceVcl",
@@ -249,7 +249,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "vcl-is-the-least-pgcl",
     number: 14,
-    says: "VCL is the least PGCL of the volume: it stands still while one group is idle.",
+    summary: "VCL is the least PGCL of the volume: it stands still while one group is idle.",
     scope: "two-of-three-each",
     caughtBy: "C4",
     rule: "writer.advanceVcl",
@@ -257,7 +257,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "vcl-skips-a-hole",
-    says: "VCL is the highest record that has a quorum, whatever is missing below it.",
+    summary: "VCL is the highest record that has a quorum, whatever is missing below it.",
     scope: "tiny",
     caughtBy: "L4",
     rule: "writer.advanceVcl",
@@ -272,7 +272,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "vdl-is-vcl",
     number: 11,
-    says: "VDL is VCL, be it a CPL or not.",
+    summary: "VDL is VCL, be it a CPL or not.",
     scope: "mtr",
     caughtBy: "L5",
     rule: "writer.advanceVdl",
@@ -281,7 +281,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "vdl-is-the-next-cpl",
     number: 12,
-    says: "VDL is the first CPL at or above VCL, not the last one at or below it.",
+    summary: "VDL is the first CPL at or above VCL, not the last one at or below it.",
     scope: "mtr",
     caughtBy: "L5",
     rule: "writer.advanceVdl",
@@ -291,7 +291,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "vdl-of-the-last-ack",
-    says:
+    summary:
       "VDL is computed from the record acknowledged last, so a late acknowledgement takes it back.",
     scope: "tiny",
     caughtBy: "L8",
@@ -303,7 +303,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "pgmrpl-without-replicas",
     number: 48,
-    says: "A writer does not ask its replicas for their read points.",
+    summary: "A writer does not ask its replicas for their read points.",
     scope: "replica-collect",
     caughtBy: "G1",
     rule: "writer.gatherReadPoint",
@@ -314,7 +314,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "fire-and-forget",
     number: 6,
-    says: "A commit is acknowledged when its record is written, before any segment has it.",
+    summary: "A commit is acknowledged when its record is written, before any segment has it.",
     scope: "tiny",
     caughtBy: "C1",
     rule: "writer.queueCommits",
@@ -328,7 +328,8 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "own-record-only",
     number: 7,
-    says: "A commit is acknowledged when its own record has a quorum, a lower LSN missing or not.",
+    summary:
+      "A commit is acknowledged when its own record has a quorum, a lower LSN missing or not.",
     scope: "tiny",
     caughtBy: "C2",
     rule: "writer.acknowledgeCommits",
@@ -346,7 +347,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "own-group-only",
     number: 8,
-    says: "A commit looks at the PGCL of its own group only.",
+    summary: "A commit looks at the PGCL of its own group only.",
     scope: "two-groups",
     caughtBy: "C2",
     rule: "writer.acknowledgeCommits",
@@ -360,7 +361,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "commit-by-vcl",
     number: 9,
-    says: "A commit is tested against VCL, though its record need not be a CPL.",
+    summary: "A commit is tested against VCL, though its record need not be a CPL.",
     scope: "mtr",
     caughtBy: "C1",
     rule: "writer.acknowledgeCommits",
@@ -371,7 +372,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "strictly-below-vdl",
     number: 10,
-    says: "A commit waits until its SCN is below VDL, not at it: the last one waits for ever.",
+    summary: "A commit waits until its SCN is below VDL, not at it: the last one waits for ever.",
     scope: "tiny",
     caughtBy: "C4",
     rule: "writer.acknowledgeCommits",
@@ -381,7 +382,7 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "acknowledged-again",
-    says: "A commit stays on the queue after it was acknowledged.",
+    summary: "A commit stays on the queue after it was acknowledged.",
     scope: "tiny",
     caughtBy: "C3",
     rule: "writer.acknowledgeCommits",
@@ -392,7 +393,7 @@ export const writerMutants: readonly StorageMutant[] = [
   {
     name: "commit-waits-for-replicas",
     number: 77,
-    says: "A commit is acknowledged only once every replica has its records, too.",
+    summary: "A commit is acknowledged only once every replica has its records, too.",
     scope: "replica-lag",
     caughtBy: "C4",
     liveness: true,

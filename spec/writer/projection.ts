@@ -47,12 +47,12 @@ const everWritten = (
  * The log of whoever writes. One that takes over knows nothing of records that were collected
  * before, but somebody wrote them.
  */
-export function currentLog(system: StorageSystem, world: GlobalState): readonly RedoRecord[] {
-  const after = lastRecovery(system, world);
+export function currentLog(system: StorageSystem, state: GlobalState): readonly RedoRecord[] {
+  const after = lastRecovery(system, state);
   if (after === undefined || !system.bounds.background) {
-    return world.part(currentWriter(system, world), writerLog);
+    return state.part(currentWriter(system, state), writerLog);
   }
-  const all = [...world.part("writer", writerLog), ...world.part("newWriter", everWritten)];
+  const all = [...state.part("writer", writerLog), ...state.part("newWriter", everWritten)];
   return sortedByLsn(uniqueRecords(all.filter(({ lsn }) => !isAnnulled(after.ranges, lsn))));
 }
 
@@ -87,39 +87,39 @@ function readPointBeforeCrash({ previousIncarnations }: WriterContext, pg: PgId)
 const pgmrplPart = memoizeByName((pg) => ({ context }: WriterPart): Lsn => pgmrplOf(context, pg));
 
 /** The points of the current writer, and the epochs that were raised. */
-export function pointFacts(system: StorageSystem, world: GlobalState): PointFacts {
-  return { ...currentPoints(system, world), epochs: epochFacts(system, world) };
+export function pointFacts(system: StorageSystem, state: GlobalState): PointFacts {
+  return { ...currentPoints(system, state), epochs: epochFacts(system, state) };
 }
 
 /** The points of the current writer. PGMRPL never falls below that of the writer before it. */
-function currentPoints(system: StorageSystem, world: GlobalState): Omit<PointFacts, "epochs"> {
-  const scribe = currentWriter(system, world);
-  const { pgmrpl, ...others } = world.part(scribe, announcedPoints);
-  const before = scribe === "writer" ? {} : world.part("writer", announcedPoints).pgmrpl;
+function currentPoints(system: StorageSystem, state: GlobalState): Omit<PointFacts, "epochs"> {
+  const writer = currentWriter(system, state);
+  const { pgmrpl, ...others } = state.part(writer, announcedPoints);
+  const before = writer === "writer" ? {} : state.part("writer", announcedPoints).pgmrpl;
   const { reads, background, replicas } = system.bounds;
   const lowest: Record<PgId, Record<string, Lsn>> = {};
   for (const pg of Object.keys(pgmrpl)) {
     const own = reads
-      ? lowestReadPoint(world, system.bounds, pg)
+      ? lowestReadPoint(state, system.bounds, pg)
       // Where segments collect garbage, a new writer announces its PGMRPL at once.
       : background
-      ? world.part(scribe, pgmrplPart(pg))
+      ? state.part(writer, pgmrplPart(pg))
       : pgmrpl[pg]! || before[pg]!;
-    lowest[pg] = { "": own, ...replicas && replicaReadPoints(system, world, pg) };
+    lowest[pg] = { "": own, ...replicas && replicaReadPoints(system, state, pg) };
   }
   return { ...others, pgmrpl: lowest };
 }
 
 /** The epochs that were raised: that of a new volume is not told. */
-function epochFacts(system: StorageSystem, world: GlobalState): PointFacts["epochs"] {
+function epochFacts(system: StorageSystem, state: GlobalState): PointFacts["epochs"] {
   const { bounds } = system;
-  const memberships = Object.fromEntries(membershipEpochs(system, world));
+  const memberships = Object.fromEntries(membershipEpochs(system, state));
   if (bounds.recovery === undefined) return memberships;
   const epochs: [string, Epoch][] = [
-    ["volume", world.part("volume", epochPart)],
+    ["volume", state.part("volume", epochPart)],
     ...segmentLocations(bounds).map(({ segment }): [string, Epoch] => [
       `volume on ${segment}`,
-      world.part(segment, epochPart),
+      state.part(segment, epochPart),
     ]),
   ];
   const raised = epochs.filter(([, epoch]) => epoch > FIRST_EPOCH);
@@ -148,23 +148,23 @@ const commitsPart = (writer: WriterState) => {
 const ackedPart = ({ context }: WriterPart): readonly TxnId[] => context.acknowledged;
 
 /** The transactions that any writer has acknowledged. */
-function ackedTransactions({ bounds }: StorageSystem, world: GlobalState): readonly TxnId[] {
-  const acked = world.part("writer", ackedPart);
-  return bounds.recovery ? [...acked, ...world.part("newWriter", ackedPart)] : acked;
+function ackedTransactions({ bounds }: StorageSystem, state: GlobalState): readonly TxnId[] {
+  const acked = state.part("writer", ackedPart);
+  return bounds.recovery ? [...acked, ...state.part("newWriter", ackedPart)] : acked;
 }
 
 /** The commits of all writers. */
-export function commitFacts(system: StorageSystem, world: GlobalState): CommitFacts {
-  const after = lastRecovery(system, world);
-  const known = [world.part("writer", commitsPart)];
+export function commitFacts(system: StorageSystem, state: GlobalState): CommitFacts {
+  const after = lastRecovery(system, state);
+  const known = [state.part("writer", commitsPart)];
   if (system.bounds.recovery) {
-    const next = world.part("newWriter", commitsPart);
-    const isOpen = world.part("recovery", isRecoveryOpen);
+    const next = state.part("newWriter", commitsPart);
+    const isOpen = state.part("recovery", isRecoveryOpen);
     known.push(isOpen ? next : { ...next, open: markAbandoned(next.open) });
   }
   const lastAcked = known.map(({ last }) => last)
     .findLast((last) => last && !(after && isAnnulled(after.ranges, last.scn)));
-  const acked = ackedTransactions(system, world);
+  const acked = ackedTransactions(system, state);
   // What one writer left without an answer the next may do again.
   const open = Object.entries<OpenCommit>(Object.assign({}, ...known.map(({ open }) => open)))
     .filter(([txn]) => !acked.includes(txn));
@@ -209,8 +209,8 @@ const acksFromSegment = memoizeByName(
 );
 
 /** The acks that the current writer received from a segment. */
-export function ackFacts(system: StorageSystem, world: GlobalState, id: SegmentId): RecordSetFacts {
-  return world.part(currentWriter(system, world), acksFromSegment(id));
+export function ackFacts(system: StorageSystem, state: GlobalState, id: SegmentId): RecordSetFacts {
+  return state.part(currentWriter(system, state), acksFromSegment(id));
 }
 
 const epochPart = ({ context }: { readonly context: { readonly epoch: Epoch } }) => context.epoch;
@@ -239,15 +239,15 @@ const NO_TRANSACTIONS: Readonly<Record<TxnId, TransactionFacts>> = {};
 /** The transactions that changed something. */
 export function transactionFacts(
   system: StorageSystem,
-  world: GlobalState,
+  state: GlobalState,
 ): Readonly<Record<TxnId, TransactionFacts>> {
   const { recovery, background } = system.bounds;
   const facts = recovery && background
-    ? transactionsInLog(currentLog(system, world))
-    : world.part(currentWriter(system, world), transactionsPart);
-  const after = lastRecovery(system, world);
+    ? transactionsInLog(currentLog(system, state))
+    : state.part(currentWriter(system, state), transactionsPart);
+  const after = lastRecovery(system, state);
   // Whoever crashed before the volume was open owes nothing.
-  if (facts === NO_TRANSACTIONS || after === undefined || !world.part("recovery", isRecoveryOpen)) {
+  if (facts === NO_TRANSACTIONS || after === undefined || !state.part("recovery", isRecoveryOpen)) {
     return facts;
   }
   return Object.fromEntries(
@@ -297,8 +297,8 @@ function transactionFactsOf(txn: TxnId, records: readonly RedoRecord[]): Transac
  * for its commit before the commit record is written.
  */
 export function writeEvents({ system, before, after }: StorageStep): TraceEvent[] {
-  const scribe = currentWriter(system, before);
-  const fresh = after.part(scribe, writerLog).slice(before.part(scribe, writerLog).length);
+  const writer = currentWriter(system, before);
+  const fresh = after.part(writer, writerLog).slice(before.part(writer, writerLog).length);
   const mtr = `m${fresh[0]?.lsn}`;
   return fresh.flatMap((record) => {
     const { lsn, pg, prev, cpl, commits, txn = commits, undoes } = record;
@@ -352,9 +352,9 @@ export function readPointEvents(
 }
 
 /** The epoch of an acknowledgement, once there was more than one: that of the writer that hears it. */
-function writerEpochField(system: StorageSystem, world: GlobalState): { readonly vepoch?: number } {
+function writerEpochField(system: StorageSystem, state: GlobalState): { readonly vepoch?: number } {
   if (system.bounds.recovery === undefined) return {};
-  return { vepoch: world.part(currentWriter(system, world), writerEpoch) };
+  return { vepoch: state.part(currentWriter(system, state), writerEpoch) };
 }
 
 /** The same events, and behind them the points that move once a writer was told of the members. */

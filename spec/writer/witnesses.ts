@@ -12,21 +12,21 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const writerWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-acknowledged",
-    says: "A commit is acknowledged.",
+    summary: "A commit is acknowledged.",
     scopes: ["tiny", "mtr", "full-tail", "pipeline", "background", "two-groups", "small"],
     on: "commit-acked",
     seen: () => true,
   },
   {
     id: "vcl-above-vdl",
-    says: "VCL stands inside an MTR, so that VDL stays behind.",
+    summary: "VCL stands inside an MTR, so that VDL stays behind.",
     scopes: ["mtr"],
     on: "vcl",
     seen: (view, event) => view.log.record(event.lsn)?.cpl === false,
   },
   {
     id: "later-record-durable-first",
-    says: "A record is durable before one that lies below it, and its commit still waits.",
+    summary: "A record is durable before one that lies below it, and its commit still waits.",
     scopes: ["tiny", "two-groups", "small"],
     on: "ack",
     seen: (view) => {
@@ -37,7 +37,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "az-lost-and-commits-go-on",
-    says:
+    summary:
       "With an AZ down, a commit is acknowledged of which no segment in that AZ has the record.",
     scopes: ["small"],
     on: "commit-acked",
@@ -51,7 +51,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "az-plus-one-lost-and-commits-wait",
-    says:
+    summary:
       "AZ+1 is lost: a commit waits that the segments that are left, with all that hold its record, " +
       "cannot complete, and each acknowledged record is still there.",
     scopes: ["small"],
@@ -67,14 +67,14 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "rolled-back-after-a-recovery",
-    says: "The next writer takes back what a transaction changed that did not commit.",
+    summary: "The next writer takes back what a transaction changed that did not commit.",
     scopes: ["undo", "undo-beside-work"],
     on: "rolled-back",
     seen: (view) => view.recoveries.vepoch > 0,
   },
   {
     id: "nothing-to-undo-of-a-commit-nobody-was-told-of",
-    says: "A recovery finds a commit record of which no client was told: the commit stands.",
+    summary: "A recovery finds a commit record of which no client was told: the commit stands.",
     scopes: ["undo"],
     on: "recovery",
     seen: (view, event) => {
@@ -85,7 +85,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "commit-before-undo-is-over",
-    says: "A client commits while the change of a dead writer is still to be taken back.",
+    summary: "A client commits while the change of a dead writer is still to be taken back.",
     scopes: ["undo-beside-work"],
     on: "commit-acked",
     seen: (view) => view.transactions.firstOwed() !== undefined,
@@ -116,7 +116,7 @@ function segmentsUpAfter(view: View, crashed: string): SegmentId[] {
 export const refutedAboutWriters: readonly RefutedClaim[] = [
   {
     id: "az-plus-one-keeps-writes",
-    says: "With an AZ and one more segment lost, writes go on.",
+    summary: "With an AZ and one more segment lost, writes go on.",
     claimedBy: "a course lesson on Aurora PostgreSQL storage",
     instead: "Losing an AZ keeps writes; AZ+1 keeps reads and repair only (S17 §2.1, S18 §1).",
     scope: "small",
@@ -129,7 +129,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
   },
   {
     id: "four-acks-of-its-own-record-are-enough",
-    says: "A commit whose own record is on a write quorum can be acknowledged.",
+    summary: "A commit whose own record is on a write quorum can be acknowledged.",
     claimedBy: "a note on redo-only writes",
     instead: "Every lower record of the volume must be durable too (S17 §4.2.2, S18 §2.3).",
     scope: "small",
@@ -149,7 +149,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
   },
   {
     id: "vcl-is-the-least-pgcl",
-    says: "VCL is the least PGCL of the volume.",
+    summary: "VCL is the least PGCL of the volume.",
     claimedBy: "a first reading of S18 §2.3",
     instead: "A group without pending records does not hold VCL back (S18 §2.3, Figure 3).",
     scope: "two-groups",
@@ -169,7 +169,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
   },
   {
     id: "vcl-is-the-greatest-pgcl",
-    says: "VCL is the greatest PGCL of the volume.",
+    summary: "VCL is the greatest PGCL of the volume.",
     claimedBy: "reading notes on the 2018 paper",
     instead:
       "In Figure 3 the two are equal by chance: one more record makes them differ (S18 §2.3).",
@@ -191,7 +191,8 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
   },
   {
     id: "pgcl-by-prose-and-by-figure-are-the-same",
-    says: "The SCL that a write quorum has reached is the point up to which each record has one.",
+    summary:
+      "The SCL that a write quorum has reached is the point up to which each record has one.",
     claimedBy: "S18 §2.3, whose prose says the first and whose Figure 3 shows the second",
     instead: "Record by record the point can be higher: 104 and not 102 in Figure 3.",
     scope: "tiny",
@@ -211,7 +212,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
   },
   {
     id: "two-of-three-is-enough",
-    says: "With three segments in three AZs and 2 of 3, what is acknowledged survives AZ+1.",
+    summary: "With three segments in three AZs and 2 of 3, what is acknowledged survives AZ+1.",
     claimedBy: "common practice, rejected in S17 §2.1",
     instead:
       "One AZ and one copy lost leave a single copy, which may lack it: hence six (S17 §2.1).",
