@@ -71,6 +71,14 @@ export const commands: readonly Command[] = [
     load: () => import("./commands/record_postgres.ts"),
   },
   {
+    name: "record:etcd",
+    says: "Records a trace from a live, private etcd cluster, while members are killed, frozen " +
+      "and wiped.",
+    usage: "[options]",
+    example: "deno task record:etcd --members 5 --out recordings/etcd.trace",
+    load: () => import("./commands/record_etcd.ts"),
+  },
+  {
     name: "demo",
     summary: "Explores a scope, judges the traces that are shipped, and shows one violation.",
     usage: "",

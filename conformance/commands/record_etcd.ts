@@ -1,0 +1,59 @@
+/**
+ * `deno task record:etcd`: a trace from a live etcd cluster, as a file.
+ *
+ * @module
+ */
+import { type Options, readArguments, UsageError } from "../command.ts";
+import { record } from "../etcd/recording.ts";
+import type { Io } from "../terminal.ts";
+import { recordToFile } from "./recording.ts";
+
+/** The options of `record:etcd`. */
+export const options = {
+  out: {
+    type: "string",
+    value: "FILE",
+    says: "Where the trace goes; compressed if it ends in .gz",
+  },
+  members: { type: "string", value: "3|5", says: "The size of the cluster; default 3" },
+  writes: {
+    type: "number",
+    value: "N",
+    // After 100,000 entries etcd would send a new member a snapshot, which no WAL shows.
+    ...{ from: 5, to: 5000 },
+    says: "Writes to wait for before and after each fault; default 50",
+  },
+  "force-new-cluster": {
+    type: "boolean",
+    says: "In place of the faults, makes a member that lags a cluster of its own",
+  },
+  seed: {
+    type: "number",
+    value: "N",
+    ...{ from: 0, to: 1_000_000_000 },
+    says: "What the choices of members follow from; default 1",
+  },
+  etcd: { type: "string", value: "PROGRAM", says: "The etcd to run; default: the one on PATH" },
+  json: { type: "boolean", says: "Prints the summary as one JSON object" },
+} as const satisfies Options;
+
+/**
+ * Records a trace into a file and gives the exit code. Throws a {@link UsageError} if it was used
+ * wrongly or there is no etcd.
+ */
+export async function run(args: string[], io: Io): Promise<number> {
+  const { values, positionals } = readArguments(args, options);
+  if (positionals.length > 0) {
+    throw new UsageError(`${positionals[0]} is no option; did you mean --out ${positionals[0]}?`);
+  }
+  const { out = "recordings/etcd.trace", json, members = "3" } = values;
+  if (members !== "3" && members !== "5") {
+    throw new UsageError(`--members takes 3 or 5, not ${members}`);
+  }
+  const forceNewCluster = values["force-new-cluster"] === true;
+  return await recordToFile(
+    { out, json },
+    io,
+    (controls) => record({ ...values, members: Number(members), forceNewCluster, ...controls }),
+  );
+}

@@ -1,0 +1,168 @@
+/**
+ * Records a trace from a live etcd cluster whose members are killed, frozen and wiped.
+ *
+ * @module
+ */
+import { type TraceEvent, VERSION } from "../../traces/mod.ts";
+import { seededRandom } from "../random.ts";
+import type { PhaseEnd } from "../recording/phases.ts";
+import { Timeouts } from "../recording/processes.ts";
+import { Clients, type ClientsContext, TIMEOUT_SECONDS } from "./clients.ts";
+import { Cluster, FLAGS, versionOf } from "./cluster.ts";
+import { Observer } from "./observer.ts";
+
+/** How to record. */
+export interface EtcdOptions {
+  /** Three or five. Default: 3. */
+  readonly members?: number;
+  /** Acknowledged writes to wait for after each fault and each repair. Default: 50. */
+  readonly writes?: number;
+  /** What the choices of members follow from. Default: 1. */
+  readonly seed?: number;
+  /** In place of the faults, an operator forces a new cluster on a member that lags. */
+  readonly forceNewCluster?: boolean;
+  /** The program. Default: `etcd`. */
+  readonly etcd?: string;
+  /** Ends the recording early: it rejects, and everything is cleaned up. */
+  readonly signal?: AbortSignal;
+  /** Told when a phase has ended. */
+  readonly ended?: (phase: PhaseEnd) => void;
+}
+
+/**
+ * Starts a private cluster, runs the phases, reads back what was acknowledged, and gives the trace.
+ * Every process and file that it made is gone when it is back, whatever happened.
+ *
+ * @throws {UsageError} where there is no etcd.
+ * @throws {Interrupted} where `signal` ended it.
+ * @throws {RecordingError} where it could not go on.
+ */
+export async function record(options: EtcdOptions = {}): Promise<TraceEvent[]> {
+  const { members = 3, writes = 50, seed = 1, etcd: program = "etcd" } = options;
+  const header = traceHeader(await versionOf(program), seed);
+  const [timeouts, observer] = [new Timeouts(options.signal), new Observer()];
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir({ prefix: "redoubt-" });
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  try {
+    const cluster = stack.use(new Cluster(members, { program, folder, observer, timeouts }));
+    const context = { cluster, observer, timeouts, choose: seededRandom(seed) };
+    const clients = stack.use(new Clients(context));
+    const run = { ...context, clients, writes };
+    for (const [name, phase] of Object.entries(options.forceNewCluster ? MISTAKE : FAULTS)) {
+      const before = clients.acked.length;
+      observer.note({ kind: "x-phase", x: { "x-name": name } });
+      await phase(run);
+      options.ended?.({ name, acked: clients.acked.length - before, waiting: clients.waiting });
+    }
+    await clients[Symbol.asyncDispose]();
+    await awaitCaughtUp(run);
+    const keys = await cluster.keys();
+    for (const key of clients.acked) observer.noteRead(key, keys.has(key));
+    return [...header, ...observer.events];
+  } catch (error) {
+    return await timeouts.explain(error);
+  }
+}
+
+function traceHeader(version: string, seed: number): TraceEvent[] {
+  const kinds = [
+    ...["group", "write", "store", "truncate", "recovery", "read"],
+    ...["commit-requested", "commit-acked", "commit-unknown"],
+    ...["crash", "restart", "freeze", "thaw", "disk-loss", "x-phase"],
+  ];
+  const settings = {
+    ...FLAGS,
+    "recorder.lsn": "term/index of a Raft entry, in hexadecimal",
+    "recorder.store": "the entry was read from the member's WAL file; fsync is not seen",
+    "recorder.order": "all WAL files are read just before each line of a client or a fault",
+    "recorder.seed": `${seed}`,
+  };
+  return [
+    { kind: "trace", version: VERSION, clock: "order", system: `etcd ${version}`, terms: true },
+    { kind: "declares", kinds },
+    ...Object.entries(settings).map(([name, value]) => ({ kind: "setting" as const, name, value })),
+  ];
+}
+
+// The phases of a recording.
+
+interface Run extends ClientsContext {
+  readonly clients: Clients;
+  readonly writes: number;
+}
+
+type Phases = Readonly<Record<string, (run: Run) => Promise<void>>>;
+
+/** What etcd promises to survive. Each phase begins and ends with a cluster that is whole. */
+const FAULTS: Phases = {
+  "all-well": async (run) => void await writeToAll(run),
+  "follower-killed": async (run) => killAndRestart(run, (await writeToAll(run)).followers[0]!),
+  "leader-killed": async (run) => killAndRestart(run, (await writeToAll(run)).leader),
+  async "leader-frozen"(run) {
+    const { cluster, clients, writes } = run;
+    const { leader } = await writeToAll(run);
+    await cluster.freeze(leader);
+    await clients.write(writes);
+    cluster.thaw(leader);
+  },
+  // The leader logs writes that no majority can get: an early answer would show here, however fast
+  // the members are. Then the majority goes on without it, and it has to drop them.
+  async "majority-killed"(run) {
+    const { cluster, clients, writes, timeouts } = run;
+    const { followers } = await writeToAll(run);
+    const majority = followers.slice(0, followers.length / 2 + 1);
+    await Promise.all(majority.map((member) => cluster.kill(member)));
+    clients.allow(writes);
+    await timeouts.pass(TIMEOUT_SECONDS);
+    const minority = cluster.running;
+    for (const member of minority) await cluster.freeze(member);
+    for (const member of majority) cluster.restart(member);
+    await cluster.leader();
+    await clients.write(writes);
+    for (const member of minority) cluster.thaw(member);
+  },
+  async "member-wiped"(run) {
+    const { cluster, clients, writes, choose } = run;
+    await writeToAll(run);
+    await cluster.wipe(cluster.running[choose(cluster.running.length)]!);
+    await clients.write(writes);
+    await cluster.add();
+    await writeToAll(run);
+  },
+};
+
+/** What it does not promise to survive. */
+const MISTAKE: Phases = {
+  async "new-cluster-forced"(run) {
+    const { cluster, clients, writes } = run;
+    const lagging = (await writeToAll(run)).followers[0]!;
+    await cluster.kill(lagging);
+    await clients.write(writes);
+    await Promise.all(cluster.running.map((member) => cluster.kill(member)));
+    cluster.forceNewCluster(lagging);
+    await writeToAll(run);
+  },
+};
+
+async function killAndRestart({ cluster, clients, writes }: Run, member: string): Promise<void> {
+  await cluster.kill(member);
+  await clients.write(writes);
+  cluster.restart(member);
+}
+
+/** Writes once all members have caught up. Gives their roles, the followers from any one on. */
+async function writeToAll(run: Run): Promise<{ leader: string; followers: string[] }> {
+  const { cluster, clients, writes, choose } = run;
+  await awaitCaughtUp(run);
+  const leader = await cluster.leader();
+  await clients.write(writes);
+  const followers = cluster.running.filter((member) => member !== leader);
+  return { leader, followers: [...followers.splice(choose(followers.length)), ...followers] };
+}
+
+async function awaitCaughtUp({ cluster, observer, timeouts }: Run): Promise<void> {
+  for (const member of cluster.running) {
+    await timeouts.until(`${member} to catch up`, () => observer.hasCaughtUp(member));
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * Reads the write-ahead log (WAL) of an etcd member while it grows.
+ *
+ * The file is a row of frames and then zeros. A frame is its length in eight bytes, a Protocol Buffers
+ * message (type, checksum, data), and padding to a multiple of eight.
+ *
+ * @module
+ */
+
+/** An entry of the Raft log. It replaces all entries from its index on. */
+export interface Entry {
+  readonly type: "entry";
+  readonly term: number;
+  readonly index: number;
+  /** The key that it puts; none where etcd wrote it for itself. */
+  readonly key: string | undefined;
+}
+
+/** What a WAL tells: the ID of its member, whom that voted for, and its entries. */
+export type WalRecord =
+  | { readonly type: "member"; readonly id: bigint }
+  | { readonly type: "vote"; readonly term: number; readonly candidate: bigint }
+  | Entry;
+
+const LENGTH_BYTES = 8;
+const READ_BYTES = 16_384;
+
+/** Follows one WAL file whose frames are shorter than 16 KiB. */
+export class WalReader {
+  readonly #path: string;
+  #offset = 0;
+  #checksum = 0;
+
+  /** The file need not exist yet. */
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** The next records that are written whole; none at the present end of the log. */
+  read(): WalRecord[] {
+    const records: WalRecord[] = [];
+    let bytes = readAt(this.#path, this.#offset);
+    while (bytes.length > LENGTH_BYTES) {
+      const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true);
+      const { numbers: [, type, checksum], parts: [, , , data = new Uint8Array()] } = decode(
+        bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length),
+      );
+      // The file has its full size from the start: only the checksum tells a frame that is half there.
+      if (checksum !== BigInt(crc32c(this.#checksum, data))) break;
+      const size = LENGTH_BYTES + Math.ceil(length / 8) * 8;
+      this.#checksum = Number(checksum);
+      this.#offset += size;
+      bytes = bytes.subarray(size);
+      records.push(...recordsOf(type, decode(data)));
+    }
+    return records;
+  }
+}
+
+function readAt(path: string, offset: number): Uint8Array {
+  try {
+    using file = Deno.openSync(path);
+    const bytes = new Uint8Array(READ_BYTES);
+    file.seekSync(offset, Deno.SeekMode.Start);
+    return bytes.subarray(0, file.readSync(bytes) ?? 0);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return new Uint8Array();
+    throw error;
+  }
+}
+
+const [METADATA, ENTRY, HARD_STATE] = [1n, 2n, 3n];
+
+function recordsOf(type: bigint | undefined, { numbers, parts }: Message): WalRecord[] {
+  switch (type) {
+    case METADATA:
+      return [{ type: "member", id: numbers[1]! }];
+    case HARD_STATE: {
+      const [, term, candidate] = numbers;
+      return candidate ? [{ type: "vote", term: Number(term), candidate }] : [];
+    }
+    case ENTRY: {
+      const [, changesMembers, term, index] = numbers;
+      const key = changesMembers ? undefined : keyOf(decode(parts[4]));
+      return [{ type: "entry", term: Number(term), index: Number(index), key }];
+    }
+    default:
+      return [];
+  }
+}
+
+/** Only requests of API version 3 have a header. In those of version 2, field 4 is no put. */
+function keyOf({ parts: { 4: put, 100: header } }: Message): string | undefined {
+  return header && put && new TextDecoder().decode(decode(put).parts[1]);
+}
+
+/** The fields of a Protocol Buffers message, by their numbers. */
+interface Message {
+  readonly numbers: bigint[];
+  readonly parts: Uint8Array[];
+}
+
+/** A WAL has only two types of fields: integers, and bytes behind their length. */
+function decode(bytes: Uint8Array = new Uint8Array()): Message {
+  const message: Message = { numbers: [], parts: [] };
+  let at = 0;
+  const varint = (): bigint => {
+    const byte = BigInt(bytes[at++] ?? 0);
+    return byte < 128n ? byte : byte - 128n | varint() << 7n;
+  };
+  while (at < bytes.length) {
+    const [tag, value] = [Number(varint()), varint()];
+    if (tag % 8 === 0) message.numbers[tag >> 3] = value;
+    else message.parts[tag >> 3] = bytes.subarray(at, at += Number(value));
+  }
+  return message;
+}
+
+/** The checksum of a frame goes on from that of the frame before it. */
+function crc32c(before: number, bytes: Uint8Array): number {
+  let crc = ~before;
+  for (const byte of bytes) {
+    crc ^= byte;
+    for (let bit = 0; bit < 8; bit++) crc = crc >>> 1 ^ (crc & 1 ? 0x82f63b78 : 0);
+  }
+  return ~crc >>> 0;
+}
