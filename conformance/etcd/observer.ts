@@ -11,6 +11,8 @@ import type { Entry, WalReader } from "./wal.ts";
 /** The name of the one protection group: the cluster. */
 export const GROUP = "etcd";
 
+const INDEX_OF_NO_ENTRY = 0xffffffff;
+
 /** What was read of one member. */
 interface MemberLog {
   readonly name: string;
@@ -50,8 +52,9 @@ export class Observer {
   /** A client was told that its key is written. */
   noteAck(txn: string, by: string): void {
     this.#readWals();
-    const scn = this.#puts.get(txn);
-    this.events.push({ kind: "commit-acked", txn, ...scn !== undefined && { scn }, by });
+    // Without an SCN it would pass for a transaction that changed nothing.
+    const scn = this.#puts.get(txn) ?? lsnOf({ term: this.#term, index: INDEX_OF_NO_ENTRY });
+    this.events.push({ kind: "commit-acked", txn, scn, by });
   }
 
   /** A client looked for a key that was acknowledged before. */

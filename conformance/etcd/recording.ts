@@ -73,7 +73,7 @@ function traceHeader(version: string, seed: number): TraceEvent[] {
   ];
   const settings = {
     ...FLAGS,
-    "recorder.lsn": "term/index of a Raft entry, in hexadecimal",
+    "recorder.lsn": "term/index of a Raft entry, in hexadecimal; index FFFFFFFF: in no WAL",
     "recorder.store": "the entry was read from the member's WAL file; fsync is not seen",
     "recorder.order": "all WAL files are read just before each line of a client or a fault",
     "recorder.seed": `${seed}`,
@@ -94,7 +94,7 @@ interface Run extends ClientsContext {
 
 type Phases = Readonly<Record<string, (run: Run) => Promise<void>>>;
 
-/** What etcd promises to survive. Each phase begins and ends with a cluster that is whole. */
+/** What etcd promises to survive. All members run between two phases. */
 const FAULTS: Phases = {
   "all-well": async (run) => void await writeToAll(run),
   "follower-killed": async (run) => killAndRestart(run, (await writeToAll(run)).followers[0]!),
