@@ -4,7 +4,7 @@
  * A block is fenced with `console`. A line that starts with `$ ` is a command, the lines below it
  * are what it prints. `...` stands for the rest of a line or for a part of it, and alone on a line
  * for any number of lines. A command ends with status 0, unless `$ echo $?` follows and shows
- * another. `slow` after `console` leaves the block to `exhaustive/`.
+ * another. `slow` after `console` leaves the block to `exhaustive/`, `live` to `live_servers.ts`.
  *
  * @module
  */
@@ -32,6 +32,8 @@ export interface ConsoleBlock {
   readonly at: number;
   /** True where it is left to `exhaustive/`. */
   readonly slow: boolean;
+  /** True where it needs a real server, and is left to `live_servers.ts`. */
+  readonly live: boolean;
   readonly commands: readonly Command[];
 }
 
@@ -66,9 +68,10 @@ export function codeBlocks(markdown: string): CodeBlock[] {
 export function consoleBlocks(markdown: string): ConsoleBlock[] {
   const blocks = codeBlocks(markdown).filter(({ words }) => words[0] === "console");
   return blocks.map(({ at, words: [, ...words], lines }) => {
-    const unknown = words.find((word) => word !== "slow");
+    const unknown = words.find((word) => word !== "slow" && word !== "live");
     if (unknown !== undefined) throw new Error(`line ${at}: unknown word ${unknown}`);
-    return { at, slow: words.includes("slow"), commands: commandsOf(lines, at) };
+    const [slow, live] = [words.includes("slow"), words.includes("live")];
+    return { at, slow, live, commands: commandsOf(lines, at) };
   });
 }
 

@@ -1,9 +1,17 @@
 /**
  * The how-tos for real servers, from nothing to a verdict: the shell blocks of a page are run in an
  * empty folder, then its console blocks, with the logs of that run in place of those that are shipped.
+ * Blocks marked `live` run a recorder, into an empty folder in place of `recordings/`.
  */
 import { assertEquals } from "@std/assert";
-import { assertRunsAsShown, codeBlocks, consoleBlocks, pages } from "./console_blocks.ts";
+import { inTempFolder } from "../conformance/testing/commands.ts";
+import {
+  assertRunsAsShown,
+  codeBlocks,
+  type ConsoleBlock,
+  consoleBlocks,
+  pages,
+} from "./console_blocks.ts";
 import { ROOT } from "./text_rules.ts";
 
 /** Each page, and where its mapping and the logs of such a run lie. */
@@ -16,21 +24,31 @@ for (const [page, examples] of Object.entries(PAGES)) {
   Deno.test(`${page} does what it says`, () => follow(page, examples));
 }
 
+for (const { path, text } of pages) {
+  const blocks = consoleBlocks(text).filter(({ live }) => live);
+  if (blocks.length === 0) continue;
+  Deno.test(`${path} records what it says`, async () => {
+    await inTempFolder((folder) => runConsole(blocks, "recordings/", folder));
+  });
+}
+
 async function follow(page: string, examples: string): Promise<void> {
   const { text } = pages.find(({ path }) => path === page)!;
-  const folder = await Deno.makeTempDir();
-  try {
+  await inTempFolder(async (folder) => {
     await runShell(codeBlocks(text).filter(({ words }) => words[0] === "sh"), folder);
     await Deno.copyFile(new URL(`${examples}mapping.sql`, ROOT), `${folder}/mapping.sql`);
-    for (const block of consoleBlocks(text)) {
-      const commands = block.commands.map((command) => ({
-        ...command,
-        line: command.line.replaceAll(examples, `${folder}/`),
-      }));
-      await assertRunsAsShown({ ...block, commands });
-    }
-  } finally {
-    await Deno.remove(folder, { recursive: true });
+    await runConsole(consoleBlocks(text), examples, folder);
+  });
+}
+
+/** Runs the blocks with another folder in place of the one that they show. */
+async function runConsole(blocks: ConsoleBlock[], shown: string, folder: string): Promise<void> {
+  for (const block of blocks) {
+    const commands = block.commands.map((command) => ({
+      ...command,
+      line: command.line.replaceAll(shown, `${folder}/`),
+    }));
+    await assertRunsAsShown({ ...block, commands });
   }
 }
 

@@ -11,7 +11,7 @@ import {
 
 /** Every command in a README or in `docs/` prints what stands below it. */
 for (const { path, text } of pages) {
-  const blocks = consoleBlocks(text).filter(({ slow }) => !slow);
+  const blocks = consoleBlocks(text).filter(({ slow, live }) => !slow && !live);
   if (blocks.length === 0) continue;
   Deno.test(`${path} shows what its commands print`, async (t) => {
     for (const block of blocks) {
@@ -42,6 +42,7 @@ describe("a console block", () => {
     assertEquals(consoleBlocks(text), [{
       at: 3,
       slow: false,
+      live: false,
       commands: [
         { line: "deno task check x", prints: ["holds", "", "1 invariant"], status: 0 },
         { line: "deno task check y", prints: ["violated"], status: 1 },

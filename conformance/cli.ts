@@ -72,7 +72,8 @@ export const commands: readonly Command[] = [
   },
   {
     name: "record:etcd",
-    says: "Records a trace from a live, private etcd cluster, while members are killed, frozen " +
+    summary:
+      "Records a trace from a live, private etcd cluster, while members are killed, frozen " +
       "and wiped.",
     usage: "[options]",
     example: "deno task record:etcd --members 5 --out recordings/etcd.trace",

@@ -13,28 +13,28 @@ export const options = {
   out: {
     type: "string",
     value: "FILE",
-    says: "Where the trace goes; compressed if it ends in .gz",
+    summary: "Where the trace goes; compressed if it ends in .gz",
   },
-  members: { type: "string", value: "3|5", says: "The size of the cluster; default 3" },
+  members: { type: "string", value: "3|5", summary: "The size of the cluster; default 3" },
   writes: {
     type: "number",
     value: "N",
     // After 100,000 entries etcd would send a new member a snapshot, which no WAL shows.
     ...{ from: 5, to: 5000 },
-    says: "Writes to wait for before and after each fault; default 50",
+    summary: "Writes to wait for before and after each fault; default 50",
   },
   "force-new-cluster": {
     type: "boolean",
-    says: "In place of the faults, makes a member that lags a cluster of its own",
+    summary: "In place of the faults, makes a member that lags a cluster of its own",
   },
   seed: {
     type: "number",
     value: "N",
     ...{ from: 0, to: 1_000_000_000 },
-    says: "What the choices of members follow from; default 1",
+    summary: "What the choices of members follow from; default 1",
   },
-  etcd: { type: "string", value: "PROGRAM", says: "The etcd to run; default: the one on PATH" },
-  json: { type: "boolean", says: "Prints the summary as one JSON object" },
+  etcd: { type: "string", value: "PROGRAM", summary: "The etcd to run; default: the one on PATH" },
+  json: { type: "boolean", summary: "Prints the summary as one JSON object" },
 } as const satisfies Options;
 
 /**

@@ -22,7 +22,8 @@ const RETRY_MS = 100;
 
 /** The version of a program, such as `3.4.23`. Throws a {@link UsageError} if it is no etcd. */
 export async function versionOf(program: string): Promise<string> {
-  const ask = async () => (await new Deno.Command(program, { args: ["--version"] }).output()).stdout;
+  const ask = async () =>
+    (await new Deno.Command(program, { args: ["--version"] }).output()).stdout;
   const text = new TextDecoder().decode(await ask().catch(() => undefined));
   const version = /^etcd Version: (\S+)/.exec(text)?.[1];
   if (version !== undefined) return version;

@@ -47,6 +47,7 @@ export class WalReader {
       );
       // The file has its full size from the start: only the checksum tells a frame that is half there.
       if (checksum !== BigInt(crc32c(this.#checksum, data))) break;
+      if (data.length === 0 && type !== CHECKSUM) break;
       const size = LENGTH_BYTES + Math.ceil(length / 8) * 8;
       this.#checksum = Number(checksum);
       this.#offset += size;
@@ -69,7 +70,7 @@ function readAt(path: string, offset: number): Uint8Array {
   }
 }
 
-const [METADATA, ENTRY, HARD_STATE] = [1n, 2n, 3n];
+const [METADATA, ENTRY, HARD_STATE, CHECKSUM] = [1n, 2n, 3n, 4n];
 
 function recordsOf(type: bigint | undefined, { numbers, parts }: Message): WalRecord[] {
   switch (type) {

@@ -1,0 +1,54 @@
+import { assertEquals } from "@std/assert";
+import { parse } from "../../traces/mod.ts";
+import { traceText } from "../recording/phases.ts";
+import { firstViolation } from "../testing/etcd_recordings.ts";
+import { Observer } from "./observer.ts";
+import type { WalRecord } from "./wal.ts";
+
+const HEADER = parse(`trace version=1 clock=order terms
+group pg=etcd members=m1,m2,m3 write=2/all read=2/all
+`);
+
+const entry = (term: number, index: number, key?: string) =>
+  ({ type: "entry", term, index, key }) as const;
+const vote = (term: number, candidate: bigint) => ({ type: "vote", term, candidate }) as const;
+
+/** Members that have elected m1, and whose WALs go on like this, one record for each read. */
+function observe(...wals: WalRecord[][]): Observer {
+  const observer = new Observer();
+  for (const [i, more] of wals.entries()) {
+    const id = BigInt(i + 1);
+    const wal: WalRecord[] = [{ type: "member", id }, vote(2, 1n), entry(2, 1), ...more];
+    observer.watch(`m${id}`, { read: () => wal.splice(0, 1) });
+  }
+  return observer;
+}
+
+for (const holders of [0, 1, 2]) {
+  Deno.test(`an acknowledgement is judged by the WALs: ${holders} of 3 have the key`, async () => {
+    const observer = observe(...[0, 1, 2].map((i) => i < holders ? [entry(2, 2, "k")] : []));
+    observer.noteAck("k", "c1");
+    const violation = await firstViolation([...HEADER, ...observer.events], "C1");
+    assertEquals(violation?.kind, holders < 2 ? "commit-acked" : undefined);
+  });
+}
+
+Deno.test("what is read at once is told in an order in which it can have happened", () => {
+  const observer = observe(
+    [vote(3, 1n), entry(3, 2)],
+    [entry(2, 2, "k"), vote(3, 3n), entry(3, 2)],
+    [vote(3, 3n), entry(3, 2)],
+  );
+  observer.note({ kind: "crash", node: "m1" });
+  assertEquals(traceText(observer.events).trim().split("\n").slice(5), [
+    "write lsn=2/2 pg=etcd prev=2/1 page=k txn=k cpl commit",
+    "store seg=m2 lsn=2/2",
+    "recovery vepoch=3 responders=m2,m3 vcl=2/1 vdl=2/1 from=2/1 to=3/0 by=m3",
+    "write lsn=3/2 pg=etcd prev=2/1 cpl",
+    "store seg=m1 lsn=3/2",
+    "truncate seg=m2 vepoch=3 from=2/1 to=2/2",
+    "store seg=m2 lsn=3/2",
+    "store seg=m3 lsn=3/2",
+    "crash node=m1",
+  ]);
+});
