@@ -8,11 +8,13 @@ import {
   type Command,
   commandHelp,
   EXIT,
+  isSystemError,
   overviewHelp,
+  reasonOf,
   suggestion,
   UsageError,
 } from "./command.ts";
-import { type Io, OutputError, printableLines, realIo, styleFor } from "./terminal.ts";
+import { type Io, OutputError, printable, printableLines, realIo, styleFor } from "./terminal.ts";
 
 /** Every command, in the order of the help. */
 export const commands: readonly Command[] = [
@@ -96,7 +98,11 @@ export async function run(args: readonly string[], io: Io): Promise<number> {
   } catch (error) {
     if (error instanceof UsageError) return reportUsageError(error, args[0], io);
     if (error instanceof OutputError) {
-      io.err(`error: cannot write to standard output: ${error.message}\n`);
+      io.err(`error: cannot write to standard output: ${reasonOf(error)}\n`);
+      return EXIT.unreadable;
+    }
+    if (isSystemError(error)) {
+      io.err(`error: ${printable(error.message)}\n`);
       return EXIT.unreadable;
     }
     // By its name: to load the checker would take longer than most commands.
@@ -139,7 +145,7 @@ function reportModelError({ message }: Error, io: Io): number {
 function reportBug(error: unknown, debug: boolean, io: Io): number {
   const what = error instanceof Error ? `${error.name}: ${error.message}` : `${error}`;
   io.err(
-    `error: this is a bug in redoubt: ${what.split("\n")[0]}\n` +
+    `error: this is a bug in redoubt: ${printable(what.split("\n")[0]!)}\n` +
       "  Please report it with this line, the command and the file.\n" +
       (debug ? "" : "  --debug shows where it happened.\n"),
   );

@@ -147,7 +147,10 @@ describe("the command line as a process", () => {
   it("says which permission is missing, without a stack trace", async () => {
     const { code, stderr } = await check([], broken).output();
     assertEquals(code, 3);
-    assertStringIncludes(text(stderr), `error: may not read ${broken}: run with --allow-read`);
+    assertStringIncludes(
+      text(stderr),
+      `error: cannot read ${broken}: Deno allows it only with --allow-read`,
+    );
   });
 
   it("loads no machine to judge a trace", async () => {

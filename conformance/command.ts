@@ -94,7 +94,10 @@ export type ExitCode = typeof EXIT[keyof typeof EXIT];
 const EXIT_CODE_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   [EXIT.holds, "every invariant that could be judged holds"],
   [EXIT.violated, "an invariant is violated"],
-  [EXIT.unjudged, "with --strict: one could not be judged; verify: the search did not end"],
+  [
+    EXIT.unjudged,
+    "with --strict: one could not be judged; a search did not end, or missed a mutant or a witness",
+  ],
   [
     EXIT.unreadable,
     "the input cannot be read or judged, the output cannot be written, a model cannot be " +
@@ -150,6 +153,20 @@ export interface ParsedArguments<O extends Options> {
 export class UsageError extends Error {
   /** Its class. */
   override readonly name = "UsageError";
+}
+
+/** Did the operating system refuse something, or Deno for want of a permission? */
+export function isSystemError(error: unknown): error is Error {
+  return error instanceof Error &&
+    (/\(os error \d+\)/.test(error.message) ||
+      Object.values(Deno.errors).some((kind) => error instanceof kind));
+}
+
+/** Why a file cannot be used, without its name and the number of the error. */
+export function reasonOf(error: unknown): string {
+  const message = error instanceof Error ? error.message : `${error}`;
+  if (!(error instanceof Deno.errors.NotCapable)) return message.split(/:| \(/)[0]!.toLowerCase();
+  return `Deno allows it only with ${/--allow-\w+(?= flag$)/.exec(message) ?? "--allow-all"}`;
 }
 
 /**

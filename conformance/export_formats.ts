@@ -18,7 +18,7 @@ import {
 import type { ObservableSystem } from "../spec/mod.ts";
 import { traceOfPath } from "../spec/verification.ts";
 import { print, printJson, printRule, type TraceEvent } from "../traces/mod.ts";
-import { writeOutput } from "./output.ts";
+import { tryOutput, writeOutput } from "./output.ts";
 import type { Io } from "./terminal.ts";
 
 /** A path, and what it shows. */
@@ -40,15 +40,22 @@ export function isDiagram(file: string): boolean {
   return /\.(mmd|mermaid)$/.test(file);
 }
 
+const kindOf = (file: string) => isDiagram(file) ? "diagram" : "trace";
+
+/** Throws a `UsageError` unless a path can be written to each of these files. */
+export async function tryExports(files: readonly string[] = []): Promise<void> {
+  for (const file of files) await tryOutput(file, kindOf(file));
+}
+
 /** Writes a path in the form that the name of the file asks for: a trace, unless it ends otherwise. */
 export async function exportPath(file: string, shown: ExportedPath, io: Io): Promise<void> {
-  await writeOutput(file, isDiagram(file) ? "diagram" : "trace", exportText(file, shown), io);
+  await writeOutput(file, kindOf(file), exportText(file, shown), io);
 }
 
 /** A path in the form that the name of a file asks for. */
 export function exportText(file: string, shown: ExportedPath): string {
   if (isDiagram(file)) return toMermaid(pathDiagram(shown));
-  const form = file.endsWith(".jsonl") ? printJson : print;
+  const form = /\.jsonl(\.gz)?$/.test(file) ? printJson : print;
   return traceOfPath(shown.system, shown.path, shown.inTerminalState).map((event) =>
     `${form(event)}\n`
   )

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { UsageError } from "./command.ts";
+import { reasonOf, UsageError } from "./command.ts";
 import { isStandardOutput } from "./output.ts";
 import { type Io, printable } from "./terminal.ts";
 
@@ -23,6 +23,9 @@ export const STDIN = "standard input";
 /** What the logs of several nodes are called that are judged as one trace. */
 export const MERGED = "merged logs";
 
+/** How a command line names standard input. */
+export const STDIN_NAMES: readonly string[] = ["-", "/dev/stdin", "/dev/fd/0"];
+
 const TRACE_FILE_NAME = /\.(trace|jsonl)(\.gz)?$/;
 
 /**
@@ -39,7 +42,7 @@ export async function findTraces(paths: readonly string[], io: Io): Promise<Inpu
 
 async function tracesAt(path: string, io: Io): Promise<InputTrace[]> {
   if (path === "") throw new UsageError("the name of a trace is empty");
-  if (path === "-") return [{ name: STDIN, open: () => Promise.resolve(io.stdin()) }];
+  if (STDIN_NAMES.includes(path)) return [{ name: STDIN, open: () => Promise.resolve(io.stdin()) }];
   const { isDirectory } = await readable(path, Deno.stat(path));
   const names = isDirectory
     ? await readable(path, traceFilesIn(path.replace(/(?<=.)\/+$/, "")))
@@ -69,17 +72,13 @@ export async function readable<T>(path: string, reading: Promise<T>): Promise<T>
   try {
     return await reading;
   } catch (error) {
+    const name = printable(path);
+    if (path === "") throw new UsageError("the name of a file is empty");
     if (error instanceof Deno.errors.FilesystemLoop) {
-      throw new UsageError(`${path} leads to no file: its links go round in a circle`);
+      throw new UsageError(`${name} leads to no file: its links go round in a circle`);
     }
-    if (error instanceof Deno.errors.NotFound) throw new UsageError(`there is no file ${path}`);
-    if (error instanceof Deno.errors.PermissionDenied) {
-      throw new UsageError(`may not read ${path}: its permissions forbid it`);
-    }
-    if (error instanceof Deno.errors.NotCapable) {
-      throw new UsageError(`may not read ${path}: run with --allow-read`);
-    }
-    throw error;
+    if (error instanceof Deno.errors.NotFound) throw new UsageError(`there is no file ${name}`);
+    throw new UsageError(`cannot read ${name}: ${reasonOf(error)}`);
   }
 }
 

@@ -22,7 +22,7 @@ import {
   TraceError,
   type TraceEvent,
 } from "../traces/mod.ts";
-import { suggestion, UsageError } from "./command.ts";
+import { isSystemError, suggestion, UsageError } from "./command.ts";
 import {
   type FileReport,
   type InvariantReport,
@@ -243,7 +243,7 @@ function unreadableReport(file: string, error: unknown): FileReport {
     const { message, line, column } = error;
     return { ...report, error: { message, line, column } };
   }
-  if (error instanceof Error && Object.values(Deno.errors).some((kind) => error instanceof kind)) {
+  if (isSystemError(error)) {
     return { ...report, error: { message: `cannot read ${file}: ${error.message}` } };
   }
   throw error;

@@ -1,159 +1,140 @@
 /**
- * The files that a command writes. Each appears whole, once the command is done, and takes the place
- * of no file of another kind.
+ * The files that a command writes. Each is written beside the old one and moved into its place once it
+ * is whole, and takes the place of no file of another kind.
  *
  * @module
  */
-import { UsageError } from "./command.ts";
-import type { Io } from "./terminal.ts";
+import { reasonOf, UsageError } from "./command.ts";
+import { type Io, printable } from "./terminal.ts";
 
-/** How each kind of file begins that a command writes. */
+/** How each kind of file begins, as only a command of ours writes it. */
 const BEGINNINGS = {
-  trace: /^(\s*#[^\n]*\n|\s+)*(trace |\{"kind":"trace")/,
-  diagram: /^---\ntitle: |^sequenceDiagram/,
-  "state chart": /^(---\ntitle: |<svg|\{\s*"name":)/,
-  "JUnit report": /^<\?xml[^>]*>\s*<testsuites/,
-  ledger: /^(\[\s*(\{\s*"scope":|\])|\{\s*("[\w-]+": \d|\}))/,
+  trace: /^(\s|#[^\n]*\n)*(trace version=|\{"kind":"trace","version":)/,
+  diagram: /^---\ntitle: "scope .*\n---\nsequenceDiagram\n/,
+  "state chart":
+    /^(---\ntitle: .*\n---\nstateDiagram-v2\n|<svg [^>]*: state chart"|\{\s*"name": .*\s*"root": \{\s*"id":)/,
+  "JUnit report": /^<\?xml[^>]*>\s*<testsuites name="redoubt"/,
+  "ledger of scopes": /^\[\s*\{\s*"scope": .*\s*"bounds":/,
+  "ledger of mutants": /^\{\n( {2}"[\w-]+": \d+,\n)* {2}"ack-at-three": \d/,
 } as const;
 
 /** What a command can write. */
 export type OutputKind = keyof typeof BEGINNINGS;
 
-/** A file that is written at the end of a command. */
-export interface OutputFile extends AsyncDisposable {
-  /** Writes all of it, and gives it its name. Throws a {@link UsageError} if there is no room. */
-  readonly write: (text: string | Iterable<string>) => Promise<void>;
-}
-
 /** Do these words name standard output? */
 export function isStandardOutput(path: string | undefined): boolean {
-  return path === "-" || path === "/dev/stdout";
+  return path === "-" || path === "/dev/stdout" || path === "/dev/fd/1";
 }
 
 /**
- * Makes sure that a file can be written; compressed if its name ends in `.gz`. What was there stays
- * until the new file is whole.
- *
- * @throws {UsageError} if it cannot be written, or is there and of another kind.
+ * Where a command reports that writes these files: on standard error if one of them is standard
+ * output, so that a program can read that.
  */
-export async function openOutput(path: string, kind: OutputKind, io: Io): Promise<OutputFile> {
-  if (isStandardOutput(path)) return standardOutput(io);
-  return await writable(path, async () => {
-    const old = await fileInfo(path);
-    if (old !== undefined && !old.isFile) return deviceOutput(path, old);
-    if (old !== undefined) await requireKind(path, kind);
-    const folder = path.slice(0, path.lastIndexOf("/") + 1);
-    if (folder !== "") await Deno.mkdir(folder, { recursive: true });
-    // A link stays a link.
-    const target = old === undefined ? path : await Deno.realPath(path);
-    const part = `${target}.${crypto.randomUUID().slice(0, 8)}.part`;
-    const mode = old?.mode ?? undefined;
-    const file = await Deno.open(part, {
-      write: true,
-      createNew: true,
-      ...mode !== undefined && { mode: mode & 0o777 },
-    });
-    return fileOutput({ file, part, target, path });
+export function reportingBeside(files: readonly (string | undefined)[], io: Io): Io {
+  return files.some(isStandardOutput) ? { file: io.out, ...io, out: io.err, color: false } : io;
+}
+
+/** Throws, before the work begins, the {@link UsageError} that {@link writeOutput} would end it with. */
+export async function tryOutput(path: string, kind: OutputKind): Promise<void> {
+  if (isStandardOutput(path)) return;
+  await writable(path, async () => {
+    await using _ = await replacementOf(path, kind);
   });
 }
 
-/** Writes a short text; the same as {@link openOutput}, and at once. */
+/**
+ * Writes a file, compressed if its name ends in `.gz`.
+ *
+ * @throws {UsageError} if it cannot be written, or is there and of another kind.
+ */
 export async function writeOutput(
   path: string,
   kind: OutputKind,
-  text: string,
+  text: string | Iterable<string>,
   io: Io,
 ): Promise<void> {
-  await using file = await openOutput(path, kind, io);
-  await file.write(text);
+  const pieces = typeof text === "string" ? [text] : text;
+  if (isStandardOutput(path)) {
+    for (const piece of pieces) (io.file ?? io.out)(piece);
+    return;
+  }
+  await writable(path, async () => {
+    await using replacement = await replacementOf(path, kind);
+    const bytes = ReadableStream.from(pieces).pipeThrough(new TextEncoderStream());
+    const stored = path.endsWith(".gz") ? bytes.pipeThrough(new CompressionStream("gzip")) : bytes;
+    await Deno.writeFile(replacement?.path ?? path, stored);
+    await replacement?.moveIntoPlace();
+  });
 }
 
-function standardOutput(io: Io): OutputFile {
-  return {
-    write(text) {
-      for (const chunk of typeof text === "string" ? [text] : text) io.out(chunk);
-      return Promise.resolve();
-    },
-    [Symbol.asyncDispose]: () => Promise.resolve(),
-  };
+/** A new file that is removed again unless it was moved. */
+interface Replacement extends AsyncDisposable {
+  readonly path: string;
+  readonly moveIntoPlace: () => Promise<void>;
 }
 
-/** A terminal, a pipe or a device has no place for a second file. */
-function deviceOutput(path: string, { isDirectory }: Deno.FileInfo): OutputFile {
-  if (isDirectory) throw new UsageError(`cannot write ${path}: it is a folder`);
+/** An empty file beside the old one; none for a pipe or a device, which is written to as it is. */
+async function replacementOf(name: string, kind: OutputKind): Promise<Replacement | undefined> {
+  const old = await Deno.stat(name).catch((error) => {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  });
+  if (old?.isDirectory || name.endsWith("/")) throw new Error("it is a folder");
+  if (old && !old.isFile) return undefined;
+  const mode = (old?.mode ?? 0o666) & 0o777;
+  if ((mode & 0o222) === 0) throw new Error("it is read-only");
+  if (old && old.size > 0 && !BEGINNINGS[kind].test(await beginningOf(name))) {
+    throw new UsageError(
+      `${printable(name)} is there, and is no ${kind}: it stays as it is; ` +
+        "name another file, or move it away",
+    );
+  }
+  const target = await behindLinks(name);
+  await Deno.mkdir(folderOf(target), { recursive: true });
+  const path = `${folderOf(target)}${crypto.randomUUID()}.part`;
+  const file = await Deno.open(path, { write: true, createNew: true, mode });
   return {
-    write: (text) =>
-      writable(
-        path,
-        () => Deno.writeTextFile(path, typeof text === "string" ? text : [...text].join("")),
-      ),
-    [Symbol.asyncDispose]: () => Promise.resolve(),
-  };
-}
-
-function fileOutput(
-  { file, part, target, path }: {
-    readonly file: Deno.FsFile;
-    readonly part: string;
-    readonly target: string;
-    readonly path: string;
-  },
-): OutputFile {
-  let isOpen = true;
-  return {
-    async write(text) {
-      isOpen = false; // a stream closes its file, whatever happens
-      await writable(path, async () => {
-        const bytes = ReadableStream.from(typeof text === "string" ? [text] : text)
-          .pipeThrough(new TextEncoderStream());
-        const stored = path.endsWith(".gz")
-          ? bytes.pipeThrough(new CompressionStream("gzip"))
-          : bytes;
-        await stored.pipeTo(file.writable);
-        await Deno.rename(part, target);
-      });
+    path,
+    async moveIntoPlace() {
+      await file.sync(); // some file systems tell only now that they are full
+      await Deno.rename(path, target);
     },
     async [Symbol.asyncDispose]() {
-      if (isOpen) file.close();
-      await Deno.remove(part).catch(() => {}); // it has its name already
+      file.close();
+      await Deno.remove(path).catch(() => {}); // it was moved
     },
   };
 }
 
-async function fileInfo(path: string): Promise<Deno.FileInfo | undefined> {
+const folderOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1) || "./";
+
+/** Where a name leads, whether a file is there or not: a link stays a link. */
+async function behindLinks(path: string): Promise<string> {
+  const next = await Deno.readLink(path).catch(() => undefined);
+  if (next === undefined) return path;
+  return await behindLinks(next.startsWith("/") ? next : folderOf(path) + next);
+}
+
+/** The first kilobytes of a file, unpacked if its name ends in `.gz`. */
+export async function beginningOf(path: string): Promise<string> {
+  using file = await Deno.open(path);
+  const bytes = new Uint8Array(16_384);
+  const stored = bytes.subarray(0, await file.read(bytes) ?? 0);
+  if (!path.endsWith(".gz")) return new TextDecoder().decode(stored);
+  const { gunzipSync, constants } = await import("node:zlib");
   try {
-    return await Deno.stat(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
+    return new TextDecoder().decode(gunzipSync(stored, { finishFlush: constants.Z_SYNC_FLUSH }));
+  } catch {
+    throw new Error("its name ends in .gz, but it holds no gzip data");
   }
 }
 
-/** A file that is empty is nobody's; a compressed one is taken for what its name says. */
-async function requireKind(path: string, kind: OutputKind): Promise<void> {
-  using file = await Deno.open(path);
-  const bytes = new Uint8Array(4096);
-  const length = await file.read(bytes);
-  if (length === null || path.endsWith(".gz") && bytes[0] === 0x1f && bytes[1] === 0x8b) return;
-  const beginning = new TextDecoder().decode(bytes.subarray(0, length));
-  if (BEGINNINGS[kind].test(beginning)) return;
-  throw new UsageError(
-    `${path} is there, and is no ${kind}: it stays as it is; name another file, or move it away`,
-  );
-}
-
-/** What a writing gives. Throws a {@link UsageError} that says in plain words why it failed. */
-async function writable<T>(path: string, writing: () => Promise<T>): Promise<T> {
+/** Throws a {@link UsageError} that says in plain words why a writing failed. */
+async function writable(path: string, writing: () => Promise<void>): Promise<void> {
   if (path === "") throw new UsageError("the name of a file to write is empty");
   try {
-    return await writing();
+    await writing();
   } catch (error) {
     if (error instanceof UsageError) throw error;
-    const why = error instanceof Deno.errors.NotCapable
-      ? "run with --allow-read and --allow-write"
-      : error instanceof Error
-      ? error.message.split(/[:(]/)[0]!.trim().toLowerCase()
-      : `${error}`;
-    throw new UsageError(`cannot write ${path}: ${why}`);
+    throw new UsageError(`cannot write ${printable(path)}: ${reasonOf(error)}`);
   }
 }

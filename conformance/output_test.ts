@@ -1,8 +1,8 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "./command.ts";
-import { openOutput, type OutputKind, writeOutput } from "./output.ts";
+import { type OutputKind, tryOutput, writeOutput } from "./output.ts";
 import { capturedIo } from "./terminal.ts";
-import { inTempFolder } from "./testing/commands.ts";
+import { inTempFolder, runCli } from "./testing/commands.ts";
 
 const TRACE = "trace version=1 clock=order\nend\n";
 
@@ -36,11 +36,16 @@ Deno.test("a command that fails leaves the file that was there, and no other one
   inTempFolder(async (folder) => {
     const path = `${folder}/x.trace`;
     await write(path);
-    const failing = async () => {
-      await using _file = await openOutput(path, "trace", capturedIo().io);
-      throw new Error("no luck");
+    await tryOutput(path, "trace");
+    const failing = function* () {
+      yield "half";
+      throw new Error("no space");
     };
-    await assertRejects(failing, Error, "no luck");
+    await assertRejects(
+      () => writeOutput(path, "trace", failing(), capturedIo().io),
+      UsageError,
+      "no space",
+    );
     assertEquals(await Deno.readTextFile(path), TRACE);
     assertEquals(await namesIn(folder), ["x.trace"]);
   }));
@@ -48,7 +53,14 @@ Deno.test("a command that fails leaves the file that was there, and no other one
 Deno.test("a file of another kind is never written over", () =>
   inTempFolder(async (folder) => {
     const others: [OutputKind, string][] = [
-      ["ledger", '{ "name": "my-project", "version": "1.0.0" }'],
+      ["ledger of mutants", '{\n  "port": 80,\n  "workers": 2\n}'],
+      ["ledger of scopes", await Deno.readTextFile("spec/caught.json")],
+      ["state chart", '{ "name": "my-project" }'],
+      ["state chart", "<svg><circle/></svg>"],
+      ["diagram", "---\ntitle: My post\n---\n"],
+      ["JUnit report", '<?xml version="1.0"?>\n<testsuites name="mine">'],
+      ["trace", `${" ".repeat(100)}trace the bug`],
+      ["ledger of scopes", '{ "name": "my-project", "version": "1.0.0" }'],
       ["JUnit report", '<?xml version="1.0"?>\n<project/>'],
       ["state chart", "# Notes"],
       ["diagram", "# Notes"],
@@ -68,8 +80,8 @@ Deno.test("a file of another kind is never written over", () =>
 
 Deno.test("a link stays a link, and leads to the new file", () =>
   inTempFolder(async (folder) => {
-    await write(`${folder}/real.trace`, "# old\ntrace version=1 clock=order\n");
     await Deno.symlink("real.trace", `${folder}/link.trace`);
+    await write(`${folder}/link.trace`, "# old\ntrace version=1 clock=order\n");
     await write(`${folder}/link.trace`);
     assertEquals(await Deno.readTextFile(`${folder}/real.trace`), TRACE);
     assertEquals((await Deno.lstat(`${folder}/link.trace`)).isSymlink, true);
@@ -84,8 +96,65 @@ Deno.test("standard output is a file, too, and a device is written to as it is",
 Deno.test("a path that cannot be written is refused before the work begins", () =>
   inTempFolder(async (folder) => {
     await Deno.writeTextFile(`${folder}/file`, "");
-    const { io } = capturedIo();
-    for (const path of [`${folder}/file/x.trace`, folder, ""]) {
-      await assertRejects(() => openOutput(path, "trace", io), UsageError);
+    await Deno.writeTextFile(`${folder}/kept`, TRACE, { mode: 0o444 });
+    await write(`${folder}/backup.gz`, "mine");
+    for (
+      const path of [
+        `${folder}/kept`,
+        `${folder}/backup.gz`,
+        `${folder}/new/`,
+        `${folder}/file/x.trace`,
+        folder,
+        "",
+      ]
+    ) {
+      await assertRejects(() => tryOutput(path, "trace"), UsageError);
     }
+  }));
+
+const BROKEN = "docs/examples/first_broken.trace";
+const MUTANT = ["--mutant", "ack-at-three", "--only", "D1"];
+
+/** Command lines that lack the name of a file, and such a name. */
+const WRITERS: readonly (readonly [args: readonly string[], name: string])[] = [
+  [["check", BROKEN, "--junit"], "x.xml"],
+  [["verify", "--replay", "tiny/volume.creates", "--out"], "x.trace"],
+  [["simulate", ...MUTANT, "--out"], "x.trace"],
+  [["chart", "segment", "--out"], "x.mmd"],
+  [["chart", "segment", "--format", "json", "--out"], "x.json"],
+];
+
+Deno.test("every command tries its file first, replaces its own, and gives standard output nothing else", () =>
+  inTempFolder(async (folder) => {
+    for (const [args, name] of WRITERS) {
+      const refused = await runCli(...args, `deno.json/${name}`);
+      assertEquals([refused.code, refused.out], [3, ""]);
+      const { code, out } = await runCli(...args, "-");
+      const path = `${folder}/${name}`;
+      await Deno.writeTextFile(path, out);
+      assertEquals((await runCli(...args, path)).code, code);
+      assertEquals(await Deno.readTextFile(path), out);
+    }
+    for (
+      const [name, kind] of [["ledger", "ledger of scopes"], [
+        "caught",
+        "ledger of mutants",
+      ]] as const
+    ) {
+      await write(`${folder}/${name}`, await Deno.readTextFile(`spec/${name}.json`));
+      await tryOutput(`${folder}/${name}`, kind);
+    }
+    assertEquals((await runCli("verify", "tiny", "--out", "deno.json")).code, 3);
+    assertMatch((await runCli("verify", ...MUTANT, "--all", "--out", "-")).out, /^trace /);
+  }));
+
+Deno.test("no name of a file is taken for a bug, or drives the terminal", () =>
+  inTempFolder(async (folder) => {
+    await Deno.symlink(".", `${folder}/folder.trace`);
+    for (const name of ["deno.json/x", "x".repeat(300), folder]) {
+      assertEquals((await runCli("check", name, "--shrink")).code, 3, name);
+    }
+    await Deno.copyFile(BROKEN, `${folder}/\x1b[2J`);
+    const { out } = await runCli("check", `${folder}/\x1b[2J`);
+    assertEquals([out.includes("\x1b"), out.includes("/\\x1b\\x5b2J' --only")], [false, true]);
   }));

@@ -10,6 +10,8 @@ export interface Io {
   readonly out: (text: string) => void;
   /** Writes to standard error, as it stands. */
   readonly err: (text: string) => void;
+  /** Writes the file that is named `-`; `out` does if absent. */
+  readonly file?: (text: string) => void;
   /** Standard input. */
   readonly stdin: () => ReadableStream<Uint8Array>;
   /** May standard output be coloured? False for a file, a pipe and under `NO_COLOR`. */
@@ -70,7 +72,7 @@ function writeAll(to: { writeSync(bytes: Uint8Array): number }, text: string): v
     while (bytes.length > 0) bytes = bytes.subarray(to.writeSync(bytes));
   } catch (error) {
     // `check ... | head` must still exit with the verdict.
-    if (!(error instanceof Deno.errors.BrokenPipe)) throw new OutputError(`${error}`);
+    if (!(error instanceof Deno.errors.BrokenPipe)) throw new OutputError((error as Error).message);
   }
 }
 
@@ -218,7 +220,7 @@ export function statusLine(io: Io, now: () => number = () => performance.now()):
     show(text) {
       if (now() - drawn < REDRAW_MS) return;
       drawn = now();
-      const shown = text().slice(0, io.columns - 1);
+      const shown = printable(text()).slice(0, io.columns - 1);
       io.err(`\r${shown.padEnd(width)}`);
       width = shown.length;
     },

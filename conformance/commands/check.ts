@@ -20,7 +20,7 @@ import {
   UsageError,
 } from "../command.ts";
 import { findTraces, type InputTrace, reportWritten } from "../files.ts";
-import { writeOutput } from "../output.ts";
+import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
 import { judgeBatches, selectInvariants } from "../judge.ts";
 import { mergedTrace } from "../merge.ts";
 import { type FileReport, type Report, reportOf } from "../report.ts";
@@ -84,14 +84,17 @@ type CheckValues = OptionValues<typeof options>;
 const FORMAT_PAGE = "traces/README.md";
 
 /** Judges what `args` name and gives the exit code. Throws a {@link UsageError} for wrong arguments. */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
+  const { junit } = values;
+  const io = junit === undefined ? terminal : reportingBeside([junit], terminal);
   const asked = selectInvariants(values);
   if (values.list) {
     io.out(values.json ? listJson(asked) : invariantListText(asked, pageFor(io)));
     return EXIT.holds;
   }
   if (positionals.length === 0) throw new UsageError("no trace is named: a file, a folder or -");
+  if (junit !== undefined) await tryOutput(junit, "JUnit report");
   const named = await findTraces(positionals, io);
   const found = values.merge ? [mergedTrace(named)] : named;
   if (values.shrink) return await printShrunk(found, asked, io);
@@ -105,7 +108,7 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   const report = reportOf(files, { some });
   if (values.json) io.out(`${JSON.stringify(report, null, 2)}\n`);
   else if (!values.quiet && !values.tap) printSummary(report, args, values, io);
-  if (values.tap || values.junit !== undefined) await writeTestCases(report, values, some, io);
+  if (values.tap || junit !== undefined) await writeTestCases(report, values, some, io);
   if (report.verdict === "unjudged") {
     for (const file of files.filter(({ verdict }) => verdict === "unjudged")) {
       io.err(`error: ${nothingJudgedText(file, pageFor(io).width)}\n`);

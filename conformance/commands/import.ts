@@ -8,7 +8,7 @@ import { readable, reportWritten } from "../files.ts";
 import { openLogs } from "../import/logs.ts";
 import { traceOf } from "../import/mapping.ts";
 import { suggestedMapping } from "../import/suggestion.ts";
-import { openOutput } from "../output.ts";
+import { tryOutput, writeOutput } from "../output.ts";
 import type { Io } from "../terminal.ts";
 
 /** The options of `import`. */
@@ -42,14 +42,14 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     throw new UsageError("expected a mapping and one log or more");
   }
   const mapping = { file, text: await readable(file, Deno.readTextFile(file)) };
-  await using output = await openOutput(out, "trace", io);
+  await tryOutput(out, "trace");
   await using database = await openLogs(logs);
   const whole = `${database.folder}/trace`;
   await Deno.writeTextFile(
     whole,
     ReadableStream.from(traceOf(database.connection, mapping, logs)),
   );
-  await output.write(piecesOf(whole));
+  await writeOutput(out, "trace", piecesOf(whole), io);
   reportWritten([out], io);
   return EXIT.holds;
 }

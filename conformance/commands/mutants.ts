@@ -20,7 +20,7 @@ import {
   UsageError,
 } from "../command.ts";
 import { reportWritten } from "../files.ts";
-import { openOutput } from "../output.ts";
+import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
 import { countOf, type Io, styleFor } from "../terminal.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
@@ -48,14 +48,14 @@ interface MutantSearch {
 }
 
 /** Explores every mutant, or those that are named, in its scope with the invariant that must catch it. */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
-  if (values.ledger && positionals.length > 0) {
+  const { ledger } = values;
+  const io = reportingBeside([ledger], terminal);
+  if (ledger && positionals.length > 0) {
     throw new UsageError("--ledger records all mutants: none can be named");
   }
-  await using ledger = values.ledger === undefined
-    ? undefined
-    : await openOutput(values.ledger, "ledger", io);
+  if (ledger !== undefined) await tryOutput(ledger, "ledger of mutants");
   const chosen = positionals.length > 0 ? positionals.map(mutantNamed) : allMutants;
   const isListed = !values.json && (values.all || positionals.length > 0);
   const { strong, good, bad } = styleFor(io.color);
@@ -77,11 +77,12 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     io.out(`${missed.length === 0 ? good("all caught") : bad(`${missed.length} missed`)}, `);
     io.out(`${seconds} s\n${isListed ? "" : `${strong("Next")}  deno task mutants --all\n`}`);
   }
-  if (missed.length > 0) return EXIT.violated;
+  if (missed.length > 0) return EXIT.unjudged;
   if (ledger) {
     const steps = searches.map(({ mutant, path }) => [mutant.name, path!.length]);
-    await ledger.write(`${JSON.stringify(Object.fromEntries(steps), null, 2)}\n`);
-    reportWritten([values.ledger!], io);
+    const text = `${JSON.stringify(Object.fromEntries(steps), null, 2)}\n`;
+    await writeOutput(ledger, "ledger of mutants", text, io);
+    reportWritten([ledger], io);
   }
   return EXIT.holds;
 }

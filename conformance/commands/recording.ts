@@ -6,7 +6,7 @@
  */
 import type { TraceEvent } from "../../traces/mod.ts";
 import { EXIT } from "../command.ts";
-import { openOutput } from "../output.ts";
+import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
 import { countPhases, type PhaseCounts, type PhaseEnd, textChunks } from "../recording/phases.ts";
 import { Interrupted, RecordingError } from "../recording/processes.ts";
 import { countOf, type Io } from "../terminal.ts";
@@ -29,7 +29,7 @@ export async function recordToFile(
   io: Io,
   record: (controls: RecorderControls) => Promise<TraceEvent[]>,
 ): Promise<number> {
-  await using file = await openOutput(out, "trace", io);
+  await tryOutput(out, "trace");
   const stop = new AbortController();
   const abort = () => stop.abort();
   for (const signal of ENDING_SIGNALS) Deno.addSignalListener(signal, abort);
@@ -39,12 +39,14 @@ export async function recordToFile(
       signal: stop.signal,
       ended: (phase) => io.err(phaseLine(phase)),
     });
-    await file.write(textChunks(events));
+    await writeOutput(out, "trace", textChunks(events), io);
     const summary = summarizeRecording(events, {
       file: out,
       seconds: (performance.now() - began) / 1000,
     });
-    io.out(json ? `${JSON.stringify(summary, undefined, 2)}\n` : recordingSummaryText(summary));
+    reportingBeside([out], io).out(
+      json ? `${JSON.stringify(summary, undefined, 2)}\n` : recordingSummaryText(summary),
+    );
     return EXIT.holds;
   } catch (error) {
     return reportFailure(error, io);

@@ -18,6 +18,7 @@ import { EXIT, type ExitCode, suggestion, UsageError } from "../command.ts";
 import { type ExportedPath, exportPath, isDiagram } from "../export_formats.ts";
 import { reportWritten } from "../files.ts";
 import { checkTrace } from "../judge.ts";
+import { isStandardOutput } from "../output.ts";
 import type { FileReport } from "../report.ts";
 import { countOf, type Io, type Page, pageFor, wrap } from "../terminal.ts";
 import { scopeTitle, type ScopeVariant, variantName } from "./scopes.ts";
@@ -223,7 +224,9 @@ async function writeCounterexample(
   const traces = out.filter((file) => !isDiagram(file));
   if (traces.length === 0) traces.push(`counterexamples/${mutant?.name ?? scope}.trace`);
   const files = [...traces, ...out.filter(isDiagram)]
-    .map((file) => all ? file.replace(/(\.[^./]*)?$/, `.${code}$1`) : file);
+    .map((file) =>
+      all && !isStandardOutput(file) ? file.replace(/(\.[^./]*)?(\.gz)?$/, `.${code}$&`) : file
+    );
   const system = systemOfScope(scope, mutant);
   const title = `scope ${variantName(search)}`;
   for (const file of files) {

@@ -20,7 +20,9 @@ import {
   resultsAsJson,
   UsageError,
 } from "../command.ts";
+import { tryExports } from "../export_formats.ts";
 import { reportWritten } from "../files.ts";
+import { reportingBeside } from "../output.ts";
 import { fileText, isSummedUp, type TextOptions, verdictLines } from "../reports/text.ts";
 import {
   countOf,
@@ -75,8 +77,10 @@ export const names = scopeNames;
 type SimulateValues = OptionValues<typeof options>;
 
 /** Walks through the scopes that `args` name, or all, and gives the exit code. */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
+  const io = reportingBeside(values.out ?? [], terminal);
+  await tryExports(values.out);
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
   const scopes = scopesNamed(positionals, mutant);
   if (values.size) return printSizeEstimates(scopes, mutant, values, io);

@@ -23,8 +23,9 @@ import {
   resultsAsJson,
   UsageError,
 } from "../command.ts";
+import { tryExports } from "../export_formats.ts";
 import { reportWritten } from "../files.ts";
-import { openOutput } from "../output.ts";
+import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { fileText, isSummedUp } from "../reports/text.ts";
 import { countOf, type Io, pageFor } from "../terminal.ts";
@@ -104,8 +105,10 @@ export const names = scopeNames;
 type VerifyValues = OptionValues<typeof options>;
 
 /** Explores the scopes that `args` name, or all, and gives the exit code. */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
+  const io = reportingBeside([...values.out ?? [], values.ledger], terminal);
+  await tryExports(values.out);
   if (values.replay !== undefined) {
     return await replayArgument(values.replay, values, positionals, io);
   }
@@ -124,9 +127,8 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     symmetry: !values["no-symmetry"],
     maxStates: values["max-states"],
   };
-  await using ledger = values.ledger === undefined
-    ? undefined
-    : await openOutput(values.ledger, "ledger", io);
+  const { ledger } = values;
+  if (ledger !== undefined) await tryOutput(ledger, "ledger of scopes");
   const runs: TimedVerification[] = [];
   const written: string[] = [];
   for (const scope of names) {
@@ -150,8 +152,13 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   requireChecks(runs);
   const code = verifyExitCode(runs);
   if (ledger && code === EXIT.holds) {
-    await ledger.write(ledgerText(recordedRuns, await recordsOf(runs)));
-    reportWritten([values.ledger!], io);
+    await writeOutput(
+      ledger,
+      "ledger of scopes",
+      ledgerText(recordedRuns, await recordsOf(runs)),
+      io,
+    );
+    reportWritten([ledger], io);
   }
   return code;
 }
@@ -182,14 +189,13 @@ function allLargeScopes(positionals: readonly string[], mutant: Mutant | undefin
 }
 
 /**
- * Violated, or a promised situation never seen: 1. Not explored to the end, or a mutant that no
+ * Violated: 1. Not explored to the end, a promised situation never seen, or a mutant that no
  * invariant caught: 2.
  */
 function verifyExitCode(runs: readonly Verification[]): ExitCode {
-  if (runs.some(({ exploration, missing }) => exploration.violation || missing.length > 0)) {
-    return EXIT.violated;
-  }
-  const isTold = ({ exploration, mutant }: Verification) => exploration.complete && !mutant;
+  if (runs.some(({ exploration }) => exploration.violation)) return EXIT.violated;
+  const isTold = ({ exploration, mutant, missing }: Verification) =>
+    exploration.complete && !mutant && missing.length === 0;
   return runs.every(isTold) ? EXIT.holds : EXIT.unjudged;
 }
 

@@ -64,7 +64,11 @@ export function orderBasis(clock: Clock = "order"): string {
 
 /** A path as a shell takes it. */
 export function shellQuoted(path: string): string {
-  return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+  if (/^[\w@%+=:,./-]+$/.test(path)) return path;
+  if (printable(path) === path) return `'${path.replaceAll("'", "'\\''")}'`;
+  // As escapes, control characters reach the shell and do not drive the terminal.
+  const escaped = (text: string) => new TextEncoder().encode(text).toHex().replace(/../g, "\\x$&");
+  return `$'${path.replace(/[^\w ./-]+/g, escaped)}'`;
 }
 
 // The lines around a finding, and the caret under the word that is wrong.
