@@ -14,14 +14,7 @@ import {
   outgoingArrows,
   statesWithin,
 } from "./chart.ts";
-import {
-  actionSpans,
-  arrowLines,
-  boxLines,
-  breakLines,
-  type TextLine,
-  textSize,
-} from "./text_layout.ts";
+import { arrowLines, boxLines, type TextLine, textSize } from "./text_layout.ts";
 
 /** A rectangle. Unit: pixels, from the top left corner of the picture. */
 export interface Area {
@@ -47,13 +40,9 @@ export interface Box extends Area {
   readonly region: boolean;
 }
 
-/**
- * A dot where a compound state starts, a box for any state inside another, or a bar where one arrow
- * becomes several.
- */
+/** A dot where a compound state starts, or a box for any state inside another. */
 export interface Mark extends Area {
-  /** Which of the three. */
-  readonly kind: "start" | "any" | "split";
+  readonly kind: "start" | "any";
 }
 
 /** A point of the picture, in pixels. */
@@ -68,9 +57,7 @@ export interface Point {
 export interface Wire {
   /** From its start to its tip; two in a row differ in one coordinate. */
   readonly points: readonly Point[];
-  /** False for the part before a split. */
-  readonly head: boolean;
-  /** What it stands for; none on the way out of a dot or a split. */
+  /** What it stands for; none on the way out of a dot. */
   readonly transitions: readonly ChartTransition[];
   /** Where its text stands. */
   readonly label?: Area & { readonly lines: readonly TextLine[] };
@@ -82,7 +69,7 @@ export interface Picture extends Area {
   readonly name: string;
   /** The machine itself is the first one. */
   readonly boxes: readonly Box[];
-  /** Dots, bars, and boxes for any state. */
+  /** Dots, and boxes for any state. */
   readonly marks: readonly Mark[];
   /** The arrows. */
   readonly wires: readonly Wire[];
@@ -171,17 +158,16 @@ function boxesIn(
 
 function marksIn(root: ElkNode): Mark[] {
   return [...nodesById(root)].flatMap(([id, node]): Mark[] => {
-    const [, kind] = /#(start|any|split)\d*$/.exec(id) ?? [];
+    const [, kind] = /#(start|any)$/.exec(id) ?? [];
     return kind === undefined ? [] : [{ kind: kind as Mark["kind"], ...areaOf(node as Area) }];
   });
 }
 
 function wireOf(edge: ElkExtendedEdge, graph: ElkChart): Wire {
-  const { transitions, lines, head } = graph.meanings.get(edge.id)!;
+  const { transitions, lines } = graph.meanings.get(edge.id)!;
   const [label] = edge.labels ?? [];
   return {
     points: (edge.sections ?? []).flatMap(pointsOf),
-    head,
     transitions,
     ...label !== undefined && { label: { lines, ...areaOf(label as Area) } },
   };
@@ -207,8 +193,6 @@ interface EdgeMeaning {
   readonly transitions: readonly ChartTransition[];
   /** Their text. */
   readonly lines: readonly TextLine[];
-  /** Does it end in an arrow head? */
-  readonly head: boolean;
 }
 
 /** The graph, and what its parts stand for. */
@@ -232,8 +216,6 @@ export const MARGIN = 10;
 const START_DOT = 12;
 /** The box that stands for any state inside another. */
 const ANY_STATE_BOX = { width: 68, height: 24 };
-const SPLIT_BAR = { width: 44, height: 6 };
-const HISTORY_SIZE = 28;
 
 /** The graph of a chart: one node for each state and mark; one edge for each bundle of arrows. */
 function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkChart {
@@ -242,7 +224,7 @@ function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkC
   const graph = new GraphBuilder(states, texts, direction, spread);
   const root = graph.node(chart.root);
   states.forEach((state) => graph.arrows(state));
-  const elk = { ...root, children: [...root.children ?? [], ...graph.splits], edges: graph.edges };
+  const elk = { ...root, edges: graph.edges };
   return { elk, texts, meanings: graph.meanings };
 }
 
@@ -270,7 +252,6 @@ function layoutOptions(direction: Direction): Record<string, string> {
 
 class GraphBuilder {
   readonly edges: ElkExtendedEdge[] = [];
-  readonly splits: ElkNode[] = [];
   readonly meanings = new Map<string, EdgeMeaning>();
 
   constructor(
@@ -281,9 +262,6 @@ class GraphBuilder {
   ) {}
 
   node(state: ChartState): ElkNode {
-    if (state.kind === "history") {
-      return { id: state.id, width: HISTORY_SIZE, height: HISTORY_SIZE };
-    }
     const { width, height } = textSize(this.texts.get(state.id)!);
     const wide = width + 2 * MARGIN;
     const high = height + MARGIN;
@@ -302,10 +280,9 @@ class GraphBuilder {
   }
 
   marks(state: ChartState): ElkNode[] {
-    const { id, initial = [], initialActions = [] } = state;
-    const lines = breakLines(actionSpans(initialActions), 190);
+    const { id, initial = [] } = state;
     const dot = startDotId(id);
-    initial.forEach((target) => this.edge(dot, target, { transitions: [], lines, head: true }));
+    initial.forEach((target) => this.edge(dot, target, { transitions: [], lines: [] }));
     return [
       ...initial.length > 0 ? [{ id: dot, width: START_DOT, height: START_DOT }] : [],
       ...leadsInside(state) ? [{ id: anyStateId(id), ...ANY_STATE_BOX }] : [],
@@ -318,12 +295,11 @@ class GraphBuilder {
       const transitions of Map.groupBy(outgoingArrows(state), (arrow) => `${arrow.targets}`)
         .values()
     ) {
-      const lines = state.kind === "history" ? [] : arrowLines(transitions);
+      const lines = arrowLines(transitions);
       const { targets } = transitions[0]!;
       const from = targets.some((to) => isInside(state, to)) ? anyStateId(state.id) : state.id;
       const ends = targets.flatMap((to) => this.ends(to, state));
-      if (ends.length === 1) this.edge(from, ends[0]!, { transitions, lines, head: true });
-      else this.split(from, ends, { transitions, lines, head: false });
+      for (const end of ends) this.edge(from, end, { transitions, lines });
     }
   }
 
@@ -331,15 +307,6 @@ class GraphBuilder {
   ends(target: string, source: ChartState): string[] {
     const state = this.states.find(({ id }) => id === target)!;
     return state === source || isInside(state, source.id) ? startDots(state) : [target];
-  }
-
-  split(from: string, ends: readonly string[], meant: EdgeMeaning): void {
-    const bar = `#split${this.splits.length}`;
-    const { width, height } = SPLIT_BAR;
-    const isFlat = this.direction === "DOWN";
-    this.splits.push({ id: bar, width: isFlat ? width : height, height: isFlat ? height : width });
-    this.edge(from, bar, meant);
-    ends.forEach((end) => this.edge(bar, end, { transitions: [], lines: [], head: true }));
   }
 
   edge(source: string, target: string, meant: EdgeMeaning): void {

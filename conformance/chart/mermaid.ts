@@ -29,7 +29,7 @@ export function toMermaid(chart: Chart): string {
     "---",
     "stateDiagram-v2",
     ...indent(insideOf(chart.root, names)),
-    ...indent(arrows.flatMap((arrow) => arrowText(arrow, chart, names))),
+    ...indent(arrows.map((arrow) => arrowText(arrow, chart, names))),
     "",
   ].join("\n");
 }
@@ -44,19 +44,10 @@ function insideOf(state: ChartState, names: MermaidNames): string[] {
     ...state.states.map((child) => stateText(child, names)),
   ]
     .filter((part) => part.length > 0);
-  if (state.kind !== "parallel") return [...initialArrows(state, names), ...parts.flat()];
+  const start = (state.initial ?? []).map((id) => `[*] --> ${names.of(id)}`);
+  if (state.kind !== "parallel") return [...start, ...parts.flat()];
   // Two dashes keep the regions of a parallel state apart.
   return parts.flatMap((part, n) => n > 0 ? ["--", ...part] : part);
-}
-
-function initialArrows(
-  { initial = [], initialActions = [] }: ChartState,
-  names: MermaidNames,
-): string[] {
-  const label = initialActions.length > 0
-    ? ` : ${mermaidEscaped(actionsText(initialActions))}`
-    : "";
-  return initial.map((id) => `[*] --> ${names.of(id)}${label}`);
 }
 
 function wholeStateText(state: ChartState, names: MermaidNames): string[] {
@@ -74,11 +65,8 @@ function stateText(state: ChartState, names: MermaidNames): string[] {
       "}",
     ];
   }
-  const title = state.history === undefined
-    ? state.key
-    : `${state.key} (${state.history === "deep" ? "H*" : "H"})`;
   return [
-    ...boxText(title, name, boxRows(state)),
+    ...boxText(state.key, name, boxRows(state)),
     ...state.kind === "final" ? [`${name} --> [*]`] : [],
   ];
 }
@@ -101,27 +89,16 @@ function actionsText(actions: readonly string[]): string {
   return `/ ${actions.join(", ")}`;
 }
 
-function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): string[] {
+function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): string {
   const states = statesWithin(chart.root);
   const source = states.find(({ id }) => id === arrow.source)!;
-  const targets = arrow.targets.map((id) =>
-    entryPoint(states.find((state) => state.id === id)!, source)
-  );
-  const from = targets.some((to) => isInside(source, to))
-    ? names.allOf(source.id)
-    : names.of(source.id);
+  const to = entryPoint(states.find(({ id }) => id === arrow.targets[0])!, source);
+  const from = isInside(source, to) ? names.allOf(source.id) : names.of(source.id);
   const words = [
     triggerText(arrow),
     ...arrow.actions.length > 0 ? [actionsText(arrow.actions)] : [],
   ];
-  const label = arrow.event === "" ? "" : ` : ${words.map(mermaidEscaped).join("<br/>")}`;
-  if (targets.length === 1) return [`${from} --> ${names.of(targets[0]!)}${label}`];
-  const split = names.split();
-  return [
-    `state ${split} <<fork>>`,
-    `${from} --> ${split}${label}`,
-    ...targets.map((to) => `${split} --> ${names.of(to)}`),
-  ];
+  return `${from} --> ${names.of(to)} : ${words.map(mermaidEscaped).join("<br/>")}`;
 }
 
 // An arrow to a state around its own source ends at what that state enters first.
@@ -138,8 +115,6 @@ interface MermaidNames {
   of(id: string): string;
   /** The name of the box that stands for all of a state. */
   allOf(id: string): string;
-  /** A new name, for an arrow that leads to several states at once. */
-  split(): string;
 }
 
 // Words that Mermaid's grammar takes for itself.
@@ -168,7 +143,6 @@ function mermaidNames(chart: Chart): MermaidNames {
   return {
     of: (id) => names.get(id)!,
     allOf: (id) => all.get(id)!,
-    split: () => unused("split"),
   };
 }
 
