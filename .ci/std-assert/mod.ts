@@ -1,5 +1,5 @@
 /**
- * A stand-in for `@std/assert` with the same names, for machines that cannot reach JSR. It is not
+ * A stand-in for the part of `@std/assert` in use, for machines that cannot reach JSR. It is not
  * the standard library's code: a thin layer over `node:assert/strict`, and stricter where the two
  * differ (`-0` is not `0`, prototypes count), so what passes here passes there. To use the real
  * one, delete the `links` line of `deno.json`.
@@ -7,7 +7,6 @@
  * @module
  */
 import strict from "node:assert/strict";
-import { isDeepStrictEqual } from "node:util";
 
 /** Fails unless `value` is truthy. */
 export function assert(value: unknown, msg = ""): asserts value {
@@ -17,12 +16,6 @@ export function assert(value: unknown, msg = ""): asserts value {
 /** Fails unless `value` is falsy. */
 export function assertFalse(value: unknown, msg = ""): void {
   assert(!value, msg || `expected a falsy value, got ${Deno.inspect(value)}`);
-}
-
-/** Fails if `actual` is `null` or `undefined`. */
-export function assertExists<T>(actual: T, msg?: string): asserts actual is NonNullable<T> {
-  const exists = actual !== null && actual !== undefined;
-  assert(exists, msg ?? `expected a value, got ${actual}`);
 }
 
 /** Fails unless `actual` is an instance of `expected`. */
@@ -39,11 +32,6 @@ export function assertInstanceOf<T extends abstract new (...args: any[]) => any>
 /** Fails always. */
 export function fail(msg?: string): never {
   throw new AssertionError(msg ? `Failed: ${msg}` : "Failed");
-}
-
-/** Fails always: marks a place that must not be reached. */
-export function unreachable(msg?: string): never {
-  throw new AssertionError(msg ? `Unreachable: ${msg}` : "Unreachable");
 }
 
 /** Fails unless the two are deeply equal. */
@@ -65,40 +53,9 @@ export function assertStrictEquals<T>(
   rethrowAsAssertion(() => strict.strictEqual(actual, expected), msg);
 }
 
-/** Fails if the two are the same value or the same object. */
-export function assertNotStrictEquals<T>(actual: T, expected: T, msg?: string): void {
-  rethrowAsAssertion(() => strict.notStrictEqual(actual, expected), msg);
-}
-
-/** Fails unless every property of `expected` is in `actual`, deeply. */
-export function assertObjectMatch(
-  // deno-lint-ignore no-explicit-any -- an interface has no index signature; `any` takes it
-  actual: Record<PropertyKey, any>,
-  expected: Record<PropertyKey, unknown>,
-  msg?: string,
-): void {
-  rethrowAsAssertion(() => strict.partialDeepStrictEqual(actual, expected), msg);
-}
-
-/** Fails unless the two numbers differ by `tolerance` at most, by default 1e-7 of `expected`. */
-export function assertAlmostEquals(
-  actual: number,
-  expected: number,
-  tolerance: number = Math.abs(expected) * 1e-7,
-  msg?: string,
-): void {
-  const close = Math.abs(actual - expected) <= tolerance || Object.is(actual, expected);
-  assert(close, msg ?? `expected ${expected} within ${tolerance}, got ${actual}`);
-}
-
 /** Fails unless the text matches. */
 export function assertMatch(actual: string, expected: RegExp, msg?: string): void {
   rethrowAsAssertion(() => strict.match(actual, expected), msg);
-}
-
-/** Fails if the text matches. */
-export function assertNotMatch(actual: string, expected: RegExp, msg?: string): void {
-  rethrowAsAssertion(() => strict.doesNotMatch(actual, expected), msg);
 }
 
 /** Fails unless the text has `expected` in it. */
@@ -107,34 +64,14 @@ export function assertStringIncludes(actual: string, expected: string, msg?: str
   assert(found, msg ?? `expected ${Deno.inspect(actual)} to contain ${Deno.inspect(expected)}`);
 }
 
-/** Fails unless each of `expected` equals, deeply, one of `actual`. */
-export function assertArrayIncludes<T>(
-  actual: readonly T[],
-  expected: readonly T[],
-  msg?: string,
-): void {
-  const missing = expected.filter((want) => !actual.some((have) => isDeepStrictEqual(have, want)));
-  assert(missing.length === 0, msg ?? `missing: ${Deno.inspect(missing)}`);
-}
-
 /** Fails unless `actual > expected`. */
 export function assertGreater<T>(actual: T, expected: T, msg?: string): void {
   assert(actual > expected, msg ?? `expected ${actual} > ${expected}`);
 }
 
-/** Fails unless `actual >= expected`. */
-export function assertGreaterOrEqual<T>(actual: T, expected: T, msg?: string): void {
-  assert(actual >= expected, msg ?? `expected ${actual} >= ${expected}`);
-}
-
 /** Fails unless `actual < expected`. */
 export function assertLess<T>(actual: T, expected: T, msg?: string): void {
   assert(actual < expected, msg ?? `expected ${actual} < ${expected}`);
-}
-
-/** Fails unless `actual <= expected`. */
-export function assertLessOrEqual<T>(actual: T, expected: T, msg?: string): void {
-  assert(actual <= expected, msg ?? `expected ${actual} <= ${expected}`);
 }
 
 // deno-lint-ignore no-explicit-any -- only `any` accepts the constructor of every error class
@@ -221,7 +158,7 @@ export class AssertionError extends Error {
 }
 
 /** Runs a check of `node:assert` and throws what it throws as our `AssertionError`. */
-export function rethrowAsAssertion(check: () => void, msg: string | undefined): void {
+function rethrowAsAssertion(check: () => void, msg: string | undefined): void {
   try {
     check();
   } catch (error) {

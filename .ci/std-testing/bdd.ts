@@ -18,23 +18,3 @@ export function describe(name: string, body: () => void): void {
 export function it(name: string, body: Body): void {
   node.it(name, body);
 }
-
-/** Runs once, before the first test of the group. */
-export function beforeAll(body: Body): void {
-  node.before(body);
-}
-
-/** Runs once, after the last test of the group. */
-export function afterAll(body: Body): void {
-  node.after(body);
-}
-
-/** Runs before each test of the group. */
-export function beforeEach(body: Body): void {
-  node.beforeEach(body);
-}
-
-/** Runs after each test of the group. */
-export function afterEach(body: Body): void {
-  node.afterEach(body);
-}
