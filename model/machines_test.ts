@@ -238,7 +238,7 @@ describe("the machines of backups", () => {
     eventsOf("staged", { pg: ["1"], upto: [1n], records: [log] }),
     eventsOf("refresh", { now: [1, 2], over: [[mark]] }),
     eventsOf("takeSnapshot", { name: ["s1"], mark: [mark] }),
-    eventsOf("restoreTo restoreSnapshot", { time: [0], snapshot: ["s1"] }),
+    eventsOf("restoreTo restoreSnapshot", { time: [0], snapshot: ["s1"], since: [1n] }),
   );
 
   machineLaws(
@@ -272,7 +272,7 @@ describe("the machines of backtracks", () => {
     "backtrack",
     backtrack({ backtracks: 1, breaks: 1 }),
     eventsOf("ask", { target: lsns, records: [log] }),
-    eventsOf("fenced told", { segment: ["a1", "b1"] }),
+    eventsOf("fenced told", { from: ["a1", "b1"] }),
     eventsOf("cutOff reopen breakOff startAgain"),
   );
 
@@ -284,7 +284,7 @@ describe("the machines of backtracks", () => {
     eventsOf("serve", { epoch: [1, 2], page: ["x"], log: [[], log] }),
     eventsOf("learn", { peer: [peer] }),
     eventsOf("collect", { floor: [1n], vdl: [1n] }),
-    eventsOf("leave return"),
+    eventsOf("gossip leave return"),
   );
 
   machineLaws("client", client([[["x"]]]), eventsOf("begin write disconnect connect"));
@@ -324,6 +324,7 @@ describe("the machines of clones and of growth", () => {
     "geometry",
     geometry({ groups: 1, limit: 2 }),
     eventsOf("create"),
+    eventsOf("describe", { as: ["open", "learn"] }),
     eventsOf("grow", { presents: [1, 2] }),
   );
 

@@ -37,7 +37,7 @@ type BacktrackEvent =
     /** The records between which the volume may move. */
     readonly records: readonly HistoryRecord[];
   }
-  | { readonly type: "fenced" | "told"; readonly segment: SegmentId }
+  | { readonly type: "fenced" | "told"; readonly from: SegmentId }
   | { readonly type: "cutOff" | "reopen" | "breakOff" | "startAgain" };
 
 /** How often the volume is rewound, and how often an attempt may break off. */
@@ -77,10 +77,10 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
           : {}
       ),
       noteFenced: assign(({ context: { fenced }, event }) =>
-        event.type === "fenced" ? { fenced: [...fenced, event.segment].sort() } : {}
+        event.type === "fenced" ? { fenced: [...fenced, event.from].sort() } : {}
       ),
       noteTold: assign(({ context: { told }, event }) =>
-        event.type === "told" ? { told: [...told, event.segment].sort() } : {}
+        event.type === "told" ? { told: [...told, event.from].sort() } : {}
       ),
       forgetAnswers: assign(({ context: { broken } }) => ({
         broken: broken + 1,

@@ -139,8 +139,8 @@ describe("a backtrack", () => {
   it("goes on when a write quorum is fenced, and ends when one knows what is undone", () => {
     const machine = backtrack({ backtracks: 1, breaks: 1 });
     const ask = { type: "ask", target: 1n, records: LOG } as const;
-    const told = (segment: string) => ({ type: "told", segment }) as const;
-    const fenced = (segment: string) => ({ type: "fenced", segment }) as const;
+    const told = (from: string) => ({ type: "told", from }) as const;
+    const fenced = (from: string) => ({ type: "fenced", from }) as const;
     assertEquals(play(machine, ask, fenced("a1")).value, "fencing");
     const way = [ask, fenced("a1"), fenced("b1"), { type: "cutOff" }, told("b1")] as const;
     assertFalse(play(machine, ...way, told("b1")).can({ type: "reopen" }));

@@ -46,9 +46,15 @@ export type CopyEvent =
     /** The log up to the read point: the segment must have all of it. */
     readonly log: readonly HistoryRecord[];
   }
-  | { readonly type: "leave" | "return" }
+  | { readonly type: "leave" | "return" | "gossip" }
   | { readonly type: "learn"; readonly peer: CopyContext }
   | { readonly type: "collect"; readonly floor: Lsn; readonly vdl: Lsn };
+
+/** What a segment sends: a page, an acknowledgement to a backtrack, or all that it has to a peer. */
+type CopyReply =
+  | PageAnswer
+  | { readonly type: "fenced" | "told" }
+  | Extract<CopyEvent, { type: "learn" }>;
 
 /** The last record of a page that a segment shows as of an LSN; `NO_LSN` without one. */
 export function pageLsnAt({ records, undone, blocks }: CopyContext, page: PageId, at: Lsn): Lsn {
@@ -88,7 +94,7 @@ export function mergedWithPeer(own: CopyContext, peer: CopyContext) {
 
 /** The machine of a segment. */
 export const copy = setup({
-  types: { context: {} as CopyContext, events: {} as CopyEvent, emitted: {} as PageAnswer },
+  types: { context: {} as CopyContext, events: {} as CopyEvent, emitted: {} as CopyReply },
   guards: {
     isNewer: ({ context, event }) => event.type === "fence" && event.epoch > context.epoch,
     isFenced: ({ context, event }) =>
@@ -113,6 +119,9 @@ export const copy = setup({
       const { page, log } = event as Extract<CopyEvent, { readonly type: "serve" }>;
       return { type: "page", page, lsn: pageLsnAt(context, page, historyVdl({ log })) };
     }),
+    ackFence: emit({ type: "fenced" }),
+    ackUndone: emit({ type: "told" }),
+    sendAll: emit(({ context }): CopyReply => ({ type: "learn", peer: context })),
     takeRecords: assign(({ context, event }) =>
       event.type === "learn" ? mergedWithPeer(context, event.peer) : {}
     ),
@@ -135,14 +144,15 @@ export const copy = setup({
     collected: NO_LSN,
     blocks: {},
   },
-  on: ignoring("store fence tell serve learn collect leave return"),
+  on: ignoring("store fence tell serve gossip learn collect leave return"),
   states: {
     here: {
       on: {
         store: { actions: "keep" },
-        fence: { guard: "isNewer", actions: "noteEpoch" },
-        tell: { guard: "isFenced", actions: "hide" },
+        fence: { guard: "isNewer", actions: ["noteEpoch", "ackFence"] },
+        tell: { guard: "isFenced", actions: ["hide", "ackUndone"] },
         serve: { guard: "mayServe", actions: "sendPage" },
+        gossip: { actions: "sendAll" },
         learn: { guard: "isBehind", actions: ["takeRecords", "takeEpoch", "takeUndone"] },
         collect: { guard: "isAhead", actions: "letGo" },
         leave: "away",

@@ -17,7 +17,7 @@ import type { Lsn, PageId, SegmentId, TxnId } from "../terms.ts";
 import { backtrack, type BacktrackContext } from "./backtrack.ts";
 import { cache, type CacheContext } from "./cache.ts";
 import { client, type ClientContext, nextMtrPlan, transactionName } from "./client.ts";
-import { copy, type CopyContext, hasEveryRecord } from "./copy.ts";
+import { copy, type CopyContext, type CopyEvent, hasEveryRecord } from "./copy.ts";
 import {
   earliestPoint,
   history,
@@ -319,10 +319,10 @@ function askAll({ workload }: BacktrackBounds): BacktrackMove[] {
 function fence(segments: readonly SegmentId[]): BacktrackMove {
   return move(`${subject(segments)}.fenced`, { action: "fence" }, (state) => {
     const { epoch } = backtrackIn(state);
-    return toEach(
-      present(state, segments).filter((segment) => copyIn(state, segment).epoch < epoch),
-      (segment) => [to("backtrack", "fenced", { segment }), to(segment, "fence", { epoch })],
+    const behind = present(state, segments).filter((segment) =>
+      copyIn(state, segment).epoch < epoch
     );
+    return askEach(state, behind, { type: "fence", epoch }, "fenced");
   });
 }
 
@@ -331,18 +331,22 @@ function tell(segments: readonly SegmentId[]): BacktrackMove {
   return move(`${subject(segments)}.told`, { action: "tell" }, (state) => {
     const { epoch, actual } = backtrackIn(state);
     const undone = undoneAt(historyIn(state), actual);
-    return toEach(
-      present(state, segments).filter((segment) => copyIn(state, segment).epoch === epoch),
-      (segment) => [to("backtrack", "told", { segment }), to(segment, "tell", { epoch, undone })],
+    const fenced = present(state, segments).filter((segment) =>
+      copyIn(state, segment).epoch === epoch
     );
+    return askEach(state, fenced, { type: "tell", epoch, undone }, "told");
   });
 }
 
-function toEach(
+/** A request of the backtrack reaches segments, as long as it waits for their answer. */
+function askEach(
+  state: GlobalState,
   segments: readonly SegmentId[],
-  deliveries: (segment: SegmentId) => readonly Delivery[],
-): readonly Delivery[] | undefined {
-  return segments.length === 0 ? undefined : segments.flatMap(deliveries);
+  event: CopyEvent,
+  answer: string,
+): Delivery[] | undefined {
+  if (segments.length === 0 || !state.local("backtrack").can({ type: answer })) return undefined;
+  return segments.map((to) => ({ to, event, replyTo: "backtrack" }));
 }
 
 function subject(segments: readonly SegmentId[]): string {
@@ -362,7 +366,7 @@ function learn(segment: SegmentId): BacktrackMove {
     { action: "learn", segment },
     whileOpen((state) => {
       const peer = THREE_COPIES.find((peer) => isComplete(state, peer));
-      return peer === undefined ? undefined : [to(segment, "learn", { peer: copyIn(state, peer) })];
+      return peer === undefined ? undefined : [{ ...to(peer, "gossip"), replyTo: segment }];
     }),
   );
 }

@@ -100,8 +100,21 @@ export type ArchiveEvent =
     readonly over: readonly LogMark[];
   }
   | { readonly type: "takeSnapshot"; readonly name: string; readonly mark: LogMark }
-  | { readonly type: "restoreTo"; readonly time: Tick }
-  | { readonly type: "restoreSnapshot"; readonly snapshot: string };
+  | RestoreRequest;
+
+/** A user asks for a restore. `since`: VDL of the source by then. */
+type RestoreRequest =
+  | { readonly type: "restoreTo"; readonly time: Tick; readonly since: Lsn }
+  | { readonly type: "restoreSnapshot"; readonly snapshot: string; readonly since: Lsn };
+
+/** What the backup store sends to the volume that is restored. */
+export interface RestoreReply {
+  readonly type: "restore";
+  readonly wanted: RestoreTarget;
+  readonly holdings: BackupContents;
+  /** VDL of the source. */
+  readonly since: Lsn;
+}
 
 /** For how long a time can be restored. */
 export interface ArchiveConfig {
@@ -143,7 +156,7 @@ export const archive = ({ retention }: ArchiveConfig) =>
     types: {
       context: {} as ArchiveContext,
       events: {} as ArchiveEvent,
-      emitted: {} as BackupContents & { readonly type: "contents" },
+      emitted: {} as RestoreReply,
     },
     guards: {
       hasWindow: ({ context }) => context.latest !== undefined,
@@ -183,7 +196,10 @@ export const archive = ({ retention }: ArchiveConfig) =>
           ? { snapshots: { ...context.snapshots, [event.name]: imageAt(context, event.mark.at) } }
           : {}
       ),
-      sendContents: emit(({ context }) => ({ type: "contents", ...contentsOf(context) }) as const),
+      sendContents: emit(({ context: { base, log, snapshots }, event }): RestoreReply => {
+        const { type: _, since, ...wanted } = event as RestoreRequest;
+        return { type: "restore", wanted, holdings: { base, log, snapshots }, since };
+      }),
     },
   }).createMachine({
     id: "archive",
@@ -205,8 +221,3 @@ export const archive = ({ retention }: ArchiveConfig) =>
       },
     },
   });
-
-/** What a backup store holds, without what it knows of it. */
-export function contentsOf({ base, log, snapshots }: BackupContents): BackupContents {
-  return { base, log, snapshots };
-}

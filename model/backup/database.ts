@@ -17,6 +17,7 @@ import {
   type Image,
   type PageVersions,
   replayLog,
+  type RestoreReply,
   type RestoreTarget,
   type TimedRecord,
 } from "./archive.ts";
@@ -40,13 +41,7 @@ export interface DatabaseContext extends Image {
 export type DatabaseEvent =
   | { readonly type: "create" | "stop" | "start" }
   | { readonly type: "write"; readonly batch: readonly WorkloadRecord[]; readonly now: Tick }
-  | {
-    readonly type: "restore";
-    readonly wanted: RestoreTarget;
-    readonly holdings: BackupContents;
-    /** VDL of the source. */
-    readonly since: Lsn;
-  };
+  | RestoreReply;
 
 /** VDL: the last CPL, for whole mini-transactions become durable here. */
 export function databaseVdl({ at, log }: DatabaseContext): Lsn {

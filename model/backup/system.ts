@@ -20,7 +20,6 @@ import type { WorkloadRecord } from "../writer/writer_state.ts";
 import {
   archive,
   type ArchiveContext,
-  contentsOf,
   type LogMark,
   markOf,
   type RestoreTarget,
@@ -248,13 +247,9 @@ function restoreTargets({ ticks, snapshots }: BackupBounds): RestoreTarget[] {
 /** A volume is made of what the backup store has, while the source runs or is stopped. */
 function restore(as: string, wanted: RestoreTarget): BackupMove {
   const target = "time" in wanted ? `time.${wanted.time}` : wanted.snapshot;
+  const request = "time" in wanted ? "restoreTo" : "restoreSnapshot";
   return move(`${as}.restores.${target}`, { action: "restore", as, wanted }, (state) => [
-    to("archive", "time" in wanted ? "restoreTo" : "restoreSnapshot", wanted),
-    to(as, "restore", {
-      wanted,
-      holdings: state.part("archive", contents),
-      since: state.part(SOURCE, vdl),
-    }),
+    { ...to("archive", request, { ...wanted, since: state.part(SOURCE, vdl) }), replyTo: as },
   ]);
 }
 
@@ -269,7 +264,6 @@ const existing = (state: Local<DatabaseContext>) =>
   state.matches("absent") ? undefined : state.context;
 const isRunning = (state: Local<DatabaseContext>) => state.matches("available");
 const vdl = ({ context }: Local<DatabaseContext>) => databaseVdl(context);
-const contents = ({ context }: Local<ArchiveContext>) => contentsOf(context);
 const logOf = memoizeByName((pg) => ({ context }: Local<DatabaseContext>): readonly TimedRecord[] =>
   context.log.filter((record) => record.pg === pg)
 );

@@ -19,6 +19,7 @@ export interface GeometryContext {
 /** What happens to a geometry. `presents`: the epoch that the instance which asks has seen. */
 export type GeometryEvent =
   | { readonly type: "create" }
+  | { readonly type: "describe"; readonly as: "open" | "learn" }
   | { readonly type: "grow"; readonly presents: Epoch };
 
 /** The machine of a geometry that begins with `groups` groups and may have up to `limit`. */
@@ -29,7 +30,9 @@ export const geometry = (
     types: {
       context: {} as GeometryContext,
       events: {} as GeometryEvent,
-      emitted: {} as { readonly type: "refuse" },
+      emitted: {} as
+        | { readonly type: "refuse" }
+        | GeometryContext & { readonly type: "open" | "learn" },
     },
     guards: {
       // Compare and swap: a request that comes twice adds one group.
@@ -40,15 +43,19 @@ export const geometry = (
     actions: {
       addGroup: assign(({ context }) => ({ groups: context.groups + 1 })),
       raiseEpoch: assign(({ event }) => "presents" in event ? { epoch: event.presents + 1 } : {}),
+      sendGeometry: emit(({ context, event }) => ({
+        type: "as" in event ? event.as : "learn",
+        ...context,
+      })),
       tellFull: emit({ type: "refuse" }),
     },
   }).createMachine({
     id: "geometry",
     initial: "absent",
     context: { epoch: FIRST_EPOCH, groups },
-    on: ignoring("create grow"),
+    on: { ...ignoring("create grow"), describe: { actions: "sendGeometry" } },
     states: {
-      absent: { on: { create: "growing" } },
+      absent: { on: { create: "growing", describe: {} } },
       growing: {
         on: { grow: { guard: "isCurrentEpoch", actions: ["addGroup", "raiseEpoch"] } },
         always: { guard: "isFull", target: "full" },

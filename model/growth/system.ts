@@ -164,6 +164,6 @@ function tellGeometry(action: "open" | "learn", instance: GrowthInstance): Growt
   return move(
     `${instance}.${action}s`,
     { action, instance },
-    (state) => isCreated(state) ? [to(instance, action, geometryIn(state))] : undefined,
+    () => [{ ...to("geometry", "describe", { as: action }), replyTo: instance }],
   );
 }
