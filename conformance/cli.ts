@@ -66,8 +66,8 @@ export const commands: readonly Command[] = [
   {
     name: "record:postgres",
     summary:
-      "Records a trace from a live, private PostgreSQL that commits on four of six storage " +
-      "nodes, while nodes are slow, frozen, killed and restarted.",
+      "Records a trace from a live, private PostgreSQL that commits on a quorum of six " +
+      "nodes, while nodes are slow, frozen, killed, restarted or promoted.",
     usage: "[options]",
     example: "deno task record:postgres --out recordings/postgresql.trace",
     load: () => import("./commands/record_postgres.ts"),

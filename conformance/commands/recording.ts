@@ -118,7 +118,9 @@ export function summarizeRecording(
 /** The summary for a reader, with what to do next. */
 export function recordingSummaryText(summary: RecordingSummary): string {
   const { file, system, events, records, reports, commits, seconds, phases } = summary;
-  const stalled = phases.find(({ requested, acked }) => requested > 0 && acked === 0);
+  const stalled = phases.some(({ acked }) => acked > 0) // else no commit waits for storage
+    ? phases.find(({ requested, acked }) => requested > 0 && acked === 0)
+    : undefined;
   return [
     `${system}: ${countOf(events, "event")} in ${seconds} s`,
     `  ${countOf(records, "WAL record")}, ${countOf(reports, "report")}, ` +

@@ -42,6 +42,13 @@ Deno.test("its text says what stalled, and what to do next", () => {
   ]);
 });
 
+Deno.test("commits that wait for nobody are not said to stall", () => {
+  const events = EVENTS.map((event): TraceEvent =>
+    event.kind === "commit-acked" ? { ...event, async: true } : event
+  );
+  assertEquals(recordingSummaryText(summarizeRecording(events, RUN)).match(/.*stalled/), null);
+});
+
 Deno.test("a phase without an acknowledgement is called what it is", () => {
   assertEquals(
     phaseLine({ name: "az-plus-one-frozen", acked: 0, waiting: 8 }),

@@ -34,30 +34,36 @@ export interface ConnectOptions {
   readonly socket: string;
   /** What the server calls the connection. */
   readonly name: string;
-  /** Settings of the session. Default: its commits wait for the quorum. */
-  readonly settings?: string;
+  /** Its `synchronous_commit`. Default: `on`. */
+  readonly commit?: string;
 }
 
-/** Said outright, or the client would take settings from the variables of the user. */
-const QUORUM_COMMITS = "-c synchronous_commit=on";
+/** The port of every server; it only names a socket in the server's own folder. */
+export const PORT = 5432;
 
 /** The user that owns the private cluster. */
 export const USER = "postgres";
+
+/** The unix socket that PostgreSQL means by a folder and a port. */
+export function socketFile(folder: string, port = PORT): string {
+  return `${folder}/.s.PGSQL.${port}`;
+}
 
 const textTypes = { getTypeParser: () => (value: string) => value };
 
 /** A client of the npm package, not connected yet. `more` is passed on to it. */
 // deno-lint-ignore no-explicit-any
-function createClient({ socket, name, settings }: ConnectOptions, more: object = {}): any {
+function createClient({ socket, name, commit = "on" }: ConnectOptions, more: object = {}): any {
   return new pg.Client({
     host: socket,
     user: USER,
     database: "postgres",
     connectionTimeoutMillis: 10_000,
-    port: 5432,
+    port: PORT,
     ssl: false,
     application_name: name,
-    options: settings ?? QUORUM_COMMITS,
+    // A warning is the only sign that a commit has stopped waiting for its nodes.
+    options: `-c synchronous_commit=${commit} -c client_min_messages=warning`,
     types: textTypes,
     ...more,
   });

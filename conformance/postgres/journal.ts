@@ -6,29 +6,23 @@
  * @module
  */
 import type { Lsn, PgId, TxnId } from "../../model/basics.ts";
-import { type EventOf, print, type TraceEvent } from "../../traces/mod.ts";
-import type { Timeouts } from "../recording/processes.ts";
-import type { WalLayout, WalRecord } from "./wal.ts";
+import { type EventOf, parseLine, print, type TraceEvent } from "../../traces/mod.ts";
+import type { ServerContext } from "./server.ts";
+import type { Timeline, WalLayout, WalRecord } from "./wal.ts";
 
 /** Notes an event, with who noted it and when. Back only when the line is in the file. */
 export type LogEvent = (event: TraceEvent, by?: string) => void;
 
 /** What every part of one recording shares. */
-export interface RecordingContext {
-  /** Folder of the server's unix socket. */
-  readonly socket: string;
+export interface RecordingContext extends ServerContext {
   /** Path of the journal. */
   readonly journal: string;
-  /** Folder in which each storage node has one of its name. */
-  readonly folder: string;
   /** The LSN at which recording began. */
   readonly base: Lsn;
   /** How the cluster lays out its WAL. */
   readonly layout: WalLayout;
   /** Notes in the journal what the recorder and its clients do. */
   readonly note: LogEvent;
-  /** Ends every wait when something fails. */
-  readonly timeouts: Timeouts;
 }
 
 const encoder = new TextEncoder();
@@ -44,6 +38,17 @@ export function openJournal(path: string, by: string): LogEvent {
   };
 }
 
+/** All that was noted so far. */
+export async function readJournal(path: string): Promise<TraceEvent[]> {
+  const lines = (await Deno.readTextFile(path)).split("\n");
+  return lines.flatMap((line, i) => parseLine(line, path, i + 1) ?? []);
+}
+
+/** The name of a transaction: its id, and after a promotion its timeline, since ids are given again. */
+export function txnName(id: string, timeline: number): TxnId {
+  return timeline === 1 ? id : `${timeline}:${id}`;
+}
+
 /** Now. Unit: microseconds since 1970. */
 export function microsecondsNow(): bigint {
   return BigInt(Math.round((performance.timeOrigin + performance.now()) * 1000));
@@ -51,21 +56,21 @@ export function microsecondsNow(): bigint {
 
 // What the processes saw, and what the WAL says, as one trace.
 
-/** Where the log of a recording starts, and the group that it belongs to. */
+/** Where a timeline of a recording starts, and the group that it belongs to. */
 export interface LogStart {
   /** The only protection group. */
   readonly pg: PgId;
-  /** The LSN at which recording began: the back-link of the first record. */
-  readonly base: Lsn;
+  /** Its start is the back-link of the first record. */
+  readonly timeline: Timeline;
   /** Who allocates the LSNs, for `by`. */
   readonly writer: string;
 }
 
 /**
- * The trace of a recording: `seen` in its order, each acknowledgement with the LSN of its commit
+ * The trace of a timeline: `seen` in its order, each acknowledgement with the LSN of its commit
  * record, and each WAL record as a `write` just before the first event that shows it durable or
  * acknowledged. Records that no event shows are left out. Throws a RangeError if a transaction was
- * acknowledged without a commit record.
+ * acknowledged without a commit record, unless asynchronously: a crash may come before it is written.
  */
 export function mergeTrace(
   seen: readonly TraceEvent[],
@@ -73,7 +78,9 @@ export function mergeTrace(
   start: LogStart,
 ): TraceEvent[] {
   const writes = writeEvents(records, start);
-  const scns = commitLsns(records);
+  const scns = new Map(
+    writes.filter(({ commit }) => commit).map(({ txn, lsn }) => [txn ?? "", lsn]),
+  );
   const merged: TraceEvent[] = [];
   let written = 0;
   for (const event of seen.map((event) => withCommitLsn(event, scns))) {
@@ -89,29 +96,25 @@ export function mergeTrace(
 /** WAL is one chain and every record is applied whole: each is a CPL. */
 function writeEvents(
   records: readonly WalRecord[],
-  { pg, base, writer }: LogStart,
+  { pg, timeline, writer }: LogStart,
 ): EventOf<"write">[] {
   return records.map(({ end, txn, commit }, i) => ({
     kind: "write",
     lsn: end,
     pg,
-    prev: records[i - 1]?.end ?? base,
-    ...txn === undefined ? {} : { txn },
+    prev: records[i - 1]?.end ?? timeline.start,
+    ...txn === undefined ? {} : { txn: txnName(txn, timeline.id) },
     cpl: true,
     ...commit ? { commit } : {},
     by: writer,
   }));
 }
 
-function commitLsns(records: readonly WalRecord[]): Map<TxnId, Lsn> {
-  const commits = records.filter(({ commit }) => commit);
-  return new Map(commits.map(({ txn, end }) => [txn ?? "", end]));
-}
-
 function withCommitLsn(event: TraceEvent, scns: ReadonlyMap<TxnId, Lsn>): TraceEvent {
   if (event.kind !== "commit-acked") return event;
   const scn = scns.get(event.txn);
   if (scn === undefined) {
+    if (event.async) return event;
     throw new RangeError(
       `transaction ${event.txn} was acknowledged, but the WAL has no commit of it`,
     );

@@ -26,7 +26,7 @@ Deno.test("every writer appends whole lines, each with who noted it and when", a
   }
 });
 
-const START = { pg: "1", base: 100n, writer: "primary" };
+const START = { pg: "1", timeline: { id: 1, start: 100n }, writer: "primary" };
 /** Two records of transaction 7, the second its commit, and one of no transaction. */
 const RECORDS: readonly WalRecord[] = [
   { start: 100n, end: 110n, prev: 90n, txn: "7", commit: false },
@@ -69,4 +69,10 @@ Deno.test("records that nothing shows are left out, and none is written twice", 
 Deno.test("an acknowledgement of a transaction without a commit record is refused", () => {
   const stranger: TraceEvent = { kind: "commit-acked", txn: "8" };
   assertThrows(() => lines(stranger), RangeError, "transaction 8 was acknowledged");
+});
+
+Deno.test("an asynchronous commit may have no record: the primary crashed before it wrote one", () => {
+  assertEquals(lines({ kind: "commit-acked", txn: "8", async: true }), [
+    "commit-acked txn=8 async",
+  ]);
 });

@@ -3,10 +3,22 @@ import type { Lsn } from "../../model/basics.ts";
 import { hexOf, lsnOf, type TraceEvent } from "../../traces/mod.ts";
 import { checkRecording } from "../testing/recordings.ts";
 import { connect, type Session } from "./connections.ts";
-import { Interrupted, Timeouts } from "../recording/processes.ts";
-import { readWalRecords, record } from "./recording.ts";
-import { countWaitingCommits, findBinaries, startCluster, walLayout } from "./server.ts";
-import { segmentStart, startAfter, type WalLayout, type WalRecord } from "./wal.ts";
+import { Interrupted, RecordingError, Timeouts } from "../recording/processes.ts";
+import { beginRecording, record } from "./recording.ts";
+import {
+  countWaitingCommits,
+  endOfDrainedLog,
+  findBinaries,
+  isStreaming,
+  readWalRecords,
+  type ServerContext,
+  startCluster,
+  uncommitted,
+  walLayout,
+} from "./server.ts";
+import { readSetup, type SetupOptions } from "./setup.ts";
+import { Standby } from "./standby.ts";
+import { segmentName, segmentStart, startAfter, type WalLayout, type WalRecord } from "./wal.ts";
 import { askForCommit } from "./workload.ts";
 import { seededRandom } from "../random.ts";
 
@@ -31,12 +43,34 @@ Deno.test("a live PostgreSQL commits on four of six, and the record of it proves
   });
 });
 
+/** With those that `docs/judge_postgresql.md` records, every value of every option. */
+const SETUPS: readonly SetupOptions[] = [
+  { quorum: "FIRST 4", commit: "remote_apply", promote: "furthest" },
+  { commit: "remote_write", promote: "lagging" },
+  { commit: "off", standbys: 1 },
+];
+
+for (const setup of SETUPS) {
+  Deno.test(`a live PostgreSQL is told truthfully with ${JSON.stringify(setup)}`, async (t) => {
+    await using ground = await emptyTempFolder();
+    await checkRecording(
+      t,
+      await record({ ...SHORT, transactions: 100, stall: 0, ...setup }),
+      setup,
+    );
+    assertEquals(await leftovers(ground), []);
+  });
+}
+
 Deno.test("a recording that is interrupted ends every process and removes every file", async () => {
   await using ground = await emptyTempFolder();
   const stop = new AbortController();
   // Interrupted with an AZ and one node more frozen: those processes end by force only.
   const ended = ({ name }: { name: string }) => name === "az-frozen" && stop.abort();
-  await assertRejects(() => record({ ...SHORT, signal: stop.signal, ended }), Interrupted);
+  await assertRejects(
+    () => record({ ...SHORT, standbys: 1, signal: stop.signal, ended }),
+    Interrupted,
+  );
   assertEquals(await leftovers(ground), []);
 });
 
@@ -47,35 +81,78 @@ Deno.test("commit records end where the server says that its log ended", async (
   assertEquals(commits.filter(({ computed, server }) => !computed.includes(server)), []);
 });
 
-Deno.test("a client whose wait for storage is ended does not know what became of its commit", async () => {
+Deno.test("a commit whose wait is ended is noted as unknown, and a failover loses it", async () => {
   await using ground = await emptyTempFolder();
-  await using cluster = await startCluster(
-    await findBinaries(undefined),
-    ground.folder,
-    new Timeouts(),
-  );
-  const { admin, socket } = cluster;
-  await admin.query("CREATE TABLE entry (id int PRIMARY KEY)");
-  const ended = [["pg_cancel_backend", true], ["pg_terminate_backend", false]] as const;
-  for (const [at, [end, isConnected]] of ended.entries()) {
-    const client = await connect({ socket, name: "client" });
-    await client.query("BEGIN");
-    await client.query("INSERT INTO entry VALUES ($1)", [at]);
-    const seen: TraceEvent[] = [];
-    const answered = askForCommit(client, "7", (event) => seen.push(event));
-    // No storage node is there, so the commit waits.
-    await new Timeouts().until(
-      "the commit to wait",
-      async () => await countWaitingCommits(admin) === 1,
-    );
+  const servers = await serversIn(ground.folder, { quorum: "ANY 1", standbys: 1 });
+  await using server = await startCluster(servers);
+  const { admin, socket } = server;
+  await admin.query("CREATE TABLE entry (txn xid8 DEFAULT pg_current_xact_id())");
+  await admin.query(`CREATE PROCEDURE enter() LANGUAGE plpgsql AS 'BEGIN ${INSERT}; COMMIT; END'`);
+  await using standby = new Standby("a1", ...await beginRecording(servers, server));
+  await standby.start(false);
+  await servers.timeouts.until("the standby to stream", () => isStreaming(admin, "a1"));
+  const client = await connect({ socket, name: "client" });
+  assertEquals(await answerTo(client, "CALL enter()"), ["CALL", "commit-acked"]);
+
+  standby.freeze();
+  await client.query("SET statement_timeout = '2s'");
+  assertEquals(await answerTo(client, "CALL enter()"), ["CALL", "commit-unknown"]);
+  await client.query("RESET statement_timeout");
+  for (
+    const [end, said] of [["pg_cancel_backend", "COMMIT"], ["pg_terminate_backend", undefined]]
+  ) {
+    await client.query(`BEGIN; ${INSERT}`);
+    const answer = answerTo(client, "COMMIT");
+    await servers.timeouts.until("a wait", async () => await countWaitingCommits(admin) === 1);
     await admin.query(`SELECT ${end}(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'`);
-    assertEquals(await answered, isConnected);
-    assertEquals(seen.map(({ kind }) => kind), ["commit-requested", "commit-unknown"]);
-    if (isConnected) await client.end();
+    assertEquals(await answer, [said, "commit-unknown"]);
   }
-  const { rows } = await admin.query("SELECT id FROM entry");
-  assertEquals(rows.length, 2, "both are there all the same");
+
+  const { rows } = await admin.query("SELECT txn FROM entry ORDER BY txn");
+  const txns = rows.map(({ txn }) => txn!);
+  assertEquals(txns.length, 4, "the primary shows all of them");
+  standby.disconnect();
+  assertEquals(await uncommitted((await standby.promote()).admin, txns), txns.slice(1));
 });
+
+Deno.test("a standby is not believed where its files lack what it reports", async () => {
+  await using ground = await emptyTempFolder();
+  const servers = await serversIn(ground.folder, { standbys: 1 });
+  await using server = await startCluster(servers);
+  const [recording, primary] = await beginRecording(servers, server);
+  await using standby = new Standby("a1", recording, primary);
+  await standby.start(false);
+  await server.admin.query("CREATE TABLE one ()");
+  await servers.timeouts.until(
+    "the standby to hold all WAL",
+    async () => await endOfDrainedLog(server.admin, recording.layout, 1) !== undefined,
+  );
+  // It goes on writing to the file that it has open, and reports success.
+  await Deno.remove(
+    `${ground.folder}/a1/data/pg_wal/${segmentName(recording.base, 1, recording.layout)}`,
+  );
+  await server.admin.query("CREATE TABLE other ()");
+  await assertRejects(() => servers.timeouts.pass(60), RecordingError, "but lacks the WAL at");
+});
+
+const INSERT = "INSERT INTO entry DEFAULT VALUES";
+
+/** The success that the server reports for a statement that commits, if any, and what is noted. */
+async function answerTo(client: Session, sql: string): Promise<(string | undefined)[]> {
+  const result = client.query(sql);
+  const seen: TraceEvent[] = [];
+  await askForCommit(() => result, "7", (event) => seen.push(event));
+  return [await result.then(({ command }) => command, () => undefined), seen.at(-1)!.kind];
+}
+
+async function serversIn(folder: string, options: SetupOptions = {}): Promise<ServerContext> {
+  return {
+    binaries: await findBinaries(),
+    folder,
+    setup: readSetup(options),
+    timeouts: new Timeouts(),
+  };
+}
 
 // A folder for the temporary files of a test, to see whether any is left.
 
@@ -138,8 +215,8 @@ async function commitEnds(count: number): Promise<CommitEnd[]> {
   const folder = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   await Deno.chmod(folder, 0o711);
-  const binaries = await findBinaries();
-  const { admin } = stack.use(await startCluster(binaries, folder, new Timeouts()));
+  const servers = await serversIn(folder);
+  const { admin, wal } = stack.use(await startCluster(servers));
   const layout = await walLayout(admin);
   await admin.query("CREATE TABLE memo (text text)");
   await admin.query("SELECT pg_switch_wal()");
@@ -148,11 +225,8 @@ async function commitEnds(count: number): Promise<CommitEnd[]> {
   const seen: ObservedCommit[] = [];
   for (let i = 0; i < count; i++) seen.push(await commit(admin, choose(600)));
   const end = await position(admin, "flush");
-  const records = await readWalRecords(
-    binaries,
-    { folder: `${folder}/data/pg_wal`, base, end },
-    layout,
-  );
+  const timeline = { id: 1, start: base };
+  const records = await readWalRecords({ ...servers, layout }, { wal, timeline }, end);
   return seen.map((commit) => compareEnds(commit, records, layout));
 }
 

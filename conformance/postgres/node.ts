@@ -1,5 +1,5 @@
 /**
- * A storage node, as a process of its own: receives WAL, writes it to its disk, syncs, notes how far
+ * A log receiver, as a process of its own: receives WAL, writes it to its disk, syncs, notes how far
  * it holds the log, and only then reports that to the server.
  *
  * It ends when its standard input ends, so that none outlives the recorder. A line `delay MS` there
@@ -32,6 +32,9 @@ export interface NodeOptions {
   readonly restarted: boolean;
 }
 
+/** A node repeats its last report, as a standby does with `wal_receiver_status_interval`. */
+const STATUS_INTERVAL_MS = 1000;
+
 class StorageNode {
   /** How slow its disk is. Unit: milliseconds a batch. */
   delay = 0;
@@ -56,6 +59,7 @@ class StorageNode {
     const receiver = await startReplication({ socket, name: this.#name, from: this.#next, take });
     this.#receiver = receiver;
     this.#report();
+    setInterval(() => this.#report(), STATUS_INTERVAL_MS);
     return await receiver.lost;
   }
 

@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertNotEquals, assertRejects, assertThrows } from "@std/assert";
 import { parse, type TraceEvent } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
 import { inTempFolder } from "../testing/commands.ts";
@@ -9,8 +9,10 @@ import {
   isSilent,
   withEarlyAck,
 } from "../testing/recordings.ts";
-import { RecordingError } from "../recording/processes.ts";
-import { compareCopies, recorderSettings } from "./recording.ts";
+import { recorderSettings } from "./recording.ts";
+import { statusReader } from "./relay.ts";
+import { readSetup, type SetupOptions } from "./setup.ts";
+import { statusMessage } from "./wal.ts";
 import { findBinaries } from "./server.ts";
 import { seededRandom } from "../random.ts";
 
@@ -22,7 +24,25 @@ Deno.test("the recording that is kept here shows what a live one must", async (t
   await checkRecording(t, events);
 });
 
-Deno.test("its header says what a recorder says now", async () => {
+/** The other recordings that are kept, each with the options that made it. */
+const KEPT: Readonly<Record<string, SetupOptions>> = {
+  "traces/postgresql/first_4.trace": { quorum: "FIRST 4", standbys: 4 },
+  "traces/postgresql/commit_remote_apply.trace": { commit: "remote_apply" },
+  "traces/postgresql/commit_remote_write.trace": { commit: "remote_write", standbys: 6 },
+  "traces/postgresql/commit_local.trace": { commit: "local" },
+  "traces/postgresql/commit_off.trace": { commit: "off", promote: "lagging" },
+  "traces/postgresql/furthest_promoted.trace": { promote: "furthest" },
+  "docs/examples/postgresql/lagging_promoted.trace": { promote: "lagging" },
+};
+
+for (const [path, options] of Object.entries(KEPT)) {
+  Deno.test(`${path} shows what a live recording must`, async (t) => {
+    const text = await Deno.readTextFile(new URL(`../../${path}`, import.meta.url));
+    await checkRecording(t, parse(text), options);
+  });
+}
+
+Deno.test("the header of the long one says what a recorder says now", async () => {
   const events = parse(await Deno.readTextFile(FILE));
   const kept = events.flatMap((event) =>
     event.kind === "setting" && event.name.startsWith("recorder.") ? [event] : []
@@ -31,7 +51,7 @@ Deno.test("its header says what a recorder says now", async () => {
   const numberOf = (name: string) => Number(kept.find((setting) => setting.name === name)?.value);
   const seed = numberOf("recorder.seed");
   const clients = numberOf("recorder.clients");
-  assertEquals(kept, recorderSettings({ base: first.prev, seed, clients }));
+  assertEquals(kept, recorderSettings({ setup: readSetup({}), base: first.prev, seed, clients }));
 });
 
 const scl = (seg: string, lsn: bigint): TraceEvent => ({ kind: "scl", seg, lsn, by: seg });
@@ -72,31 +92,29 @@ Deno.test("a node that notes something while it is frozen or dead is not silent"
   assertEquals(isSilent([freeze, scl("b1", 20n), thaw], "a1"), true);
 });
 
-const SEGMENT = "000000010000000000000007";
-
-async function compare(one: number[], other: number[] | undefined): Promise<void> {
-  await inTempFolder(async (folder) => {
-    const copies = [`${folder}/one`, `${folder}/other`] as const;
-    for (const copy of copies) await Deno.mkdir(copy);
-    await Deno.writeFile(`${copies[0]}/${SEGMENT}`, new Uint8Array(one));
-    if (other) await Deno.writeFile(`${copies[1]}/${SEGMENT}`, new Uint8Array(other));
-    await compareCopies(...copies);
-  });
-}
-
-Deno.test("copies that differ in a byte are refused, with its place", async () => {
-  await assertRejects(
-    () => compare([1, 2, 3], [1, 9, 3]),
-    RecordingError,
-    `differ at byte 1 of ${SEGMENT}`,
-  );
+Deno.test("wrong options are refused with what would do", () => {
+  const wrong: readonly [SetupOptions, string][] = [
+    [{ quorum: "ANY 6" }, '"ANY n" or "FIRST n" with n from 1 to 5, not ANY 6'],
+    [{ commit: "" }, "--commit takes on, remote_apply, remote_write, local or off, not nothing"],
+    [{ promote: "a1" }, "--promote takes furthest or lagging, not a1"],
+    [{ promote: "lagging", standbys: 2 }, "--promote needs six standbys"],
+    [{ commit: "remote_apply", standbys: 0 }, "--commit remote_apply needs six standbys"],
+  ];
+  for (const [options, says] of wrong) assertThrows(() => readSetup(options), UsageError, says);
 });
 
-Deno.test("a copy that ends earlier is no other copy, and still must agree where both hold WAL", async () => {
-  await compare([1, 2, 3], [1, 2]);
-  await compare([1, 2], [1, 2, 3]);
-  await compare([1, 2], undefined);
-  await assertRejects(() => compare([1, 2, 3], [9, 2]), RecordingError, "differ at byte 0");
+Deno.test("the reports of a standby are read wherever its stream is cut", () => {
+  const copyData = (body: Uint8Array) => [0x64, 0, 0, 0, 4 + body.length, ...body];
+  const stream = Uint8Array.from([
+    ...[0, 0, 0, 8, 0, 3, 0, 0], // startup
+    ...copyData(statusMessage(7n, 0n)),
+    ...copyData(Uint8Array.of(0x68, 0x72)), // hot standby feedback
+    ...copyData(statusMessage(9n, 0n)),
+  ]);
+  for (const cut of stream.keys()) {
+    const statuses = [stream.subarray(0, cut), stream.subarray(cut)].flatMap(statusReader());
+    assertEquals(statuses.map(({ flushed }) => flushed), [7n, 9n]);
+  }
 });
 
 Deno.test("where there is no PostgreSQL, the message says how to install it", async () => {

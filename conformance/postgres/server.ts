@@ -1,15 +1,22 @@
 /**
- * A private PostgreSQL that lives as long as one recording: own folder, own socket, no network port.
+ * Private PostgreSQL servers that live as long as one recording: own folders, no network port.
  *
  * @module
  */
-import type { Lsn, SegmentId } from "../../model/basics.ts";
-import { lsnOf } from "../../traces/mod.ts";
+import type { Lsn, SegmentId, TxnId } from "../../model/basics.ts";
+import { hexOf, lsnOf } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
-import { connect, type Session, USER } from "./connections.ts";
+import { connect, PORT, type Session, USER } from "./connections.ts";
 import { ChildProcess, RecordingError, type Timeouts } from "../recording/processes.ts";
-import { NODES, STANDBY_NAMES } from "./storage_nodes.ts";
-import { segmentStart, startAfter, type WalLayout } from "./wal.ts";
+import { NODE_NAMES, type Setup, standbyNames } from "./setup.ts";
+import {
+  readWalDump,
+  segmentStart,
+  startAfter,
+  type Timeline,
+  type WalLayout,
+  type WalRecord,
+} from "./wal.ts";
 
 /** The programs of a PostgreSQL on this machine. */
 export interface Binaries {
@@ -84,10 +91,24 @@ async function outputOf(program: string, args: string[]): Promise<string | undef
   }
 }
 
-/** A cluster that takes connections. */
-export interface Cluster extends AsyncDisposable {
+/** What the servers of one recording share. */
+export interface ServerContext {
+  /** The programs that they run. */
+  readonly binaries: Binaries;
+  /** Folder in which each server and each log receiver has one of its name. */
+  readonly folder: string;
+  /** How they replicate. */
+  readonly setup: Setup;
+  /** Ends every wait when something fails. */
+  readonly timeouts: Timeouts;
+}
+
+/** A server that takes connections. When it is disposed of it stops at once, as in a crash. */
+export interface Server extends AsyncDisposable {
   /** Folder of its unix socket. */
   readonly socket: string;
+  /** Folder of its WAL. */
+  readonly wal: string;
   /** A connection whose own commits wait for no storage node. */
   readonly admin: Session;
 }
@@ -95,68 +116,124 @@ export interface Cluster extends AsyncDisposable {
 const SERVER_SETTINGS: Readonly<Record<string, string>> = {
   listen_addresses: "",
   shared_buffers: "16MB",
-  synchronous_commit: "on",
-  synchronous_standby_names: STANDBY_NAMES,
+  port: `${PORT}`,
   // A frozen node stays connected; a killed one is noticed when its socket closes.
   wal_sender_timeout: "0",
+  wal_receiver_timeout: "0",
+  // Under FIRST, who takes the place of a killed node releases commits only with its next report.
+  wal_receiver_status_interval: "1s",
+  wal_retrieve_retry_interval: "200ms",
+  // All WAL is read when the recording is over.
+  wal_keep_size: "1TB",
   max_wal_size: "4GB",
   checkpoint_timeout: "1h",
   autovacuum: "off",
 };
 /** Small segments, so that a short recording spans several. Unit: MiB. */
 const SEGMENT_MIB = 1;
-const LOCAL_COMMITS = "-c synchronous_commit=local";
 
-/** Makes and starts a cluster in `folder`. Stops it at once when it is disposed of. */
-export async function startCluster(
-  { path, identity }: Binaries,
-  folder: string,
-  timeouts: Timeouts,
-): Promise<Cluster> {
-  const [data, socket] = [`${folder}/data`, `${folder}/socket`];
-  for (const own of [data, socket]) {
-    await Deno.mkdir(own, { mode: 0o700 });
-    if (identity.uid !== undefined) await Deno.chown(own, identity.uid, identity.gid ?? null);
-  }
-  await initCluster(path("initdb"), data, identity);
-  const settings = Object.entries({ ...SERVER_SETTINGS, unix_socket_directories: socket });
-  const server = new ChildProcess(path("postgres"), {
-    args: ["-D", data, ...settings.flatMap(([name, value]) => ["-c", `${name}=${value}`])],
-    name: "PostgreSQL",
+/** The name of the first primary. */
+export const PRIMARY = "primary";
+
+/** Makes the folder of a server, for its socket and its `data`, unless it is there; its path. */
+export function makeServerFolder({ binaries, folder }: ServerContext, name: string): string {
+  const { uid, gid } = binaries.identity;
+  const own = `${folder}/${name}`;
+  Deno.mkdirSync(own, { mode: 0o700, recursive: true });
+  if (uid !== undefined) Deno.chownSync(own, uid, gid ?? null);
+  return own;
+}
+
+/** Makes an empty cluster and starts its primary. */
+export async function startCluster(context: ServerContext): Promise<Server> {
+  await runProgram(context.binaries, "initdb", [
+    ...["-D", `${makeServerFolder(context, PRIMARY)}/data`, "-U", USER, "-A", "trust"],
+    ...["-E", "UTF8", "--locale=C", "--no-sync", `--wal-segsize=${SEGMENT_MIB}`],
+  ]);
+  return await startServer(context, PRIMARY);
+}
+
+/** Takes a base backup of `source` for the standby `name`; the LSN where its WAL starts. */
+export async function copyCluster(
+  context: ServerContext,
+  source: Server,
+  name: string,
+): Promise<Lsn> {
+  const data = `${makeServerFolder(context, name)}/data`;
+  await runProgram(context.binaries, "pg_basebackup", [
+    ...["-D", data, "-h", source.socket, "-p", `${PORT}`, "-U", USER, "--write-recovery-conf"],
+    ...["--checkpoint=fast", "--wal-method=fetch", "--no-sync", "--no-manifest"],
+  ]);
+  const label = await Deno.readTextFile(`${data}/backup_label`);
+  return lsnOf(/^START WAL LOCATION: (\S+)/.exec(label)![1]!)!;
+}
+
+/** Starts the server whose data lies in the folder `name`, with `more` than the usual settings. */
+export async function startServer(
+  { binaries, folder, setup, timeouts }: ServerContext,
+  name: string,
+  more: Readonly<Record<string, string>> = {},
+): Promise<Server> {
+  const socket = `${folder}/${name}`;
+  const settings = Object.entries({
+    ...SERVER_SETTINGS,
+    synchronous_standby_names: standbyNames(setup),
+    unix_socket_directories: socket,
+    ...more,
+  });
+  const server = new ChildProcess(binaries.path("postgres"), {
+    args: ["-D", `${socket}/data`, ...settings.flatMap((pair) => ["-c", pair.join("=")])],
+    name: `PostgreSQL (${name})`,
     timeouts,
-    ...identity,
+    ...binaries.identity,
   });
   // An orderly stop would wait for frozen nodes.
   const stop = () => server.end("SIGQUIT");
   try {
     const admin = await connectWhenReady(socket, timeouts);
-    return { socket, admin, [Symbol.asyncDispose]: stop };
+    return { socket, wal: `${socket}/data/pg_wal`, admin, [Symbol.asyncDispose]: stop };
   } catch (error) {
     await stop();
     throw error;
   }
 }
 
-async function initCluster(initdb: string, data: string, identity: Binaries["identity"]) {
-  const { success, stderr } = await new Deno.Command(initdb, {
-    args: [
-      ...["-D", data, "-U", USER, "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"],
-      `--wal-segsize=${SEGMENT_MIB}`,
-    ],
+/** What a program of PostgreSQL prints. Throws a {@link RecordingError} if it fails, unless as `expected`. */
+async function runProgram(
+  { path, identity }: Binaries,
+  program: string,
+  args: string[],
+  expected?: RegExp,
+): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(path(program), {
+    args,
     cwd: "/", // the user of PostgreSQL may not be allowed where we are
+    env: { LC_ALL: "C" },
     ...identity,
   }).output();
-  if (!success) {
-    throw new RecordingError(`initdb failed: ${new TextDecoder().decode(stderr).trim()}`);
-  }
+  const decoder = new TextDecoder();
+  const complaint = decoder.decode(stderr).trim();
+  if (success || expected?.test(complaint)) return decoder.decode(stdout);
+  throw new RecordingError(`${program} failed: ${complaint}`);
+}
+
+/** The records of a timeline as `pg_waldump` reads them: up to `end`, or else as far as they are whole. */
+export async function readWalRecords(
+  { binaries, layout }: { readonly binaries: Binaries; readonly layout: WalLayout },
+  { wal, timeline }: { readonly wal: string; readonly timeline: Timeline },
+  end?: Lsn,
+): Promise<WalRecord[]> {
+  const args = ["--path", wal, "--timeline", `${timeline.id}`, "--start", hexOf(timeline.start)];
+  const text = end === undefined
+    ? await runProgram(binaries, "pg_waldump", args, /error in WAL record|could not find file/)
+    : await runProgram(binaries, "pg_waldump", [...args, "--end", hexOf(end)]);
+  return readWalDump(text, layout);
 }
 
 async function connectWhenReady(socket: string, timeouts: Timeouts): Promise<Session> {
   let session: Session | undefined;
   await timeouts.until("PostgreSQL to start", async () => {
-    session = await connect({ socket, name: "recorder", settings: LOCAL_COMMITS }).catch(() =>
-      undefined
-    );
+    session = await connect({ socket, name: "recorder", commit: "local" }).catch(() => undefined);
     return session !== undefined;
   });
   return session!;
@@ -178,12 +255,12 @@ export async function walLayout(admin: Session): Promise<WalLayout> {
 }
 
 /**
- * Gives each storage node a replication slot, so that WAL is kept for one that lags, and starts a new
- * segment: the LSN where recording begins.
+ * Gives each storage node a replication slot, so that no log receiver is connected twice, and starts a
+ * new segment: the LSN where recording begins.
  */
 export async function startRecordedLog(admin: Session, layout: WalLayout): Promise<Lsn> {
-  for (const { segment } of NODES) {
-    await admin.query("SELECT pg_create_physical_replication_slot($1, true)", [segment]);
+  for (const name of NODE_NAMES) {
+    await admin.query("SELECT pg_create_physical_replication_slot($1, true)", [name]);
   }
   await admin.query("SELECT pg_switch_wal()");
   const { rows: [row] } = await admin.query("SELECT pg_current_wal_insert_lsn() AS lsn");
@@ -210,10 +287,14 @@ export async function isStreaming(admin: Session, name: SegmentId): Promise<bool
 }
 
 /**
- * The end of the log, if all WAL that was ever written is flushed and every node has reported exactly
- * that; undefined as long as anything is in flight.
+ * The end of the log, if all WAL that was ever written is flushed and `count` nodes have reported
+ * exactly that; undefined as long as anything is in flight.
  */
-export async function endOfDrainedLog(admin: Session, layout: WalLayout): Promise<Lsn | undefined> {
+export async function endOfDrainedLog(
+  admin: Session,
+  layout: WalLayout,
+  count: number,
+): Promise<Lsn | undefined> {
   const { rows: [row] } = await admin.query(
     "SELECT pg_current_wal_insert_lsn() AS inserted, pg_current_wal_flush_lsn() AS flushed",
   );
@@ -225,5 +306,17 @@ export async function endOfDrainedLog(admin: Session, layout: WalLayout): Promis
     "SELECT flush_lsn FROM pg_stat_replication WHERE state = 'streaming'",
   );
   const there = nodes.filter(({ flush_lsn: reported }) => reported && lsnOf(reported) === flushed);
-  return there.length === NODES.length ? flushed : undefined;
+  return there.length === count ? flushed : undefined;
+}
+
+/** Those of the transactions, named by their ids, that the server does not have as committed. */
+export async function uncommitted(admin: Session, txns: readonly TxnId[]): Promise<TxnId[]> {
+  // Asking for the status of an id that the server has not given yet is an error.
+  const { rows } = await admin.query(
+    `SELECT txn FROM unnest($1::xid8[]) txn WHERE CASE
+       WHEN txn < pg_snapshot_xmax(pg_current_snapshot()) THEN pg_xact_status(txn) <> 'committed'
+       ELSE true END`,
+    [`{${txns.join()}}`],
+  );
+  return rows.map(({ txn }) => txn!);
 }

@@ -1,71 +1,69 @@
 /**
- * The six storage nodes: two in each of three AZs, and the quorum that PostgreSQL is told to wait for.
+ * The six storage nodes, log receivers and standbys alike, and the faults that they are given.
  *
  * @module
  */
-import type { AzId, Group, Member, PgId, SegmentId } from "../../model/basics.ts";
+import type { AzId, Lsn, SegmentId } from "../../model/basics.ts";
 import { hexOf } from "../../traces/mod.ts";
+import { ChildProcess, isStopped, RecordingError } from "../recording/processes.ts";
+import { socketFile } from "./connections.ts";
 import type { RecordingContext } from "./journal.ts";
 import type { NodeOptions } from "./node.ts";
-import { ChildProcess, isStopped } from "../recording/processes.ts";
-
-/** The only protection group. */
-export const PROTECTION_GROUP: PgId = "1";
-
-/** Its members: each keeps the whole log from which every block can be rebuilt. */
-export const NODES: readonly Member[] = ["A", "B", "C"].flatMap((az) =>
-  [1, 2].map((copy) => ({ segment: `${az.toLowerCase()}${copy}`, az, kind: "full" as const }))
-);
-
-/** The group as the trace states it: 4 of 6 to write, 3 of 6 to read. Source: S17 §2.1. */
-export const GROUP: Group = {
-  members: NODES,
-  write: { count: 4, of: "all" },
-  read: { count: 3, of: "all" },
-};
-
-/** The same rule for `synchronous_standby_names`. */
-export const STANDBY_NAMES = `ANY 4 (${NODES.map(({ segment }) => segment).join()})`;
+import { NODE_NAMES, NODES } from "./setup.ts";
+import { type Primary, Standby } from "./standby.ts";
+import { firstDifference } from "./wal.ts";
 
 /** The nodes of one AZ. */
-function nodesIn(az: AzId): SegmentId[] {
+export function nodesIn(az: AzId): SegmentId[] {
   return NODES.filter((member) => member.az === az).map(({ segment }) => segment);
+}
+
+/** As `Promise.all`, but fails only when all have ended: none may start a process after the cleanup. */
+export async function allEnded(tasks: readonly unknown[]): Promise<void> {
+  await Promise.allSettled(tasks);
+  await Promise.all(tasks);
 }
 
 // Where a fault stands in the journal: `freeze` and `crash` after they took effect, `thaw` and `az-up`
 // before. So no line of a node stands between its `freeze` and its `thaw`.
 
-/** The six processes, as the recorder handles them: start, slow down, freeze, kill. */
+/** The six nodes, as the recorder handles them: start, slow down, freeze, kill. */
 export class StorageNodes implements AsyncDisposable {
   readonly #recording: RecordingContext;
-  readonly #running = new Map<SegmentId, ChildProcess>();
+  readonly #nodes: readonly (Standby | LogReceiver)[];
 
-  /** Starts all of them, with empty disks. */
-  constructor(recording: RecordingContext) {
+  /** Starts none yet. */
+  constructor(recording: RecordingContext, primary: Primary) {
     this.#recording = recording;
-    for (const { segment } of NODES) {
-      Deno.mkdirSync(this.folderOf(segment));
-      this.#start(segment, false);
-    }
+    this.#nodes = NODE_NAMES.map((name) =>
+      new (recording.setup.standbys.includes(name) ? Standby : LogReceiver)(
+        name,
+        recording,
+        primary,
+      )
+    );
   }
 
-  /** Where the WAL of a node is. */
-  folderOf(name: SegmentId): string {
-    return `${this.#recording.folder}/${name}`;
+  /** Those that are PostgreSQL servers. */
+  get standbys(): Standby[] {
+    return this.#nodes.filter((node) => node instanceof Standby);
   }
 
-  /** Makes the disk of a node slow: `ms` more for each batch. 0 makes it fast again. */
+  /** Starts all of them. */
+  async start(): Promise<void> {
+    await allEnded(this.#nodes.map((node) => node.start(false)));
+  }
+
+  /** Makes a node slow: `ms` more for each batch. 0 makes it fast again. */
   async slow(name: SegmentId, ms: number): Promise<void> {
-    await this.#child(name).tell(`delay ${ms}`);
+    await this.#node(name).slow(ms);
     this.#recording.note({ kind: "x-slow", x: { "x-node": name, "x-delay-ms": `${ms}` } });
   }
 
   /** Freezes nodes: they keep their connections and their memory, and do nothing. */
   async freeze(names: readonly SegmentId[]): Promise<void> {
-    for (const name of names) this.#child(name).signal("SIGSTOP");
     for (const name of names) {
-      const { pid } = this.#child(name);
-      await this.#recording.timeouts.until(`node ${name} to stop`, () => isStopped(pid));
+      await this.#node(name).freeze();
       this.#recording.note({ kind: "freeze", node: name });
     }
   }
@@ -80,7 +78,7 @@ export class StorageNodes implements AsyncDisposable {
   thaw(names: readonly SegmentId[]): void {
     for (const name of names) {
       this.#recording.note({ kind: "thaw", node: name });
-      this.#child(name).signal("SIGCONT");
+      this.#node(name).thaw();
     }
   }
 
@@ -92,30 +90,53 @@ export class StorageNodes implements AsyncDisposable {
 
   /** Kills a node: what it had in memory is lost. */
   async kill(name: SegmentId): Promise<void> {
-    await this.#child(name).end();
+    await this.#node(name).kill();
     this.#recording.note({ kind: "crash", node: name });
   }
 
   /** Starts a killed node on what its disk holds; it notes itself that it is back. */
-  restart(name: SegmentId): void {
-    this.#start(name, true);
+  async restart(name: SegmentId): Promise<void> {
+    await this.#node(name).start(true);
+  }
+
+  /** Throws a {@link RecordingError} if the files of a log receiver lack WAL below `end`. */
+  compareReceivers(end: Lsn): void {
+    for (const node of this.#nodes) if (node instanceof LogReceiver) node.compare(end);
   }
 
   /** Ends all of them, frozen or not. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.#running.values()].map((child) => child.end()));
+    await allEnded(this.#nodes.map((node) => node[Symbol.asyncDispose]()));
   }
 
-  #child(name: SegmentId): ChildProcess {
-    return this.#running.get(name)!;
+  #node(name: SegmentId): Standby | LogReceiver {
+    return this.#nodes.find((node) => node.name === name)!;
+  }
+}
+
+/** A process that runs `node.ts`. */
+class LogReceiver implements AsyncDisposable {
+  readonly name: SegmentId;
+  readonly #recording: RecordingContext;
+  readonly #primary: Primary;
+  readonly #folder: string;
+  #process: ChildProcess | undefined;
+
+  constructor(name: SegmentId, recording: RecordingContext, primary: Primary) {
+    this.name = name;
+    this.#recording = recording;
+    this.#primary = primary;
+    this.#folder = `${recording.folder}/${name}`;
+    Deno.mkdirSync(this.#folder);
   }
 
-  #start(name: SegmentId, restarted: boolean): void {
-    const { socket, journal, base, layout, timeouts } = this.#recording;
+  start(restarted: boolean): void {
+    const { name } = this;
+    const { journal, base, layout, timeouts } = this.#recording;
     const options: NodeOptions = {
       name,
-      socket,
-      folder: this.folderOf(name),
+      socket: this.#primary.socket,
+      folder: this.#folder,
       journal,
       base: hexOf(base),
       layout: { page: Number(layout.page), segment: Number(layout.segment) },
@@ -126,16 +147,44 @@ export class StorageNodes implements AsyncDisposable {
       `${import.meta.dirname}/node.ts`,
       JSON.stringify(options),
     ];
-    this.#running.set(
-      name,
-      new ChildProcess(Deno.execPath(), { args, name: `node ${name}`, timeouts }),
-    );
+    this.#process = new ChildProcess(Deno.execPath(), { args, name: `node ${name}`, timeouts });
+  }
+
+  async slow(ms: number): Promise<void> {
+    await this.#process!.tell(`delay ${ms}`);
+  }
+
+  async freeze(): Promise<void> {
+    const child = this.#process!;
+    child.signal("SIGSTOP");
+    await this.#recording.timeouts.until(`node ${this.name} to stop`, () => isStopped(child.pid));
+  }
+
+  thaw(): void {
+    this.#process!.signal("SIGCONT");
+  }
+
+  async kill(): Promise<void> {
+    await this.#process?.end();
+  }
+
+  compare(end: Lsn): void {
+    const { wal, timeline } = this.#primary;
+    const range = { from: timeline.start, to: end, timeline };
+    const differs = firstDifference([this.#folder, wal], range, this.#recording.layout);
+    if (differs !== undefined) {
+      throw new RecordingError(`node ${this.name} lacks the WAL at ${hexOf(differs)}`);
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill();
   }
 }
 
 /** A node may touch its socket, its folder and the journal, and nothing else. */
 function permissions({ socket, folder, journal }: NodeOptions): string[] {
-  const file = `${socket}/.s.PGSQL.5432`;
+  const file = socketFile(socket);
   const paths = [file, folder, journal].join();
   return [
     ...["run", "--quiet", "--no-prompt", "--allow-env"], // the npm client reads PG* variables

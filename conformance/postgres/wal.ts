@@ -237,6 +237,49 @@ function syncFolder(folder: string): void {
   handle.close();
 }
 
+// Two copies of the WAL, compared.
+
+/** A timeline of the WAL. */
+export interface Timeline {
+  /** Its number: 1, and one more with each promotion. */
+  readonly id: number;
+  /** Where it forks from the one before; for the first, where recording began. */
+  readonly start: Lsn;
+}
+
+/** The first byte of a range of WAL that two folders do not both hold alike; undefined if none. */
+export function firstDifference(
+  folders: readonly [string, string],
+  { from, to, timeline }: { readonly from: Lsn; readonly to: Lsn; readonly timeline: Timeline },
+  layout: WalLayout,
+): Lsn | undefined {
+  for (let at = from; at < to;) {
+    const border = segmentStart(at, layout) + layout.segment;
+    const end = border < to ? border : to;
+    // The segment of the fork has a file in each timeline, and the later one repeats the earlier.
+    const isForked = to > timeline.start && at >= segmentStart(timeline.start, layout);
+    const name = segmentName(at, isForked ? timeline.id : timeline.id - 1, layout);
+    const length = Number(end - at);
+    const [one, other] = folders.map((folder) =>
+      readPart(`${folder}/${name}`, at % layout.segment, length)
+    );
+    for (let i = 0; i < length; i++) {
+      if (one![i] === undefined || one![i] !== other![i]) return at + BigInt(i);
+    }
+    at = end;
+  }
+  return undefined;
+}
+
+/** Fewer bytes where the file ends earlier or is missing. */
+function readPart(path: string, offset: bigint, length: number): Uint8Array {
+  if (fileSize(path) <= offset) return new Uint8Array();
+  using file = Deno.openSync(path);
+  const bytes = new Uint8Array(length);
+  file.seekSync(offset, Deno.SeekMode.Start);
+  return bytes.subarray(0, file.readSync(bytes) ?? 0);
+}
+
 // The messages of physical replication, inside CopyData.
 
 /** WAL from the server. */
@@ -290,4 +333,25 @@ export function statusMessage(flushed: Lsn, now: bigint): Uint8Array {
   view.setBigUint64(17, 0n); // applied: a storage node here keeps the log and applies nothing
   view.setBigInt64(25, now - POSTGRES_EPOCH);
   return message;
+}
+
+/** How far a standby says that it is. */
+export interface StandbyStatus {
+  /** Handed to its operating system. */
+  readonly written: Lsn;
+  /** Synced to its disk. */
+  readonly flushed: Lsn;
+  /** Replayed, so that its readers see it. */
+  readonly applied: Lsn;
+}
+
+/** Reads a message of a standby; undefined if it is no status update. */
+export function readStatus(message: Uint8Array): StandbyStatus | undefined {
+  if (message[0] !== MESSAGE_TYPES.status) return undefined;
+  const view = new DataView(message.buffer, message.byteOffset, message.byteLength);
+  return {
+    written: view.getBigUint64(1),
+    flushed: view.getBigUint64(9),
+    applied: view.getBigUint64(17),
+  };
 }

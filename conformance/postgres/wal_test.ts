@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { inTempFolder } from "../testing/commands.ts";
 import {
   endOf,
+  firstDifference,
   readMessage,
   readWalDump,
   segmentName,
@@ -143,6 +144,22 @@ Deno.test("a store starts at its base and ends where its bytes do", () =>
     store.write(bytes(10));
     assertEquals(store.end, BASE + 10n);
     store.close();
+  }));
+
+Deno.test("a copy differs at the first byte that is wrong or missing, in the files of its timeline", () =>
+  inTempFolder((folder) => {
+    const copies = [`${folder}/one`, `${folder}/other`] as const;
+    for (const copy of copies) {
+      Deno.mkdirSync(copy);
+      for (const name of FILES) Deno.writeFileSync(`${copy}/${name}`, bytes(64));
+    }
+    const upTo = (to: bigint, timeline = { id: 1, start: BASE }) =>
+      firstDifference(copies, { from: BASE + 5n, to, timeline }, TINY);
+    assertEquals([upTo(256n), upTo(257n)], [undefined, 256n]);
+    const forked = { id: 2, start: 200n };
+    assertEquals([upTo(200n, forked), upTo(201n, forked)], [undefined, 192n]);
+    Deno.writeFileSync(`${copies[0]}/${FILES[1]}`, bytes(64).with(3, 99));
+    assertEquals([upTo(195n), upTo(196n)], [undefined, 195n]);
   }));
 
 Deno.test("bytes go on in the next segment file, without a gap", () =>

@@ -6,11 +6,13 @@
 import type { TxnId } from "../../model/basics.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { type RandomBelow, seededRandom } from "../random.ts";
-import { connect, type Session } from "./connections.ts";
-import type { LogEvent, RecordingContext } from "./journal.ts";
+import { connect, type QueryResult, type Session } from "./connections.ts";
+import { type LogEvent, type RecordingContext, txnName } from "./journal.ts";
+import { isAsynchronous } from "./setup.ts";
+import type { Primary } from "./standby.ts";
 
 /** The clients of a recording. */
-export interface WorkloadOptions extends Pick<RecordingContext, "socket" | "note" | "timeouts"> {
+export interface WorkloadOptions extends Pick<RecordingContext, "setup" | "note" | "timeouts"> {
   /** How many there are. */
   readonly clients: number;
   /** What their choices follow from. */
@@ -25,6 +27,7 @@ export class Workload {
   readonly #waiting = new Set<TxnId>();
   #acked = 0;
   #stopping = false;
+  #expectsCrash = false;
   #loops: Promise<void>[] = [];
 
   /** Starts none yet. */
@@ -32,7 +35,7 @@ export class Workload {
     this.#options = options;
   }
 
-  /** How many commits were acknowledged so far, of those that wait for storage. */
+  /** How many commits were acknowledged so far, of those in the commit mode of the setup. */
   get acked(): number {
     return this.#acked;
   }
@@ -43,14 +46,12 @@ export class Workload {
   }
 
   /** Connects every client and lets it run. */
-  async start(): Promise<void> {
-    const { socket, clients, seed } = this.#options;
+  async start(primary: Primary): Promise<void> {
+    this.#stopping = this.#expectsCrash = false;
     const sessions = await Promise.all(
-      Array.from({ length: clients }, (_, index) => connect({ socket, name: clientName(index) })),
+      Array.from({ length: this.#options.clients }, (_, index) => this.#connect(primary, index)),
     );
-    this.#loops = sessions.map((session, index) =>
-      this.#loop(session, index, seededRandom(seed * clients + index))
-    );
+    this.#loops = sessions.map((session, index) => this.#loop(primary, session, index));
   }
 
   /** Lets the first `count` clients rest after their transaction; back when they do. */
@@ -72,21 +73,39 @@ export class Workload {
     await this.#options.timeouts.until("clients to finish", () => ended);
   }
 
-  async #loop(first: Session, index: number, choose: RandomBelow): Promise<void> {
-    const { socket, timeouts } = this.#options;
-    const name = clientName(index);
-    const note: LogEvent = (event) => this.#note(event, name);
+  /** Crashes the primary in the middle of the clients' work; back when all have noticed. */
+  async crash(primary: Primary): Promise<void> {
+    this.#expectsCrash = true;
+    await primary[Symbol.asyncDispose]();
+    await this.stop();
+  }
+
+  #connect({ socket }: Primary, index: number): Promise<Session> {
+    return connect({ socket, name: clientName(index), commit: this.#options.setup.commit });
+  }
+
+  async #loop(primary: Primary, first: Session, index: number): Promise<void> {
+    const { seed, clients, setup, timeouts } = this.#options;
+    const client: Client = {
+      index,
+      choose: seededRandom(seed * clients + index),
+      note: (event) => this.#note(event, clientName(index)),
+      timeline: primary.timeline.id,
+      isAsync: isAsynchronous(setup),
+    };
     let session = first;
     try {
       while (!this.#stopping) {
         if (this.#paused.has(index)) await this.#rest(index);
-        else if (!await runTransaction(session, index, choose, note)) {
-          session = await connect({ socket, name });
+        else if (!await runTransaction(session, client)) {
+          session = await this.#connect(primary, index);
         }
       }
       await session.end();
     } catch (error) {
-      timeouts.fail(error instanceof Error ? error : new Error(`${error}`));
+      if (!this.#expectsCrash) {
+        timeouts.fail(error instanceof Error ? error : new Error(`${error}`));
+      }
     }
   }
 
@@ -100,7 +119,8 @@ export class Workload {
     this.#options.note(event, by);
     if (event.kind === "commit-requested") this.#waiting.add(event.txn);
     else if ("txn" in event && event.txn !== undefined) this.#waiting.delete(event.txn);
-    if (event.kind === "commit-acked" && !event.async) this.#acked++;
+    if (event.kind !== "commit-acked") return;
+    if (!event.async || isAsynchronous(this.#options.setup)) this.#acked++;
   }
 }
 
@@ -146,18 +166,24 @@ const ENDINGS: readonly (readonly [below: number, TransactionEnding])[] = [
   [100, "commit"],
 ];
 
-/** Runs one transaction of client `index`, as `choose` has it. False if that took the connection along. */
-async function runTransaction(
-  session: Session,
-  index: number,
-  choose: RandomBelow,
-  note: LogEvent,
-): Promise<boolean> {
+interface Client {
+  readonly index: number;
+  readonly choose: RandomBelow;
+  readonly note: LogEvent;
+  /** The timeline of its primary. */
+  readonly timeline: number;
+  /** Do all its commits wait for no node? */
+  readonly isAsync: boolean;
+}
+
+/** Runs one transaction of a client. False if that took the connection along. */
+async function runTransaction(session: Session, client: Client): Promise<boolean> {
+  const { index, choose, note } = client;
   const die = choose(100);
   const ending = ENDINGS.find(([below]) => die < below)![1];
   await session.query("BEGIN");
   const { rows: [row] } = await session.query("SELECT pg_current_xact_id() AS txn");
-  const txn = row!.txn!;
+  const txn = txnName(row!.txn!, client.timeline);
   note({ kind: "begin", txn });
   await transferMoney(session, index, choose);
   if (ending === "rollback") {
@@ -168,7 +194,7 @@ async function runTransaction(
   if (ending === "refused commit") await insertEntry(session, NO_ACCOUNT, 1, "");
   const isAsync = ending === "asynchronous commit";
   if (isAsync) await session.query("SET LOCAL synchronous_commit = off");
-  return await askForCommit(session, txn, note, isAsync);
+  return await askForCommit(() => session.query("COMMIT"), txn, note, isAsync || client.isAsync);
 }
 
 async function transferMoney(session: Session, index: number, choose: RandomBelow): Promise<void> {
@@ -207,16 +233,16 @@ async function failStatement(session: Session, index: number): Promise<void> {
  * if the connection is lost.
  */
 export async function askForCommit(
-  session: Session,
+  commit: () => Promise<QueryResult>,
   txn: TxnId,
   note: LogEvent,
   isAsync = false,
 ): Promise<boolean> {
   note({ kind: "commit-requested", txn });
   try {
-    const { command, warnings: [warning] } = await session.query("COMMIT");
-    if (command !== "COMMIT") note({ kind: "commit-failed", txn, why: command.toLowerCase() });
-    // A wait for storage that is cancelled ends with success and a warning.
+    const { command, warnings: [warning] } = await commit();
+    if (command === "ROLLBACK") note({ kind: "commit-failed", txn, why: command.toLowerCase() });
+    // A wait for storage that is cancelled, also by a timeout, ends with success and a warning.
     else if (warning !== undefined) note({ kind: "commit-unknown", txn, why: warning });
     else note({ kind: "commit-acked", txn, ...isAsync && { async: true } });
     return true;

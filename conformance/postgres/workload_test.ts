@@ -25,8 +25,7 @@ Deno.test("a client takes for success or failure only what the server says is on
   for (const [said, knows, isConnected] of ANSWERS) {
     const query = () => said instanceof Error ? Promise.reject(said) : Promise.resolve(said);
     const seen: string[] = [];
-    const session = { query, end: () => Promise.resolve() };
-    const goesOn = await askForCommit(session, "7", (event) => seen.push(print(event)));
+    const goesOn = await askForCommit(query, "7", (event) => seen.push(print(event)));
     assertEquals([...seen, goesOn], ["commit-requested txn=7", knows, isConnected]);
   }
 });

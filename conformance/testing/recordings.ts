@@ -5,33 +5,53 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Lsn, SegmentId } from "../../model/basics.ts";
-import { type EventOf, parse, type TraceEvent } from "../../traces/mod.ts";
+import { type EventOf, lsnOf, parse, type TraceEvent } from "../../traces/mod.ts";
 import { checkTrace } from "../judge.ts";
 import { countPhases, traceText } from "../recording/phases.ts";
-import { PHASES } from "../postgres/recording.ts";
-import { NODES } from "../postgres/storage_nodes.ts";
+import {
+  isAsynchronous,
+  NODE_NAMES,
+  readSetup,
+  type Setup,
+  type SetupOptions,
+  standbyNames,
+} from "../postgres/setup.ts";
 import type { InvariantReport } from "../report.ts";
 
-/** Checks a recording step by step. */
+/** Checks a recording with a quorum of four step by step. */
 export async function checkRecording(
   t: Deno.TestContext,
   events: readonly TraceEvent[],
+  options: SetupOptions = {},
 ): Promise<void> {
+  const setup = readSetup(options);
   await t.step("it reads back from its own text as the same events", () => {
     assertEquals(parse(traceText(events)), events);
   });
-  await checkFaults(t, events);
+  await t.step("the server had the settings that were asked for", () => {
+    assertEquals(settingOf(events, "synchronous_commit"), setup.commit);
+    assertEquals(settingOf(events, "synchronous_standby_names"), standbyNames(setup));
+  });
+  const promotion = events.findIndex(({ kind }) => kind === "recovery");
+  const firstTimeline = promotion < 0 ? events : events.slice(0, promotion);
   await checkNodes(t, events);
-  await checkVerdicts(t, events);
+  if (setup.promote !== undefined) await checkPromotion(t, events, setup);
+  if (isAsynchronous(setup)) return await checkNoPromise(t, events);
+  await checkFaults(t, events);
+  await checkWaits(t, firstTimeline, setup);
+  await checkVerdicts(t, setup.promote === "lagging" ? firstTimeline : events);
 }
 
 async function checkFaults(t: Deno.TestContext, events: readonly TraceEvent[]): Promise<void> {
   const phases = countPhases(events);
 
-  await t.step("it goes through the six phases, and acknowledges commits in all but one", () => {
-    assertEquals(phases.map(({ name }) => name), [...PHASES]);
+  await t.step("no commit is acknowledged with AZ+1 frozen, and some are before and after", () => {
+    // Under FIRST a frozen AZ is enough for a stall.
+    const isFirst = settingOf(events, "synchronous_standby_names")!.startsWith("FIRST");
     const stalled = phases.filter(({ acked }) => acked === 0).map(({ name }) => name);
-    assertEquals(stalled, ["az-plus-one-frozen"]);
+    assertEquals(stalled.filter((name) => !isFirst || name !== "az-frozen"), [
+      "az-plus-one-frozen",
+    ]);
   });
 
   await t.step(
@@ -50,24 +70,115 @@ async function checkFaults(t: Deno.TestContext, events: readonly TraceEvent[]): 
 
 async function checkNodes(t: Deno.TestContext, events: readonly TraceEvent[]): Promise<void> {
   await t.step("a frozen node is silent until it is thawed, a killed one until it is back", () => {
-    assertEquals(NODES.filter(({ segment }) => !isSilent(events, segment)), []);
+    assertEquals(NODE_NAMES.filter((segment) => !isSilent(events, segment)), []);
   });
 
-  await t.step("no node ever holds less than it reported, not even after it was killed", () => {
-    assertEquals(decreasingScls(events), []);
+  await t.step("no log receiver ever holds less than it reported, not even after a kill", () => {
+    // A standby starts again from its last whole record.
+    const standbys = settingOf(events, "recorder.standbys")?.split(",") ?? [];
+    assertEquals(decreasingScls(events).filter(({ by }) => !standbys.includes(by!)), []);
   });
 
   await t.step("at the end every node has reported all that was written", () => {
-    const written = events.findLast((event) => event.kind === "write")!.lsn;
-    const last = NODES.map(({ segment }) =>
+    const { lsn: written, by } = events.findLast((event) => event.kind === "write")!;
+    const followers = NODE_NAMES.filter((name) => name !== by);
+    const last = followers.map((segment) =>
       events.findLast((event) => event.kind === "scl" && event.seg === segment)
     );
     assertEquals(
       last.map((event) => event?.kind === "scl" && event.lsn),
-      NODES.map(() => written),
+      followers.map(() => written),
     );
     assertEquals(events.at(-1), { kind: "end" });
   });
+}
+
+/** What `FIRST` and `remote_apply` promise beyond a quorum; no invariant speaks of it. */
+async function checkWaits(
+  t: Deno.TestContext,
+  events: readonly TraceEvent[],
+  { method, commit }: Setup,
+): Promise<void> {
+  if (method === "FIRST") {
+    await t.step("until a node is killed, each commit waits for the first four", () => {
+      const connected = events.slice(
+        0,
+        events.findIndex(({ x }) => x?.["x-name"] === "node-killed"),
+      );
+      const first = NODE_NAMES.slice(0, QUORUM);
+      assertEquals(
+        acksBeforeQuorum(
+          connected.filter((event) => event.kind !== "scl" || first.includes(event.seg)),
+        ),
+        [],
+      );
+    });
+  }
+  if (commit === "remote_apply") {
+    await t.step("four standbys have replayed each commit before it is acknowledged", () => {
+      const replayed = events.map((event) =>
+        event.kind === "scl" ? { ...event, lsn: lsnOf(event.x!["x-applied"]!)! } : event
+      );
+      assertEquals(acksBeforeQuorum(replayed), []);
+    });
+  }
+}
+
+async function checkNoPromise(t: Deno.TestContext, events: readonly TraceEvent[]): Promise<void> {
+  await t.step("nothing is violated, and durability is not said to hold", async () => {
+    assertEquals(await violated(events), []);
+    const verdicts = (await judgeEvents(events)).filter(({ code }) => ["C1", "D1"].includes(code));
+    assertEquals(verdicts.map(({ verdict }) => verdict), ["unjudged", "unjudged"]);
+  });
+  await t.step("taken for promises, its acknowledgements come before the quorum", async () => {
+    const promised = parse(traceText(events).replaceAll(" async ", " "));
+    assert((await violated(promised)).includes("C1"));
+  });
+}
+
+async function checkPromotion(
+  t: Deno.TestContext,
+  events: readonly TraceEvent[],
+  setup: Setup,
+): Promise<void> {
+  const recovery = events.find((event) => event.kind === "recovery")!;
+  const at = events.indexOf(recovery);
+  const acks = events.slice(0, at).filter((event) => event.kind === "commit-acked");
+  const lost = acks.filter(({ scn }) => scn === undefined || scn > recovery.from);
+
+  await t.step("asked in SQL, the new primary lacks just the commits beyond the fork", () => {
+    const missing = events.filter(({ kind }) => kind === "x-missing").map(({ x }) => x!["x-txn"]);
+    assertEquals(missing, lost.map(({ txn }) => txn));
+    assert(setup.promote === "lagging" ? lost.length > 0 : !lost.some(isPromise));
+  });
+  if (isAsynchronous(setup)) return;
+  if (setup.promote === "lagging") {
+    await t.step("the judge blames the promotion, and nothing else", async () => {
+      const found = (await judgeEvents(events)).flatMap(({ code, violation }) =>
+        violation ? [[code, violation.line]] : []
+      );
+      assertEquals(found, [["D1", at + 1], ["R7", at + 1]]);
+    });
+    return;
+  }
+  await t.step(
+    "a new timeline that lacks the last acknowledged commit record is found",
+    async () => {
+      const promised = new Set(acks.filter(isPromise).map(({ scn }) => scn));
+      const { prev } = events.slice(0, at).filter((event) => event.kind === "write").findLast((
+        { lsn },
+      ) => promised.has(lsn))!;
+      const earlier = events.with(at, { ...recovery, vcl: prev, vdl: prev, from: prev });
+      assert((await violated(earlier.slice(0, at + 1))).includes("D1"));
+    },
+  );
+  await t.step(
+    "reports of the old timeline are no quorum for a commit of the new one",
+    async () => {
+      const unreported = events.filter(({ kind }, i) => i < at || kind !== "scl");
+      assert((await violated(unreported)).includes("C1"));
+    },
+  );
 }
 
 async function checkVerdicts(t: Deno.TestContext, events: readonly TraceEvent[]): Promise<void> {
@@ -96,6 +207,21 @@ async function checkVerdicts(t: Deno.TestContext, events: readonly TraceEvent[])
     const invariant = (await judgeEvents(sabotaged)).find(({ code }) => code === "C1")!;
     assertEquals([invariant.verdict, invariant.violation?.line], ["violated", line]);
   });
+
+  await t.step("an acknowledged entry that the log goes on without is found", async () => {
+    const ack = events.find(isPromise)!;
+    const before = events.slice(0, events.indexOf(ack) + 1);
+    const writes = before.filter((event) => event.kind === "write");
+    const { pg, prev } = writes.find(({ lsn }) => lsn === ack.scn)!;
+    const skipping: TraceEvent = { kind: "write", lsn: writes.at(-1)!.lsn + 8n, pg, prev };
+    assert((await violated([...before, skipping])).includes("D1"));
+  });
+}
+
+/** The codes of the invariants that the events violate. */
+async function violated(events: readonly TraceEvent[]): Promise<string[]> {
+  const verdicts = await judgeEvents(events);
+  return verdicts.filter(({ verdict }) => verdict === "violated").map(({ code }) => code);
 }
 
 async function judgeEvents(events: readonly TraceEvent[]): Promise<readonly InvariantReport[]> {
