@@ -65,8 +65,7 @@ export const commands: readonly Command[] = [
   },
   {
     name: "record:postgres",
-    summary:
-      "Records a trace from a live, private PostgreSQL that commits on a quorum of six " +
+    summary: "Records a trace from a live, private PostgreSQL that commits on a quorum of six " +
       "nodes, while nodes are slow, frozen, killed, restarted or promoted.",
     usage: "[options]",
     example: "deno task record:postgres --out recordings/postgresql.trace",

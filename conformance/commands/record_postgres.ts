@@ -18,24 +18,24 @@ export const options = {
   quorum: {
     type: "string",
     value: "RULE",
-    says: 'The nodes that a commit waits for: "ANY n" or "FIRST n"; default "ANY 4"',
+    summary: 'The nodes that a commit waits for: "ANY n" or "FIRST n"; default "ANY 4"',
   },
   commit: {
     type: "string",
     value: "MODE",
-    says: "synchronous_commit: on (default), remote_apply, remote_write, local or off",
+    summary: "synchronous_commit: on (default), remote_apply, remote_write, local or off",
   },
   standbys: {
     type: "number",
     value: "N",
     ...{ from: 0, to: 6 },
-    says:
+    summary:
       "How many of the six nodes are real standbys, not log receivers; default 0, and 6 for remote_apply and --promote",
   },
   promote: {
     type: "string",
     value: "WHICH",
-    says: "Crashes the primary and promotes a standby: furthest or lagging",
+    summary: "Crashes the primary and promotes a standby: furthest or lagging",
   },
   transactions: {
     type: "number",

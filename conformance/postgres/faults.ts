@@ -118,7 +118,7 @@ async function freezeAndThaw(cast: Participants): Promise<void> {
     const stalled = [...workload.waiting];
     const answered = () => !stalled.some((txn) => workload.waiting.has(txn));
     nodes.thaw(ONE_MORE);
-    // Where that node makes a quorum again, it is seen to before the AZ is back.
+    // Where that node makes a quorum again, commits must complete before the AZ is back.
     if (azStalls) nodes.thawAz(FROZEN_AZ);
     await timeouts.until("stalled commits to complete", answered);
     if (!azStalls) nodes.thawAz(FROZEN_AZ);
