@@ -3,10 +3,13 @@
  * clones, and members that are replaced. Each kind is judged at one length and at three times that,
  * which should take three times as long, beside another revision where one is given.
  *
- *     deno run --allow-read --allow-write --allow-run bench/histories_bench.ts [EVENTS] [FOLDER]
+ *     deno run -A --v8-flags=--expose-gc bench/histories_bench.ts [EVENTS] [FOLDER]
  *
  * @module
  */
+import { checkTrace } from "../conformance/mod.ts";
+
+declare function gc(): void;
 
 type Emit = (line: string) => void;
 
@@ -51,7 +54,7 @@ const histories: Readonly<Record<string, History>> = {
     return { kinds: COMMITS, begin: () => emit(GROUP), round: () => volume.commit() };
   },
 
-  "a recovery every 120 events"(emit) {
+  "a recovery every 117 events"(emit) {
     const volume = new Volume(emit, COPIES);
     return {
       kinds: `${COMMITS},crash,volume-epoch,recovery,open`,
@@ -108,7 +111,7 @@ const histories: Readonly<Record<string, History>> = {
     };
   },
 
-  "a clone every 15 events"(emit) {
+  "a clone every 13 events"(emit) {
     let last = 0;
     const write = (volume: string, page: number, physical: string) => {
       emit(`write lsn=${last + 1} pg=p0 prev=${last} page=${page} cpl volume=${volume}`);
@@ -136,7 +139,7 @@ const histories: Readonly<Record<string, History>> = {
     };
   },
 
-  "a member replaced every 33 events"(emit) {
+  "a member replaced, with epochs"(emit) {
     const volume = new Volume(emit, ["a", "b"]);
     const enter = (epoch: number, newcomer: string, members: string) => {
       for (const copy of ["a", "b", newcomer]) {
@@ -155,16 +158,36 @@ const histories: Readonly<Record<string, History>> = {
       round(nth) {
         volume.commit({ epoch: ` mepoch=${2 * nth - 1}` });
         const [old, newcomer] = [`c${nth}`, `c${nth + 1}`];
-        const both = [`2/{a,b,${old}}`, `2/{a,b,${newcomer}}`];
-        const rules = `write=${both.join("&")} read=${both.join("|")}`;
-        enter(2 * nth, newcomer, `${old}@C,${newcomer}@C ${rules}`);
+        enter(2 * nth, newcomer, bothMembers(old, newcomer));
         emit(`baseline seg=${newcomer} from=a upto=${volume.last} mepoch=${2 * nth}`);
         enter(2 * nth + 1, newcomer, `${newcomer}@C write=2/all read=2/all`);
         emit(`discard seg=${old}`);
       },
     };
   },
+
+  "a member replaced every 14 events"(emit) {
+    const volume = new Volume(emit, ["a", "b"]);
+    return {
+      kinds: `${COMMITS},baseline,discard`,
+      begin: () => emit("group pg=p0 members=a@A,b@B,c1@C write=2/all read=2/all"),
+      round(nth) {
+        volume.commit();
+        const [old, newcomer] = [`c${nth}`, `c${nth + 1}`];
+        emit(`group pg=p0 members=a@A,b@B,${bothMembers(old, newcomer)}`);
+        emit(`baseline seg=${newcomer} from=a upto=${volume.last}`);
+        emit(`group pg=p0 members=a@A,b@B,${newcomer}@C write=2/all read=2/all`);
+        emit(`discard seg=${old}`);
+      },
+    };
+  },
 };
+
+/** The end of a `group` line while one member takes the place of another. */
+function bothMembers(old: string, newcomer: string): string {
+  const both = [`2/{a,b,${old}}`, `2/{a,b,${newcomer}}`];
+  return `${old}@C,${newcomer}@C write=${both.join("&")} read=${both.join("|")}`;
+}
 
 async function writeHistory(file: string, history: History, events: number): Promise<void> {
   const lines: string[] = ["trace version=1 clock=order"];
@@ -176,36 +199,53 @@ async function writeHistory(file: string, history: History, events: number): Pro
   await Deno.writeTextFile(file, `${lines.join("\n")}\n`);
 }
 
-/** Runs `check` of a revision. Unit: seconds; undefined where the trace is not judged to hold. */
-async function judge(folder: string, file: string): Promise<number | undefined> {
-  const args = ["run", "--no-check", "--allow-read", `${folder}/conformance/cli.ts`, "check", file];
+/** A run is stopped after so long. Unit: seconds. */
+const TIME_LIMIT = 60;
+
+/** Runs `check` of a revision. Unit: seconds. Throws where the trace is not judged to hold. */
+async function timeToJudge(folder: string, file: string): Promise<number> {
+  const args = ["run", "--no-check", "--allow-read", "conformance/cli.ts", "check", file];
+  const signal = AbortSignal.timeout(TIME_LIMIT * 1000);
   const start = performance.now();
-  const { code } = await new Deno.Command(Deno.execPath(), {
-    args,
-    cwd: folder,
-    stdout: "null",
-    stderr: "null",
-  }).output();
-  return code === 0 ? (performance.now() - start) / 1000 : undefined;
+  const { code } = await new Deno.Command(Deno.execPath(), { args, cwd: folder, signal }).output();
+  if (signal.aborted) return TIME_LIMIT;
+  if (code !== 0) throw new Error(`check in ${folder} ends with ${code} on ${file}`);
+  return (performance.now() - start) / 1000;
+}
+
+/** The heap that is in use when the judge has read all of a trace. Unit: MB. */
+async function heapToJudge(file: string): Promise<number> {
+  let bytes = 0;
+  async function* chunks() {
+    yield* (await Deno.open(file)).readable;
+    gc();
+    bytes = Deno.memoryUsage().heapUsed;
+  }
+  await checkTrace(ReadableStream.from(chunks()));
+  return bytes / 1e6;
 }
 
 async function main(events: number, other?: string): Promise<void> {
-  const folder = await Deno.makeTempDir();
-  const here = new URL("..", import.meta.url).pathname;
-  const shown = (seconds: number | undefined) => seconds?.toFixed(1).padStart(7) ?? " failed";
-  console.log(`${events} and ${3 * events} events; seconds, start-up included`);
+  const file = await Deno.makeTempFile({ suffix: ".trace" });
+  const measure = async (history: History, length: number) => {
+    await writeHistory(file, history, length);
+    const seconds = await timeToJudge(`${import.meta.dirname}/..`, file);
+    const heap = await heapToJudge(file);
+    return { seconds, text: `${seconds.toFixed(2)} s ${heap.toFixed(0).padStart(3)} MB` };
+  };
+  console.log(`${events} and ${3 * events} events: time with start-up, and the heap in use`);
   for (const [name, history] of Object.entries(histories)) {
-    const times: string[] = [];
-    for (const length of [events, 3 * events]) {
-      const file = `${folder}/history.trace`;
-      await writeHistory(file, history, length);
-      const own = await judge(here, file);
-      const theirs = other === undefined ? undefined : await judge(other, file);
-      times.push(shown(own), ...other === undefined ? [] : [`(${shown(theirs)} there)`]);
+    const [short, long] = [await measure(history, events), await measure(history, 3 * events)];
+    const growth = `x ${(long.seconds / short.seconds).toFixed(1)}`;
+    const cells = [name.padEnd(34), short.text, long.text, growth];
+    if (other !== undefined) {
+      const seconds = await timeToJudge(other, file);
+      const ratio = (seconds / long.seconds).toFixed(1);
+      cells.push(`the other takes ${seconds === TIME_LIMIT ? "over " : ""}${ratio} times as long`);
     }
-    console.log(`${name.padEnd(36)} ${times.join(" ")}`);
+    console.log(cells.join("  "));
   }
-  await Deno.remove(folder, { recursive: true });
+  await Deno.remove(file);
 }
 
 if (import.meta.main) await main(Number(Deno.args[0] ?? 100_000), Deno.args[1]);

@@ -31,7 +31,7 @@ export {
   type Placement,
   type Proposal,
 } from "./membership/membership_state.ts";
-export { azPlusOne, azsOf, segmentsInAz, survivorsOf } from "./quorum/placement.ts";
+export { azPlusOne, segmentsByAz, segmentsInAz, survivorsOf } from "./quorum/placement.ts";
 export {
   blockingRule,
   disjointQuorums,
@@ -40,8 +40,9 @@ export {
   TOO_ENTANGLED,
 } from "./quorum/overlap.ts";
 export {
-  compileQuorum,
+  type CountedCopies,
   type Group,
+  isMetBy,
   meets,
   possibleMemberships,
   type QuorumRule,

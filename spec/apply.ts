@@ -421,7 +421,9 @@ function changeGroup(view: View, event: EventOf<"group">): void {
     if (!config.wasSegment(segment)) beginEmpty(view, segment, view.held(segment));
   }
   const since = points.epoch(`membership of ${pg}`);
+  const oldest = before && config.past(pg)[0];
   config.set(config.changed(event), since);
+  for (const segment of oldest ? config.forgetMembers(pg, oldest.group) : []) view.retire(segment);
   if (view.log.isStarted) view.durability.lookAgain();
 }
 

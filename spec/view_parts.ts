@@ -189,6 +189,12 @@ export class ReportedScls {
     if (report.scl > from && report.scl <= to) report.scl = from;
   }
 
+  /** Forgets a former member. */
+  retire(segment: SegmentId): void {
+    this.#reports.delete(segment);
+    this.#highest.delete(segment);
+  }
+
   /** Drops records that need not be listed one by one any more. */
   tidy(): void {
     for (const { held } of this.#reports.values()) held.tidy();
@@ -225,6 +231,8 @@ export class ViewParts {
   terms: Terms | undefined = undefined;
   /** The last event whose records were named by term and LSN. */
   named: { readonly event: TraceEvent; readonly as: TraceEvent } | undefined = undefined;
+  /** What segments hold that left their group long ago, in case they join one again. */
+  #retired: Map<SegmentId, RecordSetFacts> | undefined;
   #config: VolumeConfig | undefined;
   #log: Log | undefined;
   #points: Points | undefined;
@@ -354,9 +362,23 @@ export class ViewParts {
     let known = this.#segments.get(segment);
     if (known === undefined) {
       known = new SegmentView(this.#source.segment?.(segment));
+      const held = this.#retired?.get(segment);
+      if (held !== undefined) known.held = new RecordSet(held);
       this.#segments.set(segment, known);
     }
     return known;
+  }
+
+  /** Keeps no more of a former member than which records it holds: no event has to look at it. */
+  retire(segment: SegmentId): void {
+    const held = this.held(segment).facts(undefined);
+    this.#retired ??= new Map();
+    if (held.upto === NO_LSN && held.singles.length === 0) this.#retired.delete(segment);
+    else this.#retired.set(segment, held);
+    this.#segments.delete(segment);
+    this.reportedScls.retire(segment);
+    this.acks.retire(segment);
+    this.points.loseEpochs(segment);
   }
 
   /** The segments that events named so far. */

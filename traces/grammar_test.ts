@@ -135,6 +135,13 @@ Deno.test("the scanner judges damaged lines as the grammar does", () => {
   assert(tally.refused > 1000, `only ${tally.refused} damaged lines were refused`);
 });
 
+Deno.test("the scanner reads the rules of a change of members, and former words, alone", () => {
+  const tally = { scanned: 0, refused: 0 };
+  agree("group pg=p members=a,b,c write=2/{a,b}&2/{a,c/1} read=1/{a,b}|1/all&1/full", tally);
+  agree("sees kinds=write", tally);
+  assertEquals(tally.scanned, 2);
+});
+
 /** Types whose values the scanner leaves to the grammar. */
 const RARE: readonly Field["type"][] = ["members", "quorum"];
 

@@ -5,7 +5,7 @@
  * @module
  */
 
-export type { Lsn, QuorumRule, SegmentId } from "../model/basics.ts";
+export type { CountedCopies, Lsn, QuorumRule, SegmentId } from "../model/basics.ts";
 export { NodeClocks, recorderOf } from "./clocks.ts";
 export { Declared } from "./declared.ts";
 export { nearest, TraceError } from "./error.ts";
@@ -17,7 +17,9 @@ export {
   type EventOf,
   type Events,
   type Extension,
+  type Field,
   type FieldsOf,
+  type FieldType,
   isKind,
   KINDS,
   type Tail,
@@ -34,6 +36,7 @@ export {
   HEADER_KINDS,
   INSTANCE_STATUSES,
   TAIL_FIELDS,
+  type ValueType,
   VENDOR_NAME,
   VERSION,
 } from "./vocabulary.ts";

@@ -6,7 +6,15 @@
  * @module
  */
 import type { Member, QuorumRule } from "../model/basics.ts";
-import { allFieldsOf, type Field, type FieldType, KINDS, TAIL, type TraceEvent } from "./events.ts";
+import {
+  allFieldsOf,
+  type Field,
+  type FieldType,
+  kindOf,
+  KINDS,
+  TAIL,
+  type TraceEvent,
+} from "./events.ts";
 import { lsnOf, numberOf, wholeOf } from "./values.ts";
 import { VENDOR_NAME } from "./vocabulary.ts";
 
@@ -16,6 +24,7 @@ export const UNSURE: unique symbol = Symbol("unsure");
 const BARE = "[A-Za-z0-9_.:/+-]+";
 const PLACE = "[A-Za-z0-9_./+-]+";
 const MEMBER = `${PLACE}(?:@${PLACE})?(?::(?:full|tail))?`;
+const COUNT = String.raw`[0-9]{1,15}/(?:all|full|tail|\{${BARE}(?:,${BARE})*\})`;
 const CHARACTER = String.raw`(?:[^"\\\0-\x1f]|\\(?:["\\/bfnrt]|u[0-9A-Fa-f]{4}))`;
 const TEXT = `${BARE}|"${CHARACTER}*"`;
 const VENDOR_FIELDS = String.raw`(?:[ \t]+x-[A-Za-z0-9_.-]+=(?:${TEXT}))*`;
@@ -31,16 +40,16 @@ interface Form {
   readonly read: (written: string) => unknown;
 }
 
-/** A quorum rule that joins others is rare: lines with one are left to the grammar. */
+/** A quorum rule with parentheses is rare: lines with one are left to the grammar. */
 const FORMS: Partial<Record<FieldType, Form>> = {
   lsn: { pattern: "[0-9]+|[0-9A-Fa-f]+/[0-9A-Fa-f]+", read: lsnOf },
   number: { pattern: "[0-9]+", read: numberOf },
   micros: { pattern: "[0-9]+", read: wholeOf },
   name: { pattern: `${BARE}|"${CHARACTER}+"`, read: unquoted },
   text: { pattern: TEXT, read: unquoted },
-  names: { pattern: `${BARE}(?:,${BARE})*`, read: (written) => written.split(",").map(copyString) },
+  names: { pattern: `${BARE}(?:,${BARE})*`, read: namesOf },
   members: { pattern: `${MEMBER}(?:,${MEMBER})*`, read: membersOf },
-  quorum: { pattern: "[0-9]+/(?:all|full|tail)", read: quorumOf },
+  quorum: { pattern: `${COUNT}(?:[&|]${COUNT})*`, read: quorumOf },
 };
 
 function membersOf(written: string): Member[] {
@@ -51,10 +60,18 @@ function membersOf(written: string): Member[] {
   });
 }
 
-function quorumOf(written: string): QuorumRule | undefined {
-  const [digits, of] = written.split("/") as [string, "all" | "full" | "tail"];
-  const count = numberOf(digits);
-  return count === undefined ? undefined : { count, of };
+function namesOf(written: string): string[] {
+  return written.split(",").map(copyString);
+}
+
+function quorumOf(written: string): QuorumRule {
+  if (written.includes("|")) return { or: written.split("|").map(quorumOf) };
+  if (written.includes("&")) return { and: written.split("&").map(quorumOf) };
+  const of = written.slice(written.indexOf("/") + 1);
+  return {
+    count: parseInt(written),
+    of: of.startsWith("{") ? namesOf(of.slice(1, -1)) : of as "all" | "full" | "tail",
+  };
 }
 
 function unquoted(written: string): string {
@@ -98,7 +115,7 @@ const VENDOR_SCANNER = scannerOf(TAIL);
 /** The event in `text`, undefined for a blank line or a comment, or {@link UNSURE}. */
 export function scanLine(text: string): TraceEvent | undefined | typeof UNSURE {
   KIND.lastIndex = 0;
-  const kind = KIND.exec(text)?.[0] ?? "";
+  const kind = kindOf(KIND.exec(text)?.[0] ?? "");
   const scanner = SCANNERS.get(kind) ?? (VENDOR_NAME.test(kind) ? VENDOR_SCANNER : undefined);
   if (scanner === undefined) return NO_EVENT.test(text) ? undefined : UNSURE;
   const { rest, names, reads } = scanner;

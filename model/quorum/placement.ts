@@ -5,14 +5,18 @@
  */
 import type { AzId, Member, SegmentId } from "../terms.ts";
 
-/** The AZs that members name, each once, in the order of the members. */
-export function azsOf(members: readonly Member[]): AzId[] {
-  return [...new Set(members.flatMap(({ az }) => az === undefined ? [] : [az]))];
+/** The segments of each AZ that members name, in the order of the members. */
+export function segmentsByAz(members: readonly Member[]): Map<AzId, SegmentId[]> {
+  const azs = new Map<AzId, SegmentId[]>();
+  for (const { az, segment } of members) {
+    if (az !== undefined) azs.set(az, [...azs.get(az) ?? [], segment]);
+  }
+  return azs;
 }
 
 /** The segments in one AZ: its loss takes them away. Source: S17 §2.1. */
 export function segmentsInAz(members: readonly Member[], az: AzId): SegmentId[] {
-  return members.filter((member) => member.az === az).map(({ segment }) => segment);
+  return segmentsByAz(members).get(az) ?? [];
 }
 
 /**
@@ -20,14 +24,12 @@ export function segmentsInAz(members: readonly Member[], az: AzId): SegmentId[] 
  * AZs. Source: S17 §2.1.
  */
 export function azPlusOne(members: readonly Member[]): SegmentId[][] {
-  return azsOf(members).flatMap((az) =>
-    members
-      .filter((member) => member.az !== az)
-      .map(({ segment }) => [...segmentsInAz(members, az), segment])
+  return [...segmentsByAz(members).values()].flatMap((inAz) =>
+    survivorsOf(members, inAz).map((segment) => [...inAz, segment])
   );
 }
 
 /** The segments that remain after a loss. */
 export function survivorsOf(members: readonly Member[], lost: readonly SegmentId[]): SegmentId[] {
-  return members.map(({ segment }) => segment).filter((segment) => !lost.includes(segment));
+  return members.flatMap(({ segment }) => lost.includes(segment) ? [] : segment);
 }

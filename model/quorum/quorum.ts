@@ -38,20 +38,33 @@ export function meets(
 ): boolean {
   const given = new Set(copies);
   // `delete` is true once for each copy, so that no copy counts twice.
-  return isMetBy(members.filter(({ segment }) => given.delete(segment)), rule);
+  return isMetBy(rule, members.filter(({ segment }) => given.delete(segment)));
 }
 
-function isMetBy(present: readonly Member[], rule: QuorumRule): boolean {
-  if ("and" in rule) return rule.and.every((part) => isMetBy(present, part));
-  if ("or" in rule) return rule.or.some((part) => isMetBy(present, part));
-  return present.filter((member) => countsAmong(rule.of, member)).length >= rule.count;
+/**
+ * Do these distinct members meet the rule, or those of them that pass a test? No more of them are
+ * tested than it takes.
+ */
+export function isMetBy(
+  rule: QuorumRule,
+  members: readonly Member[],
+  passes?: (segment: SegmentId) => boolean,
+): boolean {
+  if ("and" in rule) return rule.and.every((part) => isMetBy(part, members, passes));
+  if ("or" in rule) return rule.or.some((part) => isMetBy(part, members, passes));
+  let missing = rule.count;
+  for (const member of members) {
+    if (missing <= 0) break;
+    if (countsAmong(rule.of, member) && (passes?.(member.segment) ?? true)) missing--;
+  }
+  return missing <= 0;
 }
 
 function countsAmong(of: CountedCopies, { kind, segment }: Member): boolean {
   if (of === "all") return true;
   if (of === "full" || of === "tail") return kind === of;
-  const names = listed.get(of) ?? new Set(of);
-  listed.set(of, names);
+  let names = listed.get(of);
+  if (names === undefined) listed.set(of, names = new Set(of));
   return names.has(segment);
 }
 
@@ -60,9 +73,9 @@ const listed = new WeakMap<readonly SegmentId[], ReadonlySet<SegmentId>>();
 
 /** The names of the members that a part of a rule counts, each once. */
 export function countedBy(of: CountedCopies, members: readonly Member[]): Set<SegmentId> {
-  return new Set(
-    members.filter((member) => countsAmong(of, member)).map(({ segment }) => segment),
-  );
+  const counted = new Set<SegmentId>();
+  for (const member of members) if (countsAmong(of, member)) counted.add(member.segment);
+  return counted;
 }
 
 // The published quorum rules, as data.
@@ -141,52 +154,4 @@ export function jointRules(sets: readonly (readonly SegmentId[])[]): QuorumRules
     write: { and: sets.map((of) => ({ count: 4, of })) },
     read: { or: sets.map((of) => ({ count: 3, of })) },
   };
-}
-
-// Sets of copies as bitmasks: bit `i` stands for member `i`.
-
-/** More members do not fit the bits of a positive 32-bit integer. */
-const MASK_MEMBERS = 30;
-
-/** The mask of a set of copies. Copies that are no members leave no bit. */
-export function maskOf(copies: Iterable<SegmentId>, members: readonly Member[]): number {
-  const given = new Set(copies);
-  return members.reduce((mask, { segment }, i) => given.has(segment) ? mask | 1 << i : mask, 0);
-}
-
-/**
- * The rule as a fast question about masks, with the same answers as `meets`. Bits beyond the
- * members count for nothing. Throws a `RangeError` above 30 members.
- */
-export function compileQuorum(
-  rule: QuorumRule,
-  members: readonly Member[],
-): (mask: number) => boolean {
-  if (members.length > MASK_MEMBERS) {
-    throw new RangeError(
-      `cannot number the copies of ${members.length} members with bits: expected at most ${MASK_MEMBERS}`,
-    );
-  }
-  if ("and" in rule) {
-    const parts = rule.and.map((part) => compileQuorum(part, members));
-    return (mask) => parts.every((isMet) => isMet(mask));
-  }
-  if ("or" in rule) {
-    const parts = rule.or.map((part) => compileQuorum(part, members));
-    return (mask) => parts.some((isMet) => isMet(mask));
-  }
-  const names = countedBy(rule.of, members);
-  // `delete` is true once for each copy, so that one that is named twice has one bit.
-  const counted = members.reduce(
-    (mask, { segment }, i) => names.delete(segment) ? mask | 1 << i : mask,
-    0,
-  );
-  return (mask) => countBits(mask & counted) >= rule.count;
-}
-
-/** How many bits are set: sums of 2, 4 and 8 bits side by side, and then of all bytes. */
-function countBits(mask: number): number {
-  const pairs = mask - (mask >> 1 & 0x55555555);
-  const fours = (pairs & 0x33333333) + (pairs >> 2 & 0x33333333);
-  return Math.imul(fours + (fours >> 4) & 0x0f0f0f0f, 0x01010101) >> 24;
 }

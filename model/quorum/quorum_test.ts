@@ -1,15 +1,13 @@
 import fc from "fast-check";
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Member } from "../terms.ts";
-import { anyRule, disjointPairs, minimalSets, segmentsOfMask } from "../testing/quorum_sets.ts";
+import { disjointPairs, minimalSets } from "../testing/quorum_sets.ts";
 import { membersDrawn, setsAsWords, subsetsOf } from "../testing/small_volumes.ts";
 import {
-  compileQuorum,
   fourOfSix,
   fullAndTail,
   jointRules,
-  maskOf,
   meets,
   possibleMemberships,
   type QuorumRule,
@@ -177,65 +175,6 @@ it("a joint rule writes to 4 of 6 in each membership and reads from 3 of 6 in an
   assertEquals(jointRules([old, next]), {
     write: { and: [{ count: 4, of: old }, { count: 4, of: next }] },
     read: { or: [{ count: 3, of: old }, { count: 3, of: next }] },
-  });
-});
-
-const copies = () => fc.subarray([..."ABCDEFGH"]);
-
-/** Members named `1`, `2` and so on, all in one AZ. */
-function crowd(size: number) {
-  return membersDrawn("A".repeat(size)).map((member, i) => ({ ...member, segment: `${i + 1}` }));
-}
-
-describe("a compiled quorum", () => {
-  it("answers as the rule does, whatever the rule and the members (property)", () => {
-    fc.assert(
-      fc.property(
-        anyRule("ABCDEFGH"),
-        copies(),
-        copies(),
-        copies(),
-        (rule, current, fulls, set) => {
-          const members = membersDrawn(current.join(""), fulls.join(""));
-          const mask = maskOf(set, members);
-          assertEquals(compileQuorum(rule, members)(mask), meets(rule, set, members));
-        },
-      ),
-      { seed: 2017, numRuns: 1000 },
-    );
-  });
-
-  it("ignores bits beyond its members", () => {
-    const isMet = compileQuorum({ count: 3, of: "all" }, membersDrawn("AB C"));
-    assertEquals(isMet(0b111), true);
-    assertEquals(isMet(0b1011), false);
-    assertEquals(isMet(0b1111), true);
-  });
-
-  it("takes 30 members, and refuses 31", () => {
-    for (const size of [7, 30]) {
-      const isMet = compileQuorum({ count: size, of: "all" }, crowd(size));
-      assertEquals(isMet(2 ** size - 1), true);
-      assertEquals(isMet(2 ** (size - 1) - 1), false);
-    }
-    assertThrows(
-      () => compileQuorum({ count: 1, of: "all" }, crowd(31)),
-      RangeError,
-      "31 members with bits: expected at most 30",
-    );
-  });
-});
-
-describe("a mask", () => {
-  it("stands for the same copies there and back, on every subset of six", () => {
-    const members = membersDrawn("AB CD EF");
-    for (const set of subsetsOf("ABCDEF")) {
-      assertEquals(segmentsOfMask(maskOf(set, members), members).join(""), set);
-    }
-  });
-
-  it("has no bit for a copy that is no member, and one for a copy named twice", () => {
-    assertEquals(maskOf("CGC", membersDrawn("AB CD EF")), 0b100);
   });
 });
 

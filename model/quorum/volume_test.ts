@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import type { Member } from "../terms.ts";
 import { play } from "../testing/machines.ts";
 import { membersDrawn, setsAsWords, subsetsOf } from "../testing/small_volumes.ts";
-import { azPlusOne, azsOf, segmentsInAz, survivorsOf } from "./placement.ts";
+import { azPlusOne, segmentsByAz, segmentsInAz, survivorsOf } from "./placement.ts";
 import {
   fourOfSix,
   fullAndTail,
@@ -89,7 +89,7 @@ function left(members: Member[], { write, read }: QuorumRules, losses: Iterable<
   };
 }
 
-const oneAz = (members: Member[]) => azsOf(members).map((az) => segmentsInAz(members, az));
+const oneAz = (members: Member[]) => [...segmentsByAz(members).values()];
 const azPlusTwo = (members: Member[]) =>
   oneAz(members).flatMap((lost) =>
     subsetsOf(survivorsOf(members, lost).join("")).filter((more) => more.length === 2)

@@ -5,11 +5,11 @@
  * @module
  */
 import fc from "fast-check";
-import { compileQuorum, type QuorumRule } from "../quorum/quorum.ts";
+import { meets, type QuorumRule } from "../quorum/quorum.ts";
 import type { Member, SegmentId } from "../terms.ts";
 
 /** The copies of a mask, in the order of the members. */
-export function segmentsOfMask(mask: number, members: readonly Member[]): SegmentId[] {
+function segmentsOfMask(mask: number, members: readonly Member[]): SegmentId[] {
   return members.filter((_, i) => mask & 1 << i).map(({ segment }) => segment);
 }
 
@@ -18,7 +18,7 @@ export function segmentsOfMask(mask: number, members: readonly Member[]): Segmen
  * members. Looks at every subset: meant for up to about 16 members.
  */
 export function minimalSets(rule: QuorumRule, members: readonly Member[]): SegmentId[][] {
-  const isMet = compileQuorum(rule, members);
+  const isMet = (mask: number) => meets(rule, segmentsOfMask(mask, members), members);
   const isMinimal = (mask: number) =>
     isMet(mask) && !members.some((_, i) => mask & 1 << i && isMet(mask ^ 1 << i));
   return Array.from({ length: 2 ** members.length }, (_, mask) => mask)

@@ -137,6 +137,7 @@ export class Branches {
 
   /** Those of them that cannot be reached any more. */
   discardedAt(lsn: Lsn): LsnRange | undefined {
+    if (lsn > (this.#discarded.at(-1)?.to ?? 0n)) return undefined;
     const nth = countWhile(this.#discarded, ({ to }) => to < lsn);
     const span = this.#discarded[nth];
     return span !== undefined && isInRange(lsn, span) ? span : undefined;

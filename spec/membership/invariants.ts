@@ -103,9 +103,9 @@ export const jointWritesReachEveryMembership = defineInvariant({
     ✗ ${JOINT_MEMBERSHIP.replace("&", "|")}
   `,
 }, {
-  group(_, event) {
+  group({ config }, event) {
     const { pg, members, write } = event;
-    if (!isJointMembership(event)) return 0;
+    if (config.changed(event).memberships.length < 2) return 0;
     const parts = writeRules(event);
     for (const [i, part] of parts.entries()) {
       const missing = { rule: blockingRule(part, members), members };
@@ -150,7 +150,9 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
     const { pg, members } = event;
     const old = view.config.group(pg);
     const isKnown = isHydrationVisible(view) && view.isVisible("write");
-    if (!isKnown || old === undefined || !haveMembersChanged(old, event)) return 0;
+    if (!isKnown || old === undefined || !haveMembersChanged(old, view.config.changed(event))) {
+      return 0;
+    }
     // While several memberships stand, it is enough that one of them can be read from.
     const missed = readRules(event).map((rule) => firstUnreadable(view, pg, { members }, rule));
     const last = missed.at(-1);

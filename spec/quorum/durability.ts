@@ -5,11 +5,11 @@
  *
  * @module
  */
-import { type Lsn, meets, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type PgId, type SegmentId, survivorsOf } from "../../model/basics.ts";
 import type { SegmentView } from "../segment/view.ts";
 import type { ViewParts } from "../view_parts.ts";
 import { type GroupLog, lastInVolumeUpto, lastUpto, type LogRecord } from "../writer/log.ts";
-import { GroupConfig, MAX_MASK_MEMBERS, type PastMembership } from "./view.ts";
+import { GroupConfig, type PastMembership } from "./view.ts";
 
 /** A record that a loss would take away for good. */
 export interface RecordAtRisk {
@@ -82,8 +82,8 @@ export class Durability {
     const then = this.#heldBy.get(record);
     const hasAcked = (segment: SegmentId) => this.#view.acks.of(segment).has(record.lsn);
     return record.acked =
-      groupsKnownToWriter(this.#view, record.pg).some((group) => isWriteQuorum(group, hasAcked)) ||
-      then !== undefined && isWriteQuorum(then, hasAcked);
+      groupsKnownToWriter(this.#view, record.pg).some((group) => group.isWriteQuorum(hasAcked)) ||
+      then !== undefined && then.isWriteQuorum(hasAcked);
   }
 
   /** The first record of a group that no write quorum has ever held. */
@@ -134,6 +134,7 @@ export class Durability {
     if (at === undefined) {
       const forgotten = this.#firstForgottenAtRisk();
       if (forgotten !== undefined) return forgotten;
+      if (this.#view.log.size > SHORT_LOG) at = this.#lastSurelySafe();
     }
     let next = nextInVolume(this.#view, at);
     while (next !== undefined && next.lsn <= upto) {
@@ -214,6 +215,20 @@ export class Durability {
     return undefined;
   }
 
+  /** The record up to which so many segments have no gap that no loss takes them all. */
+  #lastSurelySafe(): LogRecord | undefined {
+    const { log, config } = this.#view;
+    let first: LogRecord | undefined;
+    for (const [pg, chain] of log.chains) {
+      const group = config.group(pg);
+      const mayBeLost = (lacking: readonly SegmentId[]) =>
+        group!.lossOfAll(survivorsOf(group!.members, lacking)) !== undefined;
+      const gap = group ? firstGapOf(this.#view, chain, group.segments, mayBeLost) : chain.first;
+      if (isAtMost(gap, first?.lsn)) first = gap;
+    }
+    return first === undefined ? log.last : first.vbefore;
+  }
+
   /** Did a recovery keep the record? Where no store can be seen, it counts as durable then. */
   #isRecovered({ lsn }: LogRecord): boolean {
     return lsn <= this.#view.recoveredVdl && !this.#view.isVisible("store");
@@ -242,14 +257,40 @@ export class Durability {
   #isProved(record: LogRecord): boolean {
     const group = this.#view.config.group(record.pg);
     return this.#isRecovered(record) || group !== undefined &&
-        isWriteQuorum(group, (segment) => this.#view.provablyHeld(segment, record.lsn));
+        group.isWriteQuorum((segment) => this.#view.provablyHeld(segment, record.lsn));
   }
 
   #wasHeldByQuorum({ pg, lsn }: LogRecord): boolean {
     const group = this.#view.config.group(pg);
     return group !== undefined &&
-      isWriteQuorum(group, (segment) => this.#view.everHeld(segment, lsn));
+      group.isWriteQuorum((segment) => this.#view.everHeld(segment, lsn));
   }
+}
+
+/** So many records are looked at one by one sooner than the gaps of all segments are compared. */
+const SHORT_LOG = 4;
+
+/**
+ * The first record that is kept of a group up to which too many of these segments have a gap. Each
+ * record below it is on enough of them, so a search can begin there, however long the log is.
+ */
+export function firstGapOf(
+  view: ViewParts,
+  chain: GroupLog,
+  segments: readonly SegmentId[],
+  areTooMany: (lacking: readonly SegmentId[]) => boolean,
+): LogRecord | undefined {
+  if (view.log.size <= SHORT_LOG || areTooMany([])) return chain.first;
+  const gaps = segments.flatMap((segment) => {
+    const record = view.held(segment).firstMissing(chain);
+    return record === undefined ? [] : { segment, record };
+  }).sort((one, other) => one.record.lsn < other.record.lsn ? -1 : 1);
+  const lacking: SegmentId[] = [];
+  for (const { segment, record } of gaps) {
+    lacking.push(segment);
+    if (areTooMany(lacking)) return record.lsn > chain.floor ? record : chain.first;
+  }
+  return undefined;
 }
 
 /** Moves the cursor of a group forward while records pass the test, and returns the first that fails. */
@@ -300,8 +341,7 @@ export function wasDurableIn(
   { pg, lsn }: Pick<LogRecord, "pg" | "lsn">,
   { mepoch, group }: PastMembership,
 ): boolean {
-  return isWriteQuorum(
-    GroupConfig.of(pg, group),
+  return GroupConfig.of(pg, group).isWriteQuorum(
     (segment) =>
       view.points.epoch(memberEpochName(pg, segment)) > mepoch
         ? heldInEpoch(view.segment(segment), mepoch, lsn)
@@ -330,28 +370,12 @@ export function areMemberEpochsVisible({ config, points }: ViewParts, pg: PgId):
     config.group(pg)!.members.some(({ segment }) => points.epoch(memberEpochName(pg, segment)) > 0);
 }
 
-/** Do the segments that pass the test meet the write rule? Stops as soon as they do. */
-export function isWriteQuorum(group: GroupConfig, has: (segment: SegmentId) => boolean): boolean {
-  const { members, write } = group;
-  if (members.length > MAX_MASK_MEMBERS) {
-    const copies = members.map(({ segment }) => segment).filter(has);
-    return meets(write, copies, members);
-  }
-  let mask = 0;
-  for (let i = 0; i < members.length; i++) {
-    if (!has(members[i]!.segment)) continue;
-    mask |= 1 << i;
-    if (group.isWrite(mask)) return true;
-  }
-  return false;
-}
-
 /** The highest LSN that the SCLs of a write quorum have reached: PGCL as the prose of S18 §2.3 has it. */
 export function pgclByScls(view: ViewParts, group: GroupConfig): Lsn {
   let highest = NO_LSN;
   for (const { segment } of group.members) {
     const scl = knownScl(view, segment);
-    if (scl > highest && isWriteQuorum(group, (copy) => knownScl(view, copy) >= scl)) highest = scl;
+    if (scl > highest && group.isWriteQuorum((copy) => knownScl(view, copy) >= scl)) highest = scl;
   }
   return highest;
 }

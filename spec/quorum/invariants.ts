@@ -4,7 +4,6 @@
  * @module
  */
 import {
-  azsOf,
   disjointQuorums,
   type Group,
   interchangeableIn,
@@ -12,7 +11,7 @@ import {
   type Member,
   type QuorumRule,
   type SegmentId,
-  segmentsInAz,
+  segmentsByAz,
   survivorsOf,
   TOO_ENTANGLED,
 } from "../../model/basics.ts";
@@ -33,8 +32,7 @@ import { segmentsWithoutRecord } from "./read_coverage.ts";
 import { type GroupConfig, isJointMembership, possibleMemberships } from "./view.ts";
 
 /** Do all members together meet both rules? Otherwise there is no quorum that could miss another. */
-function hasQuorums({ members, write, read }: Group): boolean {
-  const all = members.map(({ segment }) => segment);
+function hasQuorums({ members, write, read, segments: all }: GroupConfig): boolean {
   return meets(write, all, members) && meets(read, all, members);
 }
 
@@ -67,7 +65,7 @@ export const writeQuorumsMeetReadQuorums = defineInvariant({
     const { pg, members, write } = event;
     const reads = { rule: event.read, members };
     const apart = disjointQuorums({ rule: write, members }, reads);
-    if (apart === TOO_ENTANGLED || !hasQuorums(event)) return 0;
+    if (apart === TOO_ENTANGLED || !hasQuorums(view.config.changed(event))) return 0;
     if (apart !== undefined) {
       const [write, read] = apart.map(formatSet);
       return violation("read")`
@@ -78,7 +76,7 @@ export const writeQuorumsMeetReadQuorums = defineInvariant({
         so: a recovery that hears from Q alone may go ahead, and loses the record`;
     }
     const old = view.config.group(pg);
-    return old === undefined ? 1 : checkReadsAfterChange(view, old, event);
+    return old === undefined ? 1 : checkReadsAfterChange(view, old, view.config.changed(event));
   },
 });
 
@@ -89,8 +87,7 @@ function checkReadsAfterChange(view: View, old: GroupConfig, next: Group): Findi
   const writes = { rule: old.write, members: old.members };
   const apart = disjointQuorums(writes, { rule, members });
   if (apart === undefined || apart === TOO_ENTANGLED || canReadOldMembership(old, next)) return 1;
-  const names = members.map(({ segment }) => segment);
-  for (const without of segmentsWithoutRecord(view, old, names)) {
+  for (const without of segmentsWithoutRecord(view, old, next)) {
     if (!meets(rule, without, members)) continue;
     const lacking = members.filter(({ segment }) => without.includes(segment));
     const missed = disjointQuorums(writes, { rule, members: lacking });
@@ -138,7 +135,7 @@ export const writeQuorumsMeet = defineInvariant({
     const { pg, members, write: rule } = event;
     const writes = { rule, members };
     const apart = disjointQuorums(writes, writes);
-    if (apart === TOO_ENTANGLED || !hasQuorums(event)) return 0;
+    if (apart === TOO_ENTANGLED || !hasQuorums(view.config.changed(event))) return 0;
     if (apart !== undefined) return disjointWriteQuorums(pg, "at any time", apart);
     const old = view.config.group(pg);
     const torn = old && disjointQuorums({ rule: old.write, members: old.members }, writes);
@@ -218,16 +215,16 @@ export const membersAreSpreadOverAzs = defineInvariant({
 }, {
   group({ config }, event) {
     const { pg, members } = event;
-    const names = members.map(({ segment }) => segment);
-    const twice = names.find((segment, i) => names.indexOf(segment) < i);
-    if (twice !== undefined) {
+    const { segments, memberships, areAzsKnown } = config.changed(event);
+    if (segments.length < members.length) {
+      const twice = members.find(({ segment }, i) => segment !== segments[i])!.segment;
       return violation("members")`
         Group ${pg} names segment ${twice} twice
         given: the members of ${pg} name ${twice} more than once
         so: a quorum counts a segment once
         so: the group has fewer segments than it names`;
     }
-    for (const segment of names) {
+    for (const segment of segments) {
       const other = config.groupOf(segment)?.pg ?? pg;
       if (other === pg) continue;
       return violation("members")`
@@ -236,11 +233,11 @@ export const membersAreSpreadOverAzs = defineInvariant({
         so: a segment belongs to one protection group
         so: what ${segment} reports could be meant for either`;
     }
-    if (!config.changed(event).areAzsKnown) return 0;
+    if (!areAzsKnown) return 0;
     let checks = 0;
-    for (const membership of possibleMemberships(event)) {
-      for (const az of azsOf(membership)) {
-        const finding = checkAz(pg, az, membership);
+    for (const membership of memberships) {
+      for (const inAz of segmentsByAz(membership)) {
+        const finding = checkAz(pg, inAz, membership);
         if (finding !== undefined) return finding;
         checks++;
       }
@@ -249,8 +246,11 @@ export const membersAreSpreadOverAzs = defineInvariant({
   },
 });
 
-function checkAz(pg: string, az: string, members: readonly Member[]): Violation | undefined {
-  const inAz = segmentsInAz(members, az);
+function checkAz(
+  pg: string,
+  [az, inAz]: [string, SegmentId[]],
+  members: readonly Member[],
+): Violation | undefined {
   if (inAz.length > 2) {
     return violation("members")`
       AZ ${az} holds ${inAz.length} members of group ${pg}: ${listNames(inAz)}
@@ -258,8 +258,9 @@ function checkAz(pg: string, az: string, members: readonly Member[]): Violation 
       so: an AZ fails as a whole, and its loss may take two segments of a group at most
       so: the loss of ${az} takes ${inAz.length}`;
   }
-  const fulls = segmentsInAz(members.filter(({ kind }) => kind === "full"), az);
-  if (fulls.length === 1 || members.every(({ kind }) => kind === "full")) return undefined;
+  const allFulls = members.filter(({ kind }) => kind === "full");
+  const fulls = segmentsByAz(allFulls).get(az) ?? [];
+  if (fulls.length === 1 || allFulls.length === members.length) return undefined;
   return violation("members")`
     AZ ${az} holds ${fulls.length === 0 ? "no" : "more than one"} full segment of group ${pg}
     given: the full segments of ${pg} in AZ ${az}: ${listNames(fulls)}
@@ -298,11 +299,9 @@ export const azLossLeavesAWriteQuorum = defineInvariant({
 }, {
   group(view, event) {
     const { pg, members, write, read } = event;
-    const { areAzsKnown, isDegraded } = view.config.changed(event);
+    const { azs, areAzsKnown, isDegraded } = view.config.changed(event);
     if (!areAzsKnown || isDegraded) return 0;
-    const azs = azsOf(members);
-    for (const az of azs) {
-      const lost = segmentsInAz(members, az);
+    for (const [az, lost] of azs) {
       const left = survivorsOf(members, lost);
       const canWrite = meets(write, left, members);
       if (canWrite && meets(read, left, members)) continue;
@@ -322,7 +321,7 @@ export const azLossLeavesAWriteQuorum = defineInvariant({
         so: ${missesQuorum(left, pg, which)}
         so: ${harm}`;
     }
-    return azs.length;
+    return azs.size;
   },
 });
 
@@ -345,9 +344,9 @@ export const azPlusOneLeavesAReadQuorum = defineInvariant({
 }, {
   group(view, event) {
     const { pg, members, read } = event;
-    if (!view.config.changed(event).mustSurviveAzPlusOne) return 0;
+    const { azs, mustSurviveAzPlusOne } = view.config.changed(event);
+    if (!mustSurviveAzPlusOne) return 0;
     const hasBlocks: QuorumRule = { count: 1, of: "full" };
-    const azs = azsOf(members);
     for (const lost of lossesOfAzPlusOne(members, [read, hasBlocks])) {
       const left = survivorsOf(members, lost);
       const isQuorum = meets(read, left, members);
@@ -361,7 +360,7 @@ export const azPlusOneLeavesAReadQuorum = defineInvariant({
         so: ${fault ?? missesQuorum(left, pg, "read")}
         so: the group can neither be recovered nor repaired after AZ+1`;
     }
-    return members.length * (azs.length - 1);
+    return members.length * (azs.size - 1);
   },
 });
 
@@ -371,8 +370,7 @@ function* lossesOfAzPlusOne(
   rules: readonly QuorumRule[],
 ): Generator<SegmentId[]> {
   const parts = interchangeableIn(rules, members);
-  for (const az of azsOf(members)) {
-    const inAz = segmentsInAz(members, az);
+  for (const inAz of segmentsByAz(members).values()) {
     for (const part of parts) {
       const next = part.find((segment) => !inAz.includes(segment));
       if (next !== undefined) yield [...inAz, next];

@@ -16,7 +16,7 @@ import type { View } from "../view.ts";
 import type { LogRecord } from "../writer/log.ts";
 import {
   areMemberEpochsVisible,
-  isWriteQuorum,
+  firstGapOf,
   knownScl,
   pgclByScls,
   wasDurableIn,
@@ -24,14 +24,15 @@ import {
 import type { GroupConfig } from "./view.ts";
 
 /**
- * For each durable record of a group those of these segments that may be without it; all of them
- * where it cannot be seen who has what.
+ * For each durable record of a group that a read of the next membership may miss, the members of
+ * that one that may be without it; all of them where it cannot be seen who has what.
  */
 export function* segmentsWithoutRecord(
   view: View,
   group: GroupConfig,
-  copies: readonly SegmentId[],
+  { members, read }: Group,
 ): Generator<readonly SegmentId[]> {
+  const copies = members.map(({ segment }) => segment);
   const chain = view.log.chain(group.pg);
   // Stores alone do not tell which records were written.
   const areRecordsVisible = chain !== undefined ||
@@ -44,7 +45,8 @@ export function* segmentsWithoutRecord(
   } else {
     const without = (lsn: Lsn) => copies.filter((copy) => !view.holds(copy, lsn));
     if (chain.lastForgotten !== undefined) yield without(chain.lastForgotten.lsn);
-    for (let at = chain.first; at !== undefined; at = at.next) {
+    let at = firstGapOf(view, chain, copies, (lacking) => meets(read, lacking, members));
+    for (; at !== undefined; at = at.next) {
       if (view.durability.isDurable(at)) yield without(at.lsn);
     }
   }
@@ -94,21 +96,25 @@ export function firstUnreadable(
     const old = missed(chain.lastForgotten);
     if (old !== undefined) return old;
   }
+  let first = chain && firstGapOf(view, chain, names, (lacking) => meets(rule, lacking, members));
+  while (first !== undefined && missed(first) === undefined) first = first.next;
+  if (first === undefined) return undefined;
+  if (isCountedOn(view, first)) return missed(first);
+  if (!first.acked && firstMembershipWithRecord(view, first, 0) === undefined) return undefined;
   let nth = 0;
   for (let at = chain?.first; at !== undefined; at = at.next) {
     const by = firstMembershipWithRecord(view, at, nth);
-    if (by === undefined && !isCountedOn(view, at)) return undefined;
+    if (by === undefined && !at.acked && !isCountedOn(view, at)) return undefined;
     nth = by ?? nth;
-    const found = missed(at);
-    if (found !== undefined) return found;
+    if (at === first) break;
   }
-  return undefined;
+  return missed(first);
 }
 
 /** Has an announced point passed a record, so that somebody relies on it? */
-function isCountedOn({ points, recoveries }: View, { lsn, pg, acked }: LogRecord): boolean {
+function isCountedOn({ points, recoveries }: View, { lsn, pg }: LogRecord): boolean {
   const { vcl, vdl } = points;
-  return acked || [points.pgcl(pg), vcl, vdl, recoveries.vdl].some((point) => lsn <= point);
+  return [points.pgcl(pg), vcl, vdl, recoveries.vdl].some((point) => lsn <= point);
 }
 
 /** Was it annulled on some segment by a recovery that may not have finished? */
@@ -141,6 +147,6 @@ function firstMembershipWithRecord(
     const nth = past.findIndex((stood, at) => at >= from && wasDurableIn(view, record, stood));
     if (nth >= 0) return nth;
   } else if (!record.isEarly && view.durability.isDurable(record)) return from;
-  const isNow = group !== undefined && isWriteQuorum(group, (copy) => view.everHeld(copy, lsn));
+  const isNow = group !== undefined && group.isWriteQuorum((copy) => view.everHeld(copy, lsn));
   return isNow ? past.length : undefined;
 }

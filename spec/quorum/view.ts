@@ -5,16 +5,16 @@
  * @module
  */
 import {
-  azsOf,
-  compileQuorum,
+  type AzId,
   disjointQuorums,
   type Group,
+  isMetBy,
   type Lsn,
   type Member,
   type PgId,
   type QuorumRule,
   type SegmentId,
-  segmentsInAz,
+  segmentsByAz,
 } from "../../model/basics.ts";
 
 /** What a group was in a membership epoch. */
@@ -30,19 +30,18 @@ export interface PastMembership {
  * write rule name, if they overlap and the read rule names the same ones; otherwise all members. A
  * rule that names some copies only makes no membership of them: all members are there to be lost.
  */
-export function possibleMemberships(group: Group): Member[][] {
+export function possibleMemberships(group: Group): readonly (readonly Member[])[] {
+  if (group instanceof GroupConfig) return group.memberships;
   const { members, read } = group;
+  if ("count" in read) return [members];
   const written = setsNamedIn(writeRules(group));
-  if (written.size > 1 && !("count" in read) && !isChoiceOfParts(group)) {
-    const answering = setsNamedIn("and" in read ? read.and : read.or);
-    const [first, ...others] = written.values();
-    const isSame = answering.size === written.size &&
-      written.keys().every((key) => answering.has(key));
-    if (isSame && others.every((set) => !set.isDisjointFrom(first!))) {
-      return [...written.values()].map((set) => members.filter(({ segment }) => set.has(segment)));
-    }
-  }
-  return [[...members]];
+  if (written.size < 2 || isChoiceOfParts(group)) return [members];
+  const answering = setsNamedIn("and" in read ? read.and : read.or);
+  const [first, ...others] = written.values();
+  const isSame = answering.size === written.size &&
+    written.keys().every((key) => answering.has(key));
+  if (!isSame || others.some((set) => set.isDisjointFrom(first!))) return [members];
+  return [...written.values()].map((set) => members.filter(({ segment }) => set.has(segment)));
 }
 
 /** Do writes and reads choose among parts that overlap in any case, as majorities of majorities do? */
@@ -62,7 +61,7 @@ function setsNamedIn(rules: readonly QuorumRule[]): Map<string, ReadonlySet<Segm
 
 /** In how many AZs a group stands; while its members change, that membership in most of them. */
 export function countAzs(group: Group): number {
-  return Math.max(...possibleMemberships(group).map((members) => azsOf(members).length));
+  return Math.max(...possibleMemberships(group).map((members) => segmentsByAz(members).size));
 }
 
 /** Are the members about to change, so that quorums of several memberships are needed? */
@@ -102,22 +101,19 @@ export interface ConfigFacts {
   readonly declared?: readonly string[];
 }
 
-/** What a group must survive: the loss of any of these, and of so many segments more. */
-interface RequiredLosses {
-  readonly together: readonly ReadonlySet<SegmentId>[];
-  readonly more: 0 | 1;
-}
-
-/** How many members a group may have for its sets to be held as bits. */
-export const MAX_MASK_MEMBERS = 30;
-
-/** One group, with its rules ready to be asked. */
+/** One group, and what follows from its members and rules. */
 export class GroupConfig implements Group {
   /** Its name. */
   readonly pg: PgId;
   readonly members: readonly Member[];
   readonly write: QuorumRule;
   readonly read: QuorumRule;
+  /** The names of its members, each once. */
+  readonly segments: readonly SegmentId[];
+  /** The same by their AZs. */
+  readonly azs: ReadonlyMap<AzId, readonly SegmentId[]>;
+  /** Each membership that may stand in the end. */
+  readonly memberships: readonly (readonly Member[])[];
   /** In how many AZs it has stood at most. */
   readonly azsAtMost: number;
   /**
@@ -125,8 +121,17 @@ export class GroupConfig implements Group {
    * ever named a second one: systems that know no AZs are recorded so.
    */
   readonly areAzsKnown: boolean;
-  #isWrite: ((mask: number) => boolean) | undefined;
-  #losses: RequiredLosses | undefined;
+  /**
+   * Has it given up an AZ that is lost for long? It need not survive the loss of another one then.
+   * Source: S18 §4.1.
+   */
+  readonly isDegraded: boolean;
+  /**
+   * Must it survive the loss of an AZ and one more segment (AZ+1)? Only where each AZ holds two or
+   * more. Source: S17 §2.1.
+   */
+  readonly mustSurviveAzPlusOne: boolean;
+  readonly #distinct: readonly Member[];
 
   /** A group told before is not worked out again: a model tells the same one in every state. */
   static of(pg: PgId, group: Group, azsAtMost = 0): GroupConfig {
@@ -151,45 +156,35 @@ export class GroupConfig implements Group {
     this.members = members;
     this.write = write;
     this.read = read;
-    this.azsAtMost = Math.max(countAzs(this), azsAtMost);
-    this.areAzsKnown = (areAzsKnown || azsOf(members).length > 1) &&
+    const byName = new Map<SegmentId, Member>();
+    for (const member of members) {
+      if (!byName.has(member.segment)) byName.set(member.segment, member);
+    }
+    this.#distinct = [...byName.values()];
+    this.segments = [...byName.keys()];
+    this.azs = segmentsByAz(members);
+    this.memberships = possibleMemberships({ members, write, read });
+    const azCounts: number[] = [];
+    let hasTwoInEachAz = true;
+    for (const azs of this.memberships.map(segmentsByAz)) {
+      azCounts.push(azs.size);
+      for (const inAz of azs.values()) hasTwoInEachAz &&= inAz.length > 1;
+    }
+    this.azsAtMost = Math.max(...azCounts, azsAtMost);
+    this.areAzsKnown = (areAzsKnown || this.azs.size > 1) &&
       members.every(({ az }) => az !== undefined);
+    this.isDegraded = azCounts.includes(this.azsAtMost - 1);
+    this.mustSurviveAzPlusOne = this.areAzsKnown && !this.isDegraded && hasTwoInEachAz;
   }
 
-  /** The names of its members. */
-  get segments(): SegmentId[] {
-    return this.members.map(({ segment }) => segment);
-  }
-
-  /** Does a bit mask of members meet the write rule? */
-  isWrite(mask: number): boolean {
-    this.#isWrite ??= compileQuorum(this.write, this.members);
-    return this.#isWrite(mask);
+  /** Do the members that pass a test meet the write rule? */
+  isWriteQuorum(passes: (segment: SegmentId) => boolean): boolean {
+    return isMetBy(this.write, this.#distinct, passes);
   }
 
   /** Is the segment a member? */
   has(segment: SegmentId): boolean {
-    return this.members.some((member) => member.segment === segment);
-  }
-
-  /**
-   * Has the group given up an AZ, since it is lost for long? It need not survive the loss of another
-   * one then. Source: S18 §4.1.
-   */
-  get isDegraded(): boolean {
-    return possibleMemberships(this)
-      .some((members) => azsOf(members).length === this.azsAtMost - 1);
-  }
-
-  /**
-   * Must the group survive the loss of one segment more than those of an AZ (AZ+1)? Only where each AZ
-   * holds two or more. Source: S17 §2.1.
-   */
-  get mustSurviveAzPlusOne(): boolean {
-    return this.areAzsKnown && !this.isDegraded &&
-      possibleMemberships(this).every((members) =>
-        azsOf(members).every((az) => segmentsInAz(members, az).length > 1)
-      );
+    return this.segments.includes(segment);
   }
 
   /**
@@ -198,21 +193,16 @@ export class GroupConfig implements Group {
    * while an AZ is given up, or where AZs are not known. Source: S17 §2.1, S18 §4.1.
    */
   lossOfAll(segments: readonly SegmentId[]): SegmentId[] | undefined {
-    const { together, more } = this.#losses ??= this.#requiredLosses();
-    for (const lost of together) {
-      if (segments.length > lost.size + more) continue;
-      const others = segments.filter((segment) => !lost.has(segment));
+    const losesAz = this.areAzsKnown && !this.isDegraded;
+    const more = losesAz && !this.mustSurviveAzPlusOne ? 0 : 1;
+    for (const lost of losesAz ? this.azs.values() : [[] as SegmentId[]]) {
+      if (segments.length > lost.length + more) continue;
+      const others = segments.filter((segment) => !lost.includes(segment));
       if (others.length > more) continue;
-      const next = others[0] ?? this.segments.find((segment) => !lost.has(segment));
+      const next = others[0] ?? this.segments.find((segment) => !lost.includes(segment));
       return more === 0 || next === undefined ? [...lost] : [...lost, next];
     }
     return undefined;
-  }
-
-  #requiredLosses(): RequiredLosses {
-    if (!this.areAzsKnown || this.isDegraded) return { together: [new Set()], more: 1 };
-    const together = azsOf(this.members).map((az) => new Set(segmentsInAz(this.members, az)));
-    return { together, more: this.mustSurviveAzPlusOne ? 1 : 0 };
   }
 }
 
@@ -234,6 +224,8 @@ export class VolumeConfig {
   /** The membership epoch of each group when its `group` line stood there. */
   readonly #since = new Map<PgId, number>();
   readonly #past = new Map<PgId, readonly PastMembership[]>();
+  #next: { readonly line: Group; readonly group: GroupConfig } | undefined;
+  #areAzsKnown = false;
 
   /** The groups that these facts tell. */
   constructor({ groups, azsAtMost, since, past, lal, declared }: ConfigFacts = { groups: {} }) {
@@ -298,15 +290,19 @@ export class VolumeConfig {
 
   /** The segments of an AZ, of all groups. */
   segmentsIn(az: string): SegmentId[] {
-    return this.groups.flatMap(({ members }) => segmentsInAz(members, az));
+    return this.groups.flatMap(({ azs }) => azs.get(az) ?? []);
   }
 
   /** A group as this line tells it, with what is known of AZs from lines before. */
-  changed({ pg, members, write, read }: Group & { readonly pg: PgId }): GroupConfig {
-    return new GroupConfig(pg, { members, write, read }, {
-      azsAtMost: this.group(pg)?.azsAtMost ?? 0,
-      areAzsKnown: this.declares("az-down") || this.groups.some((group) => group.areAzsKnown),
+  changed(line: Group & { readonly pg: PgId }): GroupConfig {
+    // Several invariants ask about each line.
+    if (this.#next?.line === line) return this.#next.group;
+    const group = new GroupConfig(line.pg, line, {
+      azsAtMost: this.group(line.pg)?.azsAtMost ?? 0,
+      areAzsKnown: this.#areAzsKnown || this.declares("az-down") === true,
     });
+    this.#next = { line, group };
+    return group;
   }
 
   /** A group is, from now on, as it is told here. */
@@ -318,11 +314,23 @@ export class VolumeConfig {
       this.#past.set(group.pg, [...this.past(group.pg), stood].slice(-MAX_PAST_MEMBERSHIPS));
     }
     this.#groups.set(group.pg, group);
+    this.#next = undefined;
+    this.#areAzsKnown ||= group.areAzsKnown;
     this.#since.set(group.pg, since);
     for (const { segment } of group.members) {
       this.#homes.set(segment, group);
       this.#copies.add(segment);
     }
+  }
+
+  /** Forgets the segments of an old membership that are in none that is remembered, and names them. */
+  forgetMembers(pg: PgId, { members }: Group): SegmentId[] {
+    const isRemembered = (segment: SegmentId) =>
+      this.#homes.has(segment) ||
+      this.past(pg).some(({ group }) => GroupConfig.of(pg, group).has(segment));
+    const gone = members.map(({ segment }) => segment).filter((segment) => !isRemembered(segment));
+    for (const segment of gone) this.#copies.delete(segment);
+    return gone;
   }
 
   #remember(pg: PgId, past: readonly PastMembership[]): void {

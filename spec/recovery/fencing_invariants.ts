@@ -18,7 +18,6 @@ import {
   type Violation,
   violation,
 } from "../invariant.ts";
-import { isWriteQuorum } from "../quorum/durability.ts";
 import type { View } from "../view.ts";
 import { plainLsn } from "./terms.ts";
 import type { AnnulledRange } from "./view.ts";
@@ -97,7 +96,7 @@ function checkEpochUse(view: View, { kind, vepoch }: EpochUse): Finding {
     return recoveries.vepoch > 0 || instances.vepoch > 0 ? 1 : 0;
   }
   const hasInstalled = (segment: string) => points.epoch(`volume on ${segment}`) >= vepoch;
-  const group = config.groups.find((group) => !isWriteQuorum(group, hasInstalled));
+  const group = config.groups.find((group) => !group.isWriteQuorum(hasInstalled));
   if (group === undefined) return config.size + 1;
   const { pg, segments } = group;
   const have = segments.filter(hasInstalled);

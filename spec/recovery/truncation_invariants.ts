@@ -21,7 +21,6 @@ import {
   violation,
 } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
-import { isWriteQuorum } from "../quorum/durability.ts";
 import { checkNothingIsLost } from "../quorum/losses.ts";
 import type { SeenRecord } from "../reads/view.ts";
 import type { View } from "../view.ts";
@@ -317,7 +316,7 @@ function checkRangeIsKnown(view: View, what: string, field = "instance"): Findin
   const isSeen = log.isWhole || points.epoch("volume") >= vepoch;
   if (isOpen || end <= vdl || !isSeen) return 0;
   const knows = (segment: SegmentId) => knowsAnnulledRange(view, segment);
-  const group = config.groups.find((group) => !isWriteQuorum(group, knows));
+  const group = config.groups.find((group) => !group.isWriteQuorum(knows));
   if (group === undefined) return config.size;
   const { pg, segments } = group;
   const have = segments.filter(knows);

@@ -500,7 +500,7 @@ export class SegmentView {
    * group that is left, if known. A segment that had announced more is complete up to there.
    */
   cut(above: Lsn, end: Lsn = NO_LSN): void {
-    for (const records of this.#recordss()) records.cut(above);
+    for (const records of this.#recordSets()) records.cut(above);
     if (this.scl > above) this.scl = end;
     for (const memory of this.#memories()) {
       for (const lsn of memory) if (lsn > above) memory.delete(lsn);
@@ -515,12 +515,12 @@ export class SegmentView {
   /** Remembers what it has, for what a backtrack takes out of sight may come back. */
   setAside(): void {
     this.#sclAside ??= this.scl;
-    for (const records of this.#recordss()) records.setAside();
+    for (const records of this.#recordSets()) records.setAside();
   }
 
   /** What it had is there again, up to a point; `end` is the last record of its group there. */
   bringBack(upto: Lsn, end: Lsn = NO_LSN): void {
-    for (const records of this.#recordss()) records.bringBack(upto);
+    for (const records of this.#recordSets()) records.bringBack(upto);
     const scl = this.#sclAside ?? NO_LSN;
     const shown = scl > upto ? end : scl;
     if (shown > this.scl) this.scl = shown;
@@ -529,7 +529,7 @@ export class SegmentView {
   /** What is out of sight does not come back. */
   forgetAside(): void {
     this.#sclAside = undefined;
-    for (const records of this.#recordss()) records.forgetAside();
+    for (const records of this.#recordSets()) records.forgetAside();
   }
 
   /**
@@ -563,9 +563,9 @@ export class SegmentView {
   }
 
   /** What it has, had and applied. */
-  #recordss(): RecordSet[] {
-    const recordss = [this.held, this.applied, ...this.epochHistory.of(this.held).values()];
-    return this.lostRecords === undefined ? recordss : [...recordss, this.lostRecords];
+  #recordSets(): RecordSet[] {
+    const sets = [this.held, this.applied, ...this.epochHistory.of(this.held).values()];
+    return this.lostRecords === undefined ? sets : [...sets, this.lostRecords];
   }
 
   /** What it has in memory, and what it had there. */
@@ -609,6 +609,12 @@ export class WriterAcks {
   /** The segments whose ack of a record came too late to count. */
   lateAckers(lsn: Lsn): SegmentId[] {
     return [...this.#late.keys()].filter((segment) => this.#late.get(segment)!.has(lsn));
+  }
+
+  /** Forgets a former member. */
+  retire(segment: SegmentId): void {
+    this.#told.delete(segment);
+    this.#late.delete(segment);
   }
 
   /** Another writer opens the volume: it has no ack of these segments yet. */

@@ -20,7 +20,7 @@ import {
   violation,
 } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
-import { isWriteQuorum, knownScl } from "../quorum/durability.ts";
+import { knownScl } from "../quorum/durability.ts";
 import { checkNothingIsLost } from "../quorum/losses.ts";
 import { takenBack } from "../recovery/elections.ts";
 import { isUnavailable, type View } from "../view.ts";
@@ -132,11 +132,11 @@ function checkAckByScls(view: View, txn: TxnId, scn: Lsn): Finding {
   const holds = (segment: SegmentId) =>
     knownScl(view, segment) >= scn ||
     view.segment(segment).lostRecords !== undefined && told(segment)! >= scn;
-  if (isWriteQuorum(group, holds)) {
-    return isWriteQuorum(group, (segment) => view.provablyHeld(segment, scn)) ? 1 : 0;
+  if (group.isWriteQuorum(holds)) {
+    return group.isWriteQuorum((segment) => view.provablyHeld(segment, scn)) ? 1 : 0;
   }
   // A segment that has reported nothing yet may have held it before anything was seen.
-  if (isWriteQuorum(group, (segment) => holds(segment) || told(segment) === undefined)) return 0;
+  if (group.isWriteQuorum((segment) => holds(segment) || told(segment) === undefined)) return 0;
   const holders = group.segments.filter(holds);
   const others = group.segments.filter((seg) => !holds(seg) && told(seg) !== undefined);
   return violation("scn")`
@@ -292,7 +292,7 @@ function knowablePoint(view: View): Lsn {
 
 function areWriteQuorumsInReach({ config, faults }: View): boolean {
   return config.groups.every((group) =>
-    isWriteQuorum(group, (segment) => !faults.isDown(segment, config.member(segment)?.az))
+    group.isWriteQuorum((segment) => !faults.isDown(segment, config.member(segment)?.az))
   );
 }
 
@@ -389,7 +389,7 @@ function settledPointAfter(view: View, event: EventOf<"store" | "gossip" | "scl"
     const { lsn } = at;
     const group = config.group(at.pg);
     const isDurable = view.isDurable(lsn) ||
-      group !== undefined && isWriteQuorum(group, (segment) => holds(segment, lsn));
+      group !== undefined && group.isWriteQuorum((segment) => holds(segment, lsn));
     if (!isDurable) break;
     if (at.cpl || !log.knowsCpls) point = lsn;
   }
