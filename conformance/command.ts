@@ -254,7 +254,7 @@ export function unknownName(what: string, name: string, names: readonly string[]
   );
 }
 
-/** What `--json` prints. */
+/** What `--json` prints of searches and walks. */
 export function resultsAsJson(results: unknown): string {
   return `${JSON.stringify(results, null, 2)}\n`;
 }

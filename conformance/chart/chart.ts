@@ -6,15 +6,18 @@
 import type { AnyStateMachine, StateNode } from "xstate";
 
 /** What a state is made of. */
-export type StateKind = "atomic" | "compound" | "parallel" | "final";
+export type StateKind = "atomic" | "compound" | "parallel" | "final" | "history";
 
 /** One transition, in words. */
 export interface ChartTransition {
   /** Id of the state that declares it. */
   readonly source: string;
-  /** What sets it off: an event, `always`, `done`, or `*` for any other event. */
+  /**
+   * What sets it off: an event, `always`, `after 100`, `done`, `*` for any other
+   * event; empty for the way from a history state when there is nothing to remember.
+   */
   readonly event: string;
-  /** Id of the state it leads to; none when it stays where it is. */
+  /** Ids of the states it leads to; none when it stays where it is. */
   readonly targets: readonly string[];
   /** The condition, such as `isNew and not isFull`. */
   readonly guard?: string;
@@ -40,12 +43,20 @@ export interface ChartState {
   readonly kind: StateKind;
   /** Ids of the states entered first; only for a compound state. */
   readonly initial?: readonly string[];
+  /** The actions that run on the way to `initial`. */
+  readonly initialActions?: readonly string[];
+  /** How far a history state remembers. */
+  readonly history?: "shallow" | "deep";
   /** What its author says about it. */
   readonly description?: string;
+  /** Whatever its author attached to it. */
+  readonly meta?: unknown;
   /** The actions that run when the state is entered. */
   readonly entry: readonly string[];
   /** The actions that run when the state is left. */
   readonly exit: readonly string[];
+  /** The actors that run while the state is active. */
+  readonly invokes: readonly string[];
   /** The transitions that it declares, in the order in which they are tried. */
   readonly transitions: readonly ChartTransition[];
   /** The states inside it. */
@@ -75,45 +86,55 @@ function isSelfTransition(transition: ChartTransition): boolean {
   return transition.targets.every((target) => target === transition.source);
 }
 
-/**
- * The machine's chart. The machine is only read: nothing of it runs.
- *
- * @throws {Error} for what no machine of the model has, and no picture would show.
- */
+/** The chart as JSON text, indented by two spaces; a `bigint` in `meta` becomes a string. */
+export function chartToJson(chart: Chart): string {
+  const exact = (_key: string, value: unknown) => typeof value === "bigint" ? `${value}` : value;
+  return JSON.stringify(chart, exact, 2);
+}
+
+// Any XState v5 machine as a chart: one walk over its state nodes.
+
+/** The machine's chart. The machine is only read: nothing of it runs. */
 export function chartOf(machine: AnyStateMachine): Chart {
   return { name: machine.id, root: chartState(machine.root) };
 }
 
+// The two facts of a transition that the chart needs beside its words.
 type Transition = StateNode["always"] extends (infer T)[] | undefined ? T : never;
 
 function chartState(node: StateNode): ChartState {
-  const { id, key, type: kind, description } = node;
-  const transitions = [...[...node.transitions.values()].flat(), ...node.always ?? []];
-  const forks = transitions.some(({ target = [] }) => target.length > 1);
-  if (
-    kind === "history" || forks ||
-    node.invoke.length + node.after.length + node.initial.actions.length > 0
-  ) {
-    throw new Error(
-      `${id} cannot be drawn: it has a history, a fork, an actor, a delay or an initial action`,
-    );
-  }
+  const { id, key, type: kind, history, description, meta } = node;
   return {
     id,
     key,
     kind,
-    ...kind === "compound" && { initial: node.initial.target.map(({ id }) => id) },
+    ...kind === "compound" && initialStates(node),
+    ...kind === "history" && { history: history === "deep" ? "deep" : "shallow" },
     ...description !== undefined && { description },
-    entry: node.entry.map(ruleText),
-    exit: node.exit.map(ruleText),
-    transitions: transitions.map((transition) => chartTransition(node, transition)),
+    ...meta !== undefined && { meta },
+    entry: actionsOf(node.entry),
+    exit: actionsOf(node.exit),
+    invokes: node.invoke.map(({ src }) => typeof src === "string" ? src : "(inline)"),
+    transitions: kind === "history" ? historyDefault(node) : [
+      ...[...node.transitions].flatMap(([event, list]) =>
+        list.map((transition) => chartTransition(node, transition, eventText(event, id)))
+      ),
+      ...(node.always ?? []).map((transition) => chartTransition(node, transition, "always")),
+    ],
     states: Object.values(node.states).map(chartState),
   };
 }
 
-function chartTransition(node: StateNode, transition: Transition): ChartTransition {
-  const { guard, actions, reenter, description, eventType } = transition;
-  const event = eventType.startsWith("xstate.done.") ? "done" : eventType || "always";
+function initialStates(node: StateNode): Pick<ChartState, "initial" | "initialActions"> {
+  const { target, actions } = node.initial;
+  return {
+    initial: (target ?? []).map(({ id }) => id),
+    ...actions.length > 0 && { initialActions: actionsOf(actions) },
+  };
+}
+
+function chartTransition(node: StateNode, transition: Transition, event: string): ChartTransition {
+  const { guard, actions, reenter, description } = transition;
   const targets = (transition.target ?? []).map(({ id }) => id);
   const ontoItself = node.type === "atomic" && targets.every((target) => target === node.id);
   return {
@@ -121,12 +142,35 @@ function chartTransition(node: StateNode, transition: Transition): ChartTransiti
     event,
     targets,
     ...guard !== undefined && { guard: guardText(guard) },
-    actions: actions.map(ruleText),
+    actions: actionsOf(actions),
     always: event === "always",
     internal: targets.length === 0 || ontoItself && !reenter,
     ignored: targets.length === 0 && actions.length === 0 && guard === undefined,
     ...description !== undefined && { description },
   };
+}
+
+function actionsOf(actions: readonly unknown[]): string[] {
+  return actions.filter((action) => !isDelayTimer(action)).map(actionText);
+}
+
+function historyDefault(node: StateNode): ChartTransition[] {
+  const { target } = node.config as { target?: string };
+  if (target === undefined) return [];
+  return [{
+    source: node.id,
+    event: "",
+    targets: [targetNode(node, target).id],
+    actions: [],
+    always: false,
+    internal: false,
+    ignored: false,
+  }];
+}
+
+function targetNode(node: StateNode, target: string): StateNode {
+  if (target.startsWith("#")) return node.machine.getStateNodeById(target);
+  return target.split(".").reduce((at, key) => at.states[key]!, node.parent!);
 }
 
 // The words of a transition and of a state's box, shared by every way of drawing.
@@ -138,7 +182,7 @@ export function triggerText({ event, guard }: ChartTransition): string {
 
 /** One line inside a state's box: what it answers to, and what it then does. */
 export interface BoxRow {
-  /** An event, `entry`, `exit` or `ignores`. */
+  /** An event, `entry`, `exit`, `do` or `ignores`. */
   readonly event: string;
   /** The condition. */
   readonly guard?: string;
@@ -148,14 +192,15 @@ export interface BoxRow {
   readonly manner: "plain" | "again" | "quiet";
 }
 
-/** The lines of a state's box in reading order: entry, exit, transitions that stay, ignored. */
+/** The lines of a state's box in reading order: entry, exit, do, transitions that stay, ignored. */
 export function boxRows(state: ChartState): BoxRow[] {
-  const own = state.transitions;
+  const own = state.kind === "history" ? [] : state.transitions;
   const inside = own.filter((transition) => isSelfTransition(transition) && !transition.ignored);
   const ignored = own.filter((transition) => transition.ignored).map(({ event }) => event);
   return [
     ...actionRow("entry", state.entry),
     ...actionRow("exit", state.exit),
+    ...actionRow("do", state.invokes),
     ...inside.map((transition): BoxRow => ({
       event: transition.event,
       ...transition.guard !== undefined && { guard: transition.guard },
@@ -180,7 +225,7 @@ export function leadsInside(state: ChartState): boolean {
   return outgoingArrows(state).some(({ targets }) => targets.some((to) => isInside(state, to)));
 }
 
-// Guards and actions of an XState machine in words. Named rules show their name; an inline
+// Guards, actions and events of an XState machine in words. Named rules show their name; an inline
 // function has none and shows as `(inline)`.
 
 const INLINE = "(inline)";
@@ -219,13 +264,70 @@ interface CombinedGuard {
   readonly stateValue?: unknown;
 }
 
-/** The name of a guard or an action, with its fixed parameters, such as `send(to: writer)`. */
+/** What an action is called, with its fixed parameters, such as `send(to: writer)`. */
+export function actionText(action: unknown): string {
+  if (typeof action !== "function") return ruleText(action);
+  const { type, event, to } = action as BuiltInAction;
+  switch (type) {
+    case "xstate.raise":
+      return `raise ${eventName(event)}`;
+    case "xstate.emit":
+      return `emit ${eventName(event)}`;
+    case "xstate.sendTo":
+      return `send ${eventName(event)} to ${typeof to === "string" ? to : INLINE}`;
+    case "xstate.log":
+      return "log";
+    default:
+      return INLINE;
+  }
+}
+
+interface BuiltInAction {
+  readonly type?: string;
+  readonly event?: unknown;
+  readonly to?: unknown;
+}
+
+/** Is this one of the two actions by which XState starts and stops the clock of an `after`? */
+function isDelayTimer(action: unknown): boolean {
+  const { type, id, sendId } = action as { type?: string; id?: unknown; sendId?: unknown };
+  const timer = type === "xstate.raise" ? id : type === "xstate.cancel" ? sendId : undefined;
+  return typeof timer === "string" && timer.startsWith("xstate.after.");
+}
+
+/** What sets a transition of the state off: XState's own event names in short words. */
+export function eventText(type: string, stateId: string): string {
+  const [, kind, rest = ""] =
+    /^xstate\.(done\.state|done\.actor|error\.actor|snapshot|after)\.(.*)$/
+      .exec(type) ?? [];
+  switch (kind) {
+    case "done.state":
+      return "done";
+    case "done.actor":
+      return `done ${rest}`;
+    case "error.actor":
+      return `error ${rest}`;
+    case "snapshot":
+      return `snapshot ${rest}`;
+    case "after":
+      return `after ${rest.slice(0, -stateId.length - 1)}`;
+    default:
+      return type === "" ? "always" : type;
+  }
+}
+
 function ruleText(rule: unknown): string {
   if (typeof rule === "string") return rule;
   if (typeof rule !== "object" || rule === null) return INLINE;
   const { type, params } = rule as { type: string; params?: unknown };
   if (typeof params !== "object" || params === null) return type;
   return `${type}(${fieldsText(params)})`;
+}
+
+function eventName(event: unknown): string {
+  return typeof event === "object" && event !== null
+    ? String((event as BuiltInAction).type)
+    : INLINE;
 }
 
 function fieldsText(fields: object): string {

@@ -1,39 +1,130 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { and, createMachine, not, or, setup, stateIn } from "xstate";
+import { and, assign, emit, log, not, or, raise, sendTo, setup, stateIn } from "xstate";
 import { awkward, copier } from "../testing/machines.ts";
-import { chartOf, guardText, statesWithin } from "./chart.ts";
+import {
+  actionText,
+  chartOf,
+  type ChartState,
+  chartToJson,
+  eventText,
+  guardText,
+  statesWithin,
+} from "./chart.ts";
 import { toMermaid } from "./mermaid.ts";
 
+const chart = chartOf(copier);
+
+function state(id: string): ChartState {
+  return statesWithin(chart.root).find((state) => state.id === id)!;
+}
+
 describe("chartOf", () => {
-  it("keeps what the author says, and marks what needs no event", () => {
-    const { root } = chartOf(copier);
-    assertEquals(root.description, "Copies blocks, then checks what it wrote.");
-    const eventless = statesWithin(root).flatMap(({ transitions }) => transitions).filter((
-      { always },
-    ) => always);
-    assertEquals(eventless.map(({ source }) => source), ["copier.checking.space.measuring"]);
+  it("finds every state, outermost first, with its kind", () => {
+    assertEquals(statesWithin(chart.root).map(({ key, kind }) => `${key} ${kind}`), [
+      "copier compound",
+      "idle atomic",
+      "copying compound",
+      "reading atomic",
+      "writing atomic",
+      "last history",
+      "paused atomic",
+      "checking parallel",
+      "sums compound",
+      "adding atomic",
+      "added final",
+      "space compound",
+      "measuring atomic",
+      "measured final",
+      "stopped atomic",
+      "copied final",
+    ]);
   });
 
-  it("refuses what no picture would show", () => {
-    const states = [
-      { type: "history" },
-      { on: { fork: { target: ["a", "b"] } } },
-      { invoke: { src: "actor" } },
-      { after: { 100: "a" } },
-      { initial: { target: "c", actions: "open" }, states: { c: {} } },
-    ];
-    for (const b of states) {
-      const machine = createMachine({ id: "m", initial: "a", states: { a: {}, b: b as never } });
-      assertThrows(() => chartOf(machine), Error, "m.b cannot be drawn");
-    }
+  it("tells where a state starts and what it does on the way in and out", () => {
+    const { initial, entry, exit } = state("copier.copying");
+    assertEquals({ initial, entry, exit }, {
+      initial: ["copier.copying.reading"],
+      entry: ["open"],
+      exit: ["close"],
+    });
+    assertEquals(state("copier.checking").initial, undefined);
+  });
+
+  it("keeps what the author says", () => {
+    assertEquals(chart.root.description, "Copies blocks, then checks what it wrote.");
+  });
+
+  it("puts guards and actions into words", () => {
+    const [first, second] = state("copier.copying.reading").transitions;
+    assertEquals(first, {
+      source: "copier.copying.reading",
+      event: "block",
+      targets: ["copier.copying.writing"],
+      guard: "isLast and not isPaused",
+      actions: ["keep"],
+      always: false,
+      internal: false,
+      ignored: false,
+    });
+    assertEquals([second!.internal, second!.guard, second!.actions], [true, undefined, [
+      "keep",
+      "count",
+    ]]);
+  });
+
+  it("tells a transition that enters its own state again from one that stays", () => {
+    const again = state("copier.copying.reading").transitions.find(({ event }) =>
+      event === "again"
+    )!;
+    assertEquals([again.targets, again.internal], [["copier.copying.reading"], false]);
+  });
+
+  it("marks a forbidden event as ignored, and no other", () => {
+    const ignored = statesWithin(chart.root).flatMap(({ transitions }) => transitions)
+      .filter(({ ignored }) => ignored).map(({ source, event }) => `${source} ${event}`);
+    assertEquals(ignored, ["copier hello", "copier.idle block", "copier.idle pause"]);
+  });
+
+  it("marks what needs no event", () => {
+    const [always] = state("copier.checking.space.measuring").transitions;
+    assertEquals([always!.event, always!.always], ["always", true]);
+  });
+
+  it("follows an arrow to several states, and a history state to its default", () => {
+    assertEquals(state("copier.stopped").transitions[0]!.targets, [
+      "copier.checking.sums.adding",
+      "copier.checking.space.measured",
+    ]);
+    assertEquals(state("copier.copying.last").transitions[0]!.targets, ["copier.copying.reading"]);
+    assertEquals(state("copier.copying.last").history, "shallow");
+  });
+
+  it("shows a delay as one transition, without the actions that keep its clock", () => {
+    const timed = setup({ delays: { soon: 10 } }).createMachine({
+      id: "timed",
+      initial: "on",
+      states: { on: { after: { 100: "off", soon: "off" } }, off: {} },
+    });
+    const [on] = chartOf(timed).root.states;
+    assertEquals(on!.transitions.map(({ event }) => event), ["after 100", "after soon"]);
+    assertEquals([on!.entry, on!.exit], [[], []]);
+  });
+});
+
+describe("toJson", () => {
+  it("gives the whole chart back, with a bigint as text", () => {
+    const machine = setup({}).createMachine({ id: "one", meta: { lsn: 2n ** 63n } });
+    const { root, name } = JSON.parse(chartToJson(chartOf(machine)));
+    assertEquals([name, root.kind, root.meta], ["one", "atomic", { lsn: "9223372036854775808" }]);
+    assertEquals(JSON.parse(chartToJson(chart)), structuredClone(chart));
   });
 });
 
 describe("guardText", () => {
   it("names a rule with its fixed parameters", () => {
     assertEquals(guardText("isNew"), "isNew");
-    assertEquals(guardText({ type: "isAbove", params: { lsns: [7n] } }), "isAbove(lsns: [7])");
+    assertEquals(guardText({ type: "isAbove", params: { lsn: 7n } }), "isAbove(lsn: 7)");
     assertEquals(guardText({ type: "isAbove", params: () => ({}) }), "isAbove");
   });
   it("joins conditions, with brackets where they are needed", () => {
@@ -51,8 +142,41 @@ describe("guardText", () => {
   });
 });
 
+describe("actionText", () => {
+  it("names a rule with its fixed parameters", () => {
+    assertEquals(actionText("keep"), "keep");
+    assertEquals(
+      actionText({ type: "send", params: { to: ["a1", "a2"], what: { lsn: 3n } } }),
+      "send(to: [a1, a2], what: {lsn: 3})",
+    );
+  });
+  it("says what XState's own actions do", () => {
+    assertEquals(actionText(raise({ type: "go" })), "raise go");
+    assertEquals(actionText(emit({ type: "gone" })), "emit gone");
+    assertEquals(actionText(sendTo("writer", { type: "ack" })), "send ack to writer");
+    assertEquals(actionText(log("hello")), "log");
+  });
+  it("has no name for an inline function", () => {
+    assertEquals(actionText(() => {}), "(inline)");
+    assertEquals(actionText(assign({})), "(inline)");
+  });
+});
+
+describe("eventText", () => {
+  it("keeps an event of the machine as it is", () => {
+    assertEquals(eventText("store", "m.open"), "store");
+    assertEquals(eventText("*", "m.open"), "*");
+  });
+  it("shortens XState's own events", () => {
+    assertEquals(eventText("xstate.done.state.m.open", "m.open"), "done");
+    assertEquals(eventText("xstate.done.actor.fetch", "m.open"), "done fetch");
+    assertEquals(eventText("xstate.error.actor.fetch", "m.open"), "error fetch");
+    assertEquals(eventText("xstate.after.1.5.m.open", "m.open"), "after 1.5");
+  });
+});
+
 describe("toMermaid", () => {
-  it("nests states, marks starts and ends, and lists what stays inside", () => {
+  it("nests states, marks starts and ends, splits arrows, and lists what stays inside", () => {
     assertEquals(toMermaid(chartOf(copier)), COPIER);
   });
   it("escapes what Mermaid would read as its own, and keeps names apart", () => {
@@ -93,6 +217,7 @@ stateDiagram-v2
     copying_reading : block / keep, count
     copying_reading : again (enters again)
     state "writing" as copying_writing
+    state "last (H)" as copying_last
   }
   state "paused" as paused
   state "checking" as checking {
@@ -119,11 +244,15 @@ stateDiagram-v2
   copying --> paused : pause
   copying_reading --> copying_writing : block [isLast and not isPaused]<br/>/ keep
   copying_writing --> checking : written
-  paused --> copying : resume
+  copying_last --> copying_reading
+  paused --> copying_last : resume
   checking --> copied : done<br/>/ tell(to#58; owner)
   checking_sums_adding --> checking_sums_added : sum
   checking_space_measuring --> checking_space_measured : always [hasRoom]
-  stopped --> checking_sums_adding : check
+  state split <<fork>>
+  stopped --> split : check
+  split --> checking_sums_adding
+  split --> checking_space_measured
 `;
 
 const AWKWARD = `---

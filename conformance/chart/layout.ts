@@ -14,7 +14,14 @@ import {
   outgoingArrows,
   statesWithin,
 } from "./chart.ts";
-import { arrowLines, boxLines, type TextLine, textSize } from "./text_layout.ts";
+import {
+  actionSpans,
+  arrowLines,
+  boxLines,
+  breakLines,
+  type TextLine,
+  textSize,
+} from "./text_layout.ts";
 
 /** A rectangle. Unit: pixels, from the top left corner of the picture. */
 export interface Area {
@@ -40,9 +47,13 @@ export interface Box extends Area {
   readonly region: boolean;
 }
 
-/** A dot where a compound state starts, or a box for any state inside another. */
+/**
+ * A dot where a compound state starts, a box for any state inside another, or a bar where one arrow
+ * becomes several.
+ */
 export interface Mark extends Area {
-  readonly kind: "start" | "any";
+  /** Which of the three. */
+  readonly kind: "start" | "any" | "split";
 }
 
 /** A point of the picture, in pixels. */
@@ -57,7 +68,9 @@ export interface Point {
 export interface Wire {
   /** From its start to its tip; two in a row differ in one coordinate. */
   readonly points: readonly Point[];
-  /** What it stands for; none on the way out of a dot. */
+  /** False for the part before a split. */
+  readonly head: boolean;
+  /** What it stands for; none on the way out of a dot or a split. */
   readonly transitions: readonly ChartTransition[];
   /** Where its text stands. */
   readonly label?: Area & { readonly lines: readonly TextLine[] };
@@ -69,7 +82,7 @@ export interface Picture extends Area {
   readonly name: string;
   /** The machine itself is the first one. */
   readonly boxes: readonly Box[];
-  /** Dots, and boxes for any state. */
+  /** Dots, bars, and boxes for any state. */
   readonly marks: readonly Mark[];
   /** The arrows. */
   readonly wires: readonly Wire[];
@@ -158,16 +171,17 @@ function boxesIn(
 
 function marksIn(root: ElkNode): Mark[] {
   return [...nodesById(root)].flatMap(([id, node]): Mark[] => {
-    const [, kind] = /#(start|any)$/.exec(id) ?? [];
+    const [, kind] = /#(start|any|split)\d*$/.exec(id) ?? [];
     return kind === undefined ? [] : [{ kind: kind as Mark["kind"], ...areaOf(node as Area) }];
   });
 }
 
 function wireOf(edge: ElkExtendedEdge, graph: ElkChart): Wire {
-  const { transitions, lines } = graph.meanings.get(edge.id)!;
+  const { transitions, lines, head } = graph.meanings.get(edge.id)!;
   const [label] = edge.labels ?? [];
   return {
     points: (edge.sections ?? []).flatMap(pointsOf),
+    head,
     transitions,
     ...label !== undefined && { label: { lines, ...areaOf(label as Area) } },
   };
@@ -193,6 +207,8 @@ interface EdgeMeaning {
   readonly transitions: readonly ChartTransition[];
   /** Their text. */
   readonly lines: readonly TextLine[];
+  /** Does it end in an arrow head? */
+  readonly head: boolean;
 }
 
 /** The graph, and what its parts stand for. */
@@ -216,6 +232,8 @@ export const MARGIN = 10;
 const START_DOT = 12;
 /** The box that stands for any state inside another. */
 const ANY_STATE_BOX = { width: 68, height: 24 };
+const SPLIT_BAR = { width: 44, height: 6 };
+const HISTORY_SIZE = 28;
 
 /** The graph of a chart: one node for each state and mark; one edge for each bundle of arrows. */
 function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkChart {
@@ -224,7 +242,7 @@ function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkC
   const graph = new GraphBuilder(states, texts, direction, spread);
   const root = graph.node(chart.root);
   states.forEach((state) => graph.arrows(state));
-  const elk = { ...root, edges: graph.edges };
+  const elk = { ...root, children: [...root.children ?? [], ...graph.splits], edges: graph.edges };
   return { elk, texts, meanings: graph.meanings };
 }
 
@@ -252,6 +270,7 @@ function layoutOptions(direction: Direction): Record<string, string> {
 
 class GraphBuilder {
   readonly edges: ElkExtendedEdge[] = [];
+  readonly splits: ElkNode[] = [];
   readonly meanings = new Map<string, EdgeMeaning>();
 
   constructor(
@@ -262,6 +281,9 @@ class GraphBuilder {
   ) {}
 
   node(state: ChartState): ElkNode {
+    if (state.kind === "history") {
+      return { id: state.id, width: HISTORY_SIZE, height: HISTORY_SIZE };
+    }
     const { width, height } = textSize(this.texts.get(state.id)!);
     const wide = width + 2 * MARGIN;
     const high = height + MARGIN;
@@ -280,9 +302,10 @@ class GraphBuilder {
   }
 
   marks(state: ChartState): ElkNode[] {
-    const { id, initial = [] } = state;
+    const { id, initial = [], initialActions = [] } = state;
+    const lines = breakLines(actionSpans(initialActions), 190);
     const dot = startDotId(id);
-    initial.forEach((target) => this.edge(dot, target, { transitions: [], lines: [] }));
+    initial.forEach((target) => this.edge(dot, target, { transitions: [], lines, head: true }));
     return [
       ...initial.length > 0 ? [{ id: dot, width: START_DOT, height: START_DOT }] : [],
       ...leadsInside(state) ? [{ id: anyStateId(id), ...ANY_STATE_BOX }] : [],
@@ -295,11 +318,12 @@ class GraphBuilder {
       const transitions of Map.groupBy(outgoingArrows(state), (arrow) => `${arrow.targets}`)
         .values()
     ) {
-      const lines = arrowLines(transitions);
+      const lines = state.kind === "history" ? [] : arrowLines(transitions);
       const { targets } = transitions[0]!;
       const from = targets.some((to) => isInside(state, to)) ? anyStateId(state.id) : state.id;
       const ends = targets.flatMap((to) => this.ends(to, state));
-      for (const end of ends) this.edge(from, end, { transitions, lines });
+      if (ends.length === 1) this.edge(from, ends[0]!, { transitions, lines, head: true });
+      else this.split(from, ends, { transitions, lines, head: false });
     }
   }
 
@@ -307,6 +331,15 @@ class GraphBuilder {
   ends(target: string, source: ChartState): string[] {
     const state = this.states.find(({ id }) => id === target)!;
     return state === source || isInside(state, source.id) ? startDots(state) : [target];
+  }
+
+  split(from: string, ends: readonly string[], meant: EdgeMeaning): void {
+    const bar = `#split${this.splits.length}`;
+    const { width, height } = SPLIT_BAR;
+    const isFlat = this.direction === "DOWN";
+    this.splits.push({ id: bar, width: isFlat ? width : height, height: isFlat ? height : width });
+    this.edge(from, bar, meant);
+    ends.forEach((end) => this.edge(bar, end, { transitions: [], lines: [], head: true }));
   }
 
   edge(source: string, target: string, meant: EdgeMeaning): void {

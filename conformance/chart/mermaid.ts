@@ -29,7 +29,7 @@ export function toMermaid(chart: Chart): string {
     "---",
     "stateDiagram-v2",
     ...indent(insideOf(chart.root, names)),
-    ...indent(arrows.map((arrow) => arrowText(arrow, chart, names))),
+    ...indent(arrows.flatMap((arrow) => arrowText(arrow, chart, names))),
     "",
   ].join("\n");
 }
@@ -44,10 +44,19 @@ function insideOf(state: ChartState, names: MermaidNames): string[] {
     ...state.states.map((child) => stateText(child, names)),
   ]
     .filter((part) => part.length > 0);
-  const start = (state.initial ?? []).map((id) => `[*] --> ${names.of(id)}`);
-  if (state.kind !== "parallel") return [...start, ...parts.flat()];
+  if (state.kind !== "parallel") return [...initialArrows(state, names), ...parts.flat()];
   // Two dashes keep the regions of a parallel state apart.
   return parts.flatMap((part, n) => n > 0 ? ["--", ...part] : part);
+}
+
+function initialArrows(
+  { initial = [], initialActions = [] }: ChartState,
+  names: MermaidNames,
+): string[] {
+  const label = initialActions.length > 0
+    ? ` : ${mermaidEscaped(actionsText(initialActions))}`
+    : "";
+  return initial.map((id) => `[*] --> ${names.of(id)}${label}`);
 }
 
 function wholeStateText(state: ChartState, names: MermaidNames): string[] {
@@ -65,8 +74,11 @@ function stateText(state: ChartState, names: MermaidNames): string[] {
       "}",
     ];
   }
+  const title = state.history === undefined
+    ? state.key
+    : `${state.key} (${state.history === "deep" ? "H*" : "H"})`;
   return [
-    ...boxText(state.key, name, boxRows(state)),
+    ...boxText(title, name, boxRows(state)),
     ...state.kind === "final" ? [`${name} --> [*]`] : [],
   ];
 }
@@ -89,16 +101,27 @@ function actionsText(actions: readonly string[]): string {
   return `/ ${actions.join(", ")}`;
 }
 
-function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): string {
+function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): string[] {
   const states = statesWithin(chart.root);
   const source = states.find(({ id }) => id === arrow.source)!;
-  const to = entryPoint(states.find(({ id }) => id === arrow.targets[0])!, source);
-  const from = isInside(source, to) ? names.allOf(source.id) : names.of(source.id);
+  const targets = arrow.targets.map((id) =>
+    entryPoint(states.find((state) => state.id === id)!, source)
+  );
+  const from = targets.some((to) => isInside(source, to))
+    ? names.allOf(source.id)
+    : names.of(source.id);
   const words = [
     triggerText(arrow),
     ...arrow.actions.length > 0 ? [actionsText(arrow.actions)] : [],
   ];
-  return `${from} --> ${names.of(to)} : ${words.map(mermaidEscaped).join("<br/>")}`;
+  const label = arrow.event === "" ? "" : ` : ${words.map(mermaidEscaped).join("<br/>")}`;
+  if (targets.length === 1) return [`${from} --> ${names.of(targets[0]!)}${label}`];
+  const split = names.split();
+  return [
+    `state ${split} <<fork>>`,
+    `${from} --> ${split}${label}`,
+    ...targets.map((to) => `${split} --> ${names.of(to)}`),
+  ];
 }
 
 // An arrow to a state around its own source ends at what that state enters first.
@@ -115,6 +138,8 @@ interface MermaidNames {
   of(id: string): string;
   /** The name of the box that stands for all of a state. */
   allOf(id: string): string;
+  /** A new name, for an arrow that leads to several states at once. */
+  split(): string;
 }
 
 // Words that Mermaid's grammar takes for itself.
@@ -143,6 +168,7 @@ function mermaidNames(chart: Chart): MermaidNames {
   return {
     of: (id) => names.get(id)!,
     allOf: (id) => all.get(id)!,
+    split: () => unused("split"),
   };
 }
 

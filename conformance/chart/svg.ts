@@ -42,7 +42,7 @@ function pictureToSvg(picture: Picture): string {
 
 function boxShape(box: Box): string {
   const { state, x, y, lines } = box;
-  const shapes = [
+  const shapes = state.kind === "history" ? historyShapes(box) : [
     ...frame(box),
     ...lines.length > 1 ? [ruleUnderName(box)] : [],
     ...holdsOthers(box) ? [] : [leftAligned(lines, x + MARGIN, y + MARGIN / 2)],
@@ -75,13 +75,29 @@ function ruleUnderName({ x, y, width, state }: Box): string {
   return `<path class="rule" d="M${x + inset} ${at}H${x + width - inset}"/>`;
 }
 
+function historyShapes({ state, x, y, width }: Box): string[] {
+  const radius = width / 2;
+  const letter = state.history === "deep" ? "H*" : "H";
+  return [
+    `<circle class="box" cx="${x + radius}" cy="${y + radius}" r="${radius}"/>`,
+    `<text class="name" text-anchor="middle" x="${x + radius}" y="${
+      y + radius + 5
+    }">${letter}</text>`,
+  ];
+}
+
 function markShape({ kind, x, y, width, height }: Mark): string {
   if (kind === "start") {
     const radius = width / 2;
     return `<circle class="solid" cx="${x + radius}" cy="${y + radius}" r="${radius}"/>`;
   }
-  return `<rect class="any" x="${x}" y="${y}" width="${width}" height="${height}" rx="12"/>` +
-    `<text class="quiet" text-anchor="middle" x="${x + width / 2}" y="${y + 16}">any state</text>`;
+  if (kind === "any") {
+    return `<rect class="any" x="${x}" y="${y}" width="${width}" height="${height}" rx="12"/>` +
+      `<text class="quiet" text-anchor="middle" x="${x + width / 2}" y="${
+        y + 16
+      }">any state</text>`;
+  }
+  return `<rect class="solid" x="${x}" y="${y}" width="${width}" height="${height}" rx="2"/>`;
 }
 
 function labelShape({ label }: Wire): string {
@@ -142,13 +158,13 @@ const CORNER = 6;
 const HEAD = { length: 8, half: 4 };
 
 /** The line of an arrow and its head. */
-function wireShapes({ points, transitions }: Wire): string {
+function wireShapes({ points, head, transitions }: Wire): string {
   const events = transitions.map(({ event }) => event).join(" ");
   const [first] = transitions;
   const about = first === undefined
     ? ""
     : ` data-from="${svgEscaped(first.source)}" data-event="${svgEscaped(events)}"`;
-  const end = headShape(points.at(-2)!, points.at(-1)!);
+  const end = head ? headShape(points.at(-2)!, points.at(-1)!) : "";
   return `<g${about}><path class="wire" d="${pathData(points)}"/>${end}</g>`;
 }
 
@@ -182,7 +198,20 @@ function headShape(before: Point, tip: Point): string {
 
 // The colours of a chart, for a light and for a dark page.
 
-const LIGHT = {
+interface Palette {
+  readonly paper: string;
+  readonly box: string;
+  readonly border: string;
+  readonly rule: string;
+  readonly wire: string;
+  readonly name: string;
+  readonly event: string;
+  readonly guard: string;
+  readonly action: string;
+  readonly quiet: string;
+}
+
+const LIGHT: Palette = {
   paper: "#ffffff",
   box: "#f4f7fb",
   border: "#7d8fa5",
@@ -195,7 +224,7 @@ const LIGHT = {
   quiet: "#68768a",
 };
 
-const DARK: typeof LIGHT = {
+const DARK: Palette = {
   paper: "#0d1117",
   box: "#172130",
   border: "#64768d",
@@ -224,7 +253,7 @@ const CHART_STYLE: string = [
   `@media (prefers-color-scheme:dark){${colourRules(DARK).join("")}}`,
 ].join("\n");
 
-function colourRules(palette: typeof LIGHT): string[] {
+function colourRules(palette: Palette): string[] {
   const { paper, box, border, rule, wire, name, event, guard, action, quiet } = palette;
   return [
     `.chart .paper{fill:${paper}}`,

@@ -26,11 +26,12 @@ describe("toSvg", () => {
   it("shows every state, event, guard and action", async () => {
     const { root } = chartOf(copier);
     const shown = textOf(await toSvg(chartOf(copier)));
-    for (const { key, transitions, entry, exit } of statesWithin(root)) {
+    for (const { key, kind, transitions, entry, exit } of statesWithin(root)) {
       const words = transitions.flatMap((
         { event, guard = "", actions },
       ) => [event, guard, ...actions]);
-      for (const word of [key, ...words, ...entry, ...exit]) {
+      const names = kind === "history" ? ["H"] : [key];
+      for (const word of [...names, ...words, ...entry, ...exit]) {
         assert(shown.includes(word), word);
       }
     }
@@ -117,7 +118,7 @@ const drawn = { ...modelMachines, copier, awkward };
 
 const WIDE = new Set(["lifecycle", "instance"]);
 
-describe("layoutChart", () => {
+describe("layOut", () => {
   for (const [name, machine] of Object.entries(drawn)) {
     it(`keeps the texts of ${name} apart`, async () => {
       assertEquals(faults(await layoutChart(chartOf(machine))), []);
@@ -139,8 +140,8 @@ describe("layoutChart", () => {
 
   it("shows every state once, and every arrow", async () => {
     const { boxes, wires } = await layoutChart(chartOf(copier));
-    assertEquals(boxes.length, 15);
-    assertEquals(new Set(boxes.map(({ state }) => state.id)).size, 15);
+    assertEquals(boxes.length, 16);
+    assertEquals(new Set(boxes.map(({ state }) => state.id)).size, 16);
     const events = wires.flatMap(({ transitions }) => transitions.map(({ event }) => event));
     assertEquals(
       events.toSorted().join(" ").trim(),
@@ -173,7 +174,9 @@ function faults(picture: Picture): string[] {
     ...[...solid, ...texts].filter((area) => !holds(picture, area)).map(() => "outside"),
     ...clashes(texts, [...texts, ...solid]),
     ...clashes(solid, solid),
-    ...boxes.filter((box) => textSize(box.lines).width + MARGIN > box.width)
+    ...boxes.filter((box) =>
+      textSize(box.lines).width + MARGIN > box.width && box.state.kind !== "history"
+    )
       .map(({ state }) => `${state.id} is too narrow`),
     ...labels.filter((label) => !fits(textSize(label.lines), label)).map(() =>
       "a label is too small"

@@ -80,7 +80,7 @@ function guardSpans(guard: string | undefined): TextSpan[] {
 }
 
 /** `/ first, second`: one span for each action, so that a line breaks between two actions. */
-function actionSpans(actions: readonly string[]): TextSpan[] {
+export function actionSpans(actions: readonly string[]): TextSpan[] {
   return actions.map((action, n) => ({
     role: "action",
     text: `${n === 0 ? "/ " : ""}${action}${n < actions.length - 1 ? "," : ""}`,
@@ -92,7 +92,7 @@ function wordSpans(role: TextRole, text: string): TextSpan[] {
 }
 
 /** Sets spans in as few lines as the limit allows; a span is never broken. */
-function breakLines(spans: readonly TextSpan[], limit: number, indent = 0): TextLine[] {
+export function breakLines(spans: readonly TextSpan[], limit: number, indent = 0): TextLine[] {
   const lines: TextLine[] = [];
   for (const span of spans) {
     const last = lines.at(-1);

@@ -31,7 +31,7 @@ import {
   volume,
   writer,
 } from "../../model/mod.ts";
-import { type Chart, chartOf } from "../chart/chart.ts";
+import { type Chart, chartOf, chartToJson } from "../chart/chart.ts";
 import { toMermaid } from "../chart/mermaid.ts";
 import { toSvg } from "../chart/svg.ts";
 import {
@@ -40,7 +40,6 @@ import {
   nameList,
   type Options,
   readArguments,
-  resultsAsJson,
   unknownName,
   UsageError,
 } from "../command.ts";
@@ -163,5 +162,5 @@ function requestedFormat(format: string | undefined, out: string | undefined): F
 
 async function chartText(chart: Chart, format: Format): Promise<string> {
   if (format === "svg") return await toSvg(chart);
-  return format === "json" ? resultsAsJson(chart) : toMermaid(chart);
+  return format === "json" ? `${chartToJson(chart)}\n` : toMermaid(chart);
 }

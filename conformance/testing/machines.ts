@@ -6,7 +6,7 @@
 import fc from "fast-check";
 import { and, type AnyStateMachine, createMachine, not, setup } from "xstate";
 
-/** A copying job: nested states, a parallel one, guards, actions, `always`, final. */
+/** A copying job: nested states, a parallel one, history, guards, actions, `always`, final. */
 export const copier: AnyStateMachine = setup({
   guards: {
     hasRoom: () => true,
@@ -55,9 +55,10 @@ export const copier: AnyStateMachine = setup({
           },
         },
         writing: { on: { written: "#copier.checking" } },
+        last: { type: "history", target: "reading" },
       },
     },
-    paused: { on: { resume: "copying" } },
+    paused: { on: { resume: "copying.last" } },
     checking: {
       type: "parallel",
       states: {
@@ -75,7 +76,11 @@ export const copier: AnyStateMachine = setup({
       },
       onDone: { target: "copied", actions: { type: "tell", params: { to: "owner" } } },
     },
-    stopped: { on: { check: "checking.sums.adding" } },
+    stopped: {
+      on: {
+        check: { target: ["checking.sums.adding", "checking.space.measured"] },
+      },
+    },
     copied: { type: "final", entry: "count" },
   },
 });
@@ -97,7 +102,7 @@ export const awkward: AnyStateMachine = setup({
 // Machines of any shape, for property tests of drawing: their charts make sense, they need not.
 
 interface Tree {
-  readonly type: "compound" | "parallel" | "final" | "atomic";
+  readonly type: "compound" | "parallel" | "final" | "history" | "atomic";
   readonly states: readonly Tree[];
 }
 
@@ -116,7 +121,7 @@ export function arbitraryMachine(): fc.Arbitrary<AnyStateMachine> {
 }
 
 function leaf(): fc.Arbitrary<Tree> {
-  const type = fc.constantFrom("atomic", "atomic", "atomic", "final");
+  const type = fc.constantFrom("atomic", "atomic", "atomic", "final", "history");
   return type.map((type) => ({ type, states: [] }) as Tree);
 }
 
@@ -138,7 +143,7 @@ function arrow(): fc.Arbitrary<Arrow> {
   );
   return fc.record({
     from: fc.nat(99),
-    to: fc.array(fc.nat(99), { maxLength: 1 }),
+    to: fc.array(fc.nat(99), { maxLength: 2 }),
     event: word,
     guard: fc.option(word, { nil: undefined as never }),
     actions: fc.array(word, { maxLength: 4 }),
@@ -164,8 +169,8 @@ function machineOf(tree: Tree, arrows: readonly Arrow[]): AnyStateMachine {
   const root = configOf(tree, "any");
   for (const { from, to, event, guard, actions } of arrows) {
     const { config } = all[from % all.length]!;
-    if (config.type === "final") continue;
-    const target = to.map((n) => `#${all[n % all.length]!.id}`);
+    if (config.type === "final" || config.type === "history") continue;
+    const target = [...new Set(to)].map((n) => `#${all[n % all.length]!.id}`);
     const on = (config.on ??= {}) as Record<string, unknown[]>;
     (on[event] ??= []).push({ ...target.length > 0 && { target }, guard, actions });
   }
