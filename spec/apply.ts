@@ -29,14 +29,15 @@ import {
   beginTerm,
   cutOf,
   nameRecords,
+  noteEpoch,
   noteTerms,
   replaceLeader,
 } from "./recovery/elections.ts";
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/view.ts";
-import { isFailingOver, type View } from "./view.ts";
-import type { GroupLog } from "./writer/log.ts";
+import { isFailingOver, mayBeWriter, type View } from "./view.ts";
+import type { GroupLog, LogRecord } from "./writer/log.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
 export function applyEvent(view: View, told: TraceEvent): void {
@@ -87,7 +88,12 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     view.log.mtrs.take(mtr, cpl);
     if (view.hasRecovered) view.recoveries.isOpen = true;
     if (commits !== undefined) view.commits.written(commits, lsn);
-    if (txn !== undefined && view.isVisible("rolled-back")) view.transactions.written(txn, event);
+    const owner = txn ??
+      (event.undoes === undefined ? undefined : view.log.record(event.undoes)?.txn);
+    if (owner !== undefined && view.isVisible("rolled-back")) {
+      view.transactions.written(owner, event);
+    }
+    if (event.by !== undefined) view.lastWriteBy = event.by;
     if (isBacktrackVisible(view) && view.branches.write(event)) discardUndone(view);
     if (--view.writesUntilForgetting <= 0) forgetOldRecords(view);
   },
@@ -143,7 +149,8 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   "replica-vdl": ({ replicas }, { instance, lsn }) => replicas.get(instance).learn(lsn),
 
   // Clients and their transactions.
-  begin(view, { txn }) {
+  begin(view, { txn, by }) {
+    if (by !== undefined) view.commits.clients.add(by);
     if (isBacktrackVisible(view)) view.branches.begin(txn);
   },
   "commit-requested"({ commits, faults }, { txn, scn, by }) {
@@ -154,7 +161,11 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   "commit-acked"(view, { txn, scn = view.commits.scnOf(txn), async }) {
     if (async) {
       // Its client was promised nothing, and neither was who has seen what it did.
-      if (view.lastSeen?.lsn === scn) view.lastSeen = undefined;
+      const { lastSeen } = view;
+      if (lastSeen?.lsn === scn) view.lastSeen = lastSeen?.before;
+      else if (lastSeen && lastSeen.before?.lsn === scn) {
+        view.lastSeen = { ...lastSeen, before: undefined };
+      }
       view.commits.ackedAsync(txn);
     } else view.commits.acked(txn, scn);
     if (view.mayHaveBranched) view.branches.end(txn);
@@ -180,10 +191,10 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
 
   // Faults.
   crash(view, { node }) {
-    const { cluster, commits, instances, config } = view;
-    const mayWrite = !cluster.replicas.has(node) && instances.mayWrite(node, config);
+    const { cluster, commits, instances } = view;
+    const mayWrite = !cluster.replicas.has(node) && mayBeWriter(view, node);
     if (mayWrite) view.transactions.abandon();
-    if (node !== instances.writer && commits.isClient(node)) commits.abandon(node);
+    if (node !== instances.writer && commits.clients.has(node)) commits.abandon(node);
     else if (mayWrite) commits.abandon();
     view.replicas.lose(node);
     view.points.lose(node);
@@ -225,15 +236,18 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
 
   // Epochs, recoveries and backtracks.
   "volume-epoch"(view, event) {
-    const { points, instances, terms } = view;
-    if (terms !== undefined && event.vepoch > view.recoveries.vepoch) terms.replaceLeader();
+    const { points, instances } = view;
+    noteEpoch(view, event.vepoch);
     points.setEpoch(epochName(event), event.vepoch);
     if (event.instance !== undefined) instances.raise(event.instance, event.vepoch);
   },
   "membership-epoch": enterMembership,
   "geometry-epoch": ({ points }, event) => points.setEpoch(epochName(event), event.gepoch),
   discard: (view, { seg }) => loseDisk(view, seg),
-  truncate: truncateSegment,
+  truncate(view, event) {
+    noteEpoch(view, event.vepoch);
+    truncateSegment(view, event);
+  },
   recovery(view, event) {
     recover(view, event);
     view.instances.recover(event.vepoch);
@@ -345,6 +359,9 @@ function applyLateEvent(view: View, event: TraceEvent): void {
   switch (event.kind) {
     case "write":
       if (terms?.areUsed) terms.setAside(absentRecord(event));
+      break;
+    case "recovery":
+      if (event.vepoch === terms?.inferredEpoch) terms.inferredEpoch = undefined;
       break;
     case "store":
     case "gossip":
@@ -519,16 +536,26 @@ function forgetReadPoints({ points, readViews }: View, instance: string): void {
  */
 function noteSeen(
   view: View,
-  { page, at, txn, lsn = view.log.lastOfBlockAt(page, at) }: EventOf<"read">,
+  { page, at, seg, txn, lsn = view.log.lastOfBlockAt(page, at) }: EventOf<"read">,
 ): void {
-  const record = lsn === undefined ? undefined : view.log.record(lsn);
+  if (lsn === undefined) return;
+  // Under a change of its own the reader sees that of another.
+  const last = view.log.record(lsn);
+  if (txn !== undefined && last?.txn === txn) lsn = last.pprev ?? NO_LSN;
+  // Without the record nobody knows whose change it is: it may be one of the reader, in its cache.
+  const isSettled = view.isVisible("write")
+    ? lsn <= view.log.floor && view.areHoldersVisible()
+    : seg !== undefined || txn === undefined;
+  const record: Partial<LogRecord> | undefined = view.log.record(lsn) ??
+    (isSettled ? { lsn } : undefined);
   if (record === undefined || txn !== undefined && record.txn === txn) return;
   if (record.txn !== undefined && view.commits.isAsync(record.txn)) return;
   const seen = record.txn === undefined || record.commits !== undefined
     ? record.lsn
     : view.commits.scnOf(record.txn);
   if (seen === undefined || seen > at || seen <= (view.lastSeen?.lsn ?? NO_LSN)) return;
-  view.lastSeen = { lsn: seen, page, ...txn && { txn } };
+  const before = view.lastSeen && { ...view.lastSeen, before: undefined };
+  view.lastSeen = { lsn: seen, page, ...txn && { txn }, before };
 }
 
 /** A page from storage is complete up to the read point, and then in the cache of the replica. */

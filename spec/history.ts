@@ -43,7 +43,7 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
     case "commit-acked":
       return event.scn !== undefined && undoneRangeAt(view, event.scn) !== undefined;
     case "recovery":
-      return event.vepoch < view.recoveries.vepoch;
+      return event.vepoch < view.recoveries.vepoch || event.vepoch === view.terms?.inferredEpoch;
     default:
       return false;
   }
@@ -166,14 +166,23 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
   if (view.terms !== undefined) {
     view.terms.tellTruncations = true;
     view.terms.follow(seg);
-    // What it drops is none of the records of the present leader.
-    if (view.terms.areUsed && vepoch <= view.recoveries.vepoch) return;
+    // What an earlier leader has it drop is none of the records of the present leader.
+    if (view.terms.areUsed && vepoch < view.recoveries.vepoch) return;
   }
   const dropped = (chain?.above(from) ?? [])
     .map(({ lsn }) => lsn)
     .filter((lsn) => lsn <= to && segment.held.has(lsn));
   segment.truncate({ from, to }, dropped, chain?.endUpto(from) ?? NO_LSN);
   view.reportedScls.truncate(seg, { from, to });
+  // An SCL above the range spoke for the records within it, too: now there is a gap.
+  const held = view.held(seg);
+  if (
+    chain === undefined || !held.has(from + 1n) || view.recoveries.annulling(to) !== undefined ||
+    to < chain.floor || chain.endUpto(to) <= from
+  ) return;
+  const kept = chain.above(to).filter(({ lsn }) => held.has(lsn));
+  held.cut(from);
+  for (const { lsn } of kept) held.add(lsn);
 }
 
 /** A segment lost its disk, or was discarded. */

@@ -228,6 +228,10 @@ export class TraceChecker {
     if (invariant.assumesNewLsns && this.#isInDoubt) {
       return { invariant, ...counts, verdict: "unjudged", unjudged: TERMS_NOT_TOLD };
     }
+    for (const view of this.#allViews()) {
+      if (!view.durability.mayRestOnReports || !restsOnReports(invariant, view)) continue;
+      return { invariant, ...counts, verdict: "unjudged", unjudged: ONLY_REPORTED };
+    }
     if (counts.checks > 0) return { invariant, ...counts, verdict: "holds", leansOn };
     const unjudged = this.#whyNeverChecked(invariant);
     return { invariant, ...counts, verdict: "unjudged", unjudged };
@@ -252,10 +256,6 @@ export class TraceChecker {
     // Where no VDL is announced, it is computed from the records that end a mini-transaction.
     const needsCpls = needs.some((kinds) => kinds.includes("vdl") && kinds.includes("write")) &&
       !this.view.isVisible("vdl");
-    if (shown.includes("commit-acked") && this.#allViews().some(restsOnReports)) {
-      return "what was acknowledged is reported by segments that came back empty, and nothing " +
-        "shows how they got it";
-    }
     const knowsCpls = this.#knewCpls || this.#allViews().some(({ log }) => log.knowsCpls);
     if (shown.length > 0 && needsCpls && !knowsCpls) {
       return "no record is marked `cpl`, so VDL is unknown";
@@ -270,9 +270,24 @@ const TERMS_NOT_TOLD =
   "it depends on whether a new leader may give LSNs again: if so, write `terms` in the `trace` " +
   "line; if not, write a `lal` line";
 
-/** Is something durable only by the word of segments that began empty? */
-function restsOnReports({ durability, log }: View): boolean {
-  return durability.firstOnReports(log.highest) !== undefined;
+const ONLY_REPORTED =
+  "what was acknowledged is reported by segments that came back empty, and nothing shows how they " +
+  "got it";
+
+/**
+ * Did an acknowledged commit become durable (C1, C2), or is it still there (D1), only by the word of
+ * segments that began empty? Other commits that passed do not make up for that.
+ */
+function restsOnReports({ code }: Invariant, view: View): boolean {
+  const scn = view.commits.lastAcked?.scn;
+  if (scn === undefined || !["C1", "C2", "D1"].includes(code)) return false;
+  if (view.durability.firstOnReports(scn) !== undefined) return true;
+  return code === "D1" && view.config.groups.some(({ pg, segments }) => {
+    const lsn = view.log.chain(pg)?.endUpto(scn) ?? scn;
+    const holders = segments.filter((segment) => view.holds(segment, lsn));
+    return holders.length > 0 &&
+      holders.every((segment) => view.segment(segment).merelyReports(lsn));
+  });
 }
 
 /** Header lines, which hold for the volumes that are named later, too. */

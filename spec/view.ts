@@ -35,6 +35,10 @@ export class View extends ViewParts {
   readonly answeredPages = new Map<PageId, AnsweredPage>();
   /** The highest record that a client has seen in a page, of those that must still be there. */
   lastSeen: SeenRecord | undefined;
+  /** The node that recorded the last `write`, if that is told. */
+  lastWriteBy: string | undefined;
+  /** The highest volume epoch that was raised, installed or told with a truncation. */
+  highestEpoch = 1;
   /** Is it the view of one volume of several? */
   readonly isOneOfSeveral: boolean;
   /** After so many writes, and with how many records left, old records are forgotten. */
@@ -173,6 +177,16 @@ export class View extends ViewParts {
 export function isUnavailable({ faults, cluster, lifecycle }: View, instance: string): boolean {
   return lifecycle.isIdle(instance) ||
     faults.isDown(instance, cluster.attributes.get(instance)?.az);
+}
+
+/** May a node be the writer? Where leaders are elected, it is one of the segments. */
+export function mayBeWriter(
+  { instances, config, terms, lastWriteBy }: View,
+  node: string,
+): boolean {
+  if (instances.mayWrite(node, config)) return true;
+  if (instances.writer !== undefined || !config.wasSegment(node)) return false;
+  return lastWriteBy === undefined ? terms?.areUsed === true : node === lastWriteBy;
 }
 
 /** Is an instance in reach, and does it serve, as far as is told? What reboots may or may not. */

@@ -111,7 +111,7 @@ export const failoverPicksTheFirstInLine = defineInvariant({
     "A failover promotes, of the replicas that have been ready since it began, one of the lowest " +
     "promotion tier, and of those one of the largest, and none that is out of reach.",
   source: "User Guide (High availability)",
-  needs: [["open"], ["promote"], ["crash"]],
+  needs: [["open"], ["promote"], ["crash", "freeze", "partition", "az-down"]],
   example: `
     ✓ declares kinds=open,promote,crash,volume-epoch
     ✗ declares kinds=open,promote,crash
@@ -136,22 +136,20 @@ export const failoverPicksTheFirstInLine = defineInvariant({
   promote(view, { instance, asked = false }) {
     const { replicas, lateCandidates, attributes } = view.cluster;
     const chosen = attributes.get(instance);
-    const ready = asked
-      ? []
-      : [...replicas].filter((name) =>
-        name !== instance && name !== view.instances.writer && !lateCandidates.has(name) &&
-        isServing(view, name)
-      );
+    const ready = [...replicas].filter((name) =>
+      name !== instance && name !== view.instances.writer && !lateCandidates.has(name) &&
+      isServing(view, name)
+    );
     if (ready.length > 0 && isUnavailable(view, instance)) {
       return violation("instance")`
         ${instance} is promoted while it is out of reach, and ${listNames(ready)} can serve
         given: ${instance} crashed or was cut off on an earlier line, and no line says that it is back
         given: opened the volume to read, and ready since a writer was wanted: ${listNames(ready)}
-        given: nobody asked for ${instance}
         so: clients that want to write are led to ${instance}, and nobody answers them
         so: ${listNames(ready)} would`;
     }
-    if (chosen?.tier === undefined) return 0;
+    // Where no crash can be seen, who is passed over may be down.
+    if (asked || chosen?.tier === undefined || !view.isVisible("crash")) return 0;
     const others = ready.filter((name) => attributes.get(name)?.tier !== undefined);
     const better = others.find((name) => isPreferred(attributes.get(name)!, chosen));
     if (better === undefined) return others.length;

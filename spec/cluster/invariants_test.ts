@@ -134,7 +134,7 @@ describe("who is promoted", () => {
     for (const fault of ["crash node=r1", "freeze node=r1", "partition nodes=r1"]) {
       expect(why, ...two, fault, "crash node=w", promoted);
       expect(why, ...two, "crash node=w", fault, promoted);
-      expect("unjudged", ...two, fault, "crash node=w", `${promoted} asked`);
+      expect(why, ...two, fault, "crash node=w", `${promoted} asked`);
       expect("unjudged", ...two, fault, "crash node=r2", "crash node=w", promoted);
       expect("unjudged", ...two, fault, "az-down az=B", "instance name=r2 az=B", promoted);
     }

@@ -246,9 +246,11 @@ export class Durability {
     }
     const holders = group.segments.filter(holds);
     if (group.lossOfAll(holders) === undefined) return undefined;
-    const gone = group.segments.filter((segment) =>
-      !holders.includes(segment) && this.#view.everHeld(segment, record.lsn)
-    );
+    const gone = group.segments.filter((segment) => {
+      if (holders.includes(segment) || !this.#view.everHeld(segment, record.lsn)) return false;
+      const copy = this.#view.segment(segment);
+      return copy.beganEmpty || !copy.wasToldToAnnul(record.lsn);
+    });
     // A disk that is lost and not repaired yet is the "+1" of AZ+1, or in the AZ: S17 §2.1.
     const loss = group.lossOfAll([...holders, ...gone]) ?? (holders.length === 0 ? [] : undefined);
     return loss && { record, loss, holders, gone };

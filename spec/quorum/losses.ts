@@ -17,7 +17,7 @@ import {
   violation,
 } from "../invariant.ts";
 import type { View } from "../view.ts";
-import type { GroupLog, LogRecord } from "../writer/log.ts";
+import { type GroupLog, LogRecord } from "../writer/log.ts";
 
 /** What somebody relies on: every record up to a point is to stay. */
 export interface Reliance {
@@ -107,7 +107,8 @@ function lostWithDisk(
 
 /**
  * Who is told that a record is annulled says so to a recovery. Together with those that never had the
- * record that may be a read quorum. A segment that came back empty knows that it has to be filled.
+ * record that may be a read quorum. A segment that came back empty knows that it has to be filled,
+ * which helps as long as another has the record.
  */
 function lostByTruncation(
   view: View,
@@ -118,15 +119,16 @@ function lostByTruncation(
   const group = view.config.groupOf(seg);
   const chain = group && view.log.chain(group.pg);
   const upto = relied < to ? relied : to;
-  let record = chain?.first;
-  while (record !== undefined && (record.lsn <= from || !view.holds(seg, record.lsn))) {
-    record = record.next;
-  }
+  let record = chain && firstAbove(view, chain, from, relied);
+  while (record !== undefined && !view.holds(seg, record.lsn)) record = record.next;
   if (record === undefined || record.lsn > upto) return undefined;
   const { lsn } = record;
-  const without = group!.segments.filter((segment) =>
-    segment === seg || !mayHold(view, segment, lsn) && !view.segment(segment).beganEmpty
-  );
+  const { segments } = group!;
+  const lacking = segments.filter((segment) => segment === seg || !mayHold(view, segment, lsn));
+  const without = lacking.length === segments.length ? lacking : lacking.filter((segment) => {
+    const copy = view.segment(segment);
+    return segment === seg || !copy.beganEmpty || copy.wasToldToAnnul(lsn);
+  });
   if (!meets(group!.read, without, group!.members)) return undefined;
   const why = `${formatSet(without)} meet the read rule of ${group!.pg}, and none of them has R`;
   return { record, what: `${seg} is told to annul`, why, field: "from" };
@@ -155,20 +157,33 @@ function lostByChange(
 
 /** A writer that links a record to an earlier one than the last goes on without those between. */
 function writtenOver(
-  { log }: View,
+  view: View,
   { lsn, pg, prev }: EventOf<"write">,
   upto: Lsn,
 ): LostRecord | undefined {
-  const chain = log.chain(pg);
-  if (chain === undefined || prev >= chain.end) return undefined;
-  const record = prev < chain.floor
-    ? chain.lastForgotten ?? chain.first
-    : prev === chain.floor
-    ? chain.first
-    : log.record(prev)?.next;
+  const chain = view.log.chain(pg);
+  if (chain === undefined || prev === chain.end) return undefined;
+  const fork = view.terms?.areUsed ? view.terms.forkOf(prev) : prev;
+  const record = fork < upto ? firstAbove(view, chain, fork, upto) : undefined;
   if (record === undefined || record.lsn > upto) return undefined;
   const why = `LSN ${lsn} links back to LSN ${prev}: who follows the links does not find R`;
   return { record, what: "The writer goes on without", why, field: "prev" };
+}
+
+/**
+ * The first record of a group above a point. One record stands for all that are forgotten: that at
+ * `upto`, on which somebody relies, or else the last of them.
+ */
+function firstAbove({ log }: View, chain: GroupLog, point: Lsn, upto: Lsn): LogRecord | undefined {
+  const { lastForgotten, floor, first, start } = chain;
+  if (point > floor) {
+    const record = log.record(point);
+    return record !== undefined && record.pg === first?.pg ? record.next : chain.above(point)[0];
+  }
+  if (point === floor || lastForgotten === undefined) return first;
+  // Of several groups it is not remembered which one had the LSN.
+  if (upto >= floor || upto <= start || log.chains.size > 1) return lastForgotten;
+  return new LogRecord({ lsn: upto, pg: lastForgotten.pg, prev: point, cpl: true });
 }
 
 /**
@@ -181,11 +196,11 @@ function firstOnNone(
   segments: readonly SegmentId[],
   upto: Lsn,
 ): LogRecord | undefined {
-  let at = chain.lastForgotten ?? chain.first;
+  let at = firstAbove(view, chain, chain.start, upto);
   for (const segment of segments) {
     const missing = view.held(segment).firstMissing(chain);
     if (missing === undefined) return undefined;
-    if (missing.lsn > at!.lsn) at = missing;
+    if (missing !== chain.lastForgotten && missing.lsn > at!.lsn) at = missing;
   }
   for (; at !== undefined && at.lsn <= upto; at = at.next) {
     const { lsn } = at;
@@ -194,9 +209,15 @@ function firstOnNone(
   return undefined;
 }
 
-/** Where no store can be seen, a recovery may have written back what it kept, to any member. */
+/**
+ * Where no store can be seen, a recovery may have written back what it kept, to any member. An election
+ * writes nothing back; and once a write quorum has reported a record by SCLs, these tell who has it.
+ */
 function mayHold(view: View, segment: SegmentId, lsn: Lsn): boolean {
   if (view.holds(segment, lsn)) return true;
-  return lsn <= view.recoveries.vdl && !view.isVisible("store") &&
-    !view.segment(segment).beganEmptyAfter(view.recoveries.end);
+  if (lsn > view.recoveries.vdl || view.isVisible("store") || view.terms?.areUsed) return false;
+  const [copy, group] = [view.segment(segment), view.config.groupOf(segment)];
+  const isReported = view.isVisible("scl") && group !== undefined &&
+    group.isWriteQuorum((member) => view.everHeld(member, lsn));
+  return !isReported && !copy.beganEmptyAfter(view.recoveries.end) && !copy.wasToldToAnnul(lsn);
 }

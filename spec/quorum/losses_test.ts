@@ -67,7 +67,7 @@ describe("an acknowledged commit", () => {
       ]
     ) {
       judge(THREE_COPIES, "a1 b1", [
-        ["holds", ...disks("a1"), filled, ...disks("b1")],
+        [filled.startsWith("scl") ? "unjudged" : "holds", ...disks("a1"), filled, ...disks("b1")],
         ["The disk of a1 was the last", ...disks("a1"), filled, ...disks("b1 a1")],
       ]);
     }
@@ -152,10 +152,15 @@ describe("an acknowledged commit", () => {
       ...cases,
       ["The disk of b1 was the last", recovery, ...disks("a1 b1")],
     ]);
-    // Where no store is seen, the recovery may have written it back to c1.
-    const reported = [THREE_COPIES, COMMIT, ...forEachSegment("scl", "a1 b1", "lsn=1"), ACKED];
+    // Where only the writer is heard, the recovery may have written it back to c1.
+    const reported = [
+      THREE_COPIES,
+      COMMIT,
+      ...forEachSegment("ack", "a1 b1", "lsn=1 scl=1"),
+      ACKED,
+    ];
     for (const [expected, ...lines] of [...cases, ["holds", recovery, ...disks("a1 b1")] as Case]) {
-      const kinds = "write,scl,commit-acked,disk-loss,recovery";
+      const kinds = "write,ack,commit-acked,disk-loss,recovery";
       assertVerdict(expected, "D1", kinds, ...reported, ...lines);
     }
   });

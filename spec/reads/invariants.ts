@@ -237,14 +237,14 @@ export const oneViewReadsAtOnePoint = defineInvariant({
   },
 });
 
-function checkReadInView({ readViews, log }: View, event: EventOf<"read">): Finding {
+function checkReadInView(volume: View, event: EventOf<"read">): Finding {
   const { page, at, by, instance = by, view } = event;
-  const point = instance && view ? readViews.pointOf(instance, view) : undefined;
+  const point = pointOfView(volume, event);
   if (point === undefined) return 0;
   if (point === at) return 1;
   // As of another point a page may be the same: what changed it last may lie below both.
   const [lower, higher] = at < point ? [at, point] : [point, at];
-  const last = log.lastOfBlockAt(page, higher);
+  const last = volume.log.lastOfBlockAt(page, higher);
   if (last === undefined || last <= lower) return last === undefined ? 0 : 1;
   return violation("at")`
     ${instance} reads page ${page} as of ${at} through ${view}, a read view as of ${point}
@@ -254,7 +254,8 @@ function checkReadInView({ readViews, log }: View, event: EventOf<"read">): Find
     so: through ${view} two points are seen, ${point} and ${at}`;
 }
 
-function checkReadPoint(view: View, { page, at, seg }: EventOf<"read">): Finding {
+function checkReadPoint(view: View, event: EventOf<"read">): Finding {
+  const { page, at, seg } = event;
   const vdl = seg !== undefined && view.isVisible("vdl") ? view.knownVdl() : undefined;
   if (vdl === undefined) return 0;
   const what = `Page ${page} is asked for as of ${lsnText(at)}`;
@@ -267,7 +268,13 @@ function checkReadPoint(view: View, { page, at, seg }: EventOf<"read">): Finding
   }
   // Where no record is a CPL, mini-transactions cannot be seen.
   const isInside = view.log.knowsCpls && view.log.record(at)?.cpl === false;
-  return isInside ? noCpl(what, at, "at") : 1;
+  // The same page as at the point of its read view shows no more than that view does.
+  const isCplOfView = isInside && view.log.record(pointOfView(view, event) ?? at)?.cpl;
+  return isInside && !isCplOfView ? noCpl(what, at, "at") : 1;
+}
+
+function pointOfView({ readViews }: View, { by, instance = by, view }: EventOf<"read">) {
+  return instance && view ? readViews.pointOf(instance, view) : undefined;
 }
 
 /** Storage keeps what may still be read, and believes who says that it will not be. */
@@ -278,7 +285,7 @@ export const givenUpPointsAreNotRead = defineInvariant({
     "An instance gives up a read point, by a PGMRPL above it, only when it has no read view " +
     "open there, and asks no segment for a page as of a point that it gave up.",
   source: "S17 §4.2.3, S18 §3.4",
-  needs: [["group"], ["pgmrpl"], ["read", "read-view"]],
+  needs: [["pgmrpl"], ["group", "read-view"], ["read", "read-view"]],
   example: `
     declares kinds=read-view,pgmrpl,read
     ${THREE_COPIES}
@@ -312,6 +319,19 @@ export const givenUpPointsAreNotRead = defineInvariant({
       met++;
     }
     return met;
+  },
+  "read-view"(view, { instance, view: name, at, closed }) {
+    if (closed || isFormerWriter(view, instance)) return 0;
+    for (const { pg } of view.config.groups) {
+      const lowest = view.points.pgmrplOf(pg, instance) || view.points.pgmrplOf(pg);
+      if (at >= lowest) continue;
+      return violation("at")`
+        ${instance} opens read view ${name} at ${at}, below its PGMRPL ${lowest}
+        given: ${instance} has given up the read points of ${pg} below ${lowest}
+        so: segments need not keep what a page was below ${lowest}
+        so: ${instance} may ask for pages as of ${at}`;
+    }
+    return 0;
   },
   read(view, { page, at, seg, by, instance = by }) {
     const pg = seg === undefined ? undefined : view.config.groupOf(seg)?.pg;

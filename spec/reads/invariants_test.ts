@@ -263,7 +263,7 @@ describe("a read point that is given up", () => {
     expect("view u open at 3", ...two, gives(5, "w"));
     expect("holds 2", ...two, second(3, " closed"), gives(5, "w"));
     expect("view v open at 5", ...two, second(3, " closed"), second(9), gives(7, "w"));
-    expect("view u open at 4", view("w", 5), gives(5, "w"), second(4), gives(5, "w"));
+    expect("view u open at 4", view("w", 5), gives(3, "w"), second(4), gives(5, "w"));
     expect("unjudged", view("w", 5), gives(7, "r1"));
     expect("unjudged", view("w", 5), view("w", 5, " closed"), gives(7, "w"));
     expect("unjudged", view("w", 5), "crash node=w", gives(7));

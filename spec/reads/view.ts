@@ -99,4 +99,6 @@ export interface SeenRecord {
   readonly page: PageId;
   /** The transaction that has seen it, if known. */
   readonly txn?: TxnId;
+  /** What was seen before: it counts again if this commit turns out to have promised nothing. */
+  readonly before?: SeenRecord | undefined;
 }

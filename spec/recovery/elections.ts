@@ -56,24 +56,33 @@ export function noteTerms(view: View, event: TraceEvent): void {
  * is given again; and what was annulled may come back if no recovery annulled more than was written.
  */
 function noteRecovery(view: View, event: EventOf<"recovery">): void {
-  const annulsWholeTerms = endsWithTerm(event);
+  const annulsWholeTerms = endsWithTerm(view, event);
   if (view.terms?.areUsed) view.terms.areInLsns ||= annulsWholeTerms;
   else if (view.config.lal !== undefined) return;
   else if (annulsWholeTerms) view.terms = new Terms("told", true);
   else {
     const terms = view.terms ??= new Terms("untold");
+    const annulsNone = event.to === event.from && event.to < view.log.highest;
     if (event.to > view.log.highest) terms.annulMore = true;
-    else if (!terms.annulMore && terms.absentAt(event.from).length > 0) presumeTerms(view, terms);
+    else if (!terms.annulMore && (annulsNone || terms.absentAt(event.from).length > 0)) {
+      presumeTerms(view, terms);
+    }
   }
+  // The leader may have written before its election is told.
+  const last = plainLsn(view.log.last?.lsn ?? NO_LSN);
+  const hasWritten = annulsWholeTerms && last > event.to && termIn(last) === BigInt(event.vepoch);
+  if (hasWritten && event.vepoch > view.recoveries.vepoch) view.terms!.inferredEpoch = event.vepoch;
+  // A recovery that keeps less than was relied on tells more than the records did.
+  if (event.from < plainLsn(view.recoveries.exposed)) view.terms!.inferredEpoch = undefined;
 }
 
 /** The same by a record that is written: is it the first of a leader that no recovery told of? */
 function noteLeader(view: View, event: EventOf<"write">): void {
-  if (view.terms === undefined) {
-    if (!hasOtherTermInLsn(view, event)) return;
+  if (!view.terms?.areUsed && hasOtherTermInLsn(view, event) && view.recoveries.vepoch === 0) {
     view.terms = new Terms("told", true);
   }
   const { terms } = view;
+  if (terms === undefined) return;
   if (terms.use === "untold") {
     if (!isGivenAgain(view, event)) return;
     presumeTerms(view, terms);
@@ -112,17 +121,22 @@ function electionBefore(
   const { lsn, prev } = event;
   const here = terms.nameOf(prev);
   if (here === log.chain(event.pg)?.end || !log.isStarted) return undefined;
-  const isNew = terms.areInLsns ? termIn(lsn) > presentTerm(view) : terms.leader === "replaced";
+  const isNew = terms.areInLsns ? termIn(lsn) > presentTerm(view) : terms.leader === "replaced" ||
+    isInLog(view, here) && !KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
   const from = isInLog(view, here) ? here : anyNameOf(terms, prev);
-  const vepoch = terms.areInLsns ? Number(termIn(lsn)) : recoveries.vepoch + 1;
+  const vepoch = terms.areInLsns
+    ? Number(termIn(lsn))
+    : Math.max(recoveries.vepoch + 1, view.highestEpoch);
   return { kind: "recovery", vepoch, responders: [], vcl: from, vdl: from, from, to: log.highest };
 }
+
+const KINDS_TELLING_OF_LEADERS = ["recovery", "volume-epoch", "open", "promote"] as const;
 
 const MAX_INDEX = 2n ** 32n - 1n;
 
 /** The term in the upper half of an LSN such as `3/2`. */
-function termIn(lsn: Lsn): bigint {
+export function termIn(lsn: Lsn): bigint {
   return plainLsn(lsn) >> 32n;
 }
 
@@ -131,17 +145,25 @@ function presentTerm({ recoveries, log }: View): bigint {
   return last > recoveries.vepoch ? last : BigInt(recoveries.vepoch);
 }
 
-/** Is the last LSN of a term the last that is annulled, or the first of the next: `2/FFFFFFFF`, `3/0`? */
-function endsWithTerm({ to }: EventOf<"recovery">): boolean {
+/**
+ * Does what is annulled end with a term, or reach into the new one: `2/FFFFFFFF`, `3/0`? Not where
+ * the bound is merely a round number far above the log.
+ */
+function endsWithTerm({ log }: View, { from, to, vepoch }: EventOf<"recovery">): boolean {
   const index = to & MAX_INDEX;
-  return to > MAX_INDEX && (index === 0n || index === MAX_INDEX);
+  const isLast = /^f{2,}$/.test(index.toString(16));
+  const next = termIn(to) + (isLast ? 1n : 0n);
+  const hasTerms = !log.isStarted || termIn(log.highest) > 0n;
+  if (to <= MAX_INDEX || next > MAX_INDEX) return false;
+  if (index === 0n || index === MAX_INDEX) return hasTerms || next === BigInt(vepoch);
+  return hasTerms && next === BigInt(vepoch) && termIn(from) < next;
 }
 
-/** Does the first record of a new leader have an LSN that was given before? */
+/** Does the first record of a new leader take the place of one that was written before? */
 function isGivenAgain(view: View, event: EventOf<"write">): boolean {
   const { recoveries, log, terms } = view;
-  if (terms!.leader === "replaced" && event.lsn <= log.highest && recoveries.vepoch === 0) {
-    return true;
+  if (terms!.leader === "replaced" && recoveries.vepoch === 0) {
+    return event.lsn <= log.highest || view.config.size === 1 && event.prev < log.highest;
   }
   return recoveries.annulling(event.lsn) !== undefined && !isFromFormerWriter(view, event) &&
     (log.last?.lsn ?? log.floor) <= recoveries.vdl;
@@ -262,6 +284,18 @@ export function replaceLeader(
   if (vepoch !== undefined) view.terms?.lead(instance, vepoch);
 }
 
+/** A line names a volume epoch: a new one tells of another leader, with or without a `recovery`. */
+export function noteEpoch(view: View, vepoch: number): void {
+  const isNew = vepoch > view.highestEpoch;
+  if (isNew) view.highestEpoch = vepoch;
+  if (
+    isNew && view.config.lal === undefined && view.log.isStarted && vepoch > view.instances.vepoch
+  ) {
+    view.terms ??= new Terms("untold");
+  }
+  if (view.terms !== undefined && vepoch > view.recoveries.vepoch) view.terms.replaceLeader();
+}
+
 /** The LSNs that are not in the log any more after a recovery: above the first, up to the second. */
 export function takenBack({ terms, log }: View, event: EventOf<"recovery">): Annulment {
   const { from, to } = event;
@@ -290,10 +324,11 @@ export function cutOf(view: View, event: EventOf<"recovery">): EventOf<"recovery
 }
 
 /** The log is that of the new leader: what it has of the absent records is there again. */
-export function beginTerm(view: View, { vepoch, from, by }: EventOf<"recovery">): void {
+export function beginTerm(view: View, { vepoch, from, by, responders }: EventOf<"recovery">): void {
   const { terms, log, commits } = view;
   if (!terms?.areUsed) return;
   const back = terms.begin(vepoch, from);
+  terms.inferredEpoch = responders.length === 0 ? vepoch : undefined;
   if (by !== undefined) terms.lead(by);
   log.bringBack(back.map(({ record }) => record));
   for (const { record: { lsn, commits: txn }, holders } of back) {

@@ -84,8 +84,9 @@ export const oneWriterHasEachEpoch = defineInvariant({
 function checkEpochUse(view: View, { kind, vepoch }: EpochUse): Finding {
   const { recoveries, instances, config, points } = view;
   if (vepoch === undefined) return 0;
+  const isRecovered = recoveries.has(vepoch) && vepoch !== view.terms?.inferredEpoch;
   const what = kind === "open" ? "The volume is opened" : "A recovery ends";
-  if (instances.vepoch === vepoch || kind === "recovery" && recoveries.has(vepoch)) {
+  if (instances.vepoch === vepoch || kind === "recovery" && isRecovered) {
     return violation("vepoch")`
       ${what} with volume epoch ${vepoch}, which another had before
       given: an earlier line has a recovery or an opening of volume epoch ${vepoch}
@@ -95,7 +96,7 @@ function checkEpochUse(view: View, { kind, vepoch }: EpochUse): Finding {
   if (!seesInstalledEpochs(view, vepoch)) {
     return recoveries.vepoch > 0 || instances.vepoch > 0 ? 1 : 0;
   }
-  const hasInstalled = (segment: string) => points.epoch(`volume on ${segment}`) >= vepoch;
+  const hasInstalled = (segment: string) => points.highestEpoch(`volume on ${segment}`) >= vepoch;
   const group = config.groups.find((group) => !group.isWriteQuorum(hasInstalled));
   if (group === undefined) return config.size + 1;
   const { pg, segments } = group;

@@ -70,6 +70,8 @@ export class Terms {
   leader: "writes" | "elected" | "replaced" = "writes";
   /** The election before the record at hand, where no line tells of it. */
   election: EventOf<"recovery"> | undefined = undefined;
+  /** The volume epoch of the leader, while only its records have told of its election. */
+  inferredEpoch: number | undefined = undefined;
   /** Did any segment tell what it truncates? */
   tellTruncations = false;
   #leaderName: string | undefined = undefined;

@@ -232,7 +232,7 @@ const CASES: readonly {
     says: { 29: /after a1 installed 2/, 30: CLOCKS },
   },
   {
-    it: "a recovery annuls what a client was told",
+    it: "a recovery annuls what a client is told, before or after",
     code: "D1",
     lines: [
       WRITTEN,
@@ -241,7 +241,7 @@ const CASES: readonly {
       "commit-acked txn=t1 by=c t=200",
       "recovery vepoch=2 responders=a1,b1 vcl=0 vdl=0 from=0 to=10 by=w2 t=300",
     ],
-    says: { 99: /annuls LSN 1, the SCN of t1/, 100: CLOCKS },
+    says: { 99: /annuls LSN 1, the SCN of t1/, 100: /annuls LSN 1, the SCN of t1/ },
   },
   {
     it: "a page is read from a copy that may not have its record yet",

@@ -34,16 +34,22 @@ export const sclHasNoGap = defineInvariant({
     ✓ end
   `,
 }, {
-  scl: (view, { seg, lsn }) => checkReportedScl(view, seg, lsn, "lsn"),
-  ack: (view, { seg, scl }) => checkReportedScl(view, seg, scl, "scl"),
+  scl: (view, event) => checkReportedScl(view, event, event.lsn, "lsn"),
+  ack: (view, event) => checkReportedScl(view, event, event.scl, "scl"),
   end: (view) => view.isVisible("scl") ? checkFinalScls(view) : 0,
 });
 
-function checkReportedScl(view: View, seg: SegmentId, scl: Lsn, field: string): Finding {
+function checkReportedScl(
+  view: View,
+  { kind, seg, by = seg }: EventOf<"scl" | "ack">,
+  scl: Lsn,
+  field: string,
+): Finding {
   const end = comparableChainEnd(view, seg, scl);
   if (end === undefined) return 0;
-  // A report may be older than the loss of the disk that held what it tells of.
-  if (scl <= end || view.segment(seg).lostRecords?.has(scl)) return 1;
+  // A report that another node hears may be older than the loss of the disk that it tells of.
+  const mayBeOld = kind === "ack" || by !== seg;
+  if (scl <= end || mayBeOld && view.segment(seg).lostRecords?.has(scl)) return 1;
   const missing = view.firstMissing(seg);
   if (missing === undefined || missing.lsn > scl) {
     return violation(field)`
@@ -69,7 +75,8 @@ function checkFinalScls(view: View): Finding {
     const { scl } = view.segment(seg);
     const end = scl === NO_LSN ? undefined : comparableChainEnd(view, seg, scl);
     if (end === undefined || view.faults.isDown(seg, az)) continue;
-    if (scl < end) {
+    // A recovery may have cut the volume at an LSN of another group.
+    if (scl < end && scl < (view.chainOf(seg)?.endUpto(end) ?? end)) {
       return violation()`
         ${seg} is left with SCL ${scl}, but holds its chain up to ${end}
         given: every record of its group up to LSN ${end} is durable on ${seg}

@@ -418,6 +418,11 @@ export class SegmentView {
     return refill !== undefined && lsn <= refill.from && !refill.records.has(lsn);
   }
 
+  /** Is an LSN among those that it was last told to annul? */
+  wasToldToAnnul(lsn: Lsn): boolean {
+    return this.knownAnnulments?.ranges.some(({ from, to }) => lsn > from && lsn <= to) ?? false;
+  }
+
   /** Did it begin empty while the volume was in use? */
   get beganEmpty(): boolean {
     return this.#refill !== undefined;

@@ -8,6 +8,7 @@
 import { type Lsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { SIX_COPIES, THREE_COPIES, TWO_GROUPS } from "../example_traces.ts";
+import { invalidRangeAt } from "../history.ts";
 import {
   defineInvariant,
   type Finding,
@@ -22,8 +23,8 @@ import {
 import { lsnText } from "../lsn_text.ts";
 import { knownScl } from "../quorum/durability.ts";
 import { checkNothingIsLost } from "../quorum/losses.ts";
-import { takenBack } from "../recovery/elections.ts";
-import { isUnavailable, type View } from "../view.ts";
+import { takenBack, termIn } from "../recovery/elections.ts";
+import { isUnavailable, mayBeWriter, type View } from "../view.ts";
 import type { CommitRecord, Transaction } from "./view.ts";
 
 /** The rule by which a writer answers a commit without asking anybody. */
@@ -248,7 +249,7 @@ export const durableCommitIsAcknowledged = defineInvariant({
     for (const [txn, { scn, client, requested, abandoned }] of view.commits.open) {
       if (!requested || abandoned || scn === undefined || scn > point || scn > known) continue;
       if (client !== undefined && view.faults.isDown(client)) continue;
-      if (waitsForRestOfMtr(view, scn, point)) continue;
+      if (waitsForRestOfMtr(view, scn, point) || mayStayUnanswered(view, scn)) continue;
       return violation()`
         ${txn} was never acknowledged, though SCN ${scn} and all below it are durable
         given: the client of ${txn} asked for its commit, with SCN ${scn}
@@ -261,6 +262,17 @@ export const durableCommitIsAcknowledged = defineInvariant({
   },
 });
 
+/** Was a leader of an earlier term asked, or may lost disks have taken the record before they told? */
+function mayStayUnanswered(view: View, scn: Lsn): boolean {
+  const { config, durability, log, points } = view;
+  if (termIn(scn) < termIn(log.last?.lsn ?? scn)) return true;
+  const record = durability.mayRestOnReports && scn > points.vdl ? log.record(scn) : undefined;
+  if (record === undefined || durability.isAcked(record) && !record.restsOnReports) return false;
+  const holds = (seg: SegmentId) => view.holds(seg, scn) && !view.segment(seg).merelyReports(scn);
+  const group = config.group(record.pg);
+  return group !== undefined && !group.isWriteQuorum(holds);
+}
+
 const KINDS_ENDING_A_WAIT = ["crash", "freeze", "partition", "commit-unknown"] as const;
 
 /** Who sees no faults cannot tell a client that waits from one that is gone. */
@@ -270,11 +282,12 @@ function canTellWhoWaits(view: View): boolean {
 
 /** Is nobody there who writes, or has another begun to take over? */
 function isWriterGone(view: View): boolean {
-  const { commits, config, faults, instances } = view;
+  const { commits, faults, instances, terms } = view;
+  if (terms?.leader === "replaced") return true;
   if (instances.writer !== undefined) {
     return instances.isBeingReplaced || isUnavailable(view, instances.writer);
   }
-  return faults.nodes().some((node) => instances.mayWrite(node, config) && !commits.isClient(node));
+  return faults.nodes().some((node) => mayBeWriter(view, node) && !commits.clients.has(node));
 }
 
 /** Up to here the writer can know what is durable: all, where enough segments are there to tell. */
@@ -311,7 +324,7 @@ export const failedCommitIsNeverSeen = defineInvariant({
     "A client is told that its transaction failed only if nobody will ever see it: its commit " +
     "record is not written, or is annulled before it is durable.",
   source: "S17 §4.2.2, S18 §2.3-2.4 (derived: what is durable outlives every recovery)",
-  needs: [["commit-failed"], ["write"], ["store", "scl", "ack", "vdl", "read"]],
+  needs: [["commit-failed"], ["write", "commit-requested"], ["store", "scl", "ack", "vdl", "read"]],
   example: `
     ✓ declares kinds=write,vdl,commit-failed,recovery
     ✗ declares kinds=write,vdl,commit-failed
@@ -324,10 +337,14 @@ export const failedCommitIsNeverSeen = defineInvariant({
   `,
 }, {
   "commit-failed"(view, { txn }) {
-    const scn = view.commits.scnOf(txn);
-    if (scn === undefined) return 1;
-    if (scn > settledPoint(view)) return 0;
-    const why = `${txn} is told to have failed, but SCN ${scn} is durable`;
+    const past = view.commits.pastScnOf(txn);
+    const scn = view.commits.scnOf(txn) ?? (past?.isTakenBack ? undefined : past?.scn);
+    if (scn === undefined) return view.isVisible("write") ? 1 : 0;
+    if (invalidRangeAt(view, scn) !== undefined) return 1;
+    const isDurable = scn <= settledPoint(view);
+    if (!isDurable && scn > (view.lastSeen?.lsn ?? NO_LSN)) return 0;
+    const fact = isDurable ? "is durable" : "was seen by a reader";
+    const why = `${txn} is told to have failed, but SCN ${scn} ${fact}`;
     return seenThoughFailed(why, { txn, scn }, "txn");
   },
   vdl: (view, { lsn }) => checkFailedEarly(view, () => lsn, `VDL ${lsn} passes`, "lsn"),
@@ -471,16 +488,10 @@ function checkNoAckedIsUndone(view: View, { lsn, txn, undoes }: EventOf<"write">
 function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Finding {
   const { txn, scn = view.commits.scnOf(txn), async } = event;
   const { log, durability } = view;
-  if (scn === undefined || async || !view.isVisible("write") || !view.areHoldersVisible()) return 0;
-  if (view.terms?.isAbsent(scn)) {
-    const { vepoch } = view.recoveries;
-    return violation("scn")`
-      ${txn} is acknowledged with SCN ${scn}, which is not in the log any more
-      given: LSN ${scn} of ${txn} is of an earlier term
-      given: the log of the leader that was elected in volume epoch ${vepoch} does not have it
-      so: what ${txn} committed is not in the volume
-      so: the client of ${txn} was told that its commit is durable`;
-  }
+  if (async) return 0;
+  const cutOff = view.hasRecovered ? checkNotCutOff(view, txn, scn) : 0;
+  if (cutOff !== 0) return cutOff;
+  if (scn === undefined || !view.isVisible("write") || !view.areHoldersVisible()) return 0;
   const lost = durability.firstAtRisk(scn);
   if (lost === undefined) {
     if (isInNoRecord(view, scn)) {
@@ -507,6 +518,24 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
     given: ${isLeft && `${listNames(loss)} may be lost at once`}
     so: ${isLeft && "after that loss "}no segment holds R, and no recovery can find it
     so: without R, SCN ${scn} is not in the volume that is recovered
+    so: the client of ${txn} was told that its commit is durable`;
+}
+
+/** Did a recovery annul the commit record, or does the present leader lack it? */
+function checkNotCutOff(view: View, txn: TxnId, scn = view.commits.pastScnOf(txn)?.scn): Finding {
+  const { recoveries, terms } = view;
+  if (scn === undefined) return 0;
+  // Without the records, an annulled LSN may have been given again unseen.
+  const annulled = view.isVisible("write") ? recoveries.annulling(scn) : undefined;
+  if (annulled === undefined && !terms?.isAbsent(scn)) return 0;
+  const fact = annulled === undefined
+    ? `the log of the leader that was elected in volume epoch ${recoveries.vepoch} does not have it`
+    : `the recovery of volume epoch ${annulled.vepoch} annulled it`;
+  return violation("scn")`
+    ${txn} is acknowledged with SCN ${scn}, which is not in the log any more
+    given: LSN ${scn} is the commit record of ${txn}
+    given: ${fact}
+    so: what ${txn} committed is not in the volume
     so: the client of ${txn} was told that its commit is durable`;
 }
 
@@ -561,13 +590,16 @@ export const uncommittedChangesAreUndone = defineInvariant({
     end
   `,
 }, {
-  write({ transactions }, { lsn, txn, undoes }) {
-    const known = txn === undefined || undoes === undefined ? undefined : transactions.get(txn);
+  write(view, event) {
+    if (event.undoes === undefined) return 0;
+    const { transactions } = view;
+    const { lsn, undoes, txn = view.log.record(undoes)?.txn } = event;
+    const known = txn === undefined ? undefined : transactions.get(txn);
     if (known === undefined) return 0;
     if (known.commit !== undefined) {
       return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known.commit);
     }
-    return checkUndoGoesBackwards(transactions, known, { lsn, txn: txn!, undoes: undoes! });
+    return checkUndoGoesBackwards(transactions, known, { lsn, txn: txn!, undoes });
   },
   "rolled-back"({ transactions }, { txn }) {
     const known = transactions.get(txn);

@@ -350,7 +350,7 @@ export const pointsNeverGoBack = defineInvariant({
 }, {
   scl(view, { seg, lsn }) {
     const { scl, mayReportLess } = view.segment(seg);
-    return mayReportLess && lsn < scl ? 0 : checkNotBelow(scl, lsn, `the SCL of ${seg}`);
+    return mayReportLess && lsn < scl ? 1 : checkNotBelow(scl, lsn, `the SCL of ${seg}`);
   },
   pgcl: ({ points }, { pg, lsn }) => checkNotBelow(points.pgcl(pg), lsn, `the PGCL of group ${pg}`),
   vcl: ({ points }, { lsn }) => checkNotBelow(points.vcl, lsn, "VCL"),
@@ -375,6 +375,7 @@ function checkEpoch(
   const of = epochName(event);
   // A segment keeps its epochs on disk. An instance has them in memory, and asks again.
   if (of.endsWith(` on ${event.instance}`) && faults.starting.has(event.instance!)) return 0;
+  if (points.epoch(of) === 0 && points.highestEpoch(of) > 0) return 1;
   return checkNotBelow(points.epoch(of), now, `the epoch of ${of}`, field);
 }
 

@@ -164,10 +164,10 @@ describe("points", () => {
     const expect = expectVerdict("L8", KINDS, SIX_COPIES, "scl seg=a1 lsn=5");
     const [lower, lowest] = ["scl seg=a1 lsn=4", "scl seg=a1 lsn=3"];
     for (const back of ["restart node=a1", "crash node=a1", "az-down az=A", "disk-loss node=a1"]) {
-      expect("unjudged", back, lower);
+      expect(back.startsWith("disk") ? "unjudged" : "holds 1", back, lower);
       expect("falls from 4 to 3", back, lower, lowest);
     }
-    expect("holds 1", "restart node=a1", lower, "scl seg=a1 lsn=6");
+    expect("holds 2", "restart node=a1", lower, "scl seg=a1 lsn=6");
     for (const elsewhere of ["restart node=b1", "az-down az=B", "disk-loss node=a2"]) {
       expect("falls from 5 to 4", elsewhere, lower);
     }
@@ -178,7 +178,7 @@ describe("points", () => {
     const member = (epoch: number) => `membership-epoch pg=p0 mepoch=${epoch} seg=a1`;
     for (const at of [of, member]) {
       const expect = expectVerdict("L8", KINDS, SIX_COPIES, at(3));
-      expect("unjudged", "disk-loss node=a1", "restart node=a1", at(1));
+      expect("holds 1", "disk-loss node=a1", "restart node=a1", at(1));
       expect("falls from 2 to 1", "disk-loss node=a1", at(2), at(1));
       expect("falls from 3 to 1", "restart node=a1", at(1));
       expect("falls from 3 to 1", "disk-loss node=b1", at(1));

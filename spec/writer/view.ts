@@ -41,6 +41,7 @@ export class Points {
   readonly #pgcl: Map<PgId, Lsn>;
   readonly #pgmrpl: Map<PgId, Map<string, Lsn>>;
   readonly #epochs: Map<string, number>;
+  readonly #lostEpochs = new Map<string, number>();
   /** For each instance that opened the volume: the PGMRPL of each group at that time. */
   readonly #opened = new Map<string, ReadonlyMap<PgId, Lsn | undefined>>();
 
@@ -127,6 +128,11 @@ export class Points {
     return this.#epochs.get(of) ?? 0;
   }
 
+  /** The same, or a higher one that went with a disk. */
+  highestEpoch(of: string): number {
+    return Math.max(this.epoch(of), this.#lostEpochs.get(of) ?? 0);
+  }
+
   /** An epoch was announced. */
   setEpoch(of: string, epoch: number): void {
     this.#epochs.set(of, epoch);
@@ -135,7 +141,9 @@ export class Points {
   /** The epochs that a segment had installed went with its disk. */
   loseEpochs(segment: string): void {
     for (const of of this.#epochs.keys()) {
-      if (of.endsWith(` on ${segment}`)) this.#epochs.delete(of);
+      if (!of.endsWith(` on ${segment}`)) continue;
+      this.#lostEpochs.set(of, this.highestEpoch(of));
+      this.#epochs.delete(of);
     }
   }
 
@@ -251,6 +259,17 @@ export interface CommitRecord {
 /** Of so many transactions that failed too early it is remembered which commit record they have. */
 const MAX_EARLY_FAILURES = 64;
 
+/** The LSN of a commit record that has left the log. */
+export interface PastScn {
+  /** The LSN. */
+  readonly scn: Lsn;
+  /** True if a recovery or a backtrack took it back, false if it is old and was forgotten. */
+  readonly isTakenBack: boolean;
+}
+
+/** Of so many unanswered commits the SCN is remembered when their records have left the log. */
+const MIN_PAST_SCNS = 4096;
+
 const NO_COMMITS: CommitFacts = { open: {}, acked: [], failed: [] };
 
 /** The commits of clients. */
@@ -262,8 +281,10 @@ export class Commits {
   readonly #async = new RecentNames();
   /** Those that are durable and were asked for by clients that wait no longer. */
   readonly #givenUp = new RecentNames();
-  /** The clients that told themselves what they asked for. */
-  readonly #clients = new Set<string>();
+  /** Nodes that began transactions or asked for commits: clients, unless they are known to write. */
+  readonly clients: Set<string> = new Set();
+  #pastScns = new Map<TxnId, PastScn>();
+  #olderScns = new Map<TxnId, PastScn>();
   readonly #failedEarly = new Map<TxnId, Lsn>();
   #owed: number;
   #lastAcked: CommitRecord | undefined;
@@ -330,9 +351,9 @@ export class Commits {
     return this.#failedEarly;
   }
 
-  /** Did a node ask for commits itself? Then it is a client, unless it is known to write. */
-  isClient(node: string): boolean {
-    return this.#clients.has(node);
+  /** LSN of a commit record that was taken back or forgotten before its client got an answer. */
+  pastScnOf(txn: TxnId): PastScn | undefined {
+    return this.#pastScns.get(txn) ?? this.#olderScns.get(txn);
   }
 
   /** Its commit record was written. */
@@ -345,7 +366,7 @@ export class Commits {
   requested(txn: TxnId, scn: Lsn | undefined = this.scnOf(txn), client?: string): void {
     const told = { ...scn !== undefined && { scn }, ...client !== undefined && { client } };
     this.#open.set(txn, { ...told, requested: true });
-    if (client !== undefined) this.#clients.add(client);
+    if (client !== undefined) this.clients.add(client);
   }
 
   /** The writer that was asked for them is gone, or one client: nobody is left to answer or to hear. */
@@ -390,6 +411,7 @@ export class Commits {
     for (const [txn, scn] of this.#failedEarly) if (scn > above) this.#failedEarly.delete(txn);
     for (const [txn, { scn, ...commit }] of this.#open) {
       if (scn === undefined || scn <= above) continue;
+      this.#notePastScn(txn, { scn, isTakenBack: true });
       if (commit.requested) this.#open.set(txn, commit);
       else this.#open.delete(txn);
     }
@@ -399,6 +421,7 @@ export class Commits {
   forget(upto: Lsn): void {
     for (const [txn, { scn, requested, abandoned }] of this.#open) {
       if (scn === undefined || scn > upto || requested && !abandoned) continue;
+      this.#notePastScn(txn, { scn, isTakenBack: false });
       this.#open.delete(txn);
       if (requested) this.#givenUp.add(txn);
     }
@@ -411,6 +434,11 @@ export class Commits {
       acked: [...this.#acked],
       failed: [...this.#failed],
     };
+  }
+
+  #notePastScn(txn: TxnId, scn: PastScn): void {
+    if (this.#pastScns.set(txn, scn).size < MIN_PAST_SCNS) return;
+    [this.#olderScns, this.#pastScns] = [this.#pastScns, new Map()];
   }
 
   #noteEarlyFailure(txn: TxnId, scn: Lsn): void {
