@@ -155,8 +155,7 @@ export class ReportedScls {
   loseDisk(segment: SegmentId): void {
     if (this.#view.isVisible("store")) return;
     const report = this.#of(segment);
-    if (report.lostRecords === undefined) report.lostRecords = report.held;
-    else report.lostRecords.absorb(report.held);
+    (report.lostRecords ??= RecordSet.bare()).absorb(report.held);
     report.held = RecordSet.bare();
     report.scl = NO_LSN;
   }

@@ -41,7 +41,8 @@ export class Declared {
   readonly #growing = new Set<string>();
   readonly #waiting = new Map<string, Use>();
   /** The group of each page, by volume and name. */
-  readonly #pages = new Map<string, string>();
+  readonly #pages = new Map<string, Map<string, string>>();
+  #hasGroups = false;
 
   /** `file` is the name of the trace in errors. */
   constructor(file: string) {
@@ -63,6 +64,8 @@ export class Declared {
       case "geometry-epoch":
         this.#growing.add(event.volume ?? "");
         return;
+      case "delete-volume":
+        return void this.#pages.delete(event.name);
       case "write":
         // Where the volume grows, an invariant judges writes to a group that does not exist yet.
         if (this.#growing.has(event.volume ?? "")) return;
@@ -106,7 +109,7 @@ export class Declared {
 
   /** Checks the names at the end. Throws a {@link TraceError} for the first that is not declared. */
   finish(): void {
-    if ([...this.#known.values()].every(({ group }) => group.size === 0)) return;
+    if (!this.#hasGroups) return;
     for (const use of this.#waiting.values()) {
       if (!this.#isKnown(use)) throw new TraceError(use.place, this.#misread(use));
     }
@@ -114,6 +117,7 @@ export class Declared {
 
   #declare({ pg, members, volume = "" }: EventOf<"group">): void {
     const known = this.#of(volume);
+    this.#hasGroups = true;
     known.group.add(pg);
     for (const { segment, az } of members) {
       known.copy.add(segment);
@@ -123,9 +127,9 @@ export class Declared {
 
   #write({ page, pg, volume = "" }: EventOf<"write">, { line, text }: Located): void {
     if (page === undefined) return;
-    const key = `${volume} ${page}`;
-    const home = this.#pages.get(key) ?? pg;
-    this.#pages.set(key, home);
+    const pages = this.#pages.get(volume) ?? new Map<string, string>();
+    const home = pages.get(page) ?? pg;
+    this.#pages.set(volume, pages.set(page, home));
     if (home === pg) return;
     throw new TraceError({ file: this.#file, line, text }, {
       column: columnOf(text, page, fieldAt(text, "page")),
@@ -146,7 +150,7 @@ export class Declared {
 
   #use(what: What, field: string, name: string | undefined, located: Located): void {
     const { volume = "" } = located.event;
-    if (name === undefined || this.#of(volume)[what].has(name)) return;
+    if (name === undefined || this.#known.get(volume)?.[what].has(name)) return;
     const key = JSON.stringify([what, volume, name]);
     if (this.#waiting.has(key)) return;
     if (this.#waiting.size >= WAITING_MOST) {

@@ -449,7 +449,7 @@ export class SegmentView {
   /** A record is durable on it. `isSent`: somebody is known to have sent it, as far as is told. */
   store(lsn: Lsn, isSent = true): void {
     this.held.add(lsn);
-    if (isSent) this.#refill?.records.add(lsn);
+    if (isSent && this.#refill && lsn <= this.#refill.from) this.#refill.records.add(lsn);
     if (this.incoming.size > 0) this.incoming.delete(lsn);
     this.lost?.delete(lsn);
   }
@@ -490,8 +490,7 @@ export class SegmentView {
 
   /** It lost its disk. */
   loseDisk(): void {
-    if (this.lostRecords === undefined) this.lostRecords = this.held;
-    else this.lostRecords.absorb(this.held);
+    (this.lostRecords ??= RecordSet.bare()).absorb(this.held);
     this.held = RecordSet.bare();
     this.applied = RecordSet.bare();
     this.scl = NO_LSN;
@@ -561,6 +560,7 @@ export class SegmentView {
   tidy(): void {
     this.held.tidy();
     this.applied.tidy();
+    this.lostRecords?.tidy();
     for (const records of this.epochHistory.of(this.held).values()) records.tidy();
     for (const memory of this.#memories()) {
       for (const lsn of memory) if (this.held.has(lsn)) memory.delete(lsn);
