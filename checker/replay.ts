@@ -13,7 +13,6 @@ import {
 } from "xstate";
 import { messageName } from "./message_set.ts";
 import { ModelError } from "./model_error.ts";
-import { keyOf } from "./plain_values.ts";
 import type { Counterexample, Properties, PropertyResults, Transition } from "./properties.ts";
 import {
   type Delivery,
@@ -88,7 +87,7 @@ export function replay(system: System, path: readonly string[]): Replay {
     isTerminal() {
       // Tries moves until one changes something.
       for (const { step, end: next } of possibleSteps(system, end)) {
-        if (!step.move.fault && textOfState(end) !== textOfState(next)) return false;
+        if (!step.move.fault && !isEqual(contentOf(end), contentOf(next))) return false;
       }
       return true;
     },
@@ -183,13 +182,12 @@ function tryMove(
     if (planned === undefined) return "its plan does not allow it";
     const deliveries: Delivery[] = [];
     let unheard: string | undefined;
-    const waiting = planned.map((delivery) => ({ delivery, isReply: false }));
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const { delivery, isReply } = next;
+    const waiting = [...planned];
+    for (let delivery = waiting.shift(); delivery !== undefined; delivery = waiting.shift()) {
       const { to, event, replyTo } = delivery;
       const local = globalStateIn(end).local(to) as AnyMachineSnapshot;
       if (local.status !== "active" || !local.can(event)) {
-        if (isReply) {
+        if (!planned.includes(delivery)) {
           unheard = `${to} does not take the answer "${event.type}"`;
           continue;
         }
@@ -198,15 +196,9 @@ function tryMove(
       deliveries.push(delivery);
       const [after, actions] = transition(system.actors[to] as AnyStateMachine, local, event);
       end = afterEntering(end, to, after, actions);
-      if (replyTo === undefined) continue;
-      waiting.unshift(
-        ...emittedIn(actions).map((said) => ({
-          delivery: { to: replyTo, event: { ...said, from: to } },
-          isReply: true,
-        })),
-      );
+      if (replyTo !== undefined) waiting.unshift(...repliesIn(actions, to, replyTo));
     }
-    if (unheard !== undefined && textOfState(before) === textOfState(end)) return unheard;
+    if (unheard !== undefined && isEqual(contentOf(before), contentOf(end))) return unheard;
     const states = { before: globalStateIn(before), after: globalStateIn(end) };
     return { step: { move, ...states, deliveries, ...from !== undefined && { from } }, end };
   } catch (error) {
@@ -214,10 +206,12 @@ function tryMove(
   }
 }
 
-/** The events that a step emitted. */
-function emittedIn(actions: Actions): Event[] {
-  return actions.filter(({ type }) => type === "xstate.emit")
-    .map(({ params }) => (params as { readonly event: Event }).event);
+/** The events that a step of one actor emitted, on their way to another. */
+function* repliesIn(actions: Actions, from: string, to: string): Generator<Delivery> {
+  for (const { type, params } of actions) {
+    if (type !== "xstate.emit") continue;
+    yield { to, event: { ...(params as { readonly event: Event }).event, from } };
+  }
 }
 
 function* possibleSteps(system: System, state: SnapshotState): Generator<ReplayedStep> {
@@ -227,14 +221,26 @@ function* possibleSteps(system: System, state: SnapshotState): Generator<Replaye
   }
 }
 
-function textOfState({ locals, sent }: SnapshotState): string {
+function contentOf({ locals, sent }: SnapshotState): unknown {
   const states = Object.values(locals).map(({ value, context, status, output, historyValue }) => {
     const history = Object.entries(historyValue).map(([id, nodes]) =>
       [id, nodes.map((node) => node.id).sort()] as const
     );
     return [value, context, status, output, Object.fromEntries(history)];
   });
-  return keyOf([states, Object.keys(sent).sort()]);
+  return [states, Object.keys(sent).sort()];
+}
+
+/** Compares plain values without the keys of the search, so that a fault in those would show. */
+function isEqual(one: unknown, other: unknown): boolean {
+  if (Object.is(one, other)) return true;
+  if (!one || !other || typeof one !== "object" || typeof other !== "object") return false;
+  if (Array.isArray(one) !== Array.isArray(other)) return false;
+  const left = new Map(Object.entries(other));
+  for (const [name, value] of Object.entries(one)) {
+    if (!isEqual(value, left.get(name)) || !left.delete(name)) return false;
+  }
+  return left.size === 0;
 }
 
 // A counterexample is told only when it happens a second time, without the search.

@@ -88,6 +88,7 @@ export {
   isAnnulled,
   type Lsn,
   MAX_REPLICAS,
+  maxLsn,
   type Member,
   minLsn,
   NO_LSN,

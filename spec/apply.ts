@@ -64,8 +64,8 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   lal({ config }, { records }) {
     config.lal = records;
   },
-  "size-limit"({ geometry }, { groups }) {
-    geometry.limit = groups;
+  "size-limit"({ config }, { groups }) {
+    config.sizeLimit = groups;
   },
   "backtrack-window"({ branches }, { keeps }) {
     branches.keeps = keeps;

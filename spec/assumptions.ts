@@ -8,45 +8,26 @@ import type { Clock } from "../traces/mod.ts";
 import type { Invariant } from "./invariant.ts";
 import type { View } from "./view.ts";
 
-/** Something that is taken for granted. */
-interface Assumption {
-  /** In one sentence, without its full stop. */
-  readonly statement: string;
-  /** Does a verdict on the invariant lean on it, in this view? */
-  readonly bears: (invariant: Invariant, view: View) => boolean;
-}
-
-/** Does the invariant look at what copies hold? Not where an announced VDL tells it enough. */
-function looksAtCopies({ needs }: Invariant, view: View): boolean {
-  return needs.some((kinds) =>
-    kinds.includes("store") && !(kinds.includes("vdl") && view.isVisible("vdl"))
+/** What a verdict on the invariant takes for granted in one view, each in a sentence. */
+function* assumptionsIn(view: View, { code, needs }: Invariant): Generator<string> {
+  const seesVdl = view.isVisible("vdl");
+  // An announced VDL may tell an invariant enough of what copies hold.
+  const looksAtCopies = needs.some((kinds) =>
+    kinds.includes("store") && !(kinds.includes("vdl") && seesVdl)
   );
+  if (looksAtCopies && !view.isVisible("store") && view.areHoldersVisible()) {
+    yield "copies hold what they report with an SCL or an acknowledgement: no `store` is shown";
+  }
+  if (!seesVdl && needs.some((kinds) => kinds.includes("vdl") && kinds.includes("write"))) {
+    yield "VDL is the last CPL that the copies have proved durable: no `vdl` is shown";
+  }
+  if (looksAtCopies && view.log.isStarted && !view.log.isWhole) {
+    yield "what was written before the trace begins is on every copy";
+  }
+  if (code === "D1" && view.config.groups.some(({ areAzsKnown }) => !areAzsKnown)) {
+    yield "copies are lost one at a time: their AZs are not known";
+  }
 }
-
-const ASSUMPTIONS: readonly Assumption[] = [
-  {
-    statement:
-      "copies hold what they report with an SCL or an acknowledgement: no `store` is shown",
-    bears: (invariant, view) =>
-      looksAtCopies(invariant, view) && !view.isVisible("store") && view.areHoldersVisible(),
-  },
-  {
-    statement: "VDL is the last CPL that the copies have proved durable: no `vdl` is shown",
-    bears: (invariant, view) =>
-      invariant.needs.some((kinds) => kinds.includes("vdl") && kinds.includes("write")) &&
-      !view.isVisible("vdl"),
-  },
-  {
-    statement: "what was written before the trace begins is on every copy",
-    bears: (invariant, view) =>
-      view.log.isStarted && !view.log.isWhole && looksAtCopies(invariant, view),
-  },
-  {
-    statement: "copies are lost one at a time: their AZs are not known",
-    bears: ({ code }, { config }) =>
-      code === "D1" && config.groups.some(({ areAzsKnown }) => !areAzsKnown),
-  },
-];
 
 const ORDER_OF_CLOCKS = "lines of different nodes stand in the order of their clocks";
 
@@ -60,7 +41,6 @@ export function assumptionsOf(
   const isOrdered = clock !== "wall" || invariant.on.every((kind) => kind === "group");
   return [
     ...isOrdered ? [] : [ORDER_OF_CLOCKS],
-    ...ASSUMPTIONS.filter(({ bears }) => views.some((view) => bears(invariant, view)))
-      .map(({ statement }) => statement),
+    ...new Set(views.flatMap((view) => [...assumptionsIn(view, invariant)])),
   ];
 }

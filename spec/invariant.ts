@@ -255,11 +255,6 @@ export function describeEvent(event: EventInWords): string {
   }
 }
 
-/** The higher of two LSNs. */
-export function maxLsn(one: Lsn, other: Lsn): Lsn {
-  return one > other ? one : other;
-}
-
 /** The volume is cut, read or restored at an LSN that ends no mini-transaction. */
 export function noCpl(what: string, lsn: Lsn, field: string): Violation {
   return violation(field)`

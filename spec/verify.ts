@@ -167,6 +167,8 @@ export interface PathVerdict {
   readonly replay: Replay;
   /** Its steps, and the end if nothing but faults can change anything there. */
   readonly steps: readonly PathStep[];
+  /** The first violation of each invariant, in the order of the path. */
+  readonly violations: readonly FirstViolation[];
   /** How many checks the invariants passed. */
   readonly checks: number;
 }
@@ -191,7 +193,7 @@ export function verifyPath(
   if (played.impossible === undefined && played.isTerminal()) {
     steps.push(take("end", [{ kind: "end" }]));
   }
-  return { replay: played, steps, checks: checker.checks };
+  return { replay: played, steps, violations: checker.violations, checks: checker.checks };
 }
 
 // Liveness of one scope: what must happen at last, judged over all fair behaviours.

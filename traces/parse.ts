@@ -173,8 +173,8 @@ class Order {
 
 /** The word that `text` has for the kind: it may be a former one. */
 function wordFor(kind: string, text: string): string {
-  const former = [...FORMER_KINDS].find(([, current]) => current === kind)?.[0];
-  return former === undefined || text.includes(kind) ? kind : former;
+  if (text.includes(kind)) return kind;
+  return [...FORMER_KINDS].find(([, current]) => current === kind)?.[0] ?? kind;
 }
 
 function unknownVersion({ version }: EventOf<"trace">, text: string): Misread | undefined {

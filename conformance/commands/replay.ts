@@ -53,7 +53,7 @@ export function playPath(request: ReplayRequest): PlayedPath {
   const system = systemOfScope(scope, mutant);
   const verdict = verifyPath(system, path, invariants);
   rejectImpossibleStep(verdict);
-  const [first] = verdict.steps.flatMap(({ broken }) => broken);
+  const [first] = verdict.violations;
   const shown: ExportedPath = {
     system,
     title: `scope ${variantName(request)}`,
@@ -104,9 +104,7 @@ function replayText(request: ReplayRequest, verdict: PathVerdict, page: Page): s
   const { path, invariants } = request;
   const { style, width } = page;
   const longest = Math.max(0, ...verdict.steps.map(({ name }) => name.length));
-  const violated = verdict.steps.flatMap(({ broken }) =>
-    broken.map(({ invariant }) => invariant.code)
-  );
+  const violated = verdict.violations.map(({ invariant }) => invariant.code);
   const steps = `on this path of ${countOf(path.length, "step")}`;
   const asked = `${countOf(invariants.length, "invariant")} asked, ${
     countOf(verdict.checks, "check")

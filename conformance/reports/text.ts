@@ -5,14 +5,7 @@
  */
 import type { Invariant } from "../../spec/mod.ts";
 import { KINDS } from "../../traces/mod.ts";
-import type {
-  FileReport,
-  InvariantReport,
-  Outcome,
-  Report,
-  UnpromisedCommits,
-  Verdict,
-} from "../report.ts";
+import type { FileReport, InvariantReport, Outcome, Report, Verdict } from "../report.ts";
 import {
   countOf,
   formatCount,
@@ -108,16 +101,18 @@ export function runText({ files, totals }: Report, page: Page, options: TextOpti
 
 /** Commits that no invariant could judge: `1 commit without a known outcome, 2 that waited for nobody`. */
 function unpromisedLines(files: readonly FileReport[], page: Page): string[] {
-  const sum = (which: keyof UnpromisedCommits) =>
-    files.reduce((sum, { unpromised }) => sum + (unpromised?.[which] ?? 0), 0);
-  const counts = [
-    [sum("unknown"), "without a known outcome"],
-    [sum("async"), "that waited for nobody"],
-  ] as const;
-  const [first, ...others] = counts.filter(([count]) => count > 0);
-  if (first === undefined) return [];
-  const more = others.map(([count, what]) => `, ${formatCount(count)} ${what}`);
-  return labelled("apart", `${countOf(first[0], "commit")} ${first[1]}${more.join("")}`, page);
+  let [unknown, async] = [0, 0];
+  for (const { unpromised } of files) {
+    unknown += unpromised?.unknown ?? 0;
+    async += unpromised?.async ?? 0;
+  }
+  const parts = unknown > 0 ? [`${countOf(unknown, "commit")} without a known outcome`] : [];
+  if (async > 0) {
+    parts.push(
+      `${unknown > 0 ? formatCount(async) : countOf(async, "commit")} that waited for nobody`,
+    );
+  }
+  return parts.length === 0 ? [] : labelled("apart", parts.join(", "), page);
 }
 
 /** What is said of one invariant. */
@@ -161,10 +156,12 @@ function listLines(
   { style, width }: Page,
   held: string,
 ): string[] {
-  const widest = (cell: (row: InvariantRow) => string) =>
-    Math.max(0, ...rows.map((row) => cell(row).length));
-  const [code, id] = [widest((row) => row.code), widest((row) => row.id)];
-  const count = widest((row) => formatCount(row.checks));
+  let [code, id, count] = [0, 0, 0];
+  for (const row of rows) {
+    code = Math.max(code, row.code.length);
+    id = Math.max(id, row.id.length);
+    count = Math.max(count, formatCount(row.checks).length);
+  }
   const indent = " ".repeat(14 + code);
   return rows.flatMap((row) => {
     const { verdict, checks, unjudged = "", violation, where } = row;

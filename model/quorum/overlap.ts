@@ -31,10 +31,11 @@ export function disjointQuorums(
   other: Electorate,
 ): readonly [SegmentId[], SegmentId[]] | typeof TOO_ENTANGLED | undefined {
   const sets: Set<SegmentId>[] = [];
-  const goals = [one, other].map(({ rule, members }) => goalOf(rule, members, sets));
-  if (areOpposed(goals[0]!, goals[1]!)) return undefined;
+  const ours = goalOf(one.rule, one.members, sets);
+  const theirs = goalOf(other.rule, other.members, sets);
+  if (areOpposed(ours, theirs)) return undefined;
   const split = new Split(interchangeable(sets), sets);
-  const taken = split.search(0, goals[0]!, goals[1]!);
+  const taken = split.search(0, ours, theirs);
   if (taken === undefined) return split.isGivenUp ? TOO_ENTANGLED : undefined;
   const first = leastQuorum(split.parts.flatMap((part, i) => part.slice(0, taken[i])), one);
   const rest = split.parts.flat().filter((copy) => !first.includes(copy));

@@ -167,6 +167,7 @@ function knownCollected(
   { collected }: WriterStart,
 ): Lsn[] {
   const end = collected[pg] ?? NO_LSN;
+  if (end === NO_LSN) return [];
   const upto = maxLsn(minLsn(scl, end), ...known.filter((lsn) => lsn <= end));
   return upto > NO_LSN ? [upto] : [];
 }

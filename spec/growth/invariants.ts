@@ -130,7 +130,8 @@ export const volumeGrowsUpToItsLimit = defineInvariant({
     out-of-space
   `,
 }, {
-  group({ config, geometry: { limit } }, { pg }) {
+  group({ config }, { pg }) {
+    const limit = config.sizeLimit;
     if (limit === undefined || config.group(pg) !== undefined) return 0;
     if (config.size < limit) return 1;
     return violation("pg")`
@@ -139,7 +140,8 @@ export const volumeGrowsUpToItsLimit = defineInvariant({
       given: it has ${config.size} already
       so: ${pg} is one too many`;
   },
-  "out-of-space"({ config, geometry: { limit } }) {
+  "out-of-space"({ config }) {
+    const limit = config.sizeLimit;
     if (limit === undefined) return 0;
     if (config.size >= limit) return 1;
     return violation()`

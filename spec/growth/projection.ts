@@ -42,7 +42,11 @@ function projectGrowth({ bounds }: GrowthSystem, state: GlobalState): ViewSource
   const log = () => engineIn(state, "writer").log;
   return {
     ...EMPTY_SOURCE,
-    config: () => ({ groups: isThere ? firstGroups(groups) : {}, declared: GROWTH_EVENT_KINDS }),
+    config: () => ({
+      groups: isThere ? firstGroups(groups) : {},
+      ...isThere && { sizeLimit: bounds.limit },
+      declared: GROWTH_EVENT_KINDS,
+    }),
     log: () => ({ records: log() }),
     points: () => ({
       ...NO_POINTS,
@@ -54,7 +58,6 @@ function projectGrowth({ bounds }: GrowthSystem, state: GlobalState): ViewSource
       },
     }),
     geometry: () => ({
-      ...isThere && { limit: bounds.limit },
       since: isThere ? epoch : 0,
       pages: Object.fromEntries(log().map(({ page, pg }) => [page, pg])),
     }),

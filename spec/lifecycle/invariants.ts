@@ -3,8 +3,9 @@
  *
  * @module
  */
+import { maxLsn } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import { defineInvariant, type Finding, listNames, maxLsn, violation } from "../invariant.ts";
+import { defineInvariant, type Finding, listNames, violation } from "../invariant.ts";
 import type { View } from "../view.ts";
 import { mayStatusFollow } from "./view.ts";
 

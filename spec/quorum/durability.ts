@@ -49,8 +49,9 @@ export class Durability {
   /** Was the record ever held by a write quorum of its group? */
   isDurable(record: LogRecord): boolean {
     if (record.wasDurable) return true;
+    const group = this.#view.config.group(record.pg);
     record.wasDurable = this.#isRecovered(record) ||
-      this.#wasHeldByQuorum(record) ||
+      group?.isWriteQuorum((segment) => this.#view.everHeld(segment, record.lsn)) ||
       wasDurableInPast(this.#view, record);
     record.restsOnReports = record.wasDurable && this.mayRestOnReports && !this.#isProved(record);
     return record.wasDurable;
@@ -260,12 +261,6 @@ export class Durability {
     const group = this.#view.config.group(record.pg);
     return this.#isRecovered(record) || group !== undefined &&
         group.isWriteQuorum((segment) => this.#view.provablyHeld(segment, record.lsn));
-  }
-
-  #wasHeldByQuorum({ pg, lsn }: LogRecord): boolean {
-    const group = this.#view.config.group(pg);
-    return group !== undefined &&
-      group.isWriteQuorum((segment) => this.#view.everHeld(segment, lsn));
   }
 }
 

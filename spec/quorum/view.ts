@@ -97,6 +97,8 @@ export interface ConfigFacts {
   readonly past?: Readonly<Record<PgId, readonly PastMembership[]>>;
   /** LSN Allocation Limit, if known. Unit: LSNs (records or bytes, whichever the writer counts). */
   readonly lal?: Lsn;
+  /** How many groups there may be, if that was told. */
+  readonly sizeLimit?: number;
   /** The kinds that can be seen, if that was declared. */
   readonly declared?: readonly string[];
 }
@@ -110,7 +112,9 @@ export class GroupConfig implements Group {
   readonly read: QuorumRule;
   /** The names of its members, each once. */
   readonly segments: readonly SegmentId[];
-  /** The same by their AZs. */
+  /** Those that keep blocks. */
+  readonly fullSegments: readonly SegmentId[];
+  /** Its members by their AZs. */
   readonly azs: ReadonlyMap<AzId, readonly SegmentId[]>;
   /** Each membership that may stand in the end. */
   readonly memberships: readonly (readonly Member[])[];
@@ -157,11 +161,15 @@ export class GroupConfig implements Group {
     this.write = write;
     this.read = read;
     const byName = new Map<SegmentId, Member>();
+    const fullSegments: SegmentId[] = [];
     for (const member of members) {
-      if (!byName.has(member.segment)) byName.set(member.segment, member);
+      if (byName.has(member.segment)) continue;
+      byName.set(member.segment, member);
+      if (member.kind === "full") fullSegments.push(member.segment);
     }
     this.#distinct = [...byName.values()];
     this.segments = [...byName.keys()];
+    this.fullSegments = fullSegments;
     this.azs = segmentsByAz(members);
     this.memberships = possibleMemberships({ members, write, read });
     const azCounts: number[] = [];
@@ -217,6 +225,8 @@ const knownGroupConfigs = new WeakMap<Group, GroupConfig>();
 export class VolumeConfig {
   /** LSN Allocation Limit, if known. Unit: LSNs (records or bytes, whichever the writer counts). */
   lal: Lsn | undefined;
+  /** How many groups there may be, if that was told. */
+  sizeLimit: number | undefined;
   #declared: Set<string> | undefined;
   readonly #groups = new Map<PgId, GroupConfig>();
   readonly #homes = new Map<SegmentId, GroupConfig>();
@@ -228,8 +238,11 @@ export class VolumeConfig {
   #areAzsKnown = false;
 
   /** The groups that these facts tell. */
-  constructor({ groups, azsAtMost, since, past, lal, declared }: ConfigFacts = { groups: {} }) {
+  constructor(
+    { groups, azsAtMost, since, past, lal, sizeLimit, declared }: ConfigFacts = { groups: {} },
+  ) {
     this.lal = lal;
+    this.sizeLimit = sizeLimit;
     this.#declared = declared && new Set(declared);
     for (const [pg, group] of Object.entries(groups)) {
       this.set(GroupConfig.of(pg, group, azsAtMost?.[pg]), since?.[pg]);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Lsn, meets, NO_LSN, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, maxLsn, meets, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { FIRST_RECORD, SIX_COPIES, THREE_COPIES } from "../example_traces.ts";
 import { highestExposedVdl, isFromFormerWriter } from "../history.ts";
@@ -12,7 +12,6 @@ import {
   type Finding,
   introduceR,
   listNames,
-  maxLsn,
   missesQuorum,
   noCpl,
   onlyNames,

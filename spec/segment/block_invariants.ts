@@ -133,9 +133,8 @@ export const blocksCanBeMadeFromFullSegments = defineInvariant({
   vdl(view, { lsn: vdl }) {
     let met = 0;
     for (const { pg, lsn } of recordsNewlyPassed(view, vdl)) {
-      const { members = [] } = view.config.group(pg) ?? {};
-      const fulls = members.filter(({ kind }) => kind === "full").map(({ segment }) => segment);
-      if (fulls.length === members.length) continue;
+      const { segments = [], fullSegments: fulls = [] } = view.config.group(pg) ?? {};
+      if (fulls.length === segments.length) continue;
       if (!fulls.some((segment) => view.everHeld(segment, lsn))) {
         return violation("lsn")`
           VDL ${vdl} passes LSN ${lsn}, which no full segment of ${pg} has held

@@ -41,6 +41,7 @@ export function dumpView(view: View, copies: readonly SegmentId[] = []): PlainDa
         ]),
       ),
       lal: config.lal,
+      sizeLimit: config.sizeLimit,
       sees: config.declared && [...config.declared].sort(),
     },
     log: [...log.records()].map(({ lsn, pg, prev, cpl, commits, pprev }) => ({

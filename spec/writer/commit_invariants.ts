@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
+import { type Lsn, maxLsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { SIX_COPIES, THREE_COPIES, TWO_GROUPS } from "../example_traces.ts";
 import { invalidRangeAt } from "../history.ts";
@@ -14,7 +14,6 @@ import {
   type Finding,
   introduceR,
   listNames,
-  maxLsn,
   missesQuorum,
   onlyOn,
   type Violation,

@@ -3,14 +3,13 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId } from "../../model/basics.ts";
+import { type Lsn, maxLsn, NO_LSN, type PgId } from "../../model/basics.ts";
 import { SIX_COPIES, THREE_COPIES, TWO_GROUPS } from "../example_traces.ts";
 import {
   defineInvariant,
   type Finding,
   introduceR,
   listNames,
-  maxLsn,
   missesQuorum,
   noCpl,
   onlyOn,
