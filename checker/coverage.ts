@@ -49,13 +49,6 @@ export function chartCoverageOf(
   });
 }
 
-/** The states and transitions that never were exercised, each behind the name of its machine. */
-export function unexercisedIn(charts: readonly ChartCoverage[]): string[] {
-  return charts.flatMap(({ machine, unreached, never }) =>
-    [...unreached, ...never].map((part) => `${machine}: ${part}`)
-  );
-}
-
 /** The parts of a chart, and whether each was exercised. */
 interface ExercisedParts {
   readonly states: Map<string, boolean>;

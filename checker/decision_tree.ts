@@ -14,7 +14,7 @@ import {
   type VariablePart,
 } from "./memoized_rule.ts";
 import type { CountedResults, PropertyChecker } from "./property_checker.ts";
-import { doubled, PairMap } from "./state_compression.ts";
+import { doubled, PairTable } from "./state_compression.ts";
 import type { TransitionSystem, VectorTransition } from "./transition_system.ts";
 
 /** A rule that is not evaluated to the end: of a move, or of the properties on a transition. */
@@ -267,7 +267,7 @@ export const NO_NODE = -1;
 const MAX_NODES = 1 << 20;
 
 /**
- * What becomes of an answer that has no node: the number of its node, or `NOWHERE`.
+ * What becomes of an answer that has no node: the number of its node, or `NO_NODE`.
  *
  * @param isNew Was the test never answered so before?
  */
@@ -288,7 +288,7 @@ export class DecisionTree {
   times: Int32Array<ArrayBuffer> = new Int32Array(64);
   /** How many nodes there are. */
   nodes = 0;
-  readonly #visit: OnUnknownValue;
+  readonly #onUnknown: OnUnknownValue;
   #tests = 0;
   /** By test: which variable is read, and which part of it. */
   #variables = new Int32Array(64);
@@ -301,8 +301,9 @@ export class DecisionTree {
   /** Nodes plus two, 1 for an answer that was given once, 0 for none. */
   #answers = new Int32Array(1024);
   #answersEnd = 0;
-  /** The same of answers that do not stand there. */
-  readonly #larger = new PairMap();
+  /** The same for values too sparse for that array, by the number of the pair (test, value). */
+  readonly #sparse: number[] = [];
+  readonly #sparsePairs = new PairTable();
   /** By node, where its tests end: those of the next one begin there. */
   #testEnds = new Int32Array(64);
   /** By node, what is found there. */
@@ -313,13 +314,13 @@ export class DecisionTree {
 
   /**
    * @param first Tests that are asked of every state vector: test 0 and on.
-   * @param meet Told of answers that lead nowhere yet. It may add a node.
+   * @param onUnknown Told of answers that lead nowhere yet. It may add a node.
    * @param most So many nodes are made, more or less.
    */
-  constructor(first: readonly Reading[], meet: OnUnknownValue, most = MAX_NODES) {
+  constructor(first: readonly Reading[], onUnknown: OnUnknownValue, most = MAX_NODES) {
     this.#most = most;
     this.#roots = first.length;
-    this.#visit = meet;
+    this.#onUnknown = onUnknown;
     for (const { variable, part } of first) this.#ask(variable, part);
     this.#testEnds[0] = first.length;
   }
@@ -388,7 +389,8 @@ export class DecisionTree {
   #lead(test: number, answer: number, vector: Int32Array): number {
     const isNear = answer < this.#rooms[test]!;
     let known = isNear ? this.#answers[this.#starts[test]! + answer]! : 0;
-    if (known === 0) known = this.#larger.get(test, answer);
+    const pair = known === 0 ? this.#sparsePairs.find(test, answer) : -1;
+    if (pair >= 0) known = this.#sparse[pair]!;
     if (known > 1) {
       if (isNear) this.#file(test, answer, known);
       return known - 2;
@@ -396,7 +398,7 @@ export class DecisionTree {
     // A full tree gets no more nodes.
     const isFull = this.nodes >= this.#most;
     if (known === 0 && !isFull) this.#file(test, answer, 1);
-    const node = this.#visit(test, answer, known === 0 || isFull, vector);
+    const node = this.#onUnknown(test, answer, known === 0 || isFull, vector);
     if (node !== NO_NODE) this.#file(test, answer, node + 2);
     return node;
   }
@@ -406,7 +408,10 @@ export class DecisionTree {
     const room = this.#rooms[test]!;
     if (answer >= room) {
       const more = Math.max(4, 2 ** Math.ceil(Math.log2(answer + 1)));
-      if (4 * (this.#filed[test]! + 4) < more) return this.#larger.set(test, answer, value);
+      if (4 * (this.#filed[test]! + 4) < more) {
+        this.#sparse[this.#sparsePairs.intern(test, answer)] = value;
+        return;
+      }
       this.#extend(test, more);
     }
     const at = this.#starts[test]! + answer;
@@ -454,10 +459,5 @@ class NumberLists {
     for (const each of list) this.numbers[end++] = each;
     if (++this.size === this.begins.length) this.begins = doubled(this.begins);
     this.begins[this.size] = end;
-  }
-
-  /** The numbers of a list. */
-  of(list: number): Int32Array {
-    return this.numbers.subarray(this.begins[list], this.begins[list + 1]);
   }
 }

@@ -42,7 +42,6 @@ export {
 export { type ChartCoverage, mergeCoverage } from "./coverage.ts";
 export {
   checkLiveness,
-  type LivenessBounds,
   livenessChecker,
   type LivenessOptions,
   type LivenessQuestion,
@@ -50,7 +49,7 @@ export {
   type LivenessVerdict,
 } from "./liveness/check_liveness.ts";
 export type { FairBecause, Lasso } from "./liveness/lasso.ts";
-export type { LivenessProgress } from "./liveness/state_graph.ts";
+export type { LivenessBounds, LivenessProgress } from "./liveness/state_graph.ts";
 export {
   alwaysEventually,
   eventually,

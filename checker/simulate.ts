@@ -17,7 +17,7 @@ import {
   type Properties,
   type Transition,
 } from "./properties.ts";
-import { type ObservedIn, PropertyChecker } from "./property_checker.ts";
+import { type ObservedIn, PropertyChecker, PropertyEvaluator } from "./property_checker.ts";
 import { confirmByReplay } from "./replay.ts";
 import { StateStore } from "./state_store.ts";
 import type { Event, Move, System } from "./system.ts";
@@ -100,7 +100,6 @@ class RandomWalker {
   readonly #properties: Properties;
   readonly #random: Random;
   readonly #checker: PropertyChecker;
-  readonly #enabled: EnabledTransitions;
   readonly #statistics: WalkStatistics;
   readonly #vector: Int32Array;
   #walks = 0;
@@ -116,7 +115,6 @@ class RandomWalker {
     this.#properties = options.properties ?? noProperties;
     this.#random = new Random(options.seed ?? 1);
     this.#checker = new PropertyChecker(model, this.#properties, false);
-    this.#enabled = new EnabledTransitions(model);
     this.#statistics = new WalkStatistics(model);
     this.#vector = model.initial.slice();
   }
@@ -141,8 +139,8 @@ class RandomWalker {
     this.#vector.set(this.#model.initial);
     this.#statistics.visit(this.#vector, this.#walks);
     while (this.#path.length < depth && this.#ended === undefined) {
-      const enabled = this.#enabled.from(this.#vector);
-      if (enabled.every(({ changes, fault }) => fault || !changes)) this.#checkTerminalState();
+      const enabled = enabledIn(this.#model, this.#vector);
+      if (isTerminal(enabled)) this.#checkTerminalState();
       if (this.#ended !== undefined || !enabled.some(({ changes }) => changes)) break;
       this.#take(this.#choose(enabled));
     }
@@ -211,8 +209,15 @@ class RandomWalker {
 
   #violation(): Pick<Simulation, "violation" | "brokenAt"> {
     const [property, { moment }] = this.#checker.broken.entries().next().value!;
-    const broken = { property, moment };
-    const { path, why } = minimalViolation(this.#model, this.#properties, this.#path, broken);
+    const evaluator = new PropertyEvaluator(this.#model, this.#properties);
+    const attempt = (moves: readonly number[]) => replayMoves(evaluator, moves, property, moment);
+    const found = attempt(minimized(this.#path, (moves) => attempt(moves)?.path));
+    if (found === undefined) {
+      throw new Error(
+        "A walk that broke a property does not break it again: has a rule another input?",
+      );
+    }
+    const { path, why } = found;
     return {
       violation: {
         property: this.#properties.always[property]!,
@@ -235,55 +240,33 @@ function validWeight(weight: (move: Move) => number, move: Move): number {
   throw new RangeError(`the weight of "${move.name}" is ${given}: give a number from 0 up`);
 }
 
-// What can happen in a state vector.
-
-/** One thing that can happen. */
 interface EnabledTransition {
   /** What it does. */
   readonly transition: VectorTransition;
   /** Whether it changes anything. */
   readonly changes: boolean;
-  /** Whether it is done to the system. */
   readonly fault: boolean;
 }
 
-/** Finds what can happen, in the order of the moves. */
-class EnabledTransitions {
-  readonly #model: TransitionSystem;
-  readonly #messages: number;
-
-  constructor(model: TransitionSystem) {
-    this.#model = model;
-    this.#messages = model.width - 1;
+/** The enabled transitions of a state, in the order of the moves. */
+function enabledIn(model: TransitionSystem, vector: Int32Array): EnabledTransition[] {
+  const enabled: EnabledTransition[] = [];
+  const sent = vector[model.width - 1]!;
+  for (let move = 0; move < model.moves; move++) {
+    const transition = model.ruleOf(move).ask(vector);
+    if (transition === undefined) continue;
+    const changes = transition.variables.length > 0 ||
+      model.messageSets.withAll(sent, transition.sends) !== sent;
+    enabled.push({ transition, changes, fault: model.move(move).fault ?? false });
   }
-
-  /** Everything that can happen in a state vector. */
-  from(vector: Int32Array): EnabledTransition[] {
-    const enabled: EnabledTransition[] = [];
-    for (let move = 0; move < this.#model.moves; move++) {
-      const transition = this.#model.ruleOf(move).ask(vector);
-      if (transition !== undefined) enabled.push(this.#enabledTransition(vector, transition));
-    }
-    return enabled;
-  }
-
-  /** Can nothing but faults change anything in a state vector? */
-  isTerminal(vector: Int32Array): boolean {
-    return this.from(vector).every(({ changes, fault }) => fault || !changes);
-  }
-
-  #enabledTransition(vector: Int32Array, transition: VectorTransition): EnabledTransition {
-    const sent = vector[this.#messages]!;
-    const sends = transition.sends.length > 0 &&
-      this.#model.messageSets.withAll(sent, transition.sends) !== sent;
-    const { fault = false } = this.#model.move(transition.move);
-    return { transition, changes: sends || transition.variables.length > 0, fault };
-  }
+  return enabled;
 }
 
-/**
- * Counts the states that walks visit, the moves they take, and the parts of charts they exercise.
- */
+function isTerminal(enabled: readonly EnabledTransition[]): boolean {
+  return enabled.every(({ changes, fault }) => fault || !changes);
+}
+
+/** Counts the states that walks visit, their moves, and the parts of charts they exercise. */
 class WalkStatistics {
   readonly #model: TransitionSystem;
   readonly #states: StateStore;
@@ -388,76 +371,33 @@ export function estimateByRepeatVisits(
   return Math.round(seen + (walks - 1) / walks * once * (once - 1) / (2 * (twice + 1)));
 }
 
-// The shortest that can be made of a walk on which a property broke.
-
-/** What broke, and when. */
-interface WalkViolation {
-  /** Index of the property. */
-  readonly property: number;
-  /** In the first state, in the last step, or in the last state, which is terminal. */
-  readonly moment: ObservedIn;
-}
-
-/** A path that breaks a property, and what it then says. */
-interface MinimalViolation {
-  /** Numbers of moves. */
-  readonly path: readonly number[];
-  /** One sentence. */
-  readonly why: string;
-}
-
-/** Leaves out whatever a property can be broken without. */
-function minimalViolation(
-  model: TransitionSystem,
-  properties: Properties,
-  path: readonly number[],
-  broken: WalkViolation,
-): MinimalViolation {
-  const attempt = (some: readonly number[]) => replayMoves(model, properties, some, broken);
-  const short = minimized(path, (some) => attempt(some)?.path);
-  const found = attempt(short);
-  if (found) return found;
-  throw new Error(
-    "A walk that broke a property does not break it again: has a rule another input?",
-  );
-}
-
-/** Takes what can be taken of a path, up to the step that breaks the property. */
+/** Takes those of the moves that are enabled in turn, until the property is violated, if it is. */
 function replayMoves(
-  model: TransitionSystem,
-  properties: Properties,
-  path: readonly number[],
-  { property, moment }: WalkViolation,
-): MinimalViolation | undefined {
-  const enabled = new EnabledTransitions(model);
+  evaluator: PropertyEvaluator,
+  moves: readonly number[],
+  property: number,
+  moment: ObservedIn,
+): { readonly path: readonly number[]; readonly why: string } | undefined {
+  const { model } = evaluator;
   const isChecked = (index: number) => index === property;
-  const taken: number[] = [];
-  let vector: Int32Array = model.initial;
-  const found = (why: string | undefined) => why === undefined ? undefined : { path: taken, why };
-  if (moment === "start") {
-    return found(properties.onInitialState?.(model.globalState(vector), isChecked)?.violation?.why);
-  }
-  const isTerminal = () =>
-    moment === "terminal" && enabled.isTerminal(vector)
-      ? properties.onTerminalState?.(model.globalState(vector), isChecked).violation?.why
+  const inState = (vector: Int32Array) =>
+    moment === "start" || moment === "terminal" && isTerminal(enabledIn(model, vector))
+      ? evaluator[moment](vector, isChecked).violation
       : undefined;
-  for (const move of path) {
+  const path: number[] = [];
+  let vector = model.initial;
+  let violation = inState(vector);
+  for (const move of moves) {
+    if (violation) break;
     const after = new Int32Array(vector.length);
     if (!model.step(vector, move, after)) continue;
-    taken.push(move);
-    const transition = {
-      move: model.move(move),
-      before: model.globalState(vector),
-      after: model.globalState(after),
-    };
-    const why = moment === "step" &&
-      properties.onTransition(transition, () => false, isChecked).violation?.why;
+    path.push(move);
+    violation = moment === "step"
+      ? evaluator.step(move, vector, after, isChecked).violation
+      : inState(after);
     vector = after;
-    if (why) return found(why);
-    const rests = isTerminal();
-    if (rests) return found(rests);
   }
-  return found(path.length === 0 ? isTerminal() : undefined);
+  return violation && { path, why: violation.why };
 }
 
 /**

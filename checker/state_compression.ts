@@ -114,8 +114,8 @@ export class PairTable {
 }
 
 /** Spreads hashes over a table of any length: its tag is made of other bits than its place. */
-function tableIndexOf(hashPair: number, length: number): number {
-  return Math.floor((hashPair >>> 0) * length / 2 ** 32);
+function tableIndexOf(hash: number, length: number): number {
+  return Math.floor((hash >>> 0) * length / 2 ** 32);
 }
 
 /** A copy of twice the length. */
@@ -126,7 +126,7 @@ export function doubled(array: Int32Array): Int32Array<ArrayBuffer> {
 }
 
 /** Spreads pairs over the numbers of 32 bits. */
-export function hashPair(left: number, right: number): number {
+function hashPair(left: number, right: number): number {
   let h = Math.imul(left, 0x9e3779b1) ^ Math.imul(right + 0x7f4a7c15, 0x85ebca77);
   h = Math.imul(h ^ (h >>> 15), 0xc2b2ae3d);
   return h ^ (h >>> 13);
@@ -235,49 +235,5 @@ class VariableTree implements StateCompression {
     return this.#isFirst[variable]
       ? this.#pairs.intern(this.#first.with(left, variable, value), right)
       : this.#pairs.intern(left, this.#second.with(right, variable, value));
-  }
-}
-
-// Numbers by pairs of numbers, all of them remembered.
-
-/** A table of numbers above zero, by pairs of numbers that are not negative. */
-export class PairMap {
-  /** Open addressing. Entry n stands at 3n: the pair, and its number. 0: free. */
-  #entries = new Int32Array(3 << 6);
-  #mask = (1 << 6) - 1;
-  #size = 0;
-
-  /** The number of a pair, or 0. */
-  get(left: number, right: number): number {
-    return this.#entries[this.#find(left, right) + 2]!;
-  }
-
-  /** Gives a pair a number. */
-  set(left: number, right: number, number: number): void {
-    if (4 * this.#size > 3 * this.#mask) this.#grow();
-    const at = this.#find(left, right);
-    if (this.#entries[at + 2] === 0) this.#size++;
-    this.#entries[at] = left;
-    this.#entries[at + 1] = right;
-    this.#entries[at + 2] = number;
-  }
-
-  #find(left: number, right: number): number {
-    const entries = this.#entries;
-    let place = hashPair(left, right) & this.#mask;
-    for (;; place = (place + 1) & this.#mask) {
-      const at = 3 * place;
-      if (entries[at + 2] === 0 || entries[at] === left && entries[at + 1] === right) return at;
-    }
-  }
-
-  #grow(): void {
-    const old = this.#entries;
-    this.#entries = new Int32Array(old.length * 2);
-    this.#mask = this.#mask * 2 + 1;
-    for (let at = 0; at < old.length; at += 3) {
-      if (old[at + 2] === 0) continue;
-      this.#entries.set(old.subarray(at, at + 3), this.#find(old[at]!, old[at + 1]!));
-    }
   }
 }

@@ -1,7 +1,7 @@
-import fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { PairMap, PairTable } from "./state_compression.ts";
+import fc from "fast-check";
+import { PairTable } from "./state_compression.ts";
 import { ParentLinks } from "./state_store.ts";
 
 const number = fc.oneof(fc.nat(30), fc.nat(2 ** 30));
@@ -37,27 +37,6 @@ describe("a table of pairs", () => {
       assertEquals([pairs.find(left, right(left)), pairs.find(left, 65538)], [left, -1]);
     }
   });
-});
-
-it("a map of pairs remembers what a map of strings remembers", () => {
-  const given = fc.array(fc.tuple(number, number, fc.integer({ min: 1, max: 2 ** 30 })), {
-    maxLength: 2000,
-    size: "max",
-  });
-  fc.assert(
-    fc.property(given, (all) => {
-      const [pairs, plain] = [new PairMap(), new Map<string, number>()];
-      for (const [left, right, value] of all) {
-        assertEquals(pairs.get(left, right), plain.get(`${left} ${right}`) ?? 0);
-        pairs.set(left, right, value);
-        plain.set(`${left} ${right}`, value);
-      }
-      for (const [left, right] of all) {
-        assertEquals(pairs.get(left, right), plain.get(`${left} ${right}`));
-      }
-    }),
-    { seed: 20261122, numRuns: 20 },
-  );
 });
 
 it("the parents of states are told as they were given, for any numbers of children", () => {

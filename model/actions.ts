@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Move } from "../checker/mod.ts";
+import type { LabelledMove } from "./bounded_system.ts";
 import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId } from "./terms.ts";
 
 /** The label of a move. */
@@ -93,8 +93,4 @@ export type ReplicaAction =
   | { readonly step: "openView" | "closeView"; readonly view: string }
   | { readonly step: "read"; readonly view: string; readonly page: PageId };
 
-/** A move of a storage system. */
-export interface StorageMove extends Move {
-  /** What it does. */
-  readonly label: ActionLabel;
-}
+export type StorageMove = LabelledMove<ActionLabel>;

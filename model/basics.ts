@@ -1,6 +1,6 @@
 /**
- * What can be said of a volume without a machine: its terms, quorums and log points. Who judges
- * traces enters `model/` here, and loads no machine.
+ * What can be said of a volume without a machine: its terms, quorums and log points. The trace checker
+ * imports this file and not `mod.ts`, so that it loads no machine.
  *
  * @module
  */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState, Move, System } from "../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState, Machine, Move, System } from "../checker/mod.ts";
 
 /** A move with a label: the spec reads from the label which trace events the step shows. */
 export interface LabelledMove<Label> extends Move {
@@ -19,6 +19,9 @@ export interface BoundedSystem<Bounds, Label> extends System {
   /** Everything that can happen. */
   readonly moves: readonly LabelledMove<Label>[];
 }
+
+/** The machines of a system by name. A mutant replaces a rule in one of them. */
+export type Machines<Name extends string> = Readonly<Record<Name, Machine>>;
 
 /** Bounds that are explored by name: `deno task verify SCOPE`. */
 export interface Scope<Bounds> {

@@ -1,6 +1,6 @@
 /**
  * How the storage of the volume moves: XState machines as pure data, composed into systems that can
- * be explored to the end. This is the door of the room: other rooms import from here.
+ * be explored to the end.
  *
  * @module
  */
@@ -21,22 +21,7 @@ export {
   recordsOfMtr,
   THREE_COPIES,
 } from "./backtrack/history.ts";
-export {
-  type BacktrackBounds,
-  backtrackIn,
-  type BacktrackMachines,
-  backtrackMachines,
-  type BacktrackMove,
-  backtrackScopes,
-  type BacktrackSystem,
-  backtrackSystem,
-  cacheIn,
-  clientIn,
-  copyIn,
-  describeBacktrackBounds,
-  historyIn,
-  openTransactions,
-} from "./backtrack/system.ts";
+export * from "./backtrack/system.ts";
 export {
   archive,
   type ArchiveContext,
@@ -49,25 +34,11 @@ export {
   type TimedRecord,
   withBaseAt,
 } from "./backup/archive.ts";
+export type { Scopes } from "./bounded_system.ts";
 export { clock } from "./clock.ts";
 export { currentPages, database, type DatabaseContext, databaseVdl } from "./backup/database.ts";
 export { node } from "./backup/node.ts";
-export {
-  archiveIn,
-  type BackupBounds,
-  type BackupMachines,
-  backupMachines,
-  type BackupMove,
-  backupScopes,
-  type BackupSystem,
-  backupSystem,
-  databaseIn,
-  describeBackupBounds,
-  nodeIn,
-  restoredVolumeNames,
-  SOURCE,
-  stagingSegments,
-} from "./backup/system.ts";
+export * from "./backup/system.ts";
 export { branch, type BranchContext, forked } from "./clones/branch.ts";
 export {
   pages,
@@ -79,56 +50,17 @@ export {
   rootOf,
   volumesPointingAt,
 } from "./clones/pages.ts";
-export {
-  branchIn,
-  type CloneBounds,
-  type CloneMachines,
-  cloneMachines,
-  type CloneMove,
-  cloneScopes,
-  type CloneSystem,
-  cloneSystem,
-  describeCloneBounds,
-  mayRewind,
-  pageTableIn,
-} from "./clones/system.ts";
+export * from "./clones/system.ts";
 export { cluster } from "./cluster/cluster.ts";
 export { clusterIn } from "./cluster/cluster_moves.ts";
 export { faults } from "./faults/faults.ts";
 export { engine, groupName, lastLsnOfPage } from "./growth/engine.ts";
 export { geometry } from "./growth/geometry.ts";
-export {
-  describeGrowth,
-  engineIn,
-  geometryIn,
-  type GrowthBounds,
-  type GrowthInstance,
-  type GrowthMachines,
-  growthMachines,
-  type GrowthMove,
-  growthScopes,
-  type GrowthSystem,
-  growthSystem,
-  isCreated,
-} from "./growth/system.ts";
+export * from "./growth/system.ts";
 export { instance } from "./lifecycle/instance.ts";
 export { lifecycle, type LifecycleContext } from "./lifecycle/lifecycle.ts";
 export { store, type StoreContext } from "./lifecycle/store.ts";
-export {
-  describeLifecycleBounds,
-  type LifecycleActionLabel,
-  type LifecycleBounds,
-  lifecycleIn,
-  type LifecycleMachines,
-  lifecycleMachines,
-  type LifecycleMove,
-  lifecycleScopes,
-  type LifecycleSystem,
-  lifecycleSystem,
-  statusIn,
-  storeIn,
-  weeksIn,
-} from "./lifecycle/system.ts";
+export * from "./lifecycle/system.ts";
 export { membership } from "./membership/membership.ts";
 export { membershipEpochTold, membershipIn, placementOf } from "./membership/membership_moves.ts";
 export { segmentIn, type WriterRole } from "./network/network.ts";

@@ -108,7 +108,7 @@ export function storageMachines(bounds: Bounds): StorageMachines {
 }
 
 /**
- * A storage system of the given size, of the published machines or of others.
+ * A storage system of the given size, of the correct machines or of others.
  *
  * @throws {ModelError} for bounds whose parts are not modelled together.
  */

@@ -11,7 +11,7 @@ import {
   stateProperties,
   walkPath,
 } from "../checker/mod.ts";
-import { countOrbits as countOrbitsPlainly } from "../checker/testing/plain_search.ts";
+import { countOrbits } from "../checker/testing/plain_search.ts";
 import type { Bounds } from "./bounds.ts";
 import { faultsIn } from "./faults/fault_moves.ts";
 import { segmentIn } from "./network/network.ts";
@@ -25,7 +25,7 @@ import {
   unsupportedBounds,
   unsupportedCombinations,
 } from "./system.ts";
-import { countOrbits, type LocalView, Names, reachableSets, whole } from "./testing/reachable.ts";
+import { type LocalView, Names, reachableSets, whole } from "./testing/reachable.ts";
 
 const commits = (count: number) =>
   Array.from({ length: count }, (_, i) => [{ pg: "1", commits: `T${i + 1}` }]);
@@ -136,7 +136,8 @@ describe("steps taken as one", () => {
 
 describe("exchanges of copies and AZs", () => {
   const { volume, ...rest } = { ...six, workload: commits(1) };
-  const states: Record<string, Bounds> = {
+  const cases: Record<string, Bounds> = {
+    mtr: storageScopes["mtr"]!.bounds,
     three,
     "three, steps apart": { ...three, workload: commits(1), steps: "apart" },
     "three, one down": { ...three, faults: { azs: 0, copies: 1 } },
@@ -149,10 +150,10 @@ describe("exchanges of copies and AZs", () => {
       workload: [...commits(1), [{ pg: "2", commits: "T2" }]],
     },
   };
-  for (const [name, bounds] of Object.entries(states)) {
+  for (const [name, bounds] of Object.entries(cases)) {
     it(`lose no state and invent none: ${name}`, () => {
       const system = storageSystem(name, bounds);
-      assertEquals(explore(system).states, countOrbits(system));
+      assertEquals(countOrbits(system), { orbits: explore(system).states, areAlike: true });
     });
   }
 });
@@ -206,14 +207,6 @@ describe("an exploration of a storage system", () => {
   it("is the same each time", () => {
     const run = () => explore(storageSystem("three", { ...three, faults: { azs: 0, copies: 1 } }));
     assertEquals(run(), run());
-  });
-
-  it("gives each move a name of its own", () => {
-    const bounds: Bounds = { ...six, faults: { azs: 1, copies: 1 }, background: true };
-    for (const steps of ["merged", "apart"] as const) {
-      const names = storageSystem("six", { ...bounds, steps }).moves.map(({ name }) => name);
-      assertEquals([...new Set(names)], names);
-    }
   });
 });
 
@@ -296,19 +289,10 @@ describe("bounds that are refused", () => {
   });
 });
 
-const sixSegments: Bounds = {
-  volume: { groups: { p1: "sixCopies" } },
-  workload: [],
-  lal: 1n,
-  faults: { azs: 0, copies: 0 },
-  steps: "merged",
-  background: false,
-};
-
 describe("copies that are alike", () => {
   const names = (away: readonly string[]) =>
     segmentSymmetries(
-      segmentLocations(sixSegments).filter(({ segment }) => !away.includes(segment)),
+      segmentLocations(six).filter(({ segment }) => !away.includes(segment)),
     )
       .map((renaming) => Object.keys(renaming).sort().join(" "));
 
@@ -321,22 +305,10 @@ describe("copies that are alike", () => {
   });
 });
 
-describe("copies in an AZ, and AZs, that are declared alike", () => {
-  for (const name of ["tiny", "mtr", "full-tail"]) {
-    it(`are alike: as many states as orbits, and steps to the same orbits, in ${name}`, () => {
-      const system = storageSystem(name, storageScopes[name]!.bounds);
-      assertEquals(countOrbitsPlainly(system), {
-        orbits: explore(system).states,
-        areAlike: true,
-      });
-    });
-  }
-});
-
 describe("a replay of the storage", () => {
   const choices = fc.array(fc.nat(1000), { maxLength: 40 });
   for (const scope of Object.keys(storageScopes)) {
-    it(`is what the stepping walks, state by state: ${scope}`, () => {
+    it(`agrees with the transition system, state by state: ${scope}`, () => {
       const system = storageSystem(scope, storageScopes[scope]!.bounds);
       const print = (state: GlobalState) =>
         Object.keys(system.actors).map((actor) => {

@@ -1,5 +1,5 @@
 /**
- * Mutants: the published machines with one rule replaced by a bug. An invariant that no mutant
+ * Mutants: the correct machines with one rule replaced by a bug. An invariant that no mutant
  * breaks might as well check nothing.
  *
  * @module
@@ -39,12 +39,12 @@ export interface Mutant {
 export type MutantOf<Machines, Bounds> =
   & Omit<Mutant, "rule" | "replacement" | "replacementFor">
   & {
-    [Name in keyof Machines & keyof PublishedMachines]: ReplacedRule<
+    [Name in keyof Machines & keyof CorrectMachines]: ReplacedRule<
       Name,
-      RulesOf<PublishedMachines[Name]>,
+      RulesOf<CorrectMachines[Name]>,
       Bounds
     >;
-  }[keyof Machines & keyof PublishedMachines];
+  }[keyof Machines & keyof CorrectMachines];
 
 /** A mutant of the storage of one volume. */
 export type StorageMutant = MutantOf<model.StorageMachines, Bounds>;
@@ -55,7 +55,7 @@ export type Replacement<Mutants extends { readonly rule: string }, Rule extends 
   & object;
 
 /** The machines by their names in a system, or what makes them. A `newWriter` is a writer, too. */
-type PublishedMachines = typeof model & { readonly newWriter: typeof model.writer };
+type CorrectMachines = typeof model & { readonly newWriter: typeof model.writer };
 
 /** The named guards and actions of a machine, as `provide` takes them. */
 type RulesOf<Machine> = Machine extends (...bounds: never) => infer Made ? RulesOf<Made>

@@ -18,7 +18,13 @@ import {
   type StorageMove,
   type VolumeId,
 } from "../model/basics.ts";
-import { groupOf, placeCopies, QUORUM_RULES, type StorageSystem } from "../model/mod.ts";
+import {
+  groupOf,
+  placeCopies,
+  QUORUM_RULES,
+  type Scopes,
+  type StorageSystem,
+} from "../model/mod.ts";
 import type { Epochs, EventKind, TraceEvent } from "../traces/mod.ts";
 import { type Mutant, withMutant } from "./mutant.ts";
 import type { ViewSource } from "./view_parts.ts";
@@ -40,9 +46,7 @@ export interface ObservableSystem extends System {
   viewSource(state: GlobalState, volume?: VolumeId): ViewSource;
 }
 
-// Systems of several kinds: each has machines of its own and is seen from outside in its own way.
-
-/** The kinds of systems. */
+/** The kinds of systems: each has its own machines and its own projection. */
 export type SystemKindName =
   | "storage"
   | "backups"
@@ -59,9 +63,9 @@ export interface Scope {
   readonly kind: SystemKindName;
   /** Is it explored by hand alone, since that takes minutes or hours? */
   readonly isLarge: boolean;
-  /** Its published machines, by name. */
+  /** Its correct machines, by name. */
   machines(): Readonly<Record<string, Machine>>;
-  /** The system of the published machines, or of a mutant. */
+  /** The system of the correct machines, or of a mutant. */
   system(mutant?: Mutant): ObservableSystem;
 }
 
@@ -73,20 +77,13 @@ export interface SystemKind<
 > {
   /** What kind of system it is. */
   readonly kind: SystemKindName;
-  /** The published machines. */
+  /** The correct machines. */
   machinesFor(bounds: Bounds): Machines;
   /** The system of these machines, as it is seen. */
   system(name: string, bounds: Bounds, machines: Machines): Made;
 }
 
-/** A scope, whatever its system. */
-interface ScopeDefinition<Bounds> {
-  readonly summary: string;
-  readonly large?: true;
-  readonly bounds: Bounds;
-}
-
-/** The system of a scope of one kind, of the published machines or of a mutant. */
+/** The system of a scope of one kind, of the correct machines or of a mutant. */
 export function buildSystem<Bounds, Machines extends object, Made extends ObservableSystem>(
   { machinesFor, system }: SystemKind<Bounds, Machines, Made>,
   name: string,
@@ -99,7 +96,7 @@ export function buildSystem<Bounds, Machines extends object, Made extends Observ
 
 /** The scopes of one kind of system among those of others. */
 export function scopesOf<Bounds, Machines extends object, Made extends ObservableSystem>(
-  scopes: Readonly<Record<string, ScopeDefinition<Bounds>>>,
+  scopes: Scopes<Bounds>,
   kind: SystemKind<Bounds, Machines, Made>,
 ): Record<string, Scope> {
   const named = Object.entries(scopes).map(([name, { summary, bounds, large = false }]) => {
@@ -107,16 +104,12 @@ export function scopesOf<Bounds, Machines extends object, Made extends Observabl
       summary,
       kind: kind.kind,
       isLarge: large,
-      machines: () => machinesByName(kind.machinesFor(bounds)),
+      machines: () => kind.machinesFor(bounds) as Record<string, Machine>,
       system: (mutant) => buildSystem(kind, name, bounds, mutant),
     };
     return [name, scope] as const;
   });
   return Object.fromEntries(named);
-}
-
-function machinesByName(machines: object): Readonly<Record<string, Machine>> {
-  return Object.fromEntries(Object.entries(machines));
 }
 
 // What several projections share.

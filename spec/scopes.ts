@@ -61,7 +61,7 @@ export const [smallScopes, largeScopes] = [false, true].map((large) =>
   Object.keys(scopes).filter((name) => scopes[name]!.isLarge === large)
 ) as [string[], string[]];
 
-/** The storage system of a scope of the storage, of the published machines or of a mutant. */
+/** The storage system of a scope of the storage, of the correct machines or of a mutant. */
 export function storageSystemOfScope(scope: string, mutant?: Mutant): ObservableStorage {
   return buildSystem(storageKind, scope, storageScopes[scope]!.bounds, mutant);
 }
@@ -69,7 +69,7 @@ export function storageSystemOfScope(scope: string, mutant?: Mutant): Observable
 // The system of a scope.
 
 /**
- * The system of a scope, of the published machines or of a mutant.
+ * The system of a scope, of the correct machines or of a mutant.
  *
  * @param symmetry False: segments that differ only by name count as different.
  */

@@ -1,6 +1,6 @@
 /**
- * The invariants asked of the model: scopes, mutants, witnesses and searches. Who judges traces does
- * without, and loads no machine.
+ * The invariants asked of the model: scopes, mutants, witnesses and searches. Kept apart from
+ * `mod.ts`, so that judging a trace loads no machine.
  *
  * @module
  */
@@ -18,8 +18,7 @@ export {
   systemOfScope,
   withoutZeros,
 } from "./scopes.ts";
-export { refutedClaims } from "./refuted.ts";
-export { witnesses } from "./witnesses.ts";
+export { refutedClaims, witnesses } from "./witnesses.ts";
 export {
   type LivenessFinding,
   type LivenessVerification,

@@ -43,13 +43,13 @@ export interface ScopeRun {
   readonly scope: string;
   /** Its bounds, in one line. */
   readonly size: string;
-  /** The mutant that ran in place of the published machines, if one did. */
+  /** The mutant that ran in place of the correct machines, if one did. */
   readonly mutant?: Mutant;
 }
 
 /** What is verified. */
 export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
-  /** A mutant to verify instead of the published machines. */
+  /** A mutant to verify instead of the correct machines. */
   readonly mutant?: Mutant | undefined;
   /** The invariants that are asked. Default: all that the model can put to the test. */
   readonly invariants?: readonly Invariant[] | undefined;
@@ -123,8 +123,8 @@ function headerOf({ name, eventKinds }: ObservableSystem): TraceEvent[] {
 // Random walks through one scope, with every invariant and every witness.
 
 /** What is walked through. */
-export interface SimulateScopeOptions extends Omit<SimulateOptions, "watch"> {
-  /** A mutant to walk through instead of the published machines. */
+export interface SimulateScopeOptions extends Omit<SimulateOptions, "properties"> {
+  /** A mutant to walk through instead of the correct machines. */
   readonly mutant?: Mutant;
   /** The invariants that are asked. Default: all that the model can put to the test. */
   readonly invariants?: readonly Invariant[];
@@ -200,7 +200,7 @@ export function verifyPath(
 
 /** What is verified. */
 export interface VerifyLivenessOptions extends LivenessBounds {
-  /** A mutant to verify instead of the published machines. */
+  /** A mutant to verify instead of the correct machines. */
   readonly mutant?: Mutant;
   /** The invariants that are asked. Default: those that are made for the scope, or else all. */
   readonly requirements?: readonly LivenessRequirement[];

@@ -2,13 +2,24 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { walkPath } from "../checker/mod.ts";
 import { invariants } from "./invariants.ts";
-import { mutants } from "./mutants.ts";
+import { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
 import { checkableInvariants, modelProperties } from "./properties.ts";
 import { recoveryWitnesses } from "./recovery/witnesses.ts";
 import { largeScopes, recordedRuns, recordedSmallRuns, scopes, systemOfScope } from "./scopes.ts";
-import { assertScopeHolds, quickScopes, RECORD_COUNTS } from "./testing/searches.ts";
+import {
+  assertEventsTellEachStep,
+  assertMutantIsCaught,
+  assertRefutedByNoShorterPath,
+  assertScopeHolds,
+  quicklyRefined,
+  quicklyRefuted,
+  quickMutants,
+  quickScopes,
+  RECORD_COUNTS,
+} from "./testing/searches.ts";
 import { simulateScope, verify } from "./verify.ts";
-import { witnesses } from "./witnesses.ts";
+import { View } from "./view.ts";
+import { refutedClaims, witnesses } from "./witnesses.ts";
 
 describe("every invariant holds in every state of", () => {
   for (const scope of quickScopes) {
@@ -115,5 +126,55 @@ describe("random walks", () => {
     for (const [code, met] of Object.entries(exploration.checks)) {
       assertEquals(simulation.checks[code]! > 0, met > 0, code);
     }
+  });
+});
+
+describe("refuted claims", () => {
+  for (const { id, scope, path, holds } of refutedClaims) {
+    it(`${id} is refuted by the last step of its path`, () => {
+      const system = systemOfScope(scope);
+      const verdicts = walkPath(system, path)
+        .map(({ after }) => holds(new View(system.viewSource(after))));
+      assertEquals(verdicts.indexOf(false), path.length - 1);
+    });
+  }
+
+  for (const claim of quicklyRefuted) {
+    it(`${claim.id} is refuted by no shorter path`, () => assertRefutedByNoShorterPath(claim));
+  }
+});
+
+describe("the events of a step tell all that it changes", () => {
+  for (const scope of quicklyRefined) {
+    it(`on every step of ${scope}`, () => assertEventsTellEachStep(scope));
+  }
+});
+
+const all = [...mutants, ...livenessMutants];
+
+describe("mutants", () => {
+  for (const mutant of quickMutants) {
+    it(`${mutant.name} is caught by ${mutant.caughtBy}, in the model and in its trace`, () => {
+      assertMutantIsCaught(mutant);
+    });
+  }
+
+  it("cover every invariant that the model can be asked", () => {
+    const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
+    assertEquals(checkableInvariants.map(({ code }) => code).filter((code) => !by.has(code)), []);
+  });
+
+  it("are those of the catalogue of which there are machines, but for one", () => {
+    const numbers = new Set(all.map(({ number }) => number));
+    const missing = Array.from({ length: 106 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
+    // 26: no one rule makes it, `recovery/view_test.ts` needs four.
+    assertEquals(missing, [26]);
+  });
+
+  it("have names of their own, and each a number of steps on record", () => {
+    const names = all.map(({ name }) => name);
+    assertEquals(new Set(names).size, names.length);
+    const hint = "they are recorded by deno task mutants --ledger spec/caught.json";
+    assertEquals(Object.keys(counterexampleLengths).sort(), names.sort(), hint);
   });
 });

@@ -1,5 +1,6 @@
 /**
- * Claims that sound true and are not, each with a shortest path to a state that refutes it.
+ * Witnesses, which a search must reach, and refuted claims: they sound true, and each has a shortest
+ * path to a state in which it is false.
  *
  * @module
  */

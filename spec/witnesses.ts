@@ -1,21 +1,25 @@
 /**
- * Every witness: what must be seen somewhere, or a green exploration means nothing.
+ * Every witness, which some search must reach, and every refuted claim.
  *
  * @module
  */
 import { backtrackWitnesses } from "./backtrack/witnesses.ts";
-import { backupWitnesses } from "./backup/witnesses.ts";
-import { cloneWitnesses } from "./clones/witnesses.ts";
+import { backupWitnesses, refutedAboutBackups } from "./backup/witnesses.ts";
+import { cloneWitnesses, refutedAboutClones } from "./clones/witnesses.ts";
 import { clusterWitnesses } from "./cluster/witnesses.ts";
-import { growthWitnesses } from "./growth/witnesses.ts";
-import { lifecycleWitnesses } from "./lifecycle/witnesses.ts";
-import { membershipWitnesses } from "./membership/witnesses.ts";
-import { readWitnesses } from "./reads/witnesses.ts";
-import { collectedLogWitnesses, recoveryWitnesses } from "./recovery/witnesses.ts";
-import { replicaWitnesses } from "./replica/witnesses.ts";
+import { growthWitnesses, refutedAboutGrowth } from "./growth/witnesses.ts";
+import { lifecycleWitnesses, refutedAboutLifecycle } from "./lifecycle/witnesses.ts";
+import { membershipWitnesses, refutedAboutMembership } from "./membership/witnesses.ts";
+import { readWitnesses, refutedAboutReads } from "./reads/witnesses.ts";
+import {
+  collectedLogWitnesses,
+  recoveryWitnesses,
+  refutedAboutRecoveries,
+} from "./recovery/witnesses.ts";
+import { refutedAboutReplicas, replicaWitnesses } from "./replica/witnesses.ts";
 import { segmentWitnesses } from "./segment/witnesses.ts";
-import type { Witness } from "./witness.ts";
-import { writerWitnesses } from "./writer/witnesses.ts";
+import type { RefutedClaim, Witness } from "./witness.ts";
+import { refutedAboutWriters, writerWitnesses } from "./writer/witnesses.ts";
 
 /** The witnesses. */
 export const witnesses: readonly Witness[] = [
@@ -32,4 +36,17 @@ export const witnesses: readonly Witness[] = [
   ...clusterWitnesses,
   ...lifecycleWitnesses,
   ...readWitnesses,
+];
+
+/** The refuted claims. */
+export const refutedClaims: readonly RefutedClaim[] = [
+  ...refutedAboutWriters,
+  ...refutedAboutRecoveries,
+  ...refutedAboutClones,
+  ...refutedAboutGrowth,
+  ...refutedAboutBackups,
+  ...refutedAboutLifecycle,
+  ...refutedAboutMembership,
+  ...refutedAboutReads,
+  ...refutedAboutReplicas,
 ];

@@ -55,7 +55,7 @@ const FROM_ONE_STATE: readonly (readonly [System, TlcCounts])[] = [
 
 /**
  * The same of specifications with many initial states, to each of which a move leads here. Another one
- * of them stands in `exhaustive/termination_detection.ts`.
+ * of them stands in `exhaustive/published_counts.ts`.
  */
 const FROM_MANY_STATES: readonly (readonly [System, TlcCounts])[] = [
   [ewd840(3), [302, 2001]], // the depth is published as 10, which is exact with one worker only

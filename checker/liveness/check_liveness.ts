@@ -11,7 +11,7 @@ import { checkLasso, type FairBecause, fairCycleFrom, type Lasso } from "./lasso
 import {
   ExploredStateGraph,
   type GraphTransition,
-  type LivenessProgress,
+  type LivenessBounds,
   type ShortestPaths,
   shortestPaths,
   type StateGraph,
@@ -31,14 +31,6 @@ export interface LivenessQuestion {
   readonly properties: readonly LivenessProperty[];
   /** What is assumed of behaviours. Default: nothing, so that any may stop for ever. */
   readonly fairness?: readonly Fairness[];
-}
-
-/** How far to explore. */
-export interface LivenessBounds {
-  /** Stop after this many states: what was not reached is then not judged. */
-  readonly maxStates?: number;
-  /** Told now and then how far the exploration is. */
-  readonly onProgress?: (progress: LivenessProgress) => void;
 }
 
 /** What is claimed, what is assumed, and how far to explore. */

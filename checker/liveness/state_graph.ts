@@ -54,12 +54,6 @@ export function transitionsFrom(graph: StateGraph, from: number): GraphTransitio
 
 // The graph of a system, by exploring it: the only place here that knows how states are stored.
 
-/** How far an exploration goes, and who is told on the way. */
-export interface GraphOptions {
-  readonly maxStates?: number;
-  readonly onProgress?: (progress: LivenessProgress) => void;
-}
-
 /** How far the exploration is that a check of liveness starts with. */
 export interface LivenessProgress {
   /** States found so far. */
@@ -68,6 +62,14 @@ export interface LivenessProgress {
   readonly frontier: number;
   /** Steps tried so far. */
   readonly transitions: number;
+}
+
+/** How far to explore. */
+export interface LivenessBounds {
+  /** Stop after this many states: what was not reached is then not judged. */
+  readonly maxStates?: number;
+  /** Told now and then how far the exploration is. */
+  readonly onProgress?: (progress: LivenessProgress) => void;
 }
 
 const PROGRESS_EVERY = 4096;
@@ -87,7 +89,7 @@ export class ExploredStateGraph implements StateGraph {
   readonly #vector: Int32Array;
   #steps = 0;
 
-  constructor(system: System, { maxStates = Infinity, onProgress }: GraphOptions) {
+  constructor(system: System, { maxStates = Infinity, onProgress }: LivenessBounds) {
     this.#model = new TransitionSystem({ ...system, symmetry: [] });
     this.#store = new StateStore(this.#model);
     this.#vector = new Int32Array(this.#model.width);

@@ -84,8 +84,8 @@ describe("chart", () => {
 });
 
 Deno.test("every machine of a system can be drawn", () => {
-  const states = Object.values(scopes).map((scope) => scope.machines());
-  const all: Record<string, Machine> = Object.assign({}, ...states);
+  const systems = Object.values(scopes).map((scope) => scope.machines());
+  const all: Record<string, Machine> = Object.assign({}, ...systems);
   const { newWriter: _aWriterToo, ...drawn } = all;
   assertEquals(Object.keys(modelMachines).sort(), Object.keys(drawn).sort());
 });

@@ -1,6 +1,5 @@
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { unexercisedIn } from "../../checker/coverage.ts";
 import { explore, type GlobalState, stateProperties } from "../../checker/mod.ts";
 import { isAnnulled } from "../terms.ts";
 import { play } from "../testing/machines.ts";
@@ -168,13 +167,6 @@ describe("a cache", () => {
 });
 
 describe("every reachable state of", () => {
-  const SIZES: Readonly<Record<string, readonly number[]>> = {
-    backtrack: [2998, 6471, 23],
-    "backtrack-broken-off": [34221, 80584, 27],
-    "backtrack-absent": [23034, 76475, 23],
-    "backtrack-window": [21178, 73111, 23],
-    "backtrack-replica": [1941, 8057, 19],
-  };
   /** Who knows the epoch of now, and has all, shows each page as history has it. */
   const isShown = (state: GlobalState) => {
     if (!state.local("history").matches("available")) return true;
@@ -189,23 +181,15 @@ describe("every reachable state of", () => {
         )
       );
   };
-  const never: string[][] = [];
 
   for (const [name, { bounds }] of Object.entries(backtrackScopes)) {
     it(`${name} has copies that show its history`, () => {
-      const { states, transitions, depth, complete, violation, charts } = explore(
+      const { complete, violation } = explore(
         backtrackSystem(name, bounds),
         { properties: stateProperties({ isShown }) },
       );
       assert(complete);
       assertEquals(violation, undefined);
-      assertEquals([states, transitions, depth], SIZES[name]);
-      never.push(unexercisedIn(charts));
     });
   }
-
-  it("all together takes every transition", () => {
-    const nowhere = never[0]!.filter((part) => never.every((parts) => parts.includes(part)));
-    assertEquals(nowhere, []);
-  });
 });

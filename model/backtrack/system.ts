@@ -4,11 +4,12 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState, Machine, Move } from "../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState, Move } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,
   type LabelledMove,
+  type Machines,
   move,
   type Scopes,
   to,
@@ -106,21 +107,9 @@ export function describeBacktrackBounds(bounds: BacktrackBounds): string {
   ].join("; ");
 }
 
-/** The machines of a system with backtracks. */
-export interface BacktrackMachines {
-  /** The history of the volume. */
-  readonly history: Machine;
-  /** The backtrack on its way. */
-  readonly backtrack: Machine;
-  /** Each segment. */
-  readonly copy: Machine;
-  /** The client that writes. */
-  readonly client: Machine;
-  /** The cache of the replica. */
-  readonly cache: Machine;
-}
+export type BacktrackMachines = Machines<"history" | "backtrack" | "copy" | "client" | "cache">;
 
-/** The published machines, for a system of these bounds. */
+/** The correct machines, for a system of these bounds. */
 export function backtrackMachines(bounds: BacktrackBounds): BacktrackMachines {
   return {
     history: history(bounds.window),
@@ -134,7 +123,7 @@ export function backtrackMachines(bounds: BacktrackBounds): BacktrackMachines {
 /** A system with backtracks. */
 export type BacktrackSystem = BoundedSystem<BacktrackBounds, BacktrackActionLabel>;
 
-/** A system with backtracks, of the published machines or of others. */
+/** A system with backtracks, of the correct machines or of mutated ones. */
 export function backtrackSystem(
   name: string,
   bounds: BacktrackBounds,

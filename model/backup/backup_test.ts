@@ -1,9 +1,7 @@
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { unexercisedIn } from "../../checker/coverage.ts";
 import { explore, type GlobalState, stateProperties } from "../../checker/mod.ts";
 import { play } from "../testing/machines.ts";
-import { unexercised } from "../unexercised.ts";
 import {
   archive,
   type ArchiveEvent,
@@ -141,10 +139,6 @@ describe("a copy", () => {
 });
 
 describe("every reachable state of", () => {
-  const SIZES: Readonly<Record<string, readonly number[]>> = {
-    backup: [8759, 27902, 16],
-    "backup-retention": [12762, 33826, 15],
-  };
   const isConsistent = (state: GlobalState) => {
     const { base, log, earliest, latest } = archiveIn(state);
     const { now } = state.local("clock").context;
@@ -155,29 +149,16 @@ describe("every reachable state of", () => {
       ? earliest === latest
       : earliest <= latest && latest < now;
   };
-  const never: string[][] = [];
 
   for (const [name, { bounds }] of Object.entries(backupScopes)) {
     it(`${name} has a window that lies before now, and blocks as of a CPL`, () => {
       const properties = stateProperties({ isConsistent });
-      const { states, transitions, depth, complete, violation, charts } = explore(
+      const { complete, violation } = explore(
         backupSystem(name, bounds),
         { properties },
       );
       assert(complete);
       assertEquals(violation, undefined);
-      assertEquals([states, transitions, depth], SIZES[name]);
-      never.push(unexercisedIn(charts));
     });
   }
-
-  it("both together takes every transition, or says why not", () => {
-    const nowhere = never[0]!.filter((part) => never.every((parts) => parts.includes(part)));
-    const known = unexercised.filter(({ machine }) => machine === "database");
-    // A backup needs no mark on the clock: the life of a cluster does.
-    assertEquals(
-      nowhere.filter((part) => part !== "clock: clock --mark--> clock"),
-      known.map(({ machine, part }) => `${machine}: ${part}`),
-    );
-  });
 });

@@ -4,11 +4,12 @@
  *
  * @module
  */
-import { type GlobalState, type Machine, memoizeByName } from "../../checker/mod.ts";
+import { type GlobalState, memoizeByName } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,
   type LabelledMove,
+  type Machines,
   move,
   plural,
   type Scopes,
@@ -95,19 +96,9 @@ export function describeBackupBounds(bounds: BackupBounds): string {
   ].join("; ");
 }
 
-/** The machines of a system with backups. */
-export interface BackupMachines {
-  /** The clock by which restores go. */
-  readonly clock: Machine;
-  /** Each volume: the source, and those that are restored. */
-  readonly database: Machine;
-  /** The segment of each group that stages. */
-  readonly node: Machine;
-  /** The backup store. */
-  readonly archive: Machine;
-}
+export type BackupMachines = Machines<"clock" | "database" | "node" | "archive">;
 
-/** The published machines, for a system of these bounds. */
+/** The correct machines, for a system of these bounds. */
 export function backupMachines({ ticks, retention }: BackupBounds): BackupMachines {
   return { clock: clock(ticks), database, node, archive: archive({ retention }) };
 }
@@ -115,7 +106,7 @@ export function backupMachines({ ticks, retention }: BackupBounds): BackupMachin
 /** A system with backups. */
 export type BackupSystem = BoundedSystem<BackupBounds, BackupActionLabel>;
 
-/** A system with backups, of the published machines or of others. */
+/** A system with backups, of the correct machines or of mutated ones. */
 export function backupSystem(
   name: string,
   bounds: BackupBounds,

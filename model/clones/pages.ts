@@ -128,22 +128,10 @@ export interface PagesContext extends PageTable {
 export type PagesEvent =
   | { readonly type: "create" | "delete"; readonly volume: VolumeId }
   | { readonly type: "clone"; readonly of: VolumeId; readonly volume: VolumeId }
-  | ApplyEvent
+  | { readonly type: "apply"; readonly volume: VolumeId; readonly page: PageId; readonly lsn: Lsn }
   | { readonly type: "read"; readonly volume: VolumeId; readonly page: PageId }
   | { readonly type: "rewind"; readonly volume: VolumeId; readonly to: Lsn }
   | { readonly type: "free"; readonly physical: PhysicalId };
-
-/** A record of a volume is applied to its page. */
-export interface ApplyEvent {
-  /** The event. */
-  readonly type: "apply";
-  /** The volume. */
-  readonly volume: VolumeId;
-  /** Its page. */
-  readonly page: PageId;
-  /** The record. */
-  readonly lsn: Lsn;
-}
 
 /** The physical page that an event is about, if the volume has one. */
 function targetOf({ pointers }: PageTable, event: PagesEvent): PhysicalId | undefined {

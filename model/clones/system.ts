@@ -4,11 +4,12 @@
  *
  * @module
  */
-import type { GlobalState, LocalState, Machine } from "../../checker/mod.ts";
+import type { GlobalState, LocalState } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,
   type LabelledMove,
+  type Machines,
   move,
   plural,
   type Scopes,
@@ -98,15 +99,9 @@ function pagesOfVolumes({ volumes }: CloneBounds): PageId[] {
   return [...new Set(Object.values(volumes).flatMap(({ workload }) => workload.flat()))].sort();
 }
 
-/** The machines of a family. */
-export interface CloneMachines {
-  /** Each of the volumes. */
-  readonly branch: Machine;
-  /** The pages that they point at. */
-  readonly pages: Machine;
-}
+export type CloneMachines = Machines<"branch" | "pages">;
 
-/** The published machines, for a family of these bounds. */
+/** The correct machines, for a family of these bounds. */
 export function cloneMachines({ sharing }: CloneBounds): CloneMachines {
   return { branch, pages: pages(sharing) };
 }
@@ -114,7 +109,7 @@ export function cloneMachines({ sharing }: CloneBounds): CloneMachines {
 /** A family of volumes. */
 export type CloneSystem = BoundedSystem<CloneBounds, CloneActionLabel>;
 
-/** A family of volumes, of the published machines or of others. */
+/** A family of volumes, of the correct machines or of mutated ones. */
 export function cloneSystem(
   name: string,
   bounds: CloneBounds,

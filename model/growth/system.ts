@@ -3,11 +3,12 @@
  *
  * @module
  */
-import type { GlobalState, LocalState, Machine } from "../../checker/mod.ts";
+import type { GlobalState, LocalState } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,
   type LabelledMove,
+  type Machines,
   move,
   plural,
   type Scopes,
@@ -53,15 +54,9 @@ export function describeGrowth(bounds: GrowthBounds): string {
   ].join("; ");
 }
 
-/** The machines of a volume that grows. */
-export interface GrowthMachines {
-  /** The geometry of the volume. */
-  readonly geometry: Machine;
-  /** Each of the instances. */
-  readonly engine: Machine;
-}
+export type GrowthMachines = Machines<"geometry" | "engine">;
 
-/** The published machines, for a volume of these bounds. */
+/** The correct machines, for a volume of these bounds. */
 export function growthMachines(bounds: GrowthBounds): GrowthMachines {
   return { geometry: geometry(bounds), engine: engine(bounds.pagesPerGroup) };
 }
@@ -69,7 +64,7 @@ export function growthMachines(bounds: GrowthBounds): GrowthMachines {
 /** A volume that grows. */
 export type GrowthSystem = BoundedSystem<GrowthBounds, GrowthActionLabel>;
 
-/** A volume that grows, of the published machines or of others. */
+/** A volume that grows, of the correct machines or of mutated ones. */
 export function growthSystem(
   name: string,
   bounds: GrowthBounds,

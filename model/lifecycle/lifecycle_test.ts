@@ -1,10 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../../checker/mod.ts";
 import { play } from "../testing/machines.ts";
 import { type ClusterRelation, lifecycle, type LifecycleEvent } from "./lifecycle.ts";
 import { store } from "./store.ts";
-import { lifecycleScopes, lifecycleSystem } from "./system.ts";
 
 const make: LifecycleEvent = { type: "make", origin: "create" };
 const settle: LifecycleEvent = { type: "settle" };
@@ -83,20 +81,4 @@ describe("what is in storage", () => {
     assertEquals(taken.can({ type: "delete", final: "s2" }), true);
     assertEquals(taken.can({ type: "delete" }), true);
   });
-});
-
-describe("every reachable state of", () => {
-  const SIZES: Readonly<Record<string, readonly number[]>> = {
-    "life-statuses": [483, 901, 11],
-    "life-deletion": [222, 502, 12],
-    "life-stops": [933, 1788, 27],
-    "life-instances": [260, 700, 13],
-  };
-
-  for (const [name, { bounds }] of Object.entries(lifecycleScopes)) {
-    it(`${name} is counted`, () => {
-      const { states, transitions, depth, complete } = explore(lifecycleSystem(name, bounds));
-      assertEquals([states, transitions, depth, complete], [...SIZES[name]!, true]);
-    });
-  }
 });

@@ -4,11 +4,12 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState, Machine } from "../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,
   type LabelledMove,
+  type Machines,
   move,
   plural,
   type Scopes,
@@ -117,19 +118,9 @@ export function describeLifecycleBounds(bounds: LifecycleBounds): string {
   ].join("; ");
 }
 
-/** The machines of the life of a cluster. */
-export interface LifecycleMachines {
-  /** The cluster. */
-  readonly lifecycle: Machine;
-  /** Each of its instances. */
-  readonly instance: Machine;
-  /** What is in storage. */
-  readonly store: Machine;
-  /** The weeks that pass, and the one in which the cluster was stopped. */
-  readonly clock: Machine;
-}
+export type LifecycleMachines = Machines<"lifecycle" | "instance" | "store" | "clock">;
 
-/** The published machines, for a life of these bounds. */
+/** The correct machines, for a life of these bounds. */
 export function lifecycleMachines(bounds: LifecycleBounds): LifecycleMachines {
   const weeks = bounds.stops?.weeks ?? 1;
   return { lifecycle: lifecycle(bounds), instance, store, clock: clock(weeks) };
@@ -138,7 +129,7 @@ export function lifecycleMachines(bounds: LifecycleBounds): LifecycleMachines {
 /** The life of a cluster. */
 export type LifecycleSystem = BoundedSystem<LifecycleBounds, LifecycleActionLabel>;
 
-/** The life of a cluster, of the published machines or of others. */
+/** The life of a cluster, of the correct machines or of mutated ones. */
 export function lifecycleSystem(
   name: string,
   bounds: LifecycleBounds,

@@ -26,6 +26,7 @@ import {
   withEntry,
   withPastAndOwed,
 } from "./membership_state.ts";
+import { ignoring } from "../ignored_events.ts";
 
 /** The configuration of the membership of a group. */
 export interface MembershipConfig {
@@ -34,17 +35,6 @@ export interface MembershipConfig {
   /** Where each segment is placed that is a member or may become one. */
   readonly placement: Placement;
 }
-
-/** Events that most states ignore. */
-const IGNORED_EVENTS = {
-  suspect: {},
-  complete: {},
-  reverse: {},
-  giveUp: {},
-  takeBack: {},
-  entered: {},
-  discard: {},
-} as const;
 
 /** Begins a transition. */
 const PROPOSE = { guard: "isCurrentEpoch", actions: "propose" } as const;
@@ -146,11 +136,15 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       knownRecovery: NO_RECOVERY,
       lastKnownRecovery: NO_RECOVERY,
     },
-    on: { fetchMembers: { actions: "sendMembers" }, reported: { actions: "noteReport" } },
+    on: {
+      ...ignoring("suspect complete reverse giveUp takeBack entered discard"),
+      fetchMembers: { actions: "sendMembers" },
+      reported: { actions: "noteReport" },
+    },
     // A transition takes effect once a write quorum of the group has entered its epoch.
     states: {
       stable: {
-        on: { ...IGNORED_EVENTS, ...ENTER, ...DISCARD, suspect: PROPOSE, giveUp: PROPOSE },
+        on: { ...ENTER, ...DISCARD, suspect: PROPOSE, giveUp: PROPOSE },
         always: [
           { guard: and(["isWritten", "toJoint"]), target: "joint", actions: ADOPT },
           { guard: and(["isWritten", "toLeaving"]), target: "leaving", actions: ADOPT },
@@ -158,7 +152,6 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       },
       joint: {
         on: {
-          ...IGNORED_EVENTS,
           ...ENTER,
           ...DISCARD,
           suspect: PROPOSE,
@@ -177,7 +170,6 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       // A second fault: the two changes may lead to four memberships, and all of them stand.
       jointTwice: {
         on: {
-          ...IGNORED_EVENTS,
           ...ENTER,
           complete: { ...PROPOSE, guard: and(["isCurrentEpoch", "isHydrated", "isFenced"]) },
           reverse: PROPOSE,
@@ -187,7 +179,6 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       // An AZ is lost for long, and the group is about to go on without it.
       leaving: {
         on: {
-          ...IGNORED_EVENTS,
           ...ENTER,
           complete: { ...PROPOSE, guard: and(["isCurrentEpoch", "isSpread", "isFenced"]) },
           reverse: PROPOSE,
@@ -198,7 +189,7 @@ export const membership = ({ members, placement }: MembershipConfig) => {
         ],
       },
       degraded: {
-        on: { ...IGNORED_EVENTS, ...ENTER, takeBack: PROPOSE },
+        on: { ...ENTER, takeBack: PROPOSE },
         always: {
           guard: and(["isWritten", "toReturning"]),
           target: "returning",
@@ -208,7 +199,6 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       // The AZ is back, and its segments are hydrated.
       returning: {
         on: {
-          ...IGNORED_EVENTS,
           ...ENTER,
           complete: { ...PROPOSE, guard: and(["isCurrentEpoch", "isReturned", "isFenced"]) },
           reverse: PROPOSE,

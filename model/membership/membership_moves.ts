@@ -90,20 +90,20 @@ export function membershipMoves(
 /** The transitions of a group within some bounds. */
 class TransitionMoves {
   readonly #sites: readonly SegmentLocation[];
-  readonly #state: Bounds;
-  readonly #bounds: MembershipBounds;
+  readonly #bounds: Bounds;
+  readonly #limits: MembershipBounds;
   readonly #placement: Placement;
 
-  constructor(sites: readonly SegmentLocation[], state: Bounds, bounds: MembershipBounds) {
+  constructor(sites: readonly SegmentLocation[], bounds: Bounds, limits: MembershipBounds) {
     this.#sites = sites;
-    this.#state = state;
     this.#bounds = bounds;
+    this.#limits = limits;
     this.#placement = placementOf(sites);
   }
 
   /** The requests of monitors that have last seen the configuration of an epoch. */
   askedFor(presents: Epoch): StorageMove[] {
-    const { replacements, az, reversals } = this.#bounds;
+    const { replacements, az, reversals } = this.#limits;
     const requests = [
       ...replacements.flatMap(({ suspect, newcomer }) => replacementRequests(suspect, newcomer)),
       ...az === undefined ? [] : azRequests(az, this.#placement),
@@ -137,20 +137,20 @@ class TransitionMoves {
   ): Delivery[] | undefined {
     const group = membershipIn(state);
     if (!state.part("volume", isAvailable)) return undefined;
-    if (group.epoch > this.#bounds.transitions || group.proposal !== null) return undefined;
+    if (group.epoch > this.#limits.transitions || group.proposal !== null) return undefined;
     const seen = presents > group.epoch ? undefined : quorumConfigAt(group, presents);
     const next = seen && to(seen.memberships);
     if (next === undefined || !this.#areThere(state, next)) return undefined;
     const reports = type === "complete" ? reportsOf(state, next) : [];
     const asked = { type, presents, to: next };
-    if (this.#bounds.steps === "apart") return [...reports, { to: "membership", event: asked }];
+    if (this.#limits.steps === "apart") return [...reports, { to: "membership", event: asked }];
     const entries = this.#entries(state, presents + 1, next);
     return entries && [
       ...reports,
       { to: "membership", event: { ...asked, awaited: segmentSet(entries.map(({ to }) => to)) } },
       ...entries,
       // The transition has taken effect by then, since these segments are a write quorum.
-      ...tellWriters(state, this.#state),
+      ...tellWriters(state, this.#bounds),
     ];
   }
 
@@ -158,7 +158,7 @@ class TransitionMoves {
   #entries(state: GlobalState, epoch: Epoch, to: readonly SegmentSet[]): Delivery[] | undefined {
     const { configuration } = membershipIn(state);
     const voters = this.#sites.map(({ segment }) => segment).filter((segment) =>
-      state.part(segment, isOnline) && !this.#bounds.silent?.includes(segment) &&
+      state.part(segment, isOnline) && !this.#limits.silent?.includes(segment) &&
       (allMembers(configuration)[segment] || allMembers({ memberships: to })[segment])
     );
     const { write, members } = groupFor(configuration, this.#placement);

@@ -8,6 +8,7 @@
 import { and, assign, setup } from "xstate";
 import { type Block, pageLsn } from "../segment/segment_state.ts";
 import { type Lsn, maxLsn, minLsn, NO_LSN, omit, type PageId, type RedoRecord } from "../terms.ts";
+import { ignoring } from "../ignored_events.ts";
 
 /** A page that is asked of storage. */
 export interface PageRequest {
@@ -203,27 +204,18 @@ export const reader = setup({
   id: "reader",
   initial: "closed",
   context: NEW_READER,
+  on: ignoring("reopen openView ask answer look evict apply announce closeView close"),
   states: {
     closed: {
       on: {
         open: { target: "open", actions: "startWith" },
         reopen: { target: "open", actions: "keepDurable" },
-        openView: {},
-        ask: {},
-        answer: {},
-        look: {},
-        evict: {},
-        apply: {},
-        announce: {},
-        closeView: {},
-        close: {},
       },
     },
     open: {
       on: {
         // Another instance takes over, with an empty cache.
         open: { actions: "startWith" },
-        reopen: {},
         openView: { guard: "hasNoView", actions: "takeView" },
         ask: { guard: and(["isAbsent", "isIdle"]), actions: "noteRequest" },
         answer: { guard: "isAwaited", actions: "keepPage" },

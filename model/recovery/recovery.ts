@@ -28,6 +28,7 @@ import {
   restarted,
   withLsn,
 } from "./recovery_state.ts";
+import { ignoring } from "../ignored_events.ts";
 
 /** What a recovery needs to know of its volume. */
 export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement">;
@@ -40,20 +41,6 @@ export function meetEveryQuorum(
 ): boolean {
   return Object.values(groups).every((group) => meets(group[rule], copies, group.members));
 }
-
-/** Events that most states ignore. */
-const IGNORED_EVENTS = {
-  start: {},
-  learn: {},
-  fenced: {},
-  answer: {},
-  compute: {},
-  writtenBack: {},
-  truncated: {},
-  undone: {},
-  open: {},
-  crash: {},
-} as const;
 
 /** The members have changed: the recovery asks the new ones as well, from the start. */
 const RESTART_ON_NEW_MEMBERS = { learn: { target: "fencing", actions: "learnMembers" } } as const;
@@ -172,16 +159,11 @@ export const recovery = (config: RecoveryConfig) => {
       sentTruncations: [],
       finished: [],
     },
+    on: ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
     states: {
-      closed: {
-        on: {
-          ...IGNORED_EVENTS,
-          start: { target: "fencing", actions: "enterEpoch" },
-        },
-      },
+      closed: { on: { start: { target: "fencing", actions: "enterEpoch" } } },
       fencing: {
         on: {
-          ...IGNORED_EVENTS,
           ...RESTART_ON_NEW_MEMBERS,
           fenced: { guard: "isOfThisEpoch", actions: "noteFenced" },
           crash: { target: "closed", actions: "forget" },
@@ -190,7 +172,6 @@ export const recovery = (config: RecoveryConfig) => {
       },
       collecting: {
         on: {
-          ...IGNORED_EVENTS,
           ...RESTART_ON_NEW_MEMBERS,
           answer: { guard: and(["isOfThisEpoch", "isUnanswered"]), actions: "noteAnswer" },
           compute: {
@@ -203,7 +184,6 @@ export const recovery = (config: RecoveryConfig) => {
       },
       repairing: {
         on: {
-          ...IGNORED_EVENTS,
           ...RESTART_ON_NEW_MEMBERS,
           writtenBack: { guard: "isOfThisEpoch", actions: "noteWrittenBack" },
           crash: { target: "closed", actions: "forget" },
@@ -212,7 +192,6 @@ export const recovery = (config: RecoveryConfig) => {
       },
       truncating: {
         on: {
-          ...IGNORED_EVENTS,
           ...RESTART_ON_NEW_MEMBERS,
           truncated: { guard: "isOfThisEpoch", actions: "noteTruncated" },
           open: { guard: "isTruncated", target: "open", actions: ["noteFinished", "openWriter"] },
@@ -221,7 +200,6 @@ export const recovery = (config: RecoveryConfig) => {
       },
       open: {
         on: {
-          ...IGNORED_EVENTS,
           crash: { target: "closed", actions: "forget" },
         },
         initial: "undoing",

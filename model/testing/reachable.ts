@@ -4,7 +4,6 @@
  * @module
  */
 import { type Delivery, keyOf, type LocalState, type System } from "../../checker/mod.ts";
-import { StateStore } from "../../checker/state_store.ts";
 import { TransitionSystem } from "../../checker/transition_system.ts";
 
 /** What is looked at in the local state of an actor; undefined: nothing. */
@@ -49,66 +48,40 @@ export function reachableSets(
 ): Reached {
   const states = new Set<string>();
   const steps = new Set<string>();
-  const stepping = new TransitionSystem(system);
-  const project = projection(stepping, look, names);
+  const model = new TransitionSystem(system);
+  const project = projection(model, look, names);
   const heard: number[] = [];
-  const listen = (row: Int32Array, move: number) =>
-    hear && (heard[stepping.ruleOf(move).ask(row)!.id] ??= names.of(
-      stepping.deliveries(row, move).map(hear),
+  const listen = (vector: Int32Array, move: number) =>
+    hear && (heard[model.ruleOf(move).ask(vector)!.id] ??= names.of(
+      model.deliveries(vector, move).map(hear),
     ));
-  const size = walk(stepping, (row) => {
-    const from = project(row);
+  const vectors = [model.initial];
+  const known = new Set([model.initial.join()]);
+  for (const vector of vectors) {
+    const from = project(vector);
     states.add(from);
-    return (move, after) => {
-      const to = project(after);
-      const events = listen(row, move);
+    for (const { move, after } of model.successors(vector)) {
+      const [to, events] = [project(after), listen(vector, move)];
       if (events !== undefined || from !== to) steps.add(`${from} > ${events ?? ""} > ${to}`);
-    };
-  });
-  return { size, states, steps };
-}
-
-/** Number of all states of a system, found without its symmetry and then put together by it. */
-export function countOrbits(system: System): number {
-  const stepping = new TransitionSystem(system);
-  const orbits = new StateStore(stepping);
-  walk(stepping, (row) => {
-    orbits.add(row);
-    return () => {};
-  });
-  return orbits.size;
-}
-
-/** Tells every state that can be reached, and then each step from it; returns how many there are. */
-function walk(
-  stepping: TransitionSystem,
-  tell: (row: Int32Array) => (move: number, after: Int32Array) => void,
-): number {
-  const rows = [stepping.initial];
-  const known = new Set([stepping.initial.join()]);
-  const after = new Int32Array(stepping.width);
-  for (const row of rows) {
-    const tellStep = tell(row);
-    for (let move = 0; move < stepping.moves; move++) {
-      if (!stepping.step(row, move, after)) continue;
-      tellStep(move, after);
-      if (known.size < known.add(after.join()).size) rows.push(after.slice());
+      if (known.size < known.add(after.join()).size) vectors.push(after);
     }
   }
-  return known.size;
+  return { size: known.size, states, steps };
 }
 
-/** A row as the numbers of what is looked at, actor by actor; messages are not looked at. */
+/** A vector as the numbers of what is looked at, actor by actor; messages are not looked at. */
 function projection(
-  stepping: TransitionSystem,
+  model: TransitionSystem,
   look: LocalView,
   names: Names,
-): (row: Int32Array) => string {
-  const seen = stepping.actors.map((): number[][] => []);
-  const see = (slot: number, state: number) => {
-    const value = look(stepping.machines[slot]!.snapshot(state), stepping.actors[slot]!);
+): (vector: Int32Array) => string {
+  const seen = model.actors.map((): number[][] => []);
+  const see = (variable: number, state: number) => {
+    const value = look(model.machines[variable]!.snapshot(state), model.actors[variable]!);
     return value === undefined ? [] : [names.of(value)];
   };
-  return (row) =>
-    stepping.actors.flatMap((_, slot) => seen[slot]![row[slot]!] ??= see(slot, row[slot]!)).join();
+  return (vector) =>
+    model.actors.flatMap((_, variable) =>
+      seen[variable]![vector[variable]!] ??= see(variable, vector[variable]!)
+    ).join();
 }

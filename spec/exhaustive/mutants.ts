@@ -1,8 +1,19 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { explore } from "../../checker/mod.ts";
+import { storageScopes } from "../../model/basics.ts";
+import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
 import { livenessMutants, mutants } from "../mutants.ts";
-import { assertMutantIsCaught, quickMutants } from "../testing/searches.ts";
+import { observableStorage } from "../projection.ts";
+import { checkableInvariants, modelProperties } from "../properties.ts";
+import {
+  assertMutantIsCaught,
+  assertRefutedByNoShorterPath,
+  quicklyRefuted,
+  quickMutants,
+} from "../testing/searches.ts";
 import { verify } from "../verify.ts";
+import { refutedClaims } from "../witnesses.ts";
 
 describe("mutants", () => {
   for (const mutant of mutants.filter((mutant) => !quickMutants.has(mutant))) {
@@ -17,4 +28,23 @@ describe("mutants", () => {
       assertEquals([exploration.complete, exploration.violations], [true, []]);
     });
   }
+});
+
+describe("refuted claims", () => {
+  for (const claim of refutedClaims.filter((claim) => !quicklyRefuted.includes(claim))) {
+    it(`${claim.id} is refuted by no shorter path`, () => assertRefutedByNoShorterPath(claim));
+  }
+});
+
+Deno.test("that a write quorum is fenced before anybody is asked is more than the invariants need", () => {
+  const { bounds } = storageScopes["recovery"]!;
+  const hasty = recovery(writerConfig(bounds)).provide({
+    guards: { isFenced: ({ context }) => Object.keys(context.fenced).length > 0 },
+  });
+  const machines = { ...storageMachines(bounds), recovery: hasty };
+  const system = observableStorage(storageSystem("hasty", bounds, machines));
+  const found = explore(system, { properties: modelProperties(system, checkableInvariants) });
+  assertEquals([found.violation, found.complete], [undefined, true]);
+  assertGreater(found.checks["D1"]!, 0);
+  assertGreater(found.states, 20_000);
 });

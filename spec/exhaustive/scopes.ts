@@ -1,10 +1,15 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { unexercisedIn } from "../../checker/coverage.ts";
 import { type ChartCoverage, explore, mergeCoverage } from "../../checker/mod.ts";
 import { unexercised } from "../../model/basics.ts";
+import { livenessRequirements } from "../liveness_properties.ts";
 import { smallScopes, systemOfScope } from "../scopes.ts";
-import { assertScopeHolds, quickScopes } from "../testing/searches.ts";
+import {
+  assertHappensAtLast,
+  assertScopeHolds,
+  quickLivenessScopes,
+  quickScopes,
+} from "../testing/searches.ts";
 
 describe("every invariant holds in every state of", () => {
   const charts: (readonly ChartCoverage[])[] = [];
@@ -28,6 +33,15 @@ describe("every invariant holds in every state of", () => {
       "replica segment store volume writer";
     assertEquals(merged.map(({ machine }) => machine).sort(), machines.split(" "));
     const known = unexercised.map(({ machine, part }) => `${machine}: ${part}`);
-    assertEquals(unexercisedIn(merged).sort(), known.sort());
+    const found = merged.flatMap(({ machine, unreached, never }) =>
+      [...unreached, ...never].map((part) => `${machine}: ${part}`)
+    );
+    assertEquals(found.sort(), known.sort());
   });
+});
+
+describe("what must happen at last, happens in", () => {
+  for (const scope of new Set(livenessRequirements.flatMap(({ scopes }) => scopes))) {
+    if (!quickLivenessScopes.has(scope)) it(scope, () => assertHappensAtLast(scope));
+  }
 });

@@ -12,7 +12,7 @@ import { livenessRequirements } from "../liveness_properties.ts";
 import { counterexampleLengths, mutants } from "../mutants.ts";
 import type { Mutant } from "../mutant.ts";
 import { checkableInvariants } from "../properties.ts";
-import { refutedClaims } from "../refuted.ts";
+import { refutedClaims } from "../witnesses.ts";
 import { recordedSmallRuns, systemOfScope, withoutZeros } from "../scopes.ts";
 import { TraceChecker } from "../trace_checker.ts";
 import { type Verification, verify, verifyLiveness, verifyPath } from "../verify.ts";

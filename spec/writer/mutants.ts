@@ -10,7 +10,8 @@ import {
   hasQuorum,
   holders,
   knownAfterAck,
-  type Lsn,
+  maxLsn,
+  minLsn,
   nextMtr,
   NO_LSN,
   pgclOfEachGroup,
@@ -18,10 +19,6 @@ import {
 } from "../../model/basics.ts";
 import { newWriterConfig, writerConfig } from "../../model/mod.ts";
 import type { StorageMutant } from "../mutant.ts";
-
-const greatestLsn = (lsns: readonly Lsn[]) => lsns.reduce((a, b) => a > b ? a : b, NO_LSN);
-
-const leastLsn = (lsns: readonly Lsn[]) => lsns.reduce((a, b) => a < b ? a : b);
 
 export const writerMutants: readonly StorageMutant[] = [
   // Allocation, and what a writer after a recovery starts from.
@@ -244,7 +241,7 @@ export const writerMutants: readonly StorageMutant[] = [
     scope: "two-groups",
     caughtBy: "L4",
     rule: "writer.advanceVcl",
-    replacement: assign(({ context }) => ({ vcl: greatestLsn(Object.values(context.pgcl)) })),
+    replacement: assign(({ context }) => ({ vcl: maxLsn(NO_LSN, ...Object.values(context.pgcl)) })),
   },
   {
     name: "vcl-is-the-least-pgcl",
@@ -253,7 +250,7 @@ export const writerMutants: readonly StorageMutant[] = [
     scope: "two-of-three-each",
     caughtBy: "C4",
     rule: "writer.advanceVcl",
-    replacement: assign(({ context }) => ({ vcl: leastLsn(Object.values(context.pgcl)) })),
+    replacement: assign(({ context }) => ({ vcl: minLsn(...Object.values(context.pgcl)) })),
   },
   {
     name: "vcl-skips-a-hole",
@@ -265,7 +262,7 @@ export const writerMutants: readonly StorageMutant[] = [
       const config = writerConfig(bounds);
       return assign(({ context }) => {
         const durable = context.log.filter((record) => hasQuorum(context, config, record));
-        return { vcl: greatestLsn(durable.map(({ lsn }) => lsn)) };
+        return { vcl: maxLsn(NO_LSN, ...durable.map(({ lsn }) => lsn)) };
       });
     },
   },
@@ -297,7 +294,7 @@ export const writerMutants: readonly StorageMutant[] = [
     caughtBy: "L8",
     rule: "writer.advanceVdl",
     replacement: assign(({ context: { log, vcl }, event }) =>
-      event.type === "ack" ? { vdl: vdlOf(log, leastLsn([vcl, event.lsn])) } : {}
+      event.type === "ack" ? { vdl: vdlOf(log, minLsn(vcl, event.lsn)) } : {}
     ),
   },
   {

@@ -1,7 +1,16 @@
 import { assertEquals } from "@std/assert";
-import { it } from "@std/testing/bdd";
+import { describe, it } from "@std/testing/bdd";
 import { explore } from "../breadth_first_search.ts";
 import { ewd998 } from "../examples/termination_detection.ts";
+import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
+
+describe("two-phase commit", () => {
+  it("has the states and steps that TLC finds, with 7 resource managers", () => {
+    const { states, transitions, depth } = explore(twoPhaseCommit(7));
+    // TLC counts the first state as generated, and depth in states.
+    assertEquals([states, transitions + 1, depth + 1], [296_448, 2_744_706, 23]);
+  });
+});
 
 it("EWD998 with 3 nodes has the states, steps and depth that TLC finds", () => {
   const { states, transitions, depth } = explore(ewd998(3));
