@@ -69,7 +69,6 @@ const asserts: TextRule = (path, text) => {
   return tests && !/\bassert\w*\(/.test(text) ? ["asserts nothing"] : [];
 };
 
-/** The rules by name. */
 export const textRules: Readonly<Record<string, TextRule>> = {
   isOneIdea,
   isSnakeCase,

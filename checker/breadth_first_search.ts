@@ -39,9 +39,9 @@ export function explore(system: System, options: ExploreOptions = {}): Explorati
   return found;
 }
 
-/** How far an exploration goes, and who is told on the way. */
+/** The properties and limits of an exploration. */
 export interface ExploreOptions {
-  /** What is asked of every step. Default: nothing, states are counted only. */
+  /** The properties to check. Default: none, states are only counted. */
   readonly properties?: Properties;
   /**
    * Go on when a property is broken, and ask it no more from the next level on: the result then has
@@ -51,7 +51,7 @@ export interface ExploreOptions {
   readonly allViolations?: boolean | undefined;
   /** Stop after this many states: the result then says that it is not complete. */
   readonly maxStates?: number | undefined;
-  /** Told now and then how far the exploration is. */
+  /** Called periodically during the search. */
   readonly onProgress?: (progress: Progress) => void;
 }
 
@@ -103,7 +103,6 @@ export interface Exploration extends Progress {
 /** States between two reports of how far a search is. */
 const REPORT_EVERY = 4096;
 
-/** A search. */
 class BreadthFirstSearch {
   readonly #model: TransitionSystem;
   readonly #options: ExploreOptions;
@@ -161,7 +160,7 @@ class BreadthFirstSearch {
   #expand(at: number): void {
     if (at === this.#nextLevel) {
       this.#nextLevel = this.#store.size;
-      // All states of a level are asked the same, in whatever order they are found.
+      // The same properties are checked on all states of a level, whatever their order.
       this.#checker.dismiss(this.#checker.broken.keys());
     }
     this.#store.read(at, this.#vector);
@@ -265,9 +264,7 @@ export class StateExpansion {
     );
   }
 
-  /**
-   * Puts in all states that come next, in the order of the moves. True if the state is terminal.
-   */
+  /** Stores the successors, in the order of the moves. True if the state is terminal. */
   #take(at: number, vector: Int32Array): boolean {
     const { found, size } = this.#successors;
     const sleepSets = this.#sleepSets;
@@ -291,10 +288,10 @@ export class StateExpansion {
 /** What an exploration found, beside its counts. */
 type SearchFindings = Pick<Exploration, "witnesses" | "violation" | "violations">;
 
-/** Where something shows, in the order in which it is looked at. */
+/** The order in which violations in the same state are reported. */
 const MOMENTS: readonly ObservedIn[] = ["start", "step", "terminal"];
 
-/** What a search has seen of properties and witnesses, told with a shortest path each. */
+/** The violations and witnesses of a search, each with a shortest path. */
 function findingsOf(
   evaluator: PropertyEvaluator,
   { broken, witnessed, all }: PropertyChecker,

@@ -31,7 +31,7 @@ describe("the coverage of a chart", () => {
     }]);
   });
 
-  it("does not count what is ignored in writing, which can never be taken", () => {
+  it("does not count what is ignored explicitly, which can never be taken", () => {
     const deaf = machine({ id: "deaf", on: { hear: {}, "*": { guard: () => false } } });
     assertEquals(coverageOf(deaf, "hear", "see"), { done: ["deaf"], undone: [] });
   });

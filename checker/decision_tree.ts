@@ -89,7 +89,6 @@ export class Successors {
     return this.#tree.found;
   }
 
-  /** How many were found. */
   get size(): number {
     return this.#tree.size;
   }
@@ -267,7 +266,7 @@ export const NO_NODE = -1;
 const MAX_NODES = 1 << 20;
 
 /**
- * What becomes of an answer that has no node: the number of its node, or `NO_NODE`.
+ * Called for a value that has no node. Returns the number of a new node, or `NO_NODE`.
  *
  * @param isNew Was the test never answered so before?
  */
@@ -282,23 +281,21 @@ type OnUnknownValue = (
 export class DecisionTree {
   /** The transitions of the vector followed last: the first `size` count. */
   found: Int32Array<ArrayBuffer> = new Int32Array(64);
-  /** How much was found. */
   size = 0;
   /** How often each node was passed since that was last set to 0. */
   times: Int32Array<ArrayBuffer> = new Int32Array(64);
-  /** How many nodes there are. */
   nodes = 0;
   readonly #onUnknown: OnUnknownValue;
   #tests = 0;
   /** By test: which variable is read, and which part of it. */
   #variables = new Int32Array(64);
   readonly #parts: (VariablePart | undefined)[] = [];
-  /** By test: where its answers stand, and how many have room there. */
+  /** By test: the offset and the capacity of its slice of `#answers`. */
   #starts = new Int32Array(64);
   #rooms = new Int32Array(64);
-  /** By test: how many of its answers stand there. */
+  /** By test: how many entries of its slice are in use. */
   #filed = new Int32Array(64);
-  /** Nodes plus two, 1 for an answer that was given once, 0 for none. */
+  /** By test and value: the node plus two; 1 if the value was seen once, 0 if never. */
   #answers = new Int32Array(1024);
   #answersEnd = 0;
   /** The same for values too sparse for that array, by the number of the pair (test, value). */
@@ -306,7 +303,7 @@ export class DecisionTree {
   readonly #sparsePairs = new PairTable();
   /** By node, where its tests end: those of the next one begin there. */
   #testEnds = new Int32Array(64);
-  /** By node, what is found there. */
+  /** By node, its enabled transitions. */
   readonly #yields = new NumberLists();
   #open = new Int32Array(64);
   readonly #roots: number;
@@ -314,8 +311,8 @@ export class DecisionTree {
 
   /**
    * @param first Tests that are asked of every state vector: test 0 and on.
-   * @param onUnknown Told of answers that lead nowhere yet. It may add a node.
-   * @param most So many nodes are made, more or less.
+   * @param onUnknown Called for values without a node. It may add a node.
+   * @param most Approximate limit on the number of nodes.
    */
   constructor(first: readonly Reading[], onUnknown: OnUnknownValue, most = MAX_NODES) {
     this.#most = most;
@@ -325,7 +322,7 @@ export class DecisionTree {
     this.#testEnds[0] = first.length;
   }
 
-  /** Adds a node: what is found there, and the tests that follow, which are numbered on. */
+  /** Adds a node with its enabled transitions and its further tests, which get the next numbers. */
   node(yields: readonly number[], tests: readonly Reading[]): number {
     const node = this.nodes++;
     if (node + 2 > this.times.length) {
@@ -445,14 +442,11 @@ export class DecisionTree {
 
 /** Short lists of numbers in one piece of memory, numbered in the order in which they are added. */
 class NumberLists {
-  /** How many there are. */
   size = 0;
   /** Where each list begins, by its number: it ends where the next one begins. */
   begins: Int32Array<ArrayBuffer> = new Int32Array(64);
-  /** All numbers. */
   numbers: Int32Array<ArrayBuffer> = new Int32Array(64);
 
-  /** Adds a list. */
   add(list: readonly number[]): void {
     let end = this.begins[this.size]!;
     while (end + list.length > this.numbers.length) this.numbers = doubled(this.numbers);

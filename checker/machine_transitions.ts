@@ -25,11 +25,11 @@ import type { Machine } from "./system.ts";
  * One machine with its interned local states. Actors with the same machine share its transitions.
  */
 export class MachineTransitions {
-  /** What the machine says on entering its first state. */
+  /** The outputs of entering the initial state. */
   readonly initialOutputs: readonly Output[];
   /** Id of the first state. */
   readonly initial: number;
-  /** What the machine enters and takes before it rests in its first state. */
+  /** The coverage marks of entering the initial state. */
   readonly initialMarks: readonly CoverageMark[];
   /** How often XState computed a step: all others were remembered. */
   computed = 0;
@@ -67,7 +67,6 @@ export class MachineTransitions {
     return this.#states.size;
   }
 
-  /** Name of the machine. */
   get id(): string {
     return this.machine.id;
   }
@@ -77,7 +76,7 @@ export class MachineTransitions {
     return this.#states.at(id);
   }
 
-  /** A part of all local states: the same function, the same part. */
+  /** A projection of the local states, cached by the identity of its function. */
   part(of: (state: never) => unknown): LocalStatePart {
     let part = this.#parts.get(of);
     if (part === undefined) {
@@ -87,7 +86,7 @@ export class MachineTransitions {
     return part;
   }
 
-  /** What local states answer to an event, as a part of them. */
+  /** The projection of local states onto their reply to an event. */
   reply(event: number): ReplyPart {
     return this.#replies[event] ??= new ReplyPart(
       (state) => this.#answer(state, event),
@@ -135,8 +134,8 @@ export class MachineTransitions {
   /**
    * The state after an event, or `REFUSED`.
    *
-   * An event that is taken may change nothing; one that is refused by a guard, or ignored in
-   * writing (`on: { event: {} }`), is not taken. A machine that is done takes no event.
+   * An event that is taken may change nothing; one that is refused by a guard, or ignored
+   * explicitly (`on: { event: {} }`), is not taken. A machine that is done takes no event.
    *
    * @throws {ModelError} when a rule throws, or when no active state mentions the event.
    */
@@ -144,12 +143,11 @@ export class MachineTransitions {
     return this.#answer(state, event).next;
   }
 
-  /** What the machine says in that step. */
   outputs(state: number, event: number): readonly Output[] {
     return this.#answer(state, event).outputs;
   }
 
-  /** What the machine enters and takes in that step. */
+  /** The coverage marks of that transition. */
   marksOf(state: number, event: number): readonly CoverageMark[] {
     return this.#answer(state, event).marks;
   }
@@ -204,11 +202,9 @@ export class MachineTransitions {
 export interface MachineTransition {
   /** The number of the state after, or `REFUSED`. */
   readonly next: number;
-  /** What is said on the way. */
   readonly outputs: readonly Output[];
-  /** What is entered and taken. */
   readonly marks: readonly CoverageMark[];
-  /** Did such a step happen? */
+  /** True once it was part of a transition of the whole system. */
   isTaken: boolean;
 }
 
@@ -298,15 +294,13 @@ function coverageMarksOf({ type, params }: XStateAction): CoverageMark[] {
 /** What XState makes of an event. */
 interface XStateStep {
   readonly after: AnyMachineSnapshot;
-  /** False for an event that is refused, by a guard or in writing. */
+  /** False for an event that is refused, by a guard or explicitly. */
   readonly isTaken: boolean;
-  /** What is said on the way. */
   readonly outputs: readonly Output[];
-  /** What is entered and taken. */
   readonly marks: readonly CoverageMark[];
 }
 
-/** A machine that is asked through XState, and what it says and marks is told. */
+/** Runs a machine through XState, and collects its outputs and coverage marks. */
 class PureMachine {
   /** The machine, prepared. */
   readonly machine: AnyStateMachine;
@@ -359,7 +353,7 @@ class PureMachine {
     }
     throw new ModelError(
       `Machine "${this.machine.id}" in state ${JSON.stringify(snapshot.value)} has no answer to ` +
-        `event "${event.type}": take it, or ignore it in writing with on: { "${event.type}": {} }`,
+        `event "${event.type}": take it, or ignore it explicitly with on: { "${event.type}": {} }`,
     );
   }
 }
@@ -367,7 +361,9 @@ class PureMachine {
 /** What XState needs to know of the actor that runs a machine. */
 type ActorScope = Parameters<AnyStateMachine["transition"]>[2];
 
-/** A scope in which actions are told, not run. One is enough: making one costs more than a step. */
+/**
+ * An actor scope that collects actions and runs none. Reused: making one costs more than a step.
+ */
 function actorScope(tell: (action: XStateAction) => void): ActorScope {
   const self = createEmptyActor();
   return {
@@ -410,7 +406,7 @@ function matchesEventType(eventType: string, { type }: AnyEventObject): boolean 
 export interface ChartVisitor {
   /** A state that can be active. */
   state(name: string, node: AnyStateNode): void;
-  /** A transition that can be taken: an event that is ignored in writing has none. */
+  /** A transition that can be taken: an event that is ignored explicitly has none. */
   transition(name: string, definition: AnyTransitionDefinition): void;
 }
 
@@ -443,7 +439,7 @@ function activatableStates(node: AnyStateNode): AnyStateNode[] {
   return [node, ...Object.values(node.states).flatMap(activatableStates)];
 }
 
-/** The transitions of a state that can be taken: an event that is ignored in writing has none. */
+/** The transitions of a state that can be taken: an event that is ignored explicitly has none. */
 function transitionsOf(node: AnyStateNode): AnyTransitionDefinition[] {
   const all = [...[...node.transitions.values()].flat(), ...node.always ?? []];
   return all.filter(({ target, actions }) => target !== undefined || actions.length > 0);
@@ -479,7 +475,6 @@ class LocalStateTable {
     this.#values = values;
   }
 
-  /** How many there are. */
   get size(): number {
     return this.#states.length;
   }
@@ -505,7 +500,6 @@ class LocalStateTable {
     return id;
   }
 
-  /** The number of a rest. */
   #controlStateOf(rest: StateWithoutContext): number {
     const key = keyWithoutContext(rest);
     const number = this.#controlStates.get(key) ?? this.#controlStates.size;
@@ -514,15 +508,12 @@ class LocalStateTable {
   }
 }
 
-// The key of a local state: equal keys, equal states.
-
 /** A local state without its context. */
 export type StateWithoutContext = Pick<
   AnyMachineSnapshot,
   "value" | "status" | "historyValue" | "output" | "error"
 >;
 
-/** The whole of it, its context aside. */
 export function keyWithoutContext(
   { value, status, historyValue, output, error }: StateWithoutContext,
 ): string {
@@ -542,7 +533,7 @@ class LocalStatePart implements VariablePart {
   readonly #all: ValueTable;
   readonly #numbers: number[] = [];
   readonly #values: unknown[] = [];
-  /** Numbers of parts, by those of the values that they are. */
+  /** The number of each part, by its number in the value table. */
   readonly #known = new Map<number, number>();
 
   /**
@@ -579,14 +570,14 @@ class LocalStatePart implements VariablePart {
 }
 
 /**
- * What each local state answers to an event that leaves it as it is. Who asks for a part of a state
- * does not read the rest.
+ * The reply of each local state to an event that does not change it. A move that needs only the
+ * reply is then computed once for all states that reply alike.
  */
 export class ReplyPart implements VariablePart {
   readonly #answer: (state: number) => MachineTransition;
   readonly #all: ValueTable;
   readonly #numbers: number[] = [];
-  /** Numbers by what is said; a state that the event changes has the number 0. */
+  /** Numbers by reply; 0 stands for a state that the event changes. */
   readonly #known = new Map<number, number>();
   /** By number, the first state that answers so. */
   readonly #states: (number | undefined)[] = [undefined];

@@ -204,7 +204,7 @@ describe("always", () => {
 });
 
 describe("an event", () => {
-  it("that is ignored in writing is refused, and the states around it are not asked", () => {
+  it("that is ignored explicitly is refused, and the states around it are not asked", () => {
     const inner = (on: object) =>
       machine({ initial: "a", on: { go: ".b" }, states: { a: { on }, b: {} } });
     assertEquals(valuesAlong(inner({ go: {} }), "go"), ["a", REFUSED]);

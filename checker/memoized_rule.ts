@@ -27,13 +27,11 @@ export interface AnswerBranch<T> {
   readonly next: (AnswerTree<T> | undefined)[];
 }
 
-/** An answer. */
 export interface AnswerLeaf<T> {
   readonly variable: -1;
   readonly answer: T;
 }
 
-/** One thing that was read. */
 interface RecordedRead {
   readonly variable: number;
   readonly part: VariablePart | undefined;
@@ -61,8 +59,7 @@ export class MemoizedRule<T> {
   /**
    * The answer for a state vector.
    *
-   * @param from A question that comes up for this state vector: what was asked before it, is not
-   * asked again.
+   * @param from A node on the path of this vector through the tree, to resume from.
    */
   ask(vector: Int32Array, from?: AnswerTree<T>): T {
     let node = from ?? this.#root;
@@ -151,7 +148,6 @@ export class ReadSets {
   readonly #parts: (VariablePart | undefined)[] = [];
   readonly #byVariable: number[][] = [];
 
-  /** How many there are. */
   get size(): number {
     return this.#parts.length;
   }
@@ -166,7 +162,7 @@ export class ReadSets {
     return this.size - 1;
   }
 
-  /** What reads differently after a variable changes its value. */
+  /** The reads whose result differs after a variable changes its value. */
   changed(variable: number, before: number, after: number): number[] {
     return (this.#byVariable[variable] ?? []).filter((reading) => {
       const part = this.#parts[reading];

@@ -23,12 +23,6 @@ export class MessageSets {
     this.#onNew = onNew;
   }
 
-  /** The message with a number. */
-  message(id: number): Message {
-    return this.#messages[id]!;
-  }
-
-  /** The messages of a set. */
   messages(set: number): Iterable<number> {
     return this.#sets[set]!;
   }

@@ -45,7 +45,7 @@ describe("the error of a search names actor, machine, state, event and path", ()
     shout: 'System "two" has no actor "nobody", it has other, it',
     mumble: 'The params of "send" are { to: actor, event: { type, ... } }, not {"word":"x"}',
     sing: 'Machine "walker" in state "b" has no answer to event "sing": take it, or ignore ' +
-      'it in writing with on: { "sing": {} }',
+      'it explicitly with on: { "sing": {} }',
     "xstate.stop": 'Machine "walker" cannot be sent event "xstate.stop": names that begin ' +
       'with "xstate." are XState\'s own',
   };

@@ -43,7 +43,7 @@ function keyOfObject(value: object): string {
 }
 
 /**
- * A value must show all that a rule can see of it: its parts are looked at elsewhere.
+ * Rejects a value with anything that a key would miss. Does not descend into its fields.
  *
  * @param fields How many fields of a record are in plain sight.
  * @throws {TypeError} for a value that does not.
@@ -166,7 +166,7 @@ export class ValueTable {
     return number;
   }
 
-  /** The same for a value that is new, or part of nothing: it is not looked for. */
+  /** As `of`, without the lookup by identity: for a value that was just made. */
   whole(value: unknown): number {
     return typeof value === "object" && value !== null ? this.#object(value) : this.of(value);
   }
@@ -197,7 +197,7 @@ export class ValueTable {
     return end;
   }
 
-  /** A sequence and one more part. */
+  /** Appends a field to a sequence, and replaces its value by the interned one. */
   #then(sequence: number, whole: object, name: string | number): number {
     const parts = whole as Record<string | number, unknown>;
     const part = parts[name];

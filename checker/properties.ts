@@ -6,7 +6,7 @@
  */
 import type { GlobalState, Move } from "./system.ts";
 
-/** One step of the system. Whoever watches it must have no other input. */
+/** One transition of the system: the only input that a property may read. */
 export interface Transition {
   /** What happened. */
   readonly move: Move;
@@ -24,7 +24,7 @@ export interface PropertyViolation {
   readonly why: string;
 }
 
-/** What one step showed. */
+/** The results of the properties on one transition or state. */
 export interface PropertyResults {
   /** How often each property was checked. */
   readonly checks: readonly number[];
@@ -52,15 +52,15 @@ export interface Properties {
    * nothing.
    */
   readonly sometimes: readonly string[];
-  /** What a step shows. Witnesses that are not sought any more need not be looked for. */
+  /** Checks a transition. Witnesses that are no longer sought may be skipped. */
   onTransition(
     transition: Transition,
     isSought: IsWitnessSought,
     isChecked: IsPropertyChecked,
   ): PropertyResults;
-  /** What the first state shows. */
+  /** Checks the initial state. */
   onInitialState?(state: GlobalState, isChecked: IsPropertyChecked): PropertyResults;
-  /** What a terminal state shows: only faults can change it. */
+  /** Checks a terminal state: one that only faults can change. */
   onTerminalState?(state: GlobalState, isChecked: IsPropertyChecked): PropertyResults;
 }
 

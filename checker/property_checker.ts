@@ -17,7 +17,7 @@ import {
   type VectorTransition,
 } from "./transition_system.ts";
 
-/** Where something shows: in the initial state, in a transition, or in a terminal state. */
+/** Where a property is checked: the initial state, a transition, or a terminal state. */
 export type ObservedIn = "start" | "step" | "terminal";
 
 /** Where a violation or a witness was seen first. */
@@ -75,7 +75,7 @@ export class PropertyChecker {
     return this.broken.size > 0 && !this.all;
   }
 
-  /** Asks these properties no more. */
+  /** Stops checking these properties. */
   dismiss(properties: Iterable<number>): void {
     const before = this.#dismissed.size;
     for (const property of properties) this.#dismissed.add(property);
@@ -84,7 +84,7 @@ export class PropertyChecker {
     this.#terminal = this.#judgeTerminalStates();
   }
 
-  /** Counts what the first state shows. */
+  /** Checks the initial state. */
   start(vector: Int32Array): void {
     const state = this.#model.globalState(vector);
     const { properties } = this;
@@ -93,7 +93,7 @@ export class PropertyChecker {
     this.#note(counted, 0, "start");
   }
 
-  /** Forgets what was said of steps where less is asked now. To be done between two states. */
+  /** Drops memoized results if fewer properties are checked now. Call it between states only. */
   refresh(): void {
     if (!this.#isStale) return;
     this.#isStale = false;
@@ -104,15 +104,15 @@ export class PropertyChecker {
     );
   }
 
-  /** What a step shows, by what is read for it. */
+  /** The results of the properties on a transition, memoized by the variables that they read. */
   judgement(transition: VectorTransition): MemoizedRule<CountedResults> {
     return this.#judged[transition.id] ??= this.#judge(transition);
   }
 
   /**
-   * What a step from a state shows. It is taken note of; how often it is shown, the caller counts.
+   * Checks a transition, and records new violations and witnesses. The caller counts `times`.
    *
-   * @param from A question that comes up in the judgement of this step.
+   * @param from The node of `judgement(transition)` to resume from.
    */
   judge(
     transition: VectorTransition,
@@ -126,7 +126,7 @@ export class PropertyChecker {
     return counted;
   }
 
-  /** Counts what a state shows that is terminal. */
+  /** Checks a terminal state. */
   terminal(at: number, vector: Int32Array): void {
     const counted = this.#terminal.ask(vector);
     counted.times++;
@@ -145,7 +145,7 @@ export class PropertyChecker {
     );
   }
 
-  /** What takes part in a transition is known; all else stands in the state vector before. */
+  /** The values of the actors that take part are fixed by the transition, and need not be read. */
   #judge(
     { move: index, known, variables, values }: VectorTransition,
   ): MemoizedRule<CountedResults> {
@@ -206,7 +206,7 @@ export class PropertyChecker {
     for (const witness of counted.seen) this.#see(witness, { at, moment });
   }
 
-  /** Whoever looked for a witness read more than the others need. */
+  /** Memoized results become stale: without this witness they depend on fewer variables. */
   #see(witness: number, observation: FirstObservation): void {
     if (this.witnessed[witness]) return;
     this.witnessed[witness] = observation;
@@ -214,20 +214,20 @@ export class PropertyChecker {
   }
 }
 
-/** What is shown, and how often it was. */
+/** One distinct result of the properties, and how often it occurred. */
 export interface CountedResults {
-  /** Properties with checks made, each with the number of these behind it. */
+  /** Pairs in one list: the index of a property, then its number of checks. */
   readonly met: readonly number[];
   /** Witnesses that were seen. */
   readonly seen: readonly number[];
   /** Properties that are broken. */
   readonly broken: readonly number[];
   times: number;
-  /** Was it taken note of? */
+  /** True once its violations and witnesses are recorded. */
   isKnown: boolean;
 }
 
-/** Reads what is known, and all else where it stands. */
+/** Reads the given values, and other variables from the state. */
 function readWithValues(facts: VariableValues, read: ReadVariable): ReadVariable {
   return (variable, part) => {
     const value = facts.get(variable);
@@ -246,13 +246,11 @@ export class PropertyEvaluator {
     this.properties = properties;
   }
 
-  /** What the initial state shows. */
   start(vector: Int32Array, isChecked: IsPropertyChecked): PropertyResults {
     return this.properties.onInitialState?.(this.model.globalState(vector), isChecked) ??
       NO_RESULTS;
   }
 
-  /** What one transition shows. */
   step(
     move: number,
     before: Int32Array,
@@ -267,7 +265,6 @@ export class PropertyEvaluator {
     return this.properties.onTransition(transition, () => true, isChecked);
   }
 
-  /** What a terminal state shows. */
   terminal(vector: Int32Array, isChecked: IsPropertyChecked): PropertyResults {
     return this.properties.onTerminalState?.(this.model.globalState(vector), isChecked) ??
       NO_RESULTS;

@@ -27,7 +27,7 @@ import { TransitionSystem, type VectorTransition, withPath } from "./transition_
 export interface SimulateOptions {
   /** Same seed, same walks. A whole number from 0 to 2^53 - 1. Default: 1. */
   readonly seed?: number;
-  /** What is asked of every step that is taken. Default: nothing. */
+  /** The properties to check. Default: none. */
   readonly properties?: Properties;
   /** Steps after which a walk ends, and another one begins. Default: 200. */
   readonly depth?: number;
@@ -35,9 +35,9 @@ export interface SimulateOptions {
   readonly steps?: number;
   /** How often a move is taken compared with others that can happen. Default: all alike. */
   readonly weight?: (move: Move) => number;
-  /** Asked now and then: false ends the simulation. A bound in time is one of these. */
+  /** Called periodically: false ends the simulation, as for a time limit. */
   readonly keepGoing?: () => boolean;
-  /** Told now and then how far the simulation is. */
+  /** Called periodically during the simulation. */
   readonly onProgress?: (progress: SimulationProgress) => void;
 }
 
@@ -241,7 +241,6 @@ function validWeight(weight: (move: Move) => number, move: Move): number {
 }
 
 interface EnabledTransition {
-  /** What it does. */
   readonly transition: VectorTransition;
   /** Whether it changes anything. */
   readonly changes: boolean;

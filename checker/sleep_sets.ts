@@ -41,7 +41,7 @@ export class SleepSets {
   readonly #dependence: Dependence;
   readonly #most: number;
 
-  /** @param most So many words are taken, more or less. */
+  /** @param most Approximate limit on memory, in words. */
   constructor(store: StateStore, model: TransitionSystem, most = MAX_WORDS) {
     this.#most = most;
     this.#store = store;
@@ -49,7 +49,7 @@ export class SleepSets {
     this.#dependence = new Dependence(model);
   }
 
-  /** Comes to a state, which is expanded now. */
+  /** Loads the sleep set of the state that is expanded next. */
   begin(at: number): void {
     this.#at = at;
     this.#size = this.#store.size;
@@ -69,8 +69,8 @@ export class SleepSets {
   }
 
   /**
-   * A step was taken that changes something. In a state that it found sleeps what was taken before
-   * from the state at hand, or sleeps there, and does not disturb the step; and what undoes it.
+   * Computes the sleep set of the state that a transition has just found: its inverse, and the
+   * transitions independent of it that were taken earlier from the current state or sleep there.
    *
    * @param ordered All steps from the state at hand, in their order.
    * @param nth Which of them was taken.
@@ -127,15 +127,12 @@ export class SleepSets {
   }
 }
 
-// Which transitions disturb each other.
-
 /** Words of bits by transition: for what is read, and as many for what is changed. */
 const WORDS_PER_SET = 4;
 
 /**
- * Tells whether a transition changes what another one is found by. If not, the other one is found
- * after it too, and they change different actors: whoever changes an actor reads it. Each reading
- * has one of 128 bits; where two share one, transitions may be said to disturb that do not.
+ * Dependence of transitions: one disturbs another if it writes what the other reads (a write counts
+ * as a read). Read sets are hashed to 128 bits, so that a collision errs towards dependence.
  */
 export class Dependence {
   #bits = new Int32Array(64 * 2 * WORDS_PER_SET);
@@ -154,7 +151,7 @@ export class Dependence {
     this.#readings = readSets;
   }
 
-  /** Comes to another transition: who disturbs it is asked now. */
+  /** Selects the transition that `disturbs` compares with. */
   select(transition: number): void {
     if (this.#learned[transition] !== this.#readings.size) this.#learn(transition);
     const bits = this.#bits;
@@ -165,10 +162,7 @@ export class Dependence {
     this.#reads3 = bits[reads + 3]!;
   }
 
-  /**
-   * Does one transition disturb the one at hand? Whoever only sends does: what was sent is sent no
-   * more.
-   */
+  /** Does a transition disturb the selected one? One that only sends is taken to disturb all. */
   disturbs(transition: number): boolean {
     if (this.#learned[transition] !== this.#readings.size) this.#learn(transition);
     const bits = this.#bits;
@@ -204,7 +198,6 @@ export class Dependence {
 export class OrderedTransitions {
   /** The numbers of the transitions: the first `size` are meant. */
   ids: Int32Array<ArrayBuffer> = new Int32Array(64);
-  /** How many there are. */
   size = 0;
   readonly #model: TransitionSystem;
 
@@ -212,10 +205,7 @@ export class OrderedTransitions {
     this.#model = model;
   }
 
-  /**
-   * Puts the first so many of the transitions that were found in their order: they come nearly in
-   * it.
-   */
+  /** Sorts the first `size` transitions by insertion, since they are nearly sorted. */
   order(found: Int32Array, size: number): void {
     while (size > this.ids.length) this.ids = doubled(this.ids);
     this.size = size;

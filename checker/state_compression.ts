@@ -15,7 +15,7 @@ const CHUNK_BITS = 16;
 export class PairTable {
   /** How many pairs are in the set. */
   size = 0;
-  /** Pieces of the same size, but for the first, which is small as long as it is the only one. */
+  /** Chunks of equal size; the first one starts small and grows. */
   readonly #chunks: Int32Array<ArrayBuffer>[] = [new Int32Array(1 << 7)];
   /** How many pairs the pieces take. */
   #end = 1 << 6;
@@ -147,11 +147,11 @@ export interface StateCompression {
   intern(vector: Int32Array): number;
   /** Writes what has a number into these variables of a state vector. */
   read(id: number, vector: Int32Array): void;
-  /** The number of the same with another value in one variable. */
+  /** The number of vector `id` with one variable set to another value. */
   with(id: number, variable: number, value: number): number;
 }
 
-/** A block of any variables, of none even. */
+/** The compression of a list of variables, which may be empty. */
 export function compressionOf(variables: readonly number[]): StateCompression {
   if (variables.length === 0) return new NoVariables();
   if (variables.length === 1) return new OneVariable(variables[0]!);

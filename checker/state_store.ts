@@ -189,7 +189,7 @@ export class StateStore {
     return this.#states.find(this.encoder.left, this.encoder.right);
   }
 
-  /** Looks a state up, once for all that is asked of it. */
+  /** Caches the pair of a state for the calls that follow. */
   #hold(at: number): void {
     if (at === this.#at) return;
     this.#at = at;

@@ -12,9 +12,7 @@ export interface Machine {
   readonly config: object;
   /** Its named rules. */
   readonly implementations: {
-    /** What changes a state, or speaks. */
     readonly actions: Readonly<Record<string, unknown>>;
-    /** What lets an event pass. */
     readonly guards: Readonly<Record<string, unknown>>;
   };
 }
@@ -40,7 +38,7 @@ export interface LocalState {
 export interface Event {
   /** Name of the event. */
   readonly type: string;
-  /** Whatever else it says. */
+  /** Its payload. */
   readonly [field: string]: unknown;
 }
 
@@ -102,7 +100,7 @@ export interface System {
   readonly moves: readonly Move[];
   /**
    * Which actors are interchangeable: the generators of a group of renamings. States that differ
-   * by a renaming only are explored once. Machines, moves and whoever watches must treat all these
+   * by a renaming only are explored once. Machines, moves and properties must treat all these
    * names alike: what is seen to make a difference is a ModelError.
    */
   readonly symmetry?: readonly Renaming[];

@@ -28,11 +28,10 @@ import type {
  * message. It does not depend on which message was met first.
  */
 export class MoveOrder {
-  /** The moves. */
   readonly moves: number[] = [];
   /** The place of each move. */
   readonly ranks: number[] = [];
-  /** What is delivered, place by place. */
+  /** The keys of the messages, sorted. */
   readonly #keys: string[] = [];
   #declared = 0;
 
@@ -235,7 +234,7 @@ export class TransitionSystem {
     return { move: { name, plan: () => [{ to, event }] }, rule };
   }
 
-  /** Paths are made of names. */
+  /** Names must be unique, because a path is a list of them. */
   #add(plan: PlannedMove): number {
     const { name } = plan.move;
     if (this.#moveNames.has(name)) {
@@ -275,9 +274,8 @@ class StateVectorView implements GlobalState {
 }
 
 /**
- * The same rule, asked once for all global states that look the same to it. Rules made of such
- * rules are asked again only where one of these is. The rule must have no other input than the
- * global state.
+ * Memoizes a function of the global state by the variables that it reads. Memoized rules may call
+ * each other. The rule must have no other input than the state.
  */
 export function memoizeRule<T>(rule: (state: GlobalState) => T): (state: GlobalState) => T {
   const answersIn = memoizeInModel((model, read) => rule(new StateVectorView(model, read)));
@@ -337,7 +335,6 @@ function memoizeInModel<T>(
 
 /** The values of some variables. */
 export class VariableValues {
-  /** The variables. */
   readonly variables: readonly number[];
   readonly #values: readonly number[];
 
@@ -366,13 +363,12 @@ export interface StateUpdate {
 export interface VectorTransition extends StateUpdate {
   /** Its number: no other transition has it. */
   readonly id: number;
-  /** The move. */
   readonly move: number;
   /** The number of what changes: transitions that change the same have the same. */
   readonly change: number;
   /** The variables of the actors that take part, with their values before. */
   readonly known: VariableValues;
-  /** What was read to find it, by number, messages aside: they stay sent. */
+  /** Its read set, without the set of messages: a message that was sent stays sent. */
   readonly readings: readonly number[];
 }
 
@@ -419,9 +415,9 @@ export class TransitionTable {
   }
 
   /**
-   * What the actors make of what they are delivered: undefined if one of them does not take it.
+   * The transition that some deliveries make: undefined if an actor refuses its event.
    *
-   * @param readings What is read: more comes to it.
+   * @param readings The read set so far; `read` adds to it.
    */
   of(
     move: number,
@@ -483,7 +479,7 @@ export class TransitionTable {
     });
   }
 
-  /** The messages among what an actor says. */
+  /** The messages among the outputs of an actor. */
   sent(variable: number, outputs: readonly Output[]): readonly number[] {
     if (outputs.length === 0) return NO_MESSAGES;
     return withActorName(
@@ -493,7 +489,7 @@ export class TransitionTable {
     );
   }
 
-  /** What an actor answers, for who asked. */
+  /** The events that an actor emitted, as deliveries to the actor that asked. */
   #replies(variable: number, outputs: readonly Output[], to: number): NumberedDelivery[] {
     return outputs.filter(({ type }) => type === EMIT).map(({ params }) => {
       const event = { ...params as Event, from: this.#names[variable]! };

@@ -7,7 +7,6 @@
 import type { LabelledMove } from "./bounded_system.ts";
 import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId } from "./terms.ts";
 
-/** The label of a move. */
 export type ActionLabel =
   | { readonly action: "create"; readonly lal: Lsn }
   | { readonly action: "allocate" | "undo" }
@@ -50,7 +49,6 @@ export type ActionLabel =
   | { readonly action: "enter" | "discard"; readonly segment: SegmentId }
   | { readonly action: "hydrate"; readonly segment: SegmentId; readonly from: SegmentId };
 
-/** The label of a move of a cluster. */
 export interface ClusterActionLabel {
   /** It is about instances. */
   readonly action: "cluster";
@@ -80,12 +78,10 @@ export type BlockActionLabel =
     readonly from: SegmentId;
   };
 
-/** The label of a move of a replica. */
 export type ReplicaActionLabel =
   & { readonly action: "replica"; readonly replica: InstanceId }
   & ReplicaAction;
 
-/** What it is. */
 export type ReplicaAction =
   | { readonly step: "attach" | "stream" | "learn" | "note" | "hear" | "crash" }
   | { readonly step: "fetch" | "evict"; readonly page: PageId }

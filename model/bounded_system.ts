@@ -8,7 +8,6 @@ import type { Delivery, GlobalState, LocalState, Machine, Move, System } from ".
 
 /** A move with a label: the spec reads from the label which trace events the step shows. */
 export interface LabelledMove<Label> extends Move {
-  /** What the move does. */
   readonly label: Label;
 }
 
@@ -33,7 +32,6 @@ export interface Scope<Bounds> {
   readonly large?: true;
 }
 
-/** Scopes by name. */
 export type Scopes<Bounds> = Readonly<Record<string, Scope<Bounds>>>;
 
 /** A move: `plan` tells who takes which event in a state, or undefined where the move is impossible. */

@@ -11,7 +11,6 @@ import type { VolumeLayout } from "./quorum/volume.ts";
 import type { AzId, InstanceId, Lsn, PageId, PgId, SegmentId } from "./terms.ts";
 import type { WorkloadRecord } from "./writer/writer_state.ts";
 
-/** The bounds of a system. */
 export interface Bounds {
   /** The groups of the volume. */
   readonly volume: VolumeLayout;
@@ -47,7 +46,6 @@ export interface Bounds {
 
 /** How many replicas there are, and what they read. */
 export interface ReplicaBounds {
-  /** How many. */
   readonly count: number;
   /** The pages that they read. */
   readonly pages: readonly PageId[];

@@ -16,7 +16,6 @@ export interface ClockContext {
   readonly since: Tick;
 }
 
-/** What happens to a clock. */
 export type ClockEvent = { readonly type: "tick" | "mark" };
 
 /** The machine of a clock that stops at its last tick. */

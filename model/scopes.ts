@@ -32,7 +32,7 @@ const recoveryScopes: Scopes<Bounds> = {
     },
   },
   "recovery-of-five": {
-    summary: "Five copies hold a record, or do not: who is not in a quorum is not alone.",
+    summary: "A recovery of five copies: the two outside a quorum can still gossip.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "fiveCopies" } },
@@ -291,7 +291,7 @@ const membershipScopes: Scopes<Bounds> = {
     bounds: { ...one, membership: { ...replacing, steps: "apart" } },
   },
   repair: {
-    summary: "Who was replaced, or only stood by, is thrown away once it is not needed.",
+    summary: "A replaced copy, or an unused newcomer, is discarded once it is not needed.",
     bounds: { ...one, membership: { ...replacing, discards: true } },
   },
   hydration: {
@@ -347,7 +347,7 @@ const membershipScopes: Scopes<Bounds> = {
   },
   "recovery-joint": {
     summary:
-      "A volume is recovered while a copy is being replaced: who is new may know nothing of a commit.",
+      "A volume is recovered while a copy is being replaced: the newcomer may lack a commit.",
     bounds: {
       ...one,
       lal: 1n,

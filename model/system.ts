@@ -60,7 +60,6 @@ export interface StorageMachines {
 export interface StorageSystem extends System {
   /** Its size. */
   readonly bounds: Bounds;
-  /** Its moves. */
   readonly moves: readonly StorageMove[];
   /** Exchanges of segments and AZs that are alike. */
   readonly symmetry: readonly Renaming[];
@@ -178,7 +177,7 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
   "a cluster, and no recovery": {
     parts: ["cluster"],
     isIn: ({ recovery }) => recovery === undefined,
-    why: "Who takes over recovers the volume",
+    why: "The instance that takes over must recover the volume",
   },
   "replicas and a recovery, and no cluster": {
     parts: ["replicas", "recovery"],
@@ -223,12 +222,12 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
   },
   "members that change in a cluster": {
     parts: ["membership", "cluster"],
-    why: "Nobody announces who counts for the instance that takes over, before it does",
+    why: "The instance that takes over is not told the members beforehand",
   },
   "members that change in a volume of several groups": {
     parts: ["membership"],
     isIn: ({ volume }) => Object.keys(volume.groups).length > 1,
-    why: "Of a copy that is no member nobody can tell whose records it has",
+    why: "A trace cannot tell the group of a copy that is not a member",
   },
   "newcomers that crash": {
     parts: ["membership"],

@@ -61,7 +61,6 @@ export type SegmentKind = "full" | "tail";
 
 /** One member of a protection group and where it stands. */
 export interface Member {
-  /** The copy. */
   readonly segment: SegmentId;
   /** The availability zone it stands in; absent where none is known. */
   readonly az?: AzId;
@@ -91,9 +90,7 @@ export interface RedoRecord {
 
 /** The answer to a read: a page, and the last record applied to it. */
 export interface PageAnswer {
-  /** Name of the event. */
   readonly type: "page";
-  /** The page. */
   readonly page: PageId;
   /** The last record applied to it; `NO_LSN` for an empty page. */
   readonly lsn: Lsn;
@@ -116,16 +113,16 @@ export interface MembershipStamp {
   readonly membership?: Epoch;
 }
 
-/** How a membership epoch is told. */
+/** The stamp of a membership epoch: empty for the first one. */
 export function membershipStamp(membership: Epoch): MembershipStamp {
   return membership === FIRST_EPOCH ? {} : { membership };
 }
 
-/** LSNs that a recovery annulled: whatever had one of them never was. Source: S18 §2.4. */
+/** A range of LSNs whose records a recovery has voided. Source: S18 §2.4. */
 export interface Annulment {
-  /** They lie above this. */
+  /** The LSN below the range. */
   readonly from: Lsn;
-  /** The last of them. */
+  /** The last LSN of the range. */
   readonly to: Lsn;
 }
 

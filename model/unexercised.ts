@@ -7,11 +7,9 @@
 
 /** A part of a chart that is never exercised. */
 export interface Unexercised {
-  /** Name of the machine. */
   readonly machine: string;
-  /** The state, or the transition as `chartsOf` names it. */
+  /** The state, or the transition as `ChartCoverage` names it. */
   readonly part: string;
-  /** Why it is there. */
   readonly why: string;
 }
 
@@ -47,7 +45,7 @@ export const unexercised: readonly Unexercised[] = [
   {
     machine: "lifecycle",
     part: "inaccessible-encryption-credentials --start [mayBeDecrypted]--> starting",
-    why: "nothing is encrypted again without its key: the rule is there to say so",
+    why: "nothing is decrypted without its key: the rule is there to say so",
   },
   ...["available", "stopped"].map((state) => ({
     machine: "database",

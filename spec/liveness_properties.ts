@@ -213,8 +213,7 @@ function doEndpointsLeadTo(
 const holeIsClosedByGossip: LivenessRequirement = {
   id: "hole-is-closed-by-gossip",
   code: "L12",
-  statement:
-    "Each record up to the SCL of one copy of a group every other copy of it holds at last.",
+  statement: "Every copy of a group eventually holds each record up to the SCL of any other copy.",
   source: "S17 §3.3 (step 4), S18 §2.1, §2.2",
   scopes: ["tiny", "mtr", "full-tail", "outage", "background"],
   catches: ["gossip-with-one-peer"],
@@ -299,7 +298,7 @@ export const writesGoOnWhileMembersChange: LivenessRequirement = {
 const pageIsReadAtLast: LivenessRequirement = {
   id: "page-is-read-at-last",
   code: "P5",
-  statement: "Whoever opens a read view reads every page through it at last.",
+  statement: "Once a read view is open, every page is eventually read through it.",
   source: "S17 §4.2.3, S18 §3.1",
   scopes: ["reads-twice", "reads", "reads-two-groups", "reads-background"],
   catches: ["scl-against-the-volume-point", "lowest-point-without-open-reads"],

@@ -47,7 +47,7 @@ export const checkableInvariants: readonly Invariant[] = invariants.filter(({ ne
 // The invariants of the spec, asked of every step of the model. The same invariants judge recorded traces:
 // here the view is what the model shows, and the events are what the step shows.
 
-/** What an invariant is to a search: when it is asked, and what it answers. */
+/** The part of an invariant that a search needs. */
 export type CheckedInvariant =
   & Pick<Invariant, "code" | "on" | "check">
   & Partial<Pick<Invariant, "needs">>;
@@ -64,11 +64,11 @@ interface WitnessCheck {
   readonly ask: (before: GlobalState) => boolean;
 }
 
-/** What the events of a step raise, in their order. */
+/** The checks for the events of one transition, in their order. */
 interface StepChecks {
   readonly checked: readonly InvariantCheck[];
   readonly witnesses: readonly WitnessCheck[];
-  /** What comes of all invariants together. */
+  /** The results of all invariants together. */
   readonly verdict: (before: GlobalState) => InvariantResults;
 }
 

@@ -223,8 +223,8 @@ export interface LivenessVerification extends ScopeRun {
 }
 
 /**
- * What must happen at last in a scope. Where no invariant is made for it, any of them may be asked, but
- * of a writer that another takes the place of: it owes nothing more.
+ * The requirements that name a scope, or else all. A scope with a recovery gets no such default:
+ * its first writer is replaced, and need not answer any more.
  */
 function livenessRequirementsFor(
   { name, bounds }: ObservableStorage,

@@ -21,7 +21,6 @@ import { segmentWitnesses } from "./segment/witnesses.ts";
 import type { RefutedClaim, Witness } from "./witness.ts";
 import { refutedAboutWriters, writerWitnesses } from "./writer/witnesses.ts";
 
-/** The witnesses. */
 export const witnesses: readonly Witness[] = [
   ...writerWitnesses,
   ...segmentWitnesses,
@@ -38,7 +37,6 @@ export const witnesses: readonly Witness[] = [
   ...readWitnesses,
 ];
 
-/** The refuted claims. */
 export const refutedClaims: readonly RefutedClaim[] = [
   ...refutedAboutWriters,
   ...refutedAboutRecoveries,

@@ -19,7 +19,7 @@ export function needsOf(state: GlobalState, client: string): Needs {
   return state.local(client).context;
 }
 
-/** Only what a client holds: who asks for no more need not be asked again when its wishes change. */
+/** Moves that read only this part are not computed again when a client's requests change. */
 const heldOf = ({ context }: LocalState): readonly string[] => context.held;
 
 const without = (all: readonly string[], some: readonly string[]) =>

@@ -166,23 +166,23 @@ export function peterson(isSecondPolite = true): System {
 type IsOneOther = (at: (place: number) => boolean) => boolean;
 
 /** What a process sees of the others. */
-type Sight = (isOne: IsOneOther) => boolean;
+type Condition = (isOne: IsOneOther) => boolean;
 
 const between = (place: number, from: number, upto: number) => from <= place && place <= upto;
 const isIn = (place: number) => between(place, 14, 15);
 const isHighOrIn = (place: number) => between(place, 4, 5) || between(place, 10, 15);
 const isOutOrLow = (place: number) => between(place, 0, 3) || between(place, 7, 8);
 
-const noneWaits: Sight = (isOne) => !isOne((place) => between(place, 4, 13));
-const noneWaitsOrOneIsIn: Sight = (isOne) => noneWaits(isOne) || isOne(isIn);
-const oneIsHighOrIn: Sight = (isOne) => isOne(isHighOrIn);
-const allAreOutOrLow: Sight = (isOne) => !isOne((place) => !isOutOrLow(place));
-const noneEnters: Sight = (isOne) => !isOne((place) => between(place, 2, 3));
-const always: Sight = () => true;
-const not = (observation: Sight): Sight => (isOne) => !observation(isOne);
+const noneWaits: Condition = (isOne) => !isOne((place) => between(place, 4, 13));
+const noneWaitsOrOneIsIn: Condition = (isOne) => noneWaits(isOne) || isOne(isIn);
+const oneIsHighOrIn: Condition = (isOne) => isOne(isHighOrIn);
+const allAreOutOrLow: Condition = (isOne) => !isOne((place) => !isOutOrLow(place));
+const noneEnters: Condition = (isOne) => !isOne((place) => between(place, 2, 3));
+const always: Condition = () => true;
+const not = (condition: Condition): Condition => (isOne) => !condition(isOne);
 
 /** From one place to another, where the others look so. */
-const STEPS: readonly (readonly [from: number, to: number, where: Sight])[] = [
+const STEPS: readonly (readonly [from: number, to: number, where: Condition])[] = [
   [0, 0, always],
   [0, 1, always],
   [1, 2, always],

@@ -25,7 +25,7 @@ import {
   type LivenessProperty,
 } from "./temporal_properties.ts";
 
-/** What is claimed, and what is assumed. */
+/** The properties to check, and the fairness that is assumed. */
 export interface LivenessQuestion {
   /** What must happen in every fair behaviour. */
   readonly properties: readonly LivenessProperty[];
@@ -33,7 +33,7 @@ export interface LivenessQuestion {
   readonly fairness?: readonly Fairness[];
 }
 
-/** What is claimed, what is assumed, and how far to explore. */
+/** Properties, fairness and limits. */
 export interface LivenessOptions extends LivenessQuestion, LivenessBounds {}
 
 /** What a check of liveness found. */

@@ -116,9 +116,7 @@ const NO_CONSTRAINTS: readonly number[] = [];
 
 // Strongly connected components: the states that a behaviour can go round in for ever.
 
-/**
- * Told of each component: its states, in an array that is only lent, and its part.
- */
+/** Called for each component. The array of its states is reused after the call. */
 export type OnComponent = (states: Int32Array, part: number) => void;
 
 /**

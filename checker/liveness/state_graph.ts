@@ -30,7 +30,7 @@ export interface StateGraph {
   readonly moves: Int32Array;
 }
 
-/** One step, on its own. */
+/** One transition of a graph. */
 export interface GraphTransition {
   readonly from: number;
   readonly move: number;
@@ -68,7 +68,7 @@ export interface LivenessProgress {
 export interface LivenessBounds {
   /** Stop after this many states: what was not reached is then not judged. */
   readonly maxStates?: number;
-  /** Told now and then how far the exploration is. */
+  /** Called periodically during the search. */
   readonly onProgress?: (progress: LivenessProgress) => void;
 }
 
@@ -114,7 +114,6 @@ export class ExploredStateGraph implements StateGraph {
     return this.expanded === this.size;
   }
 
-  /** Name of a move. */
   moveName(move: number): string {
     return this.#model.move(move).name;
   }

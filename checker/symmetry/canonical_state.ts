@@ -10,7 +10,6 @@ import { RenamingGroup, type VectorRenaming } from "./renaming.ts";
 
 /** The canonical form of the interchangeable actors of a state. */
 interface CanonicalActors {
-  /** Its number. */
   readonly least: number;
   /** One of the renamings that make it, and how many do. */
   readonly by: VectorRenaming;

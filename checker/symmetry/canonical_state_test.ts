@@ -28,13 +28,11 @@ function talking(alike: readonly string[], symmetry: readonly Renaming[]): Syste
   };
 }
 
-/** What is said in a state. */
 interface Said {
   /** By each actor alike. */
   readonly alike: readonly unknown[];
   /** By the witness. */
   readonly witness: unknown;
-  /** What was sent. */
   readonly sent: readonly Message[];
 }
 
@@ -58,7 +56,6 @@ class Talk {
     return this.#symmetry.order;
   }
 
-  /** All of a state, as one text. */
   text(said: Said): string {
     return this.#textOf(this.#vector(said));
   }

@@ -17,7 +17,6 @@ const MAX_RENAMINGS = 10_000;
 
 /** What the numbers in a variable stand for: local states, or sets of messages. */
 export interface RenamableValues {
-  /** The number of the same under other names. */
   renamed(id: number, rename: (value: unknown) => unknown): number;
   /** All of it, as one text: equal texts, equal numbers. */
   keyOf(id: number): string;
@@ -39,7 +38,7 @@ export class VectorRenaming {
     this.#learn = learn;
   }
 
-  /** The number of the same under other names. */
+  /** The number of the renamed value. */
   renamed(values: RenamableValues, id: number): number {
     let known = this.#known.get(values);
     if (known === undefined) this.#known.set(values, known = new Int32Array(64));
@@ -113,8 +112,8 @@ function assertPermutation(renaming: Renaming): void {
 }
 
 /**
- * All that some permutations generate. Only these look into values: any other one is made of two
- * that are known, the one and then the other.
+ * The group that some permutations generate. Only generators rename values themselves: every other
+ * element is the composition of two known ones.
  */
 function generated(
   identity: Permutation,

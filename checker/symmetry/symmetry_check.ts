@@ -12,13 +12,13 @@ import type { Renaming } from "../system.ts";
 import type { TransitionSystem } from "../transition_system.ts";
 import { RenamingGroup, type VectorRenaming } from "./renaming.ts";
 
-/** At least one in so many is looked at. */
+/** The largest gaps between two samples. */
 const MAX_GAP = { steps: 512, states: 8192 };
 
 /** The higher, the slower samples become rare: the gap after the nth is n * n divided by this. */
 const GAP_GROWTH = 2048;
 
-/** Small systems have few states: of so many every step is looked at, under so many renamings. */
+/** The first states are compared in every transition, under several renamings. */
 const THOROUGH_START = { states: 8, renamings: 5 };
 
 /** Compares samples of states and transitions with renamed ones. A difference is a ModelError. */
@@ -66,10 +66,9 @@ export class SymmetryCheck {
   }
 }
 
-/** The first few of many things, and then fewer and fewer, down to one in so many. */
+/** Samples densely at first, then ever more rarely, down to one in `rarest`. */
 class ThinningSample {
   readonly #rarest: number;
-  /** How many it has. */
   taken = 0;
   #met = 0;
   #next = 0;
@@ -78,7 +77,6 @@ class ThinningSample {
     this.#rarest = rarest;
   }
 
-  /** Is the next one in the sample? */
   takesNext(): boolean {
     const at = this.#met++;
     if (at < this.#next) return false;
@@ -114,7 +112,7 @@ class RenamedComparison {
     );
   }
 
-  /** Some move must do under other names what the move does, and must show the same. */
+  /** The renamed state must have a move to the renamed successor, with the same results. */
   step(vector: Int32Array, move: number, by: VectorRenaming): void {
     const model = this.#model;
     const after = new Int32Array(vector.length);
@@ -141,8 +139,7 @@ class RenamedComparison {
   }
 
   /**
-   * Under other names the same can happen; where nothing can, the same must be shown. Gives the moves
-   * that can happen.
+   * Compares the successors of a state with those of the renamed one. Returns its enabled moves.
    */
   state(vector: Int32Array, by: VectorRenaming): readonly number[] {
     const pair = this.#pair(vector, by);
@@ -216,9 +213,7 @@ function isTerminal(steps: MovesByResult, vector: Int32Array): boolean {
   return [...steps.keys()].every((step) => step.startsWith(FAULT) || step === `${vector}`);
 }
 
-// All that a property shows of one step or state, and how two of these differ.
-
-/** What is shown, whatever else is broken. */
+/** The results of all properties, not only those up to the first violation. */
 interface AllResults {
   /** Checks of each property that were met. */
   readonly met: readonly number[];
@@ -228,7 +223,7 @@ interface AllResults {
   readonly broken: ReadonlySet<number>;
 }
 
-/** One thing that is so here and otherwise there. */
+/** A property or witness, and its result in each of two states. */
 interface Difference {
   readonly what: string;
   readonly one: string;

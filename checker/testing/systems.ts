@@ -173,7 +173,6 @@ export const symmetricExamples: readonly System[] = [
   followers(3),
 ];
 
-/** All examples. */
 export const smallExamples: readonly System[] = [
   ...symmetricExamples,
   dieHard,

@@ -121,7 +121,7 @@ async function layoutInDirection(chart: Chart, direction: Direction): Promise<Pi
 }
 
 async function runElk(graph: ElkNode): Promise<ElkNode> {
-  // ELK is large: only who draws waits for it.
+  // Imported late: ELK is large, and most commands draw nothing.
   const { default: elkjs } = await import("elkjs/lib/elk.bundled.js");
   return await new elkjs.default().layout(graph);
 }

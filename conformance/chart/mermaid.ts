@@ -134,7 +134,6 @@ function entryPoint(target: ChartState, source: ChartState): string {
 
 /** The names that the states of one chart go by in Mermaid text. */
 interface MermaidNames {
-  /** The name of a state. */
   of(id: string): string;
   /** The name of the box that stands for all of a state. */
   allOf(id: string): string;

@@ -10,7 +10,6 @@ export type TextRole = "name" | "event" | "guard" | "action" | "note" | "quiet";
 
 /** Words of one role. */
 export interface TextSpan {
-  /** What they are. */
   readonly role: TextRole;
   /** Without spaces at the ends. */
   readonly text: string;

@@ -28,7 +28,7 @@ import { searchProgress } from "./search.ts";
 /** The options of `mutants`. */
 export const options = {
   all: { type: "boolean", summary: "Lists the mutants that are caught, too" },
-  ledger: { type: "string", value: "FILE", summary: "Records how many steps show each of them" },
+  ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 

@@ -40,7 +40,6 @@ export interface TimedVerification extends Verification {
   readonly seconds: number;
 }
 
-/** Explores one scope. */
 export function exploreScope(
   scope: string,
   options: Omit<VerifyOptions, "onProgress">,

@@ -56,7 +56,7 @@ export const options = {
     value: "NAME",
     summary: "Walks through a mutant: one rule is replaced",
   },
-  only: { type: "list", value: "CODE,...", summary: "Asks only these invariants" },
+  only: { type: "list", value: "CODE,...", summary: "Checks only these invariants" },
   all: { type: "boolean", summary: "Lists every invariant and chart" },
   out: {
     type: "string",
@@ -66,7 +66,7 @@ export const options = {
   },
   size: {
     type: "boolean",
-    summary: "Guesses how many states `verify` would find, and does no more",
+    summary: "Only estimates how many states `verify` would find",
   },
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
@@ -274,7 +274,6 @@ function printSizeEstimates(
   return EXIT.holds;
 }
 
-/** A guess in one line. How far such guesses are off is measured in the README of the checker. */
 function sizeEstimateText({ seen, exact, byRepeatVisits, byLevels }: SizeEstimate): string {
   if (exact) return `${formatCount(seen)} states, all of them`;
   const below = byRepeatVisits > seen

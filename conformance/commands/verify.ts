@@ -51,7 +51,7 @@ export const options = {
     summary:
       "Explores a mutant: the model with one rule replaced. Exit code 2 if nothing catches it",
   },
-  only: { type: "list", value: "CODE,...", summary: "Asks only these invariants" },
+  only: { type: "list", value: "CODE,...", summary: "Checks only these invariants" },
   "max-states": {
     type: "number",
     value: "N",
@@ -65,12 +65,12 @@ export const options = {
   },
   "no-symmetry": {
     type: "boolean",
-    summary: "Tells alike copies apart: more states, and the same verdicts",
+    summary: "Turns symmetry reduction off: more states, and the same verdicts",
   },
   liveness: {
     type: "boolean",
-    summary: "Judges what must happen at last, in every fair behaviour, and what was assumed for " +
-      "it; a lasso where it need not happen",
+    summary: "Checks what must eventually happen, under the fairness that it lists; a violation " +
+      "is a path into a cycle",
     besides: ["json", "max-states", "mutant", "no-symmetry", "only"],
   },
   replay: {

@@ -11,7 +11,6 @@ import { ignoring } from "../ignored_events.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, NO_LSN, type SegmentId } from "../terms.ts";
 import { backtrackPoints, type HistoryRecord, isWriteQuorum } from "./history.ts";
 
-/** What a backtrack knows. */
 export interface BacktrackContext {
   /** The volume epoch, one more for each attempt. */
   readonly epoch: Epoch;
@@ -29,7 +28,6 @@ export interface BacktrackContext {
   readonly broken: number;
 }
 
-/** What happens to a backtrack. */
 type BacktrackEvent =
   | {
     readonly type: "ask";
@@ -55,7 +53,6 @@ export function nearestPoint(records: readonly HistoryRecord[], target: Lsn): Ls
 
 const BREAK_OFF = { guard: "mayBreakOff", target: "broken", actions: "forgetAnswers" } as const;
 
-/** The machine of backtracks. */
 export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
   setup({
     types: { context: {} as BacktrackContext, events: {} as BacktrackEvent },

@@ -8,20 +8,17 @@ import { assign, emit, setup } from "xstate";
 import type { Lsn, PageAnswer, PageId } from "../terms.ts";
 import type { HistoryRecord } from "./history.ts";
 
-/** What is in a cache. */
 export interface CacheContext {
   /** The last record applied to each cached page. */
   readonly pages: Readonly<Record<PageId, Lsn>>;
 }
 
-/** What happens to a cache. */
 export type CacheEvent =
   | PageAnswer
   | { readonly type: "follow"; readonly records: readonly HistoryRecord[] }
   | { readonly type: "look"; readonly page: PageId }
   | { readonly type: "invalidate" };
 
-/** The machine of a cache. */
 export const cache = setup({
   types: {
     context: {} as CacheContext,

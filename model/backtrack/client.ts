@@ -8,7 +8,6 @@ import { assign, setup } from "xstate";
 import type { TxnId } from "../terms.ts";
 import type { MtrPlan, TransactionPlan } from "./history.ts";
 
-/** What a client knows. */
 export interface ClientContext {
   /** Index of its transaction in the workload: of the open one, or of the next. */
   readonly at: number;
@@ -22,7 +21,6 @@ export interface ClientContext {
   readonly committed: readonly TxnId[];
 }
 
-/** What a client does, and what happens to it. */
 type ClientEvent = { readonly type: "begin" | "write" | "disconnect" | "connect" };
 
 /** The name of a transaction, by its index in the workload. */

@@ -28,9 +28,7 @@ export function isWriteQuorum(segments: readonly SegmentId[]): boolean {
 /** A time: how many mini-transactions had been written by then. */
 export type MtrCount = number;
 
-/** One record of a history. */
 export interface HistoryRecord {
-  /** Its LSN. */
   readonly lsn: Lsn;
   /** The record before it on its branch. */
   readonly prev: Lsn;
@@ -40,7 +38,6 @@ export interface HistoryRecord {
   readonly cpl: boolean;
   /** Its transaction. */
   readonly txn: TxnId;
-  /** Is it the commit record? */
   readonly commit: boolean;
   /** When its mini-transaction was written. */
   readonly time: MtrCount;
@@ -71,11 +68,9 @@ export function withRange(ranges: readonly Annulment[], range: Annulment): reado
 
 /** Records that are undone and can be brought back. */
 export interface UndoneBranch extends Annulment {
-  /** The records. */
   readonly records: readonly HistoryRecord[];
 }
 
-/** What a history knows. */
 export interface HistoryContext {
   /** The records of the current branch, in order. */
   readonly log: readonly HistoryRecord[];
@@ -95,7 +90,6 @@ export interface HistoryContext {
   readonly cutOff: readonly string[];
 }
 
-/** What happens to a history. */
 type HistoryEvent =
   | { readonly type: "create" | "shrink" }
   | { readonly type: "write"; readonly batch: MtrPlan }

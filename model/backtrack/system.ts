@@ -61,7 +61,6 @@ const PLAIN = {
   ...{ piecewise: false, absence: false, replica: false },
 };
 
-/** The scopes with backtracks. */
 export const backtrackScopes: Scopes<BacktrackBounds> = {
   backtrack: {
     summary: "A volume goes back, forth and back again, and is written to in between.",
@@ -120,7 +119,6 @@ export function backtrackMachines(bounds: BacktrackBounds): BacktrackMachines {
   };
 }
 
-/** A system with backtracks. */
 export type BacktrackSystem = BoundedSystem<BacktrackBounds, BacktrackActionLabel>;
 
 /** A system with backtracks, of the correct machines or of mutated ones. */
@@ -143,7 +141,6 @@ export function backtrackSystem(
   };
 }
 
-/** The history in a state of the system. */
 export const historyIn = (state: GlobalState): HistoryContext => contextIn(state, "history");
 
 /** The backtrack that is on its way in a state of the system, or the last one. */
@@ -165,7 +162,6 @@ export function openTransactions({ at, isOpen, dropped }: ClientContext): TxnId[
   return dropped !== undefined ? [dropped] : isOpen ? [transactionName(at)] : [];
 }
 
-/** What a move of a system with backtracks does. */
 export type BacktrackActionLabel =
   | {
     readonly action:
@@ -185,7 +181,6 @@ export type BacktrackActionLabel =
   }
   | { readonly action: "look"; readonly page: PageId };
 
-/** A move of a system with backtracks. */
 export type BacktrackMove = LabelledMove<BacktrackActionLabel>;
 
 /** The segment that may be away. */

@@ -24,7 +24,6 @@ export type PageVersions = Readonly<Record<PageId, Lsn>>;
 export interface Image {
   /** Every record up to this LSN is applied: a CPL, or `NO_LSN`. */
   readonly at: Lsn;
-  /** The blocks. */
   readonly blocks: PageVersions;
 }
 

@@ -47,7 +47,6 @@ export interface BackupBounds {
   readonly stops: boolean;
 }
 
-/** The scopes with backups. */
 export const backupScopes: Scopes<BackupBounds> = {
   backup: {
     summary:
@@ -103,7 +102,6 @@ export function backupMachines({ ticks, retention }: BackupBounds): BackupMachin
   return { clock: clock(ticks), database, node, archive: archive({ retention }) };
 }
 
-/** A system with backups. */
 export type BackupSystem = BoundedSystem<BackupBounds, BackupActionLabel>;
 
 /** A system with backups, of the correct machines or of mutated ones. */
@@ -152,14 +150,12 @@ export function nodeIn(state: GlobalState, segment: SegmentId): NodeContext {
   return contextIn(state, segment);
 }
 
-/** What a move of a system with backups does. */
 export type BackupActionLabel =
   | { readonly action: "create" | "write" | "tick" | "refresh" | "stop" | "start" }
   | { readonly action: "stage" | "collect"; readonly segment: SegmentId }
   | { readonly action: "snapshot"; readonly name: string }
   | { readonly action: "restore"; readonly as: string; readonly wanted: RestoreTarget };
 
-/** A move of a system with backups. */
 export type BackupMove = LabelledMove<BackupActionLabel>;
 
 function backupMoves(bounds: BackupBounds): BackupMove[] {

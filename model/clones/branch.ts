@@ -8,9 +8,7 @@ import { assign, setup } from "xstate";
 import { ignoring } from "../ignored_events.ts";
 import { type Lsn, NO_LSN, type PageId, type VolumeId } from "../terms.ts";
 
-/** One record of a branch. */
 export interface BranchRecord {
-  /** Its LSN. */
   readonly lsn: Lsn;
   /** The record before it. */
   readonly prev: Lsn;
@@ -30,7 +28,6 @@ export interface Fork {
   readonly pages: Readonly<Record<PageId, Lsn>>;
 }
 
-/** What a branch knows. */
 export interface BranchContext {
   /** Where it began, if it is a clone. */
   readonly fork?: Fork;
@@ -46,7 +43,6 @@ export interface BranchContext {
   readonly rewound?: Pick<BranchContext, "log" | "vdl">;
 }
 
-/** What happens to a branch. */
 export type BranchEvent =
   | { readonly type: "create" | "complete" | "apply" | "delete" }
   | { readonly type: "rewind"; readonly to: Lsn }

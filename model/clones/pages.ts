@@ -124,7 +124,6 @@ export interface PagesContext extends PageTable {
   readonly charged: Readonly<Record<VolumeId, number>>;
 }
 
-/** What happens to pages. */
 export type PagesEvent =
   | { readonly type: "create" | "delete"; readonly volume: VolumeId }
   | { readonly type: "clone"; readonly of: VolumeId; readonly volume: VolumeId }

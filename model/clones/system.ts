@@ -37,7 +37,6 @@ export interface CloneBounds {
   readonly sharing: number;
 }
 
-/** The scopes with clones. */
 export const cloneScopes: Scopes<CloneBounds> = {
   clone: {
     summary: "Pages are shared and copied on write; the clone after the last that may share gets " +

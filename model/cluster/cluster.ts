@@ -18,7 +18,6 @@ import {
   readerEndpointTargets,
 } from "./failover_candidates.ts";
 
-/** What happens to a cluster. */
 export type ClusterEvent =
   | { readonly type: "create" | "pointWriter" | "pointReader" | "abandon" }
   | {

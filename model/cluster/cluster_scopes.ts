@@ -16,7 +16,6 @@ const three: ClusterBounds["instances"] = {
   r2: { az: "C", tier: 1, size: 2 },
 };
 
-/** The scopes with a cluster. */
 export const clusterScopes: Scopes<Bounds> = {
   failover: {
     summary: "The writer is cut off and not dead; a reader takes over, and endpoints follow.",

@@ -6,7 +6,6 @@
  */
 import type { AzId, Epoch, InstanceId, NameSet } from "../terms.ts";
 
-/** An instance. */
 export interface InstanceShape {
   /** The AZ in which it runs. */
   readonly az: AzId;
@@ -44,7 +43,6 @@ export interface ClusterContext {
   readonly writer: InstanceId;
   /** The volume epoch with which it opened the volume. */
   readonly epoch: Epoch;
-  /** The readers. */
   readonly readers: NameSet;
   /** The instances that are out of reach. */
   readonly missing: NameSet;

@@ -81,7 +81,6 @@ export function growthSystem(
 /** The instances: one that writes, one that only reads. */
 export type GrowthInstance = "writer" | "replica";
 
-/** The geometry in a state of the system. */
 export const geometryIn = (state: GlobalState): GeometryContext => contextIn(state, "geometry");
 
 /** What an instance knows in a state of the system. */

@@ -7,7 +7,6 @@
 import { setup } from "xstate";
 import { ignoring } from "../ignored_events.ts";
 
-/** What happens to an instance. */
 export type InstanceEvent = {
   readonly type: "add" | "settle" | "modify" | "reboot" | "stop" | "start" | "delete";
 };

@@ -29,7 +29,6 @@ export const CLUSTER_TASKS = [
   "upgrade",
 ] as const;
 
-/** One of them. */
 export type ClusterTask = typeof CLUSTER_TASKS[number];
 
 /** What an instance does, or is told to do, as its cluster hears of it. */

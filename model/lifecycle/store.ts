@@ -21,7 +21,7 @@ import {
 export interface StoreContext {
   /** The last record. LSNs count records, and each record is a commit. */
   readonly end: Lsn;
-  /** The LSN up to which a segment has lost its records: only by a mistake. */
+  /** The LSN up to which a segment has lost its records: only in mutants. */
   readonly lost: Readonly<Record<SegmentId, Lsn>>;
   /** The AZ of each segment. */
   readonly places: Readonly<Record<SegmentId, AzId>>;

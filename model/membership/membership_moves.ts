@@ -37,7 +37,6 @@ import {
   withReplacement,
 } from "./membership_state.ts";
 
-/** The state of the membership. */
 export function membershipIn(state: GlobalState): MembershipContext {
   return state.local("membership").context;
 }
@@ -248,7 +247,6 @@ export function interchangeableSegments(
 
 // The requests of monitors, as functions of the memberships that they have seen. Source: S18 §4.1.
 
-/** A request of a monitor. */
 interface MonitorRequest {
   /** The request in words. */
   readonly name: string;

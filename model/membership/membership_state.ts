@@ -43,7 +43,6 @@ export interface QuorumConfig {
 /** Where each segment is placed that is, was or may become a member. */
 export type Placement = Readonly<Record<SegmentId, Member>>;
 
-/** A set of segments. */
 export function segmentSet(segments: Iterable<SegmentId>): SegmentSet {
   return Object.fromEntries([...segments].sort().map((segment) => [segment, true as const]));
 }
@@ -344,17 +343,14 @@ export function isSpreadOver(
 
 /** A configuration with its membership epoch. */
 export interface EpochQuorumConfig {
-  /** The membership epoch. */
   readonly membership: Epoch;
   /** The memberships that stand in it. */
   readonly configuration: QuorumConfig;
 }
 
-/** The answer to who asks for the members: writers and recoveries. */
+/** The reply to a writer or a recovery that asks for the members. */
 export interface MembersReply {
-  /** Name of the event. */
   readonly type: "learn";
-  /** The members of now. */
   readonly quorumConfig: EpochQuorumConfig;
 }
 
@@ -368,7 +364,6 @@ export interface NewMembers {
   readonly owedUpto: Lsn;
 }
 
-/** The groups of a volume. */
 export interface VolumeGroups {
   /** The groups as they were created. */
   readonly groups: Readonly<Record<PgId, Group>>;
@@ -376,14 +371,12 @@ export interface VolumeGroups {
   readonly placement?: Placement;
 }
 
-/** The members of now. */
 export function currentQuorumConfig(
   { epoch, configuration }: MembershipContext,
 ): EpochQuorumConfig {
   return { membership: epoch, configuration };
 }
 
-/** The newcomers of now. */
 export function newMembersOf(
   { configuration, past, owed, owedUpto }: MembershipContext,
 ): NewMembers {

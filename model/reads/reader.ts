@@ -12,7 +12,6 @@ import { ignoring } from "../ignored_events.ts";
 
 /** A page that is asked of storage. */
 export interface PageRequest {
-  /** The page. */
   readonly page: PageId;
   /** The read point: VDL when the page was asked for. */
   readonly at: Lsn;
@@ -36,7 +35,6 @@ export interface ReadView {
   readonly seen: Readonly<Record<PageId, { readonly at: Lsn; readonly block: Block }>>;
 }
 
-/** The state of a reader. */
 export interface ReaderContext {
   /** The pages in its cache, with its own records, durable or not. */
   readonly cache: Readonly<Record<PageId, Block>>;
@@ -110,7 +108,6 @@ function lowestInUse({ request, view, lowest }: ReaderContext, vdl: Lsn): Lsn {
   return maxLsn(minLsn(vdl, waiting, view?.at ?? vdl), lowest);
 }
 
-/** A new reader. */
 const NEW_READER: ReaderContext = { cache: {}, request: null, view: null, lowest: NO_LSN };
 
 /** What happens to a reader. `vdl` is the VDL that the instance knows at that moment. */
@@ -125,7 +122,6 @@ export type ReaderEvent =
   | { readonly type: "announce"; readonly vdl: Lsn }
   | { readonly type: "closeView" | "close" };
 
-/** The reader machine. */
 export const reader = setup({
   types: { context: {} as ReaderContext, events: {} as ReaderEvent },
   guards: {

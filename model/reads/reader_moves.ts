@@ -17,7 +17,6 @@ import type { Lsn, PageId, PgId, RedoRecord } from "../terms.ts";
 import { lastLsnOf, type WriterContext, type WriterStart } from "../writer/writer_state.ts";
 import type { PageRequest, ReaderContext } from "./reader.ts";
 
-/** The state of the reader. */
 export function readerIn(state: GlobalState): ReaderContext {
   return state.local("reader").context;
 }

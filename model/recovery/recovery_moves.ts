@@ -25,7 +25,6 @@ import {
 import { newWriterLsns } from "../writer/writer_moves.ts";
 import type { RecoveryContext } from "./recovery_state.ts";
 
-/** The state of the recovery. */
 export function recoveryIn(state: GlobalState): RecoveryContext {
   return state.local("recovery").context;
 }

@@ -71,7 +71,6 @@ export type RecoveryReply =
     | { readonly type: "writtenBack"; readonly lsn: Lsn }
   );
 
-/** What happens to a recovery. */
 export type RecoveryEvent =
   | { readonly type: "start"; readonly epoch: Epoch; readonly quorumConfig?: EpochQuorumConfig }
   | MembersReply
@@ -147,7 +146,6 @@ export interface RecoveryAnswer {
   readonly pg: PgId;
   /** Its durable records, in order. */
   readonly records: readonly RedoRecord[];
-  /** Its SCL. */
   readonly scl: Lsn;
   /** Its GC point: all records up to here were durable. */
   readonly collected: Lsn;

@@ -112,13 +112,11 @@ export function readPointOf({ vdl, views, fetching }: ReplicaContext): Lsn {
 
 /** A replica tells the writer its lowest read point. Source: S17 §4.2.3. */
 export interface ReadPointReport {
-  /** Name of the event. */
   readonly type: "hear";
   /** It reads nothing below this. */
   readonly readPoint: Lsn;
 }
 
-/** What happens to a replica. */
 export type ReplicaEvent =
   /** The writer lets it open the volume, and tells it VDL. */
   | { readonly type: "attach"; readonly vdl: Lsn }
@@ -144,7 +142,6 @@ const APPLY_RECORDS = ["holdForFetch", "applyToCache", "dropCovered"] as const;
 
 const ATTACH = { target: "attached", actions: "startAtVdl" } as const;
 
-/** The machine of a replica. */
 export const replica = setup({
   types: {
     context: {} as ReplicaContext,

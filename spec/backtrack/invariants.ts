@@ -17,9 +17,8 @@ import type { BacktrackOutcome } from "./view.ts";
 export const backtrackEndsAtThePointAskedFor = defineInvariant({
   id: "backtrack-ends-at-the-point-asked-for",
   code: "B1",
-  statement:
-    "A backtrack ends at a CPL as near to the requested point as the volume was without an open " +
-    "transaction, and reads show exactly the records up to there.",
+  statement: "A backtrack ends at a CPL with no nearer point to the requested one at which no " +
+    "transaction was open, and reads show exactly the records up to there.",
   source: "User Guide (Backtracking an Aurora DB cluster); that the target counts is derived",
   needs: [["write"], ["backtrack"]],
   seesLateEvents: true,

@@ -118,9 +118,7 @@ function reachableRecordFacts(history: HistoryContext): RecordFacts[] {
   );
 }
 
-// What a step of a system with backtracks shows.
-
-/** What a step of a system with backtracks can show. */
+/** The kinds of events that its transitions can show. */
 export const BACKTRACK_EVENT_KINDS: readonly EventKind[] = [
   "group",
   "backtrack-window",

@@ -9,7 +9,7 @@ import type { Lsn, TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { countWhile, LogRecord, type RecordFacts } from "../writer/log.ts";
 
-/** LSNs that lie on no way from the first record to the last one of now. */
+/** A range of LSNs that are not on the current branch. */
 export interface LsnRange {
   /** They are above this. */
   readonly from: Lsn;
@@ -17,11 +17,11 @@ export interface LsnRange {
   readonly to: Lsn;
 }
 
-/** What a backtrack took out of sight: a move forward may bring it back. */
+/** Records that a backtrack undid: a backtrack forward may bring them back. */
 export interface UndoneRecordFacts extends LsnRange {
   /** The records, in order, as far as they are known. */
   readonly records: readonly RecordFacts[];
-  /** The points among them at which nothing was under way. */
+  /** The LSNs among them at which no transaction was open. */
   readonly settled: readonly Lsn[];
   /** Are all records known? */
   readonly isWhole: boolean;
@@ -53,7 +53,7 @@ export interface BranchFacts {
   readonly undone?: UndoneRecordFacts;
   /** What was undone before a branch began, lowest first: it cannot be reached any more. */
   readonly discarded: readonly LsnRange[];
-  /** The points of the branch of now at which nothing was under way, in order. */
+  /** The LSNs of the current branch at which no transaction was open, in order. */
   readonly settled: readonly Lsn[];
   /** The transactions that have changed something and did not end. */
   readonly open: readonly TxnId[];
@@ -76,20 +76,14 @@ export const NO_BRANCHES: BranchFacts = {
   cutOff: [],
 };
 
-// The branches of history: a backtrack takes what lies above a point out of sight, another one may
-// bring it back, and the first record that is written begins a branch there.
-//
-// That what is undone cannot be reached any more once something was written is assumed: the sources
-// do not say.
-
-/** So many points at which nothing was under way are kept: of older ones, nothing is judged. */
+/** Most LSNs without an open transaction that are remembered: older ones are not judged. */
 const MAX_QUIET_POINTS: number = 2 ** 20;
 
-/** What is out of sight, and may come back. */
+/** Records that a backtrack undid, and that another one may bring back. */
 export interface UndoneRecords extends LsnRange {
   /** The records, in order. */
   readonly records: readonly LogRecord[];
-  /** The points among them at which nothing was under way. */
+  /** The LSNs among them at which no transaction was open. */
   readonly settled: readonly Lsn[];
   /** Are all records known? */
   readonly isWhole: boolean;
@@ -111,7 +105,6 @@ export class Branches {
   readonly #begun: Set<TxnId>;
   readonly #cutOff: Set<TxnId>;
 
-  /** The branches that these facts tell. */
   constructor(facts: BranchFacts = NO_BRANCHES) {
     this.lastBacktrack = facts.lastBacktrack;
     const { undone } = facts;
@@ -128,14 +121,14 @@ export class Branches {
     this.#cutOff = new Set(facts.cutOff);
   }
 
-  /** The LSNs off the branch of now among which this one is. */
+  /** The undone or discarded range that holds this LSN. */
   unreachableAt(lsn: Lsn): LsnRange | undefined {
     const { undone } = this;
     if (undone !== undefined && isInRange(lsn, undone)) return undone;
     return this.discardedAt(lsn);
   }
 
-  /** Those of them that cannot be reached any more. */
+  /** The discarded range that holds this LSN. */
   discardedAt(lsn: Lsn): LsnRange | undefined {
     if (lsn > (this.#discarded.at(-1)?.to ?? 0n)) return undefined;
     const nth = countWhile(this.#discarded, ({ to }) => to < lsn);
@@ -143,7 +136,7 @@ export class Branches {
     return span !== undefined && isInRange(lsn, span) ? span : undefined;
   }
 
-  /** The points at which nothing was under way, from one on up to another, out of sight or not. */
+  /** The LSNs in a range at which no transaction was open, undone ones included. */
   settledIn(from: Lsn, to: Lsn): readonly Lsn[] {
     const all = [this.#settled, this.undone?.settled ?? []];
     return all.flatMap((points) =>
@@ -207,7 +200,7 @@ export class Branches {
     this.#settled.length = this.#discarded.length = 0;
   }
 
-  /** Takes the points above one out. */
+  /** Removes and returns the settled LSNs above `above`. */
   takeSettled(above: Lsn): Lsn[] {
     return this.#settled.splice(countWhile(this.#settled, (point) => point <= above));
   }
@@ -217,7 +210,6 @@ export class Branches {
     this.#settled.push(...points);
   }
 
-  /** They as plain facts. */
   facts(): BranchFacts {
     const { lastBacktrack, undone, keeps, window } = this;
     return {

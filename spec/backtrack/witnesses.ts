@@ -10,7 +10,6 @@ const BACKTRACK_SCOPES = [
   ...["backtrack-window", "backtrack-replica"],
 ];
 
-/** The witnesses of backtracks. */
 export const backtrackWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-undone-by-a-backtrack",
@@ -63,7 +62,7 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "target-between-two-points",
-    summary: "What is asked for is no point at which nothing was under way.",
+    summary: "A backtrack is requested to an LSN at which a transaction was open.",
     scopes: ["backtrack", "backtrack-replica"],
     on: "backtrack",
     seen: (_, event) => event.target !== event.actual,

@@ -56,7 +56,7 @@ export const restoreHasTheCommitsOfItsTime = defineInvariant({
 /** Any time that could once be restored will do: the restore may have been requested then. */
 function restoreTooEarly({ backups }: View, time: bigint): Violation | undefined {
   const { window, earliest } = backups;
-  // Who tells only the later end does not say that there is no earlier one.
+  // A window without `earliest` and with `latest` sets no lower bound.
   if (window === undefined || window.earliest === undefined && window.latest !== undefined) {
     return undefined;
   }

@@ -143,9 +143,7 @@ function volumesOf({ bounds }: BackupSystem, state: GlobalState): Volumes {
   return new Volumes({ restored: Object.fromEntries(restored), used });
 }
 
-// What a step of a system with backups shows.
-
-/** What a step of a system with backups can show. */
+/** The kinds of events that its transitions can show. */
 export const BACKUP_EVENT_KINDS: readonly EventKind[] = [
   "group",
   "write",

@@ -10,9 +10,7 @@ import { countWhile } from "../writer/log.ts";
 
 /** A CPL or a commit record. */
 export interface RestorePoint {
-  /** Its LSN. */
   readonly lsn: Lsn;
-  /** Is it a CPL? */
   readonly cpl: boolean;
   /** When its transaction committed, for a commit record that says so. Unit: microseconds. */
   readonly time?: bigint;
@@ -41,7 +39,7 @@ export interface VolumeImage {
 
 /** What is seen of the backups of one volume. */
 export interface BackupFacts {
-  /** What lies at or below is not known any more, or never was. */
+  /** Nothing is known of records at or below this LSN. */
   readonly start: Lsn;
   /** CPLs and commit records above it, in order. */
   readonly points: readonly RestorePoint[];
@@ -53,7 +51,6 @@ export interface BackupFacts {
   readonly unstaged: Readonly<Record<PgId, readonly Lsn[]>>;
   /** What was announced last; absent where nothing was. */
   readonly window?: RestoreWindow;
-  /** Snapshots, by name. */
   readonly snapshots: Readonly<Record<string, VolumeImage>>;
   /** The highest LSN when a volume was last restored from this one; `NO_LSN` where none was. */
   readonly restoredAt: Lsn;
@@ -70,8 +67,6 @@ export const NO_BACKUPS: BackupFacts = {
   restoredAt: NO_LSN,
 };
 
-// The backups of a volume: what a restore to a time must have, and what the backup store has of it.
-
 /** So much is kept of the log of one volume; of what is older, a restore is not judged. */
 const MAX_BACKUP_RECORDS: number = 2 ** 20;
 
@@ -85,13 +80,12 @@ export interface NeighbouringCommits {
 
 /** What is seen of the backups of one volume. */
 export class Backups {
-  /** What lies at or below is not known any more, or never was. */
+  /** Nothing is known of records at or below this LSN. */
   start: Lsn;
   /** The earliest restorable time of all that were announced: a trace alone can tell. */
   earliest: bigint | undefined;
   /** What was announced last; undefined where nothing was. */
   window: RestoreWindow | undefined;
-  /** Snapshots, by name. */
   readonly snapshots: Map<string, VolumeImage>;
   /** The highest LSN when a volume was last restored from this one. */
   restoredAt: Lsn;
@@ -107,7 +101,6 @@ export class Backups {
   #size = 0;
   #limit: number;
 
-  /** The backups that these facts tell. */
   constructor(facts: BackupFacts = NO_BACKUPS, most = MAX_BACKUP_RECORDS) {
     this.start = facts.start;
     this.window = facts.window;
@@ -122,7 +115,7 @@ export class Backups {
     this.#measure();
   }
 
-  /** A record was written: the first of the volume, if so it is. */
+  /** A record was written. `isFirst`: it is the first of the volume. */
   write({ lsn, page, cpl = false, commit, time }: EventOf<"write">, isFirst: boolean): void {
     if (isFirst) this.#isWhole = true;
     if (page === undefined) this.#isWhole = false;
@@ -131,7 +124,7 @@ export class Backups {
     if (this.#size > this.#limit) this.#halve();
   }
 
-  /** A record of a group is to be staged. Where too many are, the oldest tell enough. */
+  /** A record waits to be staged. Beyond the limit, only the oldest are remembered. */
   awaitStage(pg: PgId, lsn: Lsn): void {
     const unstaged = this.#unstaged.get(pg);
     if (unstaged === undefined) this.#unstaged.set(pg, [lsn]);
@@ -218,7 +211,9 @@ export class Backups {
     this.#measure();
   }
 
-  /** The volume was rewound: what a restore to an earlier time has then, nobody says. */
+  /**
+   * The volume was rewound: the sources do not say what a restore to an earlier time yields then.
+   */
   forget(highest: Lsn): void {
     this.start = highest;
     this.#points = [];
@@ -228,7 +223,6 @@ export class Backups {
     this.#measure();
   }
 
-  /** They as plain facts. */
   facts(): BackupFacts {
     const { start, window, restoredAt } = this;
     return {
@@ -282,14 +276,13 @@ export class Backups {
   }
 }
 
-/** The later of two times, if there is one: none is before all. */
+/** The later of two times; -1 stands for none. */
 function laterTime(one = -1n, other = -1n): bigint {
   return one > other ? one : other;
 }
 
 // The volumes of a trace: which are there, and which were restored from what. All views share it.
 
-/** A volume that was restored. */
 export interface RestoredVolume extends VolumeImage {
   /** The volume that it was made of. */
   readonly of: string;
@@ -310,7 +303,6 @@ export class Volumes {
   readonly #restored: Map<string, RestoredVolume>;
   readonly #used: Set<string>;
 
-  /** The volumes that these facts tell. */
   constructor({ restored, used }: VolumeFacts = { restored: {}, used: [] }) {
     this.#restored = new Map(Object.entries(restored));
     this.#used = new Set(used);
@@ -346,7 +338,6 @@ export class Volumes {
     this.#restored.delete(name);
   }
 
-  /** They as plain facts. */
   facts(): VolumeFacts {
     return { restored: Object.fromEntries(this.#restored), used: [...this.#used].sort() };
   }

@@ -6,7 +6,6 @@
 import { NO_LSN } from "../../model/basics.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
-/** The witnesses of backups. */
 export const backupWitnesses: readonly WitnessDefinition[] = [
   {
     id: "restored-without-later-commits",
@@ -58,9 +57,6 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
   },
 ];
 
-// What is said of backups and is not so.
-
-/** Refuted claims about backups. */
 export const refutedAboutBackups: readonly RefutedClaim[] = [
   {
     id: "what-was-acknowledged-can-be-restored",

@@ -95,7 +95,6 @@ function cloneFacts({ bounds }: CloneSystem, state: GlobalState): CloneFamilyFac
   };
 }
 
-/** Was the first volume created? */
 function isFirstVolumeCreated(state: GlobalState, { volumes }: CloneSystem["bounds"]): boolean {
   return Object.entries(volumes)
     .some(([volume, { of }]) => of === undefined && !state.local(volume).matches("absent"));
@@ -153,9 +152,7 @@ function pageVersions({ log, vdl, rewound }: BranchContext): ClonedVolumeFacts["
   }));
 }
 
-// What a step of a family of volumes shows.
-
-/** What a step of a family can show. */
+/** The kinds of events that its transitions can show. */
 export const CLONE_EVENT_KINDS: readonly EventKind[] = [
   "clone-limit",
   "write",
@@ -266,8 +263,6 @@ function pageEvents(old: PagesContext, now: PagesContext, given: PagePointers = 
     ...charged,
   ];
 }
-
-// How a family of volumes is seen from outside.
 
 /** How a family is seen: each volume has a view of its own, and all know the family. */
 export function observableClones(system: CloneSystem): CloneSystem & ObservableSystem {

@@ -33,7 +33,6 @@ export interface PageVersionFacts {
 
 /** What a page of a volume points at. */
 export interface PagePointer {
-  /** The physical page. */
   readonly physical: PhysicalId;
   /** The last record that is applied to it, if that was told. */
   readonly lsn?: Lsn;
@@ -55,9 +54,7 @@ export interface ClonedVolumeFacts {
   readonly inherited: Readonly<Record<PageId, Lsn | undefined>>;
   /** What its pages point at, as far as known. */
   readonly pointers: Readonly<Record<PageId, PagePointer>>;
-  /** Was it deleted? */
   readonly isDeleted: boolean;
-  /** Was it rewound? */
   readonly isRewound?: boolean;
 }
 
@@ -74,20 +71,17 @@ export interface CloneFamilyFacts {
 /** No volume was named. */
 export const NO_CLONES: CloneFamilyFacts = { volumes: {}, garbage: {} };
 
-// The records of one page in one volume, as far as they are kept: what can still be told apart.
-
 /** The records of one page in one volume. */
 export class PageVersions {
   #kept: Lsn[];
   #older: boolean;
 
-  /** Those that are told. */
   constructor({ kept, older }: PageVersionFacts = { kept: [], older: false }) {
     this.#kept = [...kept];
     this.#older = older;
   }
 
-  /** One more is written. What lies below another one that is durable need not be kept. */
+  /** Adds a record. Of those at or below VDL only the last is kept. */
   add(lsn: Lsn, vdl: Lsn): void {
     this.#kept.push(lsn);
     this.#prune(vdl);
@@ -123,8 +117,6 @@ export class PageVersions {
     }
   }
 }
-
-// One volume of several, and what it has of the one that it was cloned from.
 
 /** What is known of a volume of which nothing was seen. */
 const UNSEEN_VOLUME: ClonedVolumeFacts = {
@@ -180,20 +172,17 @@ export class ClonedVolume {
   #isWhole: boolean;
   /** A record was written that does not say which page it changes. */
   #isBlind = false;
-  /** Its last records: a trace alone can tell. */
+  /** Its latest records; empty in a view of the model. */
   #last: { readonly lsn: Lsn; readonly cpl: boolean }[] = [];
-  /** What backtracks took from it: a trace alone can tell. */
+  /** The ranges that backtracks undid; empty in a view of the model. */
   readonly #undone: LsnRange[] = [];
   /** What its pages point at. */
   readonly pointers: Map<PageId, PagePointer>;
   /** Its VDL: `NO_LSN` where none is known. */
   vdl: Lsn;
-  /** Was it deleted? */
   isDeleted: boolean;
-  /** Was it rewound? */
   isRewound: boolean;
 
-  /** A volume of which these facts are known. */
   constructor(facts: ClonedVolumeFacts = UNSEEN_VOLUME) {
     this.fork = facts.fork;
     this.#above = facts.above;
@@ -316,7 +305,6 @@ export class ClonedVolume {
     return this.#last.some(({ cpl }) => cpl) ? last?.cpl : undefined;
   }
 
-  /** It as plain facts. */
   facts(): ClonedVolumeFacts {
     const { fork, vdl, isDeleted, isRewound } = this;
     const written = [...this.#written].map(([page, versions]) =>
@@ -409,7 +397,7 @@ export class CloneFamilies {
     this.#garbage.delete(physical);
   }
 
-  /** Whoever cannot see what is free need not know what is not. */
+  /** Forgets unreferenced pages: for traces without `free` events. */
   forgetGarbage(): void {
     for (const physical of this.#garbage.keys()) this.free(physical);
   }
@@ -486,7 +474,6 @@ export class CloneFamilies {
     return this.#garbage;
   }
 
-  /** All as plain facts. */
   facts(): CloneFamilyFacts {
     const volumes = [...this.#volumes].map(([volume, clone]) => [volume, clone.facts()] as const);
     const garbage = [...this.#garbage].map(([physical, { first }]) => [physical, first] as const);
@@ -589,7 +576,7 @@ type CloneEffects = {
   readonly [K in EventKind]?: (families: CloneFamilies, event: EventOf<K>) => void;
 };
 
-/** What is told of one volume. */
+/** Events about one volume. */
 const volumeEffects: CloneEffects = {
   write: (families, event) => families.named(event.volume!).write(event),
   vdl(families, { volume, lsn }) {
@@ -602,7 +589,7 @@ const volumeEffects: CloneEffects = {
   },
 };
 
-/** What is told of several. */
+/** Events about a family. */
 const familyEffects: CloneEffects = {
   "clone-limit"(families, { clones }) {
     families.limit = clones;
@@ -617,7 +604,7 @@ type CloneEffect = (families: CloneFamilies, event: TraceEvent) => void;
 const VOLUME_EFFECTS = volumeEffects as Readonly<Record<string, CloneEffect | undefined>>;
 const FAMILY_EFFECTS = familyEffects as Readonly<Record<string, CloneEffect | undefined>>;
 
-/** Makes true of the families what the event says: of a volume without a name, nothing. */
+/** Applies an event to the families. Events of an unnamed volume change nothing. */
 export function applyCloneEvent(families: CloneFamilies, event: TraceEvent): void {
   if (event.volume !== undefined) VOLUME_EFFECTS[event.kind]?.(families, event);
   FAMILY_EFFECTS[event.kind]?.(families, event);

@@ -1,5 +1,5 @@
 /**
- * Witnesses of families of volumes: what must happen in one somewhere.
+ * Witnesses of families of volumes.
  *
  * @module
  */
@@ -22,7 +22,6 @@ function cloneWitness<Kind extends EventKind>(
   };
 }
 
-/** The witnesses of families. */
 export const cloneWitnesses: readonly Witness[] = [
   cloneWitness({
     id: "page-copied-on-write",
@@ -93,9 +92,6 @@ function isPageShared(families: CloneFamilies, volume: VolumeId, page: PageId): 
   return old !== undefined && families.referrers(old.physical).length > 1;
 }
 
-// What is said of clones and is not so.
-
-/** Refuted claims about families of volumes. */
 export const refutedAboutClones: readonly RefutedClaim[] = [
   {
     id: "updates-of-the-source-appear-in-the-clone",

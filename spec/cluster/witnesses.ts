@@ -1,5 +1,5 @@
 /**
- * Witnesses of failovers: what must happen in one somewhere.
+ * Witnesses of failovers.
  *
  * @module
  */
@@ -7,7 +7,6 @@ import { NO_LSN } from "../../model/basics.ts";
 import type { View } from "../view.ts";
 import type { WitnessDefinition } from "../witness.ts";
 
-/** The witnesses of failovers. */
 export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "replica-promoted",

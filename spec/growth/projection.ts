@@ -72,9 +72,7 @@ function geometryEpochOn(
   return epoch === 0 ? {} : { [`geometry on ${instance}`]: epoch };
 }
 
-// What a step of a volume that grows shows.
-
-/** What a step of a volume that grows can show. */
+/** The kinds of events that its transitions can show. */
 export const GROWTH_EVENT_KINDS: readonly EventKind[] = [
   "size-limit",
   "geometry-epoch",

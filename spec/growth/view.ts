@@ -20,13 +20,11 @@ export class Geometry {
   /** The group in which each page was written. */
   readonly pages: Map<PageId, PgId>;
 
-  /** The geometry that these facts tell. */
   constructor({ since, pages }: GeometryFacts = { since: 0, pages: {} }) {
     this.since = since;
     this.pages = new Map(Object.entries(pages));
   }
 
-  /** It as plain facts. */
   facts(): GeometryFacts {
     const { since, pages } = this;
     return { since, pages: Object.fromEntries(pages) };

@@ -1,11 +1,10 @@
 /**
- * Witnesses of growth: what must happen to a volume that grows somewhere.
+ * Witnesses of growth.
  *
  * @module
  */
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
-/** The witnesses of growth. */
 export const growthWitnesses: readonly WitnessDefinition[] = [
   {
     id: "added-group-written",
@@ -32,16 +31,13 @@ export const growthWitnesses: readonly WitnessDefinition[] = [
   },
 ];
 
-// What sounds true of a volume that grows, and is not.
-
-/** The refuted claims. */
 export const refutedAboutGrowth: readonly RefutedClaim[] = [
   {
     id: "every-instance-knows-every-group",
     summary: "An instance that has the volume open knows every group of it.",
     claimedBy: "what a list of groups that is read at the start suggests",
     instead:
-      "A group is added while instances are at work: who finds no group for a page asks again, and " +
+      "A group is added while instances are at work: one that finds no group for a page asks again, and " +
       "does not take the page for one that is not there (derived from S18 §4.1).",
     scope: "growth",
     path: ["volume.creates", "writer.opens", "volume.grows.at.epoch.1"],

@@ -173,8 +173,8 @@ export const clusterIsDeletedEmptyAndUnprotected = defineInvariant({
   id: "cluster-is-deleted-empty-and-unprotected",
   code: "E9",
   statement:
-    "A cluster is deleted only if it is not protected against that and all its instances are " +
-    "deleted, or are being, and its final snapshot takes a name that is free.",
+    "A cluster is deleted only if deletion protection is off, all its instances are deleted " +
+    "or being deleted, and the name of its final snapshot is unused.",
   source: "User Guide (Deleting Aurora DB clusters and DB instances)",
   needs: [["admin"], ["cluster", "instance-status", "snapshot"]],
   example: `

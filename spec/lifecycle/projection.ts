@@ -170,9 +170,7 @@ const groupInStore = (state: LocalState): Group | undefined => {
   return groupOf({ members: Object.fromEntries(members), ...QUORUM_RULES.threeCopies });
 };
 
-// What a step in the life of a cluster shows.
-
-/** What a step in the life of a cluster can show. */
+/** The kinds of events that its transitions can show. */
 export const LIFECYCLE_EVENT_KINDS: readonly EventKind[] = [
   "group",
   "cluster",

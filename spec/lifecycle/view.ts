@@ -5,9 +5,7 @@
  */
 import type { EventOf } from "../../traces/mod.ts";
 
-/** What an instance is. */
 export interface InstanceStatusFacts {
-  /** Its status. */
   readonly status: EventOf<"instance-status">["status"];
   /** Is it the one that writes? */
   readonly isWriter: boolean;
@@ -27,11 +25,11 @@ export interface LifecycleFacts {
   readonly status?: EventOf<"cluster-status">["status"];
   /** Since when it is stopped, where a time was told. */
   readonly stopped?: StoppedSince;
-  /** Was it told what keeps it from being deleted or stopped? */
+  /** True once a `cluster` event has told its protection and blockers. */
   readonly areBlockersKnown: boolean;
   /** Is it protected from being deleted? */
   readonly isProtected: boolean;
-  /** What ties it to others, or what kind it is. */
+  /** Why it cannot be stopped: it is global, replicates, or is serverless. */
   readonly blockers: readonly string[];
   /** Its instances, those that are gone, too. */
   readonly members: Readonly<Record<string, InstanceStatusFacts>>;
@@ -53,18 +51,17 @@ export class Lifecycle {
   status: LifecycleFacts["status"];
   /** Since when it is stopped, where a time was told. */
   stopped: StoppedSince | undefined;
-  /** Was it told what keeps it from being deleted or stopped? */
+  /** True once a `cluster` event has told its protection and blockers. */
   areBlockersKnown: boolean;
   /** Is it protected from being deleted? */
   isProtected: boolean;
-  /** What ties it to others, or what kind it is. */
+  /** Why it cannot be stopped: it is global, replicates, or is serverless. */
   blockers: readonly string[];
   /** Its instances, those that are gone, too. */
   readonly members: Map<string, InstanceStatusFacts>;
   /** The final snapshot that was asked for and is not there yet. */
   final: string | undefined;
 
-  /** The life that these facts tell. */
   constructor(facts: LifecycleFacts = NO_LIFECYCLE) {
     this.status = facts.status;
     this.stopped = facts.stopped;
@@ -103,7 +100,6 @@ export class Lifecycle {
     if (!refused && request === "delete-cluster") this.final = snapshot;
   }
 
-  /** A snapshot is there. */
   takeSnapshot({ name }: EventOf<"snapshot">): void {
     if (this.final === name) this.final = undefined;
   }
@@ -136,7 +132,6 @@ export class Lifecycle {
     return member === undefined || member.status === "available";
   }
 
-  /** It as plain facts. */
   facts(): LifecycleFacts {
     const { status, stopped, areBlockersKnown, isProtected, blockers, members, final } = this;
     return {
@@ -153,7 +148,7 @@ export class Lifecycle {
 
 const DELETION_STATUSES: ReadonlySet<string> = new Set(["deleting", "deleted"]);
 
-/** Who is out of order neither stops nor runs. */
+/** An instance with one of these statuses counts as neither stopped nor running. */
 const FAILED_STATUSES = /^(failed|restore-error|storage-full|incompatible-.*|inaccessible-.*)$/;
 
 const NOT_SERVING_STATUSES: ReadonlySet<string> = new Set(
@@ -162,10 +157,8 @@ const NOT_SERVING_STATUSES: ReadonlySet<string> = new Set(
 
 const STOP_BLOCKERS = ["global", "replicates", "serverless"] as const;
 
-// Which status of a cluster may come after which, however many come between: who looks now and then
-// misses some.
+// Which status of a cluster may follow which, directly or not: a recorder that polls misses some.
 
-/** A status of a cluster. */
 export type ClusterStatus = EventOf<"cluster-status">["status"];
 
 /** Of these a cluster has each at most once, before any other. */

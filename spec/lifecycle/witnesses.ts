@@ -7,7 +7,6 @@ import { NO_LSN } from "../../model/basics.ts";
 import type { View } from "../view.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
-/** The witnesses of the life of a cluster. */
 export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   {
     id: "written-again-after-no-instance",
@@ -78,9 +77,6 @@ function deletedInstances({ lifecycle }: View): string[] {
   );
 }
 
-// What is said of the life of a cluster and is not so.
-
-/** Refuted claims about the life of a cluster. */
 export const refutedAboutLifecycle: readonly RefutedClaim[] = [
   {
     id: "cluster-has-an-instance",

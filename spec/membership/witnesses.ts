@@ -1,5 +1,5 @@
 /**
- * Witnesses of changes of members: what must happen in one somewhere.
+ * Witnesses of changes of members.
  *
  * @module
  */
@@ -9,7 +9,6 @@ import { isJointMembership, possibleMemberships } from "../quorum/view.ts";
 import type { View } from "../view.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
-/** The witnesses of changes of members. */
 export const membershipWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-while-members-change",
@@ -52,7 +51,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "late-quorum-of-an-older-membership",
-    summary: "A record reaches a write quorum of the members of before, after others count too.",
+    summary: "A record reaches a write quorum of the old membership after a change has begun.",
     scopes: ["replacement"],
     on: "pgcl",
     seen: (view, event) => {
@@ -145,9 +144,6 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
 ];
 
-// What sounds true of a change of members, and is not.
-
-/** The refuted claims. */
 export const refutedAboutMembership: readonly RefutedClaim[] = [
   {
     id: "either-read-quorum-of-a-change-will-do",

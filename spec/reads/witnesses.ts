@@ -6,7 +6,6 @@
 import type { View } from "../view.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
-/** The witnesses of reads. */
 export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "older-version-read-from-a-copy",
@@ -75,16 +74,13 @@ function holdsLaterVersion(view: View, seg: string, page: string, above: bigint)
   return lsn !== undefined && lsn > above && view.holds(seg, lsn);
 }
 
-// What sounds true of reads and is not.
-
-/** Refuted claims about reads. */
 export const refutedAboutReads: readonly RefutedClaim[] = [
   {
     id: "page-above-vdl-can-be-dropped",
     summary: "A page can be dropped from the cache if its page LSN is at or above VDL.",
     claimedBy: "the eviction test as S17 §4.2.3 prints it",
     instead:
-      "At or below VDL: who drops a page reads it again as of VDL (the reasons that S17 §4.2.3 " +
+      "At or below VDL: a dropped page is read again as of VDL (the reasons that S17 §4.2.3 " +
       "gives; S18 §3.1).",
     scope: "reads-twice",
     path: ["volume.creates", "writer.allocates"],

@@ -1,5 +1,5 @@
 /**
- * Witnesses of recoveries: what must happen in one somewhere.
+ * Witnesses of recoveries.
  *
  * @module
  */
@@ -9,7 +9,6 @@ import type { View } from "../view.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 import type { LogRecord } from "../writer/log.ts";
 
-/** The witnesses of recoveries. */
 export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
     id: "record-annulled",
@@ -102,9 +101,6 @@ function segmentNames({ config }: View): string[] {
   return config.groups.flatMap(({ members }) => members.map(({ segment }) => segment));
 }
 
-// Witnesses of recoveries of a volume whose log was collected.
-
-/** The witnesses of recoveries of a collected log. */
 export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   {
     id: "whole-log-collected",

@@ -64,7 +64,6 @@ export function replicaReadPoints(
   );
 }
 
-/** The PGMRPL of one replica. */
 function pgmrplOfReplica(state: GlobalState, id: InstanceId, pg: PgId): Lsn {
   const readPoint = readPointOf(replicaIn(state, id));
   return lastLsnOf(state.part("writer", writerLog).filter(({ lsn }) => lsn <= readPoint), pg);
@@ -78,8 +77,6 @@ function factsOfReplica({ vdl, applied, noted, pages }: ReplicaContext): Replica
 }
 
 const isCrashed = (replica: LocalState): boolean => replica.matches("crashed");
-
-// What a step of a replica shows.
 
 /** What a replica does, or what is done to it. */
 export function replicaEvents(step: StorageStep, label: ReplicaActionLabel): TraceEvent[] {

@@ -6,7 +6,6 @@
 import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { Log, LogRecord } from "../writer/log.ts";
 
-/** One replica. */
 export interface ReplicaFacts {
   /** The VDL that it was told last, as far as that was seen. */
   readonly vdl?: Lsn;
@@ -18,7 +17,7 @@ export interface ReplicaFacts {
   readonly singles: readonly Lsn[];
   /** The pages in its cache: each has all its records up to an LSN. */
   readonly pages: Readonly<Record<string, Lsn>>;
-  /** Is it known which pages it has? Not of one that was there before anything was seen. */
+  /** False if its cache may hold unknown pages, as when it was open before the trace began. */
   readonly isKnown: boolean;
 }
 
@@ -31,10 +30,6 @@ export const NO_REPLICA: ReplicaFacts = {
   isKnown: false,
 };
 
-// The replicas of a volume, as far as it is told what they know: VDL, the commits that they show,
-// the pages in their caches.
-
-/** One replica. */
 export class Replica {
   /** The VDL that it was told last, as far as that was seen. */
   vdl: Lsn | undefined;
@@ -42,14 +37,13 @@ export class Replica {
   applied: Lsn;
   /** It shows every commit with an SCN up to here. */
   noted: Lsn;
-  /** Is it known which pages it has? Not of one that was there before anything was seen. */
+  /** False if its cache may hold unknown pages, as when it was open before the trace began. */
   isKnown: boolean;
   readonly #singles: Set<Lsn>;
   readonly #pages: Map<string, Lsn>;
   /** Pages that came amid a mini-transaction: nobody reads them before they have its records, too. */
   readonly #fresh = new Set<string>();
 
-  /** The replica that these facts tell. */
   constructor({ vdl, applied, noted, singles, pages, isKnown }: ReplicaFacts = NO_REPLICA) {
     this.vdl = vdl;
     this.applied = applied;
@@ -96,7 +90,7 @@ export class Replica {
     if (lsn > this.applied) this.applied = lsn;
   }
 
-  /** It shows a commit. What it shows without a gap is one point. */
+  /** It shows a commit. Commits without a gap below them are folded into `noted`. */
   note(scn: Lsn, log: Log): void {
     // What it was told when it opened the volume was not seen.
     if (this.vdl === undefined && this.noted === NO_LSN) this.noted = scn;
@@ -169,7 +163,6 @@ export class Replica {
     this.vdl = undefined;
   }
 
-  /** It as plain facts. */
   facts(): ReplicaFacts {
     const { vdl, applied, noted, isKnown } = this;
     const singles = [...this.#singles].sort((one, other) => one < other ? -1 : 1);
@@ -190,7 +183,6 @@ export class Replicas {
   /** Those that were there and are gone: what they have when they are back is not known. */
   readonly #gone = new Set<string>();
 
-  /** The replicas that these facts tell. */
   constructor(facts: Readonly<Record<string, ReplicaFacts>> = {}) {
     this.#replicas = new Map(
       Object.entries(facts).map(([id, replica]) => [id, new Replica(replica)]),
@@ -244,7 +236,6 @@ export class Replicas {
     return least;
   }
 
-  /** They as plain facts. */
   facts(): Record<string, ReplicaFacts> {
     return Object.fromEntries([...this.#replicas].map(([id, replica]) => [id, replica.facts()]));
   }

@@ -1,11 +1,10 @@
 /**
- * Witnesses of replicas: what must happen to one somewhere.
+ * Witnesses of replicas.
  *
  * @module
  */
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
-/** The witnesses of replicas. */
 export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
     id: "record-held-for-a-page",
@@ -50,13 +49,10 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   },
 ];
 
-// What sounds true of replicas and is not.
-
-/** Claims about replicas that are refuted. */
 export const refutedAboutReplicas: readonly RefutedClaim[] = [
   {
     id: "acknowledged-is-seen-everywhere",
-    summary: "Who was told that a commit is durable finds it on every replica.",
+    summary: "A client that was told that a commit is durable finds it on every replica.",
     claimedBy: "the shared storage: all instances read the same volume",
     instead:
       "Commits never wait for replicas (S17 §4.2.4, S18 §3.2): a replica shows what it was told, " +

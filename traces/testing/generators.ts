@@ -103,7 +103,6 @@ export function eventOfKind(kind: string): fc.Arbitrary<TraceEvent> {
   }) as unknown as fc.Arbitrary<TraceEvent>;
 }
 
-/** Any event. */
 export const anyEvent: fc.Arbitrary<TraceEvent> = fc.oneof(
   ...KINDS.map(eventOfKind),
   vendorName.chain(eventOfKind),
