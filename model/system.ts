@@ -121,39 +121,39 @@ export function storageSystem(
     const { why } = unsupportedBounds[unsupported]!;
     throw new ModelError(`System "${name}" has ${unsupported}, which is not modelled: ${why}`);
   }
-  const sites = segmentLocations(bounds);
+  const locations = segmentLocations(bounds);
   const { segment: copy, replica, ...others } = machines;
   const actors: Record<string, Machine> = { ...others };
-  for (const { segment } of sites) actors[segment] = copy;
+  for (const { segment } of locations) actors[segment] = copy;
   if (replica) { for (const id of replicasOf(bounds)) actors[id] = replica; }
   return {
     name,
     bounds,
     actors,
-    moves: storageMoves(sites, bounds),
+    moves: storageMoves(locations, bounds),
     // Only a search asks for it.
     get symmetry() {
-      return interchangeableSegments(sites, bounds).flatMap(segmentSymmetries);
+      return interchangeableSegments(locations, bounds).flatMap(segmentSymmetries);
     },
   };
 }
 
 /** All that can happen in a system of these bounds: the moves of each part that it has. */
-function storageMoves(sites: readonly SegmentLocation[], bounds: Bounds): StorageMove[] {
+function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): StorageMove[] {
   const { background, recovery, reads, damage, replicas, membership, cluster } = bounds;
   const silent = membership?.silent;
-  const heard = silent ? sites.filter(({ segment }) => !silent.includes(segment)) : sites;
+  const heard = silent ? locations.filter(({ segment }) => !silent.includes(segment)) : locations;
   const moves = [
     ...writerMoves(bounds),
-    ...heard.flatMap((site) => pipelineMoves(site, bounds)),
-    ...background ? heard.flatMap((site) => backgroundMoves(site, bounds)) : [],
-    ...faultMoves(sites, bounds),
-    ...recovery ? recoveryMoves(sites, bounds, recovery) : [],
-    ...recovery ? newWriterMoves(sites, bounds) : [],
-    ...reads ? readMoves(sites, bounds, reads) : [],
-    ...damage ? scrubMoves(sites, bounds, damage) : [],
-    ...replicas ? replicaMoves(sites, bounds, replicas) : [],
-    ...membership ? membershipMoves(sites, bounds, membership) : [],
+    ...heard.flatMap((location) => pipelineMoves(location, bounds)),
+    ...background ? heard.flatMap((location) => backgroundMoves(location, bounds)) : [],
+    ...faultMoves(locations, bounds),
+    ...recovery ? recoveryMoves(locations, bounds, recovery) : [],
+    ...recovery ? newWriterMoves(locations, bounds) : [],
+    ...reads ? readMoves(locations, bounds, reads) : [],
+    ...damage ? scrubMoves(locations, bounds, damage) : [],
+    ...replicas ? replicaMoves(locations, bounds, replicas) : [],
+    ...membership ? membershipMoves(locations, bounds, membership) : [],
     ...membership && background ? hydrationMoves(heard, bounds) : [],
   ];
   const all = reads ? moves.map((move) => withReader(move, bounds, reads)) : moves;
@@ -251,9 +251,9 @@ export function unsupportedCombinations(bounds: Bounds): string[] {
 /**
  * Segments of one group, kind and AZ are interchangeable, and so are AZs with the same segments.
  */
-export function segmentSymmetries(sites: readonly SegmentLocation[]): Renaming[] {
-  const azs = [...new Set(sites.map(({ az }) => az))];
-  const inAz = (az: AzId) => sites.filter((place) => place.az === az);
+export function segmentSymmetries(locations: readonly SegmentLocation[]): Renaming[] {
+  const azs = [...new Set(locations.map(({ az }) => az))];
+  const inAz = (az: AzId) => locations.filter((place) => place.az === az);
   const swaps = (some: readonly string[], others: readonly string[]) =>
     Object.fromEntries(some.flatMap((name, i) => [[name, others[i]!], [others[i]!, name]]));
   const copies = azs.flatMap((az) =>

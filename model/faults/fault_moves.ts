@@ -17,9 +17,12 @@ export function faultsIn(state: GlobalState): FaultsContext {
 }
 
 /** Every fault within the budget, and its end. */
-export function faultMoves(sites: readonly SegmentLocation[], { faults }: Bounds): StorageMove[] {
-  const segments = faults.copies > 0 ? sites : [];
-  const azs = faults.azs > 0 ? [...new Set(sites.map(({ az }) => az))] : [];
+export function faultMoves(
+  locations: readonly SegmentLocation[],
+  { faults }: Bounds,
+): StorageMove[] {
+  const segments = faults.copies > 0 ? locations : [];
+  const azs = faults.azs > 0 ? [...new Set(locations.map(({ az }) => az))] : [];
   return [
     ...segments.flatMap(({ segment, az }) => [
       fault(`${segment}.crashes`, { action: "crash", segment }, () => [
@@ -34,7 +37,9 @@ export function faultMoves(sites: readonly SegmentLocation[], { faults }: Bounds
     ...azs.flatMap((az) => {
       // A segment that crashed on its own was down before, and stays down when its AZ is back.
       const toSegments = (state: GlobalState, type: "crash" | "restart") =>
-        sites.filter((site) => site.az === az && !faultsIn(state).copies[site.segment])
+        locations.filter((location) =>
+          location.az === az && !faultsIn(state).copies[location.segment]
+        )
           .map(({ segment }) => to(segment, type));
       return [
         fault(`${az}.goes.down`, { action: "loseAz", az }, (state) => [

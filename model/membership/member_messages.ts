@@ -22,29 +22,29 @@ import { isMemberAt, membershipEpochOf } from "./membership_moves.ts";
 
 /** A record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
 export function memberPipeline(
-  site: SegmentLocation,
+  location: SegmentLocation,
   lsn: Lsn,
   { transitions, steps, replacements }: MembershipBounds,
   collects: boolean,
 ): StorageMove[] {
-  const { segment, peers } = site;
+  const { segment, peers } = location;
   const epochs = Array.from({ length: transitions }, (_, nth) => FIRST_EPOCH + nth);
   const isNewcomer = replacements.some(({ newcomer }) => newcomer === segment);
-  const shipped = onlyToMember(deliverRecord(site, lsn, "store"), segment, "writer");
+  const shipped = onlyToMember(deliverRecord(location, lsn, "store"), segment, "writer");
   return [
-    collects && isNewcomer ? unlessDurable(shipped, lsn, site) : shipped,
-    ...peers.map((peer) => onlyToMember(deliverGossip(site, peer, lsn), segment, peer)),
-    deliverAck(site, lsn),
-    ...steps === "apart" ? epochs.map((epoch) => ackFromPastEpoch(epoch, site, lsn)) : [],
+    collects && isNewcomer ? unlessDurable(shipped, lsn, location) : shipped,
+    ...peers.map((peer) => onlyToMember(deliverGossip(location, peer, lsn), segment, peer)),
+    deliverAck(location, lsn),
+    ...steps === "apart" ? epochs.map((epoch) => ackFromPastEpoch(epoch, location, lsn)) : [],
   ];
 }
 
 /** A record of the writer after a recovery arrives, from that writer or from a peer. */
-export function newWriterMemberPipeline(site: SegmentLocation, lsn: Lsn): StorageMove[] {
-  const { segment, peers } = site;
+export function newWriterMemberPipeline(location: SegmentLocation, lsn: Lsn): StorageMove[] {
+  const { segment, peers } = location;
   return [
-    onlyToMember(deliverRecord(site, lsn, "store", "newWriter"), segment, "newWriter"),
-    ...peers.map((peer) => onlyToMember(deliverGossip(site, peer, lsn), segment, peer)),
+    onlyToMember(deliverRecord(location, lsn, "store", "newWriter"), segment, "newWriter"),
+    ...peers.map((peer) => onlyToMember(deliverGossip(location, peer, lsn), segment, peer)),
   ];
 }
 
@@ -89,14 +89,14 @@ function ackFromPastEpoch(epoch: Epoch, { segment, pg }: SegmentLocation, lsn: L
 
 /** Each baseline that a segment may take, where members change and logs are collected. */
 export function hydrationMoves(
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   { workload }: Bounds,
 ): StorageMove[] {
-  const { pg } = sites[0]!;
+  const { pg } = locations[0]!;
   const lsns = workload.flat().map((_, index) => BigInt(index + 1));
-  return sites.filter((site) => site.pg === pg && site.kind === "full").flatMap((site) =>
-    site.peers.flatMap((peer) => lsns.map((lsn) => takeBaseline(site, peer, lsn)))
-  );
+  return locations.filter((location) => location.pg === pg && location.kind === "full").flatMap((
+    location,
+  ) => location.peers.flatMap((peer) => lsns.map((lsn) => takeBaseline(location, peer, lsn))));
 }
 
 /**

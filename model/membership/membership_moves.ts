@@ -42,8 +42,8 @@ export function membershipIn(state: GlobalState): MembershipContext {
 }
 
 /** Where the segments of the first group are placed. */
-export function placementOf(sites: readonly SegmentLocation[]): Placement {
-  const members = sites.filter(({ pg }) => pg === sites[0]!.pg)
+export function placementOf(locations: readonly SegmentLocation[]): Placement {
+  const members = locations.filter(({ pg }) => pg === locations[0]!.pg)
     .map(({ segment, az, kind }): [SegmentId, Member] => [segment, { segment, az, kind }]);
   return Object.fromEntries(members);
 }
@@ -68,11 +68,11 @@ export const isMemberAt = memoizeByName((both) => {
 
 /** The moves that change the members of the first group. */
 export function membershipMoves(
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   bounds: Bounds,
   membership: MembershipBounds,
 ): StorageMove[] {
-  const own = sites.filter(({ pg }) => pg === sites[0]!.pg);
+  const own = locations.filter(({ pg }) => pg === locations[0]!.pg);
   const all = new TransitionMoves(own, bounds, membership);
   const epochs = Array.from({ length: membership.transitions }, (_, nth) => FIRST_EPOCH + nth);
   const named = membership.replacements.flatMap(({ suspect, newcomer }) => [suspect, newcomer]);
@@ -88,16 +88,16 @@ export function membershipMoves(
 
 /** The transitions of a group within some bounds. */
 class TransitionMoves {
-  readonly #sites: readonly SegmentLocation[];
+  readonly #locations: readonly SegmentLocation[];
   readonly #bounds: Bounds;
   readonly #limits: MembershipBounds;
   readonly #placement: Placement;
 
-  constructor(sites: readonly SegmentLocation[], bounds: Bounds, limits: MembershipBounds) {
-    this.#sites = sites;
+  constructor(locations: readonly SegmentLocation[], bounds: Bounds, limits: MembershipBounds) {
+    this.#locations = locations;
     this.#bounds = bounds;
     this.#limits = limits;
-    this.#placement = placementOf(sites);
+    this.#placement = placementOf(locations);
   }
 
   /** The requests of monitors that have last seen the configuration of an epoch. */
@@ -156,7 +156,7 @@ class TransitionMoves {
   /** All segments that are up enter an epoch in the step that proposes it, if they are enough. */
   #entries(state: GlobalState, epoch: Epoch, to: readonly SegmentSet[]): Delivery[] | undefined {
     const { configuration } = membershipIn(state);
-    const voters = this.#sites.map(({ segment }) => segment).filter((segment) =>
+    const voters = this.#locations.map(({ segment }) => segment).filter((segment) =>
       state.part(segment, isOnline) && !this.#limits.silent?.includes(segment) &&
       (allMembers(configuration)[segment] || allMembers({ memberships: to })[segment])
     );
@@ -184,13 +184,15 @@ function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Deli
 }
 
 /** A writer whose request was refused fetches the membership that stands. Source: S18 §4.1. */
-function learnAfterRefusal(sites: readonly SegmentLocation[]): StorageMove {
+function learnAfterRefusal(locations: readonly SegmentLocation[]): StorageMove {
   return {
     name: "writer.learns.the.membership",
     label: { action: "learn" },
     plan(state) {
       const known = state.part("writer", membershipEpochOf);
-      const isRefused = sites.some(({ segment }) => state.part(segment, membershipEpochOf) > known);
+      const isRefused = locations.some(({ segment }) =>
+        state.part(segment, membershipEpochOf) > known
+      );
       const isBehind = state.part("membership", groupEpoch) > known;
       return isRefused && isBehind ? [fetchMembers("writer")] : undefined;
     },
@@ -230,18 +232,18 @@ const isRetired = (copy: LocalState): boolean => copy.matches("retired");
  * never heard of, are left out with their AZ; an AZ that may be given up is a set of its own.
  */
 export function interchangeableSegments(
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   { membership, recovery }: Bounds,
 ): SegmentLocation[][] {
-  const heard = sites.filter(({ segment }) => !recovery?.absent?.includes(segment));
+  const heard = locations.filter(({ segment }) => !recovery?.absent?.includes(segment));
   if (membership === undefined) return [heard];
   const { replacements, az, silent = [] } = membership;
   const named = [...replacements.map(({ suspect }) => suspect), ...silent].map((copy) =>
-    sites.find(({ segment }) => segment === copy)?.az
+    locations.find(({ segment }) => segment === copy)?.az
   );
   return [
-    heard.filter((site) => site.az !== az && !named.includes(site.az)),
-    heard.filter((site) => site.az === az && !named.includes(site.az)),
+    heard.filter((location) => location.az !== az && !named.includes(location.az)),
+    heard.filter((location) => location.az === az && !named.includes(location.az)),
   ];
 }
 

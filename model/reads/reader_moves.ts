@@ -34,7 +34,7 @@ export function lowestReadPoint(state: GlobalState, bounds: Bounds, pg: PgId): L
 
 /** Every move of a reader, and the answers of segments. */
 export function readMoves(
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   bounds: Bounds,
   reads: ReadBounds,
 ): StorageMove[] {
@@ -51,7 +51,7 @@ export function readMoves(
       label: { action: "announce" },
       plan: (state) => toReader({ type: "announce", vdl: vdlIn(state, bounds) }),
     },
-    ...sites.flatMap((site) => serveMoves(site, bounds, reads)),
+    ...locations.flatMap((location) => serveMoves(location, bounds, reads)),
   ];
 }
 

@@ -31,7 +31,7 @@ export function recoveryIn(state: GlobalState): RecoveryContext {
 
 /** Every step from the start of a recovery until the next writer is open. */
 export function recoveryMoves(
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   bounds: Bounds,
   recovery: RecoveryBounds,
 ): StorageMove[] {
@@ -54,13 +54,13 @@ export function recoveryMoves(
         }, ...recovery.writer === "dead" ? deposeWriter(state) : []];
       },
     },
-    ...sites.filter(({ segment }) => !recovery.absent?.includes(segment)).flatMap((site) =>
+    ...locations.filter(({ segment }) => !recovery.absent?.includes(segment)).flatMap((location) =>
       [
-        ...epochs.map((epoch) => fence(site, epoch)),
-        answer(site),
-        ...lsns(site.pg).map((lsn) => writeBack(site, lsn)),
-        ...epochs.map((epoch) => truncate(site, epoch)),
-      ].map(onlyToMembers(site.segment, bounds))
+        ...epochs.map((epoch) => fence(location, epoch)),
+        answer(location),
+        ...lsns(location.pg).map((lsn) => writeBack(location, lsn)),
+        ...epochs.map((epoch) => truncate(location, epoch)),
+      ].map(onlyToMembers(location.segment, bounds))
     ),
     {
       name: "recovery.computes",

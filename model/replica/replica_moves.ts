@@ -33,7 +33,7 @@ export function isAttached(state: GlobalState, replica: InstanceId): boolean {
 
 /** Everything that replicas do, and what is done to them. */
 export function replicaMoves(
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   bounds: Bounds,
   { pages, views: most, crash: crashes }: ReplicaBounds,
 ): StorageMove[] {
@@ -42,7 +42,7 @@ export function replicaMoves(
   return replicas.flatMap((replica, nth) => [
     attach(replica, replicas.slice(0, nth)),
     ...streamMoves(replica, bounds),
-    ...pages.flatMap((page) => pageMoves(replica, page, sites, bounds)),
+    ...pages.flatMap((page) => pageMoves(replica, page, locations, bounds)),
     ...views.flatMap((view) => viewMoves(replica, view, pages)),
     reportReadPoint(replica),
     ...crashes ? [crash(replica)] : [],
@@ -126,11 +126,11 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
 function pageMoves(
   replica: InstanceId,
   page: PageId,
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   { workload }: Bounds,
 ): StorageMove[] {
   const pg = workload.flat().find((draft) => pageOfRecord(draft) === page)?.pg;
-  const sources = sites.filter((site) => site.pg === pg && site.kind === "full");
+  const sources = locations.filter((location) => location.pg === pg && location.kind === "full");
   return [
     move(
       `${replica}.asks.for.page.${page}`,

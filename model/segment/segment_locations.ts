@@ -25,13 +25,13 @@ const locationsOfBounds = new WeakMap<Bounds, readonly SegmentLocation[]>();
 
 /** Every segment of a volume of these bounds. */
 export function segmentLocations(bounds: Bounds): readonly SegmentLocation[] {
-  const sites = locationsOfBounds.get(bounds) ?? locationsWithin(bounds);
-  locationsOfBounds.set(bounds, sites);
-  return sites;
+  const locations = locationsOfBounds.get(bounds) ?? locationsWithin(bounds);
+  locationsOfBounds.set(bounds, locations);
+  return locations;
 }
 
 function locationsWithin({ volume, membership }: Bounds): SegmentLocation[] {
-  const sites: SegmentLocation[] = [];
+  const locations: SegmentLocation[] = [];
   for (const [nth, [pg, shape]] of Object.entries(volume.groups).entries()) {
     const members = { ...placeCopies(shape, nth) };
     // A newcomer is placed where the segment is that it replaces, and is of the same kind.
@@ -40,8 +40,8 @@ function locationsWithin({ volume, membership }: Bounds): SegmentLocation[] {
     }
     for (const [segment, { az, kind }] of Object.entries(members)) {
       const peers = Object.keys(members).filter((peer) => peer !== segment);
-      sites.push({ segment, az, kind, pg, peers });
+      locations.push({ segment, az, kind, pg, peers });
     }
   }
-  return sites;
+  return locations;
 }

@@ -24,36 +24,36 @@ import { lastApplied, type SegmentContext } from "./segment_state.ts";
 
 /** Each record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
 export function pipelineMoves(
-  site: SegmentLocation,
+  location: SegmentLocation,
   { workload, steps, membership, background }: Bounds,
 ): StorageMove[] {
   const apart = steps === "apart";
-  const lsns = lsnsOf(site.pg, workload);
+  const lsns = lsnsOf(location.pg, workload);
   if (membership) {
-    return lsns.flatMap((lsn) => memberPipeline(site, lsn, membership, background !== false));
+    return lsns.flatMap((lsn) => memberPipeline(location, lsn, membership, background !== false));
   }
   const moves: StorageMove[] = [];
-  for (const lsn of lsns) moves.push(deliverRecord(site, lsn, apart ? "receive" : "store"));
-  if (apart) moves.push(segmentStep(site, "persist"), segmentStep(site, "sort"));
+  for (const lsn of lsns) moves.push(deliverRecord(location, lsn, apart ? "receive" : "store"));
+  if (apart) moves.push(segmentStep(location, "persist"), segmentStep(location, "sort"));
   for (const lsn of lsns) {
-    for (const peer of site.peers) moves.push(deliverGossip(site, peer, lsn));
+    for (const peer of location.peers) moves.push(deliverGossip(location, peer, lsn));
   }
-  for (const lsn of lsns) moves.push(deliverAck(site, lsn));
+  for (const lsn of lsns) moves.push(deliverAck(location, lsn));
   return moves;
 }
 
 /** A segment coalesces, stages and collects its log. */
-export function backgroundMoves(site: SegmentLocation, bounds: Bounds): StorageMove[] {
-  const { kind } = site;
+export function backgroundMoves(location: SegmentLocation, bounds: Bounds): StorageMove[] {
+  const { kind } = location;
   // A tail segment keeps no blocks, so it never has what would let it collect. Source: S18 §4.2.
-  if (kind === "tail") return [segmentStep(site, "stage")];
+  if (kind === "tail") return [segmentStep(location, "stage")];
   const writers: WriterRole[] = bounds.recovery ? ["writer", "newWriter"] : ["writer"];
   return [
     ...bounds.background === true
-      ? [segmentStep(site, "coalesce"), segmentStep(site, "stage")]
+      ? [segmentStep(location, "coalesce"), segmentStep(location, "stage")]
       : [],
-    ...bounds.background === "paired" ? [coalesceAndStage(site)] : [],
-    ...writers.map((by) => collectLog(site, bounds, by)),
+    ...bounds.background === "paired" ? [coalesceAndStage(location)] : [],
+    ...writers.map((by) => collectLog(location, bounds, by)),
   ];
 }
 
@@ -124,15 +124,15 @@ function segmentStep(
 
 /** Damage, scrubs and repairs, on each full segment. */
 export function scrubMoves(
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   bounds: Bounds,
   damage: number,
 ): StorageMove[] {
-  return sites.filter(({ kind }) => kind === "full").flatMap((site) =>
-    pagesOf(site.pg, bounds).flatMap((page) => [
-      damageBlock(site, page, sites, damage),
-      scrub(site, page),
-      ...site.peers.map((peer) => repair(site, page, peer)),
+  return locations.filter(({ kind }) => kind === "full").flatMap((location) =>
+    pagesOf(location.pg, bounds).flatMap((page) => [
+      damageBlock(location, page, locations, damage),
+      scrub(location, page),
+      ...location.peers.map((peer) => repair(location, page, peer)),
     ])
   );
 }
@@ -141,7 +141,7 @@ export function scrubMoves(
 function damageBlock(
   { segment }: SegmentLocation,
   page: PageId,
-  sites: readonly SegmentLocation[],
+  locations: readonly SegmentLocation[],
   budget: number,
 ): StorageMove {
   return {
@@ -149,7 +149,7 @@ function damageBlock(
     label: { action: "damage", segment, page },
     fault: true,
     plan: (state) =>
-      sites.filter((site) => state.part(site.segment, isDamaged)).length < budget
+      locations.filter((location) => state.part(location.segment, isDamaged)).length < budget
         ? [{ to: segment, event: { type: "damage", page } }]
         : undefined,
   };

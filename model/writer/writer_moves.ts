@@ -40,7 +40,10 @@ export function writerMoves({ volume, lal }: Bounds): StorageMove[] {
  *
  * @throws {RangeError} where LAL is so small that an LSN may be of a record of either writer.
  */
-export function newWriterMoves(sites: readonly SegmentLocation[], bounds: Bounds): StorageMove[] {
+export function newWriterMoves(
+  locations: readonly SegmentLocation[],
+  bounds: Bounds,
+): StorageMove[] {
   const lsns = (pg: PgId) => newWriterLsnsOfGroup(bounds, pg);
   return [
     whileOpen({
@@ -49,13 +52,13 @@ export function newWriterMoves(sites: readonly SegmentLocation[], bounds: Bounds
       plan: () => [{ to: "newWriter", event: { type: "allocate" } }],
     }),
     ...undoMoves(bounds),
-    ...sites.flatMap((site) =>
-      lsns(site.pg).flatMap((lsn) => [
-        ...bounds.membership ? newWriterMemberPipeline(site, lsn) : [
-          deliverRecord(site, lsn, "store", "newWriter"),
-          ...site.peers.map((peer) => deliverGossip(site, peer, lsn)),
+    ...locations.flatMap((location) =>
+      lsns(location.pg).flatMap((lsn) => [
+        ...bounds.membership ? newWriterMemberPipeline(location, lsn) : [
+          deliverRecord(location, lsn, "store", "newWriter"),
+          ...location.peers.map((peer) => deliverGossip(location, peer, lsn)),
         ],
-        whileOpen(deliverAck(site, lsn, "newWriter")),
+        whileOpen(deliverAck(location, lsn, "newWriter")),
       ])
     ),
   ];

@@ -123,14 +123,14 @@ function lifecycleFacts({ bounds }: LifecycleSystem, state: GlobalState): Lifecy
   const status = clusterStatusIn(state);
   const { final, snapshots } = storeIn(state);
   const [asked] = final.filter((name) => snapshots[name] === undefined);
-  const life = new Lifecycle();
-  if (status !== undefined) life.setBlockers(clusterEvent(lifecycleIn(state)));
+  const lifecycle = new Lifecycle();
+  if (status !== undefined) lifecycle.setBlockers(clusterEvent(lifecycleIn(state)));
   const members = Object.keys(bounds.instances).flatMap((name) => {
     const member = instanceStatusIn(state, name);
     return member === undefined ? [] : [[name, member] as const];
   });
   return {
-    ...life.facts(),
+    ...lifecycle.facts(),
     members: Object.fromEntries(members),
     ...status !== undefined && { status },
     ...status === "stopped" &&
