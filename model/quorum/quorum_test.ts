@@ -1,15 +1,14 @@
-import fc from "fast-check";
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import fc from "fast-check";
+import { groupFor, segmentSet, withReplacement } from "../membership/membership_state.ts";
 import type { Member } from "../terms.ts";
 import { disjointPairs, minimalSets } from "../testing/quorum_sets.ts";
 import { membersDrawn, setsAsWords, subsetsOf } from "../testing/small_volumes.ts";
 import {
   fourOfSix,
   fullAndTail,
-  jointRules,
   meets,
-  possibleMemberships,
   type QuorumRule,
   threeOfFour,
   twoOfThree,
@@ -22,13 +21,11 @@ const six = membersDrawn("AB CD EF");
 const mixed = membersDrawn("AB CD EF", "ACE");
 const seven = membersDrawn("AB CD EF G");
 const eight = membersDrawn("AB CD EF G H");
-const oneFault = jointRules([[..."ABCDEF"], [..."ABCDEG"]]);
-const twoFaults = jointRules(
-  possibleMemberships([..."ABCDEF"], [
-    { suspect: "F", newcomer: "G" },
-    { suspect: "E", newcomer: "H" },
-  ]),
-);
+const fReplaced = withReplacement([segmentSet("ABCDEF")], { suspect: "F", newcomer: "G" });
+const eReplacedToo = withReplacement(fReplaced, { suspect: "E", newcomer: "H" });
+const placement = Object.fromEntries(eight.map((member) => [member.segment, member]));
+const oneFault = groupFor({ memberships: fReplaced, writes: "every" }, placement);
+const twoFaults = groupFor({ memberships: eReplacedToo, writes: "every" }, placement);
 
 const table: [
   name: string,
@@ -145,39 +142,6 @@ describe("a quorum rule", () => {
   });
 });
 
-const first = { suspect: "F", newcomer: "G" };
-const second = { suspect: "E", newcomer: "H" };
-
-describe("a change of membership names every membership that may stand in the end", () => {
-  it("without a fault: the current one", () => {
-    assertEquals(setsAsWords(possibleMemberships([..."ABCDEF"], [])), ["ABCDEF"]);
-  });
-
-  it("with one fault: two, with two faults: four", () => {
-    assertEquals(setsAsWords(possibleMemberships([..."ABCDEF"], [first])), ["ABCDEF", "ABCDEG"]);
-    assertEquals(
-      setsAsWords(possibleMemberships([..."ABCDEF"], [first, second])),
-      ["ABCDEF", "ABCDEG", "ABCDHF", "ABCDHG"],
-    );
-  });
-
-  it("with a fault of the newcomer: the next newcomer takes the same place", () => {
-    const again = { suspect: "G", newcomer: "H" };
-    assertEquals(
-      [...new Set(setsAsWords(possibleMemberships([..."ABCDEF"], [first, again])))],
-      ["ABCDEF", "ABCDEG", "ABCDEH"],
-    );
-  });
-});
-
-it("a joint rule writes to 4 of 6 in each membership and reads from 3 of 6 in any", () => {
-  const [old, next] = [[..."ABCDEF"], [..."ABCDEG"]];
-  assertEquals(jointRules([old, next]), {
-    write: { and: [{ count: 4, of: old }, { count: 4, of: next }] },
-    read: { or: [{ count: 3, of: old }, { count: 3, of: next }] },
-  });
-});
-
 const sixSegments = membersDrawn("AB CD EF");
 const writes = minimalSets(fourOfSix.write, sixSegments);
 const reads = minimalSets(fourOfSix.read, sixSegments);
@@ -243,9 +207,8 @@ describe("full and tail segments", () => {
 });
 
 describe("a membership change from F to G", () => {
-  const seven = membersDrawn("AB CD EF G");
-  const sets = possibleMemberships([..."ABCDEF"], [{ suspect: "F", newcomer: "G" }]);
-  const { write, read } = jointRules(sets);
+  const sets = fReplaced.map(Object.keys);
+  const { write, read } = oneFault;
   const jointWrites = minimalSets(write, seven);
   const jointReads = minimalSets(read, seven);
   const parts = (count: number): QuorumRule[] => sets.map((of) => ({ count, of }));
@@ -287,13 +250,7 @@ describe("a membership change from F to G", () => {
 });
 
 describe("a second fault during the change, E to H", () => {
-  const eight = membersDrawn("AB CD EF G H");
-  const { write, read } = jointRules(
-    possibleMemberships([..."ABCDEF"], [
-      { suspect: "F", newcomer: "G" },
-      { suspect: "E", newcomer: "H" },
-    ]),
-  );
+  const { write, read } = twoFaults;
   const jointWrites = minimalSets(write, eight);
 
   it("15 minimal write sets: ABCD alone, 8 of five copies, 6 of six", () => {
