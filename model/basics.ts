@@ -44,7 +44,6 @@ export {
   type Group,
   isMetBy,
   meets,
-  possibleMemberships,
   type QuorumRule,
   threeOfFour,
   twoOfThree,

@@ -129,29 +129,3 @@ export interface Replacement {
   /** The copy that is being hydrated. */
   readonly newcomer: SegmentId;
 }
-
-/**
- * Every membership that may stand in the end: each replacement made or not, so 2 for one fault
- * and 4 for two. Source: S18 §4.1, Figure 5.
- */
-export function possibleMemberships(
-  current: readonly SegmentId[],
-  replacements: readonly Replacement[],
-): SegmentId[][] {
-  return replacements.reduce(
-    (sets, { suspect, newcomer }) =>
-      sets.flatMap((set) => [set, set.map((copy) => copy === suspect ? newcomer : copy)]),
-    [[...current]],
-  );
-}
-
-/**
- * The rule while several memberships stand: write 4 of 6 in each of them, read 3 of 6 in any.
- * Sound only for records written under it, or once the newcomers are hydrated. Source: S18 §4.1.
- */
-export function jointRules(sets: readonly (readonly SegmentId[])[]): QuorumRules {
-  return {
-    write: { and: sets.map((of) => ({ count: 4, of })) },
-    read: { or: sets.map((of) => ({ count: 3, of })) },
-  };
-}

@@ -57,7 +57,7 @@ export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "se
   return { sentRecords: [...copy.sentRecords.filter(isCollected), ...offers] };
 }
 
-// Answers, which whoever asked takes in the same step.
+// Replies: the actor that asked takes them in the same step.
 
 /** Any answer of a segment. */
 export type SegmentReply =
@@ -69,9 +69,7 @@ export type SegmentReply =
 
 /** A page as of a read point, for the instance that reads it. */
 export interface BlockReply {
-  /** The event. */
   readonly type: "answer";
-  /** The page. */
   readonly page: PageId;
   /** The read point. */
   readonly at: Lsn;
