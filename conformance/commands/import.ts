@@ -37,7 +37,7 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     io.out(await suggestedMapping(database.connection, positionals));
     return EXIT.holds;
   }
-  const [file, ...logs] = positionals;
+  const [file, ...logs] = new Set(positionals);
   if (file === undefined || logs.length === 0) {
     throw new UsageError("expected a mapping and one log or more");
   }

@@ -223,7 +223,7 @@ Expected a value in the column seg`,
       "a value that SQL cannot convert",
       store("\n node::BIGINT AS seg, 1 AS lsn"),
       "node\na\n",
-      `m.sql:6: Could not convert string 'a' to INT64 when casting from source column node
+      `log.csv, row 1, does not fit m.sql:6: Could not convert string 'a' to INT64 when casting from source column node
      node::BIGINT AS seg, 1 AS lsn FROM log
          ^`,
     ],
@@ -341,5 +341,45 @@ describe("a mapping", () => {
       "-- How it is stored:\n-- store\n-- each row\nSELECT 1;\n-- a store\nSELECT 2; -- x-mine\nSELECT 3";
     assertEquals(statementsOf(text).map(({ kind }) => kind), ["store", undefined, "x-mine"]);
     assert(statementsOf("").length === 0);
+  });
+});
+
+describe("import of what nobody expected", () => {
+  const vdl = (columns: string) =>
+    `${HEADER}-- vdl\nSELECT row, ${columns} FROM log -- no semicolon`;
+
+  it("takes names in capitals, flags of one's own and times of day", async () => {
+    const { out } = await imported(vdl('LSN, t, true AS "x-ok"'), {
+      "a.csv": "LSN,t\n1,00:00:02\n",
+    });
+    assertStringIncludes(out, "vdl lsn=1 t=2000000 x-ok=true\n");
+  });
+
+  it("names the row at which SQL fails, or whose time is none", async () => {
+    for (const columns of ["n::INT AS lsn", "1 AS lsn, n AS t"]) {
+      const { err } = await imported(vdl(columns), { "a.csv": "n,m\n1,1\n2,1\nx,1\n4,1\n" });
+      assertStringIncludes(err, "error: a.csv, row 3, ");
+    }
+  });
+
+  it("passes over a field of any depth", async () => {
+    const deep = `{"lsn":1,"own":${"[".repeat(20_000)}${"]".repeat(20_000)}}\n`;
+    assertStringIncludes((await imported(vdl("lsn"), { "a.json": deep })).out, "vdl lsn=1\n");
+  });
+
+  it("reads the file that is named, whatever its path looks like", () =>
+    inTempFolder(async (folder) => {
+      await Deno.mkdir(`${folder}/node=z`);
+      await Deno.writeTextFile(`${folder}/node=z/a[1].csv`, CSV);
+      await Deno.writeTextFile(`${folder}/node=z/a1.csv`, "other\n1\n");
+      await Deno.writeTextFile(`${folder}/m.sql`, MAPPING);
+      const { out } = await runCli("import", `${folder}/m.sql`, `${folder}/node=z/a[1].csv`);
+      assertEquals(out, TRACE);
+    }));
+
+  it("refuses what is no log", async () => {
+    assertStringIncludes((await imported(MAPPING, { "a.gz": CSV })).err, "holds no gzip data");
+    assertStringIncludes((await runCli("import", "--suggest", "/dev/null")).err, "only once");
+    assertEquals((await runCli("import", "--suggest", "")).code, 3);
   });
 });

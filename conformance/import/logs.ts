@@ -6,7 +6,8 @@
  */
 import type { DuckDBConnection, JS } from "@duckdb/node-api";
 import { UsageError } from "../command.ts";
-import { readable } from "../files.ts";
+import { readable, STDIN_NAMES } from "../files.ts";
+import { beginningOf } from "../output.ts";
 
 /** A database that holds the logs, in a folder of its own. */
 export interface LogDatabase extends AsyncDisposable {
@@ -97,12 +98,14 @@ export function identifier(name: string): string {
 
 /** How DuckDB reads a log, so that no row and no field is left out. */
 function reader({ file, format }: Log, sample = 20_480): string {
-  const name = quoted(file);
+  // Else `a[1].csv` is a pattern for `a1.csv`, and a folder `node=a` sets the column `node`.
+  const name = `${quoted(file.replace(/[*?[]/g, "[$&]"))}, hive_partitioning=false`;
   switch (format) {
     case "parquet":
       return `read_parquet(${name})`;
     case "json":
-      return `read_json(${name}, sample_size=-1)`;
+      // What lies deeper stays JSON: finding its type takes a frame of the stack for each level.
+      return `read_json(${name}, sample_size=-1, maximum_depth=32)`;
     case "csv":
       return `read_csv(${name}, sample_size=${sample}, skip=0, comment='')`;
     case "text":
@@ -136,7 +139,7 @@ export async function rowsOf(
   return { columns: result.columnNames(), rows: await result.getRowsJS() };
 }
 
-/** What DuckDB says, without its advice for those who call it. */
+/** What DuckDB says. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : `${error}`;
 }
@@ -152,23 +155,20 @@ function unreadableLog(error: unknown): string {
   const csv = /CSV Error on Line: (\d+)\n(?:Original Line: .*\n)?(.+)[^]*^ *file = (.+)$/m.exec(
     message,
   );
-  if (csv !== null) return `${csv[3]}, line ${csv[1]}: ${csv[2]}`;
+  if (csv !== null) {
+    const why = message.includes("Invalid unicode") ? "expected UTF-8" : csv[2];
+    return `${csv[3]}, line ${csv[1]}: ${why}`;
+  }
   return `cannot read the logs: ${message.split("\n")[0]}`;
 }
 
 /** The format of a file: by its name or, as logs have any name, by how it begins. */
 async function formatOf(file: string): Promise<Log["format"]> {
-  const start = await startOf(file);
+  const info = STDIN_NAMES.includes(file) ? undefined : await readable(file, Deno.stat(file));
+  if (info?.isDirectory) throw new UsageError(`${file} is a folder: name the logs in it`);
+  if (!info?.isFile) throw new UsageError(`${file} can be read only once: save it to a file first`);
+  const start = await readable(file, beginningOf(file));
   if (start.startsWith("PAR1")) return "parquet";
   if (/\.(csv|tsv)(\.gz)?$/i.test(file)) return "csv";
   return /^\s*(\{|\[\s*[{\]])/.test(start) ? "json" : "text";
-}
-
-async function startOf(file: string): Promise<string> {
-  const { isDirectory } = await readable(file, Deno.stat(file));
-  if (isDirectory) throw new UsageError(`${file} is a folder: name the logs in it`);
-  const stream = (await readable(file, Deno.open(file))).readable;
-  const bytes = /\.gz$/i.test(file) ? stream.pipeThrough(new DecompressionStream("gzip")) : stream;
-  for await (const chunk of bytes) return new TextDecoder().decode(chunk);
-  return "";
 }

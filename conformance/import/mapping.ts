@@ -16,7 +16,7 @@ import {
   VERSION,
 } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
-import { identifier, messageOf, quoted } from "./logs.ts";
+import { identifier, messageOf, quoted, rowsOf } from "./logs.ts";
 
 /** A mapping as its reader named it. */
 export interface Mapping {
@@ -46,7 +46,7 @@ export function statementsOf(text: string): Statement[] {
   let sql = "";
   let kind: string | undefined;
   let line = 1;
-  for (const [token] of `${text};`.matchAll(TOKENS)) {
+  for (const [token] of `${text}\n;`.matchAll(TOKENS)) {
     if (token === ";") {
       const begins = line - sql.split("\n").length + 1;
       if (sql !== "") statements.push({ sql, line: begins, ...kind !== undefined && { kind } });
@@ -131,12 +131,20 @@ async function runMapping(
   const queries: Query[] = [];
   for (const { sql, line, kind } of statementsOf(mapping.text)) {
     const place = `${mapping.file}:${line}`;
-    const fail = (error: unknown, before = 0) => {
-      throw sqlError(error, mapping.file, { line, before });
-    };
-    const statement = await connection.prepare(sql).catch((error) => fail(error));
+    const run = (sql: string, before = 0) =>
+      connection.run(sql).catch(async (error) => {
+        const isOfValue = /^(Conversion|Invalid Input|Out of Range) Error/.test(messageOf(error));
+        const row = isOfValue
+          ? await firstFailingRow(connection, sql).catch(() => undefined)
+          : undefined;
+        const { message } = sqlError(error, mapping.file, { line, before });
+        throw new UsageError(row === undefined ? message : `${row}, does not fit ${message}`);
+      });
+    const statement = await connection.prepare(sql).catch((error) => {
+      throw sqlError(error, mapping.file, { line, before: 0 });
+    });
     const isQuery = /^(SELECT|FROM|WITH|VALUES|TABLE|\()/i.test(sql);
-    if (kind === undefined && !isQuery) await statement.run().catch((error) => fail(error));
+    if (kind === undefined && !isQuery) await run(sql);
     else if (kind === undefined || !isQuery) {
       const wanted = isQuery
         ? "the kind of event that it gives, above it as in `-- store`"
@@ -146,12 +154,29 @@ async function runMapping(
       const query = { sql, line, kind, place };
       const lines = linesOf(query, columnsOf(statement), files);
       const insert = `INSERT INTO trace_lines SELECT ${queries.length}, ${lines}`;
-      await connection.run(insert).catch((error) => fail(error, 1));
+      await run(insert, 1);
       queries.push(query);
     }
     statement.destroySync();
   }
   return queries;
+}
+
+/** DuckDB names a value that a statement fails at, and not its row: that is found by halving the log. */
+async function firstFailingRow(
+  connection: DuckDBConnection,
+  sql: string,
+): Promise<string | undefined> {
+  const { rows: [[last] = []] } = await rowsOf(connection, "SELECT max(rowid) FROM log");
+  let [low, high] = [-1, Number(last)];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    await connection.run(`BEGIN; DELETE FROM log WHERE rowid > ${middle}`);
+    await connection.run(sql).then(() => low = middle + 1, () => high = middle);
+    await connection.run("ROLLBACK");
+  }
+  const { rows } = await rowsOf(connection, `SELECT file, row FROM log WHERE rowid = ${low}`);
+  return rows[0]?.join(", row ");
 }
 
 /** What DuckDB says of a statement that begins in `line`, and had lines `before` it; the place first. */
@@ -179,7 +204,12 @@ interface Column {
 function columnsOf(statement: DuckDBPreparedStatement): Column[] {
   return Array.from({ length: statement.columnCount }, (_, i) => {
     const type = statement.columnType(i);
-    return { name: statement.columnName(i), type: type.alias ?? `${type}` };
+    // SQL does not tell `LSN` from `lsn`.
+    const name = statement.columnName(i);
+    return {
+      name: VENDOR_NAME.test(name) ? name : name.toLowerCase(),
+      type: type.alias ?? `${type}`,
+    };
   });
 }
 
@@ -212,7 +242,7 @@ function linesOf(query: Query, columns: readonly Column[], files: readonly strin
   return [
     column("file") ? "file::VARCHAR" : files.length > 1 ? "NULL" : quoted(files[0]!),
     column("row") && kind !== "trace" ? "row::BIGINT" : "NULL",
-    t === undefined ? "NULL" : microsOf(t),
+    t === undefined ? "NULL" : `try_cast(${microsOf(t)} AS BIGINT)`,
     `${parts.join(" || ")} FROM (\n${sql}\n)`,
   ].join(", ");
 }
@@ -236,7 +266,9 @@ function fieldText(
   const list = (macro: string) => `array_to_string([${macro}(trim(x)) for x in ${items}], ',')`;
   switch (type) {
     case "flag":
-      if (column.type === "BOOLEAN") return `CASE WHEN ${value} THEN ' ${name}' ELSE '' END`;
+      if (column.type === "BOOLEAN") {
+        return `CASE WHEN ${value} = 'true' THEN ' ${name}' ELSE '' END`;
+      }
       throw new UsageError(`${place}: expected ${name} to be a BOOLEAN, not ${column.type}`);
     case "names":
       return field(name, list("trace_name"));
@@ -256,7 +288,6 @@ const field = (name: string, value: string) => `coalesce(' ${name}=' || ${value}
 /** SQL for a value as text; whole numbers may be held as fractions, as in 3.0. */
 function valueOf({ name, type }: Column): string {
   const value = identifier(name);
-  if (type === "BOOLEAN") return value;
   if (type === "JSON") return `(${value}->>'$')`;
   const text = `${value}::VARCHAR`;
   return /^(DOUBLE|FLOAT|DECIMAL)/.test(type) ? `regexp_replace(${text}, '\\.0+$', '')` : text;
@@ -264,6 +295,7 @@ function valueOf({ name, type }: Column): string {
 
 /** SQL for a time in microseconds, as a number or as a timestamp of DuckDB. */
 function microsOf(column: Column): string {
+  if (column.type === "TIME") return `epoch_us(${identifier(column.name)})`;
   const isTime = /^(TIMESTAMP|DATE)/.test(column.type);
   return isTime ? `epoch_us(${identifier(column.name)}::TIMESTAMP)` : valueOf(column);
 }

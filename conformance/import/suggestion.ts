@@ -5,7 +5,8 @@
  * @module
  */
 import type { DuckDBConnection } from "@duckdb/node-api";
-import { countOf, printable } from "../terminal.ts";
+import { UsageError } from "../command.ts";
+import { countOf, printable, printableLines } from "../terminal.ts";
 import { identifier, quoted, rowsOf } from "./logs.ts";
 
 /** What a column is likely to hold, by its name. */
@@ -24,8 +25,10 @@ type Role = keyof typeof ROLES;
 const EVENT_WORDS = {
   write: /append|propos|writ|alloc/i,
   store: /stor|persist|flush|sync/i,
-  "commit-acked": /commit|ack|appl/i,
+  "commit-acked": /commit|(?<![a-z])ack|appl/i,
 } as const;
+
+const WALL_CLOCKS = "'wall' AS clock, NULL AS error; -- by how many microseconds clocks differ";
 
 interface Column {
   readonly name: string;
@@ -44,6 +47,7 @@ export async function suggestedMapping(
 ): Promise<string> {
   const columns = await columnsOf(connection);
   const { rows: [[count] = []] } = await rowsOf(connection, "SELECT count(*) FROM log");
+  if (Number(count) === 0) throw new UsageError(`there is no row in ${files.join(", ")}`);
   const width = Math.max(...columns.map(({ name }) => name.length));
   const typeWidth = Math.min(20, Math.max(...columns.map(({ type }) => type.length)));
   const shown = columns.map(({ name, type, examples }) =>
@@ -55,7 +59,7 @@ export async function suggestedMapping(
     "-- Each query gives the events that the comment above it names; its columns are their fields.",
     "-- Which rows those are is guessed: set it right where a query ends.",
     "",
-    await queriesFor(connection, columns, files),
+    printableLines(await queriesFor(connection, columns, files)),
   ].join("\n");
 }
 
@@ -81,19 +85,20 @@ async function columnsOf(connection: DuckDBConnection): Promise<Column[]> {
   }));
 }
 
+/** Writes the name of a column, in quotes only where SQL needs them. */
+async function nameWriter(connection: DuckDBConnection): Promise<(name: string) => string> {
+  const sql = "SELECT keyword_name FROM duckdb_keywords() WHERE keyword_category = 'reserved'";
+  const reserved = (await rowsOf(connection, sql)).rows.flat();
+  return (name) =>
+    /^[a-z_]\w*$/i.test(name) && !reserved.includes(name.toLowerCase()) ? name : identifier(name);
+}
+
 async function queriesFor(
   connection: DuckDBConnection,
   columns: readonly Column[],
   files: readonly string[],
 ): Promise<string> {
-  const { rows: reserved } = await rowsOf(
-    connection,
-    "SELECT keyword_name FROM duckdb_keywords() WHERE keyword_category = 'reserved'",
-  );
-  const written = (name: string) =>
-    /^[a-z_]\w*$/i.test(name) && !reserved.flat().includes(name.toLowerCase())
-      ? name
-      : identifier(name);
+  const written = await nameWriter(connection);
   const columnFor = (role: Role) => {
     const found = columns.find(({ name }) => ROLES[role].test(name));
     return found && written(found.name);
@@ -111,17 +116,22 @@ async function queriesFor(
   const events = event === undefined ? [] : await distinct(event);
   const members = await distinct(seg);
   const time = columns.find(({ type }) => type.startsWith("TIMESTAMP"));
+  const wordFor = (kind: keyof typeof EVENT_WORDS) =>
+    events.find((word) => EVENT_WORDS[kind].test(word));
   const query = (kind: keyof typeof EVENT_WORDS, fields: Readonly<Record<string, string>>) => {
     const all = {
       ...files.length > 1 && { file: "file" },
       row: "row",
       ...fields,
+      ...files.length > 1 && { by: "file" },
       ...time && { t: written(time.name) },
     };
     const list = Object.entries(all).map(([name, value]) =>
       name === value ? name : `${value} AS ${name}`
     );
-    const word = events.find((word) => EVENT_WORDS[kind].test(word));
+    // Commits without the rows that show their records would all look lost.
+    const isShown = kind !== "commit-acked" || wordFor("write") && wordFor("store");
+    const word = isShown ? wordFor(kind) : undefined;
     const rows = word === undefined ? "false" : `${event} = ${quoted(word)}`;
     return `-- ${kind}\nSELECT ${list.join(", ")}\nFROM log WHERE ${rows};\n`;
   };
@@ -129,7 +139,7 @@ async function queriesFor(
   const prev = columnFor("prev") ?? `lag(${lsn}, 1, 0) OVER (ORDER BY ${lsn})`;
   const majority = `'${Math.floor(members.length / 2) + 1}/all'`;
   return [
-    `-- trace\nSELECT ${files.length > 1 ? "'wall'" : "'order'"} AS clock;\n`,
+    `-- trace\nSELECT ${files.length > 1 ? WALL_CLOCKS : "'order' AS clock;"}\n`,
     `-- group\nSELECT 'p0' AS pg, ${quoted(members.join())} AS members,\n` +
     `  ${majority} AS write, ${majority} AS read;\n`,
     query("write", { lsn, pg: "'p0'", prev, txn, cpl: "true", commit: "true" }),
