@@ -5,6 +5,7 @@
  */
 import { reasonOf, UsageError } from "./command.ts";
 import { isStandardOutput } from "./output.ts";
+import type { FileReport } from "./report.ts";
 import { type Io, printable } from "./terminal.ts";
 
 /** A trace that can be read once. */
@@ -15,6 +16,8 @@ export interface InputTrace {
   readonly size?: number;
   /** Its bytes. */
   readonly open: () => Promise<ReadableStream<Uint8Array>>;
+  /** Of a trace that is made of other files: puts their places into the report on it. */
+  readonly placed?: (report: FileReport) => FileReport;
 }
 
 /** What standard input is called. */

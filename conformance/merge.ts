@@ -21,18 +21,32 @@ import { type InputTrace, MERGED } from "./files.ts";
 import { printable } from "./terminal.ts";
 import { hasHexLsns } from "./violation_context.ts";
 
-/** One trace of all these, each the log of one node. */
-export function mergedTrace(sources: readonly InputTrace[]): InputTrace {
+/** One trace of all these, each the log of one node. `warn` is told of logs that seem to be missing. */
+export function mergedTrace(
+  sources: readonly InputTrace[],
+  warn: (note: string) => void,
+): InputTrace {
+  const logs: NodeLog[] = [];
+  const placeOf = (line: string) => logs.flatMap((log) => log.placeOf(Number(line)) ?? [])[0];
+  const placed = (text: string, place: RegExp) =>
+    text.replace(place, (all, line) => placeOf(line) ?? all);
   return {
     name: MERGED,
     open: async () => {
-      const logs: NodeLog[] = [];
       const shared = sharedFolder(sources.map(({ name }) => name)).length;
       for (const { name, open } of sources) {
         logs.push(new NodeLog(name, name.slice(shared), readTrace(await open(), { file: name })));
       }
-      return ReadableStream.from(mergedText(logs)).pipeThrough(new TextEncoderStream());
+      return ReadableStream.from(mergedText(logs, warn)).pipeThrough(new TextEncoderStream());
     },
+    placed: ({ error, invariants, ...report }) => ({
+      ...report,
+      invariants: invariants.map((one) =>
+        one.unjudged === undefined ? one : { ...one, unjudged: placed(one.unjudged, /^line (\d+)/) }
+      ),
+      ...error &&
+        { error: { ...error, message: placed(error.message, RegExp(`^${MERGED}:(\\d+):\\d+`)) } },
+    }),
   };
 }
 
@@ -48,13 +62,21 @@ function sharedFolder([first = "", ...others]: readonly string[]): string {
 const LINES_AT_ONCE = 1000;
 
 /** The text of the trace, in pieces. */
-async function* mergedText(logs: readonly NodeLog[]): AsyncGenerator<string> {
+async function* mergedText(
+  logs: readonly NodeLog[],
+  warn: (note: string) => void,
+): AsyncGenerator<string> {
   try {
     let lines = await mergedHeader(logs);
-    for await (const line of linesInOrder(logs)) {
+    for await (const line of linesInOrder(logs, lines.length)) {
       if (lines.push(line) < LINES_AT_ONCE) continue;
       yield `${lines.join("\n")}\n`;
       lines = [];
+    }
+    const silent = [...new Set(logs.flatMap(({ members }) => [...members]))]
+      .filter((member) => !logs.some(({ named }) => named.has(member)));
+    if (silent.length > 0) {
+      warn(`no log is of ${printable(silent.join(", "))}: what is not shown counts as not stored`);
     }
     // Messages may be in flight until the last node has ended.
     if (logs.every(({ hasEnded }) => hasEnded)) lines.push("end");
@@ -64,14 +86,15 @@ async function* mergedText(logs: readonly NodeLog[]): AsyncGenerator<string> {
   }
 }
 
-async function* linesInOrder(logs: readonly NodeLog[]): AsyncGenerator<string> {
+/** The lines behind a header of `count` lines. */
+async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGenerator<string> {
   /** The records of commits that nobody was told of yet. */
   const commits = new Map<string, Lsn>();
   for (let log = firstOf(logs, commits); log !== undefined; log = firstOf(logs, commits)) {
     const { event } = log.head!;
     if (event.kind === "write" && event.commit && event.txn) commits.set(event.txn, event.lsn);
     if (isAnswer(event)) commits.delete(event.txn);
-    yield log.line();
+    yield log.line(++count);
     await log.next();
   }
 }
@@ -121,7 +144,13 @@ class NodeLog {
   hasEnded = false;
   /** The latest time so far; undefined if it has told none. */
   time: bigint | undefined;
+  /** The members of the groups that it describes; its own node, and the copies that it speaks for. */
+  readonly members = new Set<string>();
+  readonly named = new Set<string>();
   readonly file: string;
+  /** The numbers of its lines so far: in the merged trace, and in its file. */
+  readonly #merged: number[] = [];
+  readonly #own: number[] = [];
   readonly #shownAs: string;
   readonly #node: string;
   readonly #batches: AsyncGenerator<readonly Located[]>;
@@ -135,6 +164,7 @@ class NodeLog {
     this.file = file;
     this.#shownAs = printable(shortName);
     this.#node = shortName.replace(/(\.(trace|jsonl))?(\.gz)?$/, "");
+    this.named.add(this.#node);
     this.#batches = batches;
   }
 
@@ -151,6 +181,12 @@ class NodeLog {
       this.hasEnded = true;
       return await this.next();
     }
+    if (event.kind === "group") {
+      for (const { segment } of event.members) {
+        this.members.add(segment);
+      }
+    }
+    if (event.kind === "store" || event.kind === "scl") this.named.add(event.seg);
     if (event.t !== undefined && event.t > (this.time ?? -1n)) this.time = event.t;
     const lsn = "lsn" in event ? event.lsn : "scn" in event ? event.scn : undefined;
     if (lsn !== undefined && lsn > this.#reached) this.#reached = lsn;
@@ -168,12 +204,20 @@ class NodeLog {
     return lsn * 4n + (STAGES.get(event.kind) ?? 1n);
   }
 
-  /** The next line with its node, and with its place for the reader. */
-  line(): string {
+  /** The next line with its node, and with its place for the reader; `number` is its place in the merged trace. */
+  line(number: number): string {
     const { event, line, text } = this.head!;
+    this.#merged.push(number);
+    this.#own.push(line);
     const lsn = hasHexLsns(text) ? "hex" : "decimal";
     const told = print({ ...event, by: event.by ?? this.#node }, { lsn });
     return `${told}  # ${this.#shownAs}:${line}`;
+  }
+
+  /** Where a line of the merged trace stands, if it is one of this log. */
+  placeOf(number: number): string | undefined {
+    const line = this.#own[this.#merged.indexOf(number)];
+    return line === undefined ? undefined : `${printable(this.file)}:${line}`;
   }
 
   /** Closes the file. */
@@ -186,25 +230,19 @@ class NodeLog {
 async function mergedHeader(logs: readonly NodeLog[]): Promise<string[]> {
   const traces: EventOf<"trace">[] = [];
   const declared = new Set<string>();
-  const described = new Map<string, { readonly line: string; readonly file: string }>();
-  for (const log of logs) {
-    for (await log.next(); log.head !== undefined; await log.next()) {
-      const { event, line, text } = log.head;
-      if (!HEADER_KINDS.has(event.kind)) break;
-      if (event.kind === "trace") traces.push(event);
-      else if (event.kind === "declares") { for (const kind of event.kinds) declared.add(kind); }
-      else {
-        const { by: _by, t: _t, ...description } = event;
-        const shown = print(description as TraceEvent);
-        const name = event.kind === "group" ? `${event.volume} ${event.pg}` : shown;
-        const known = described.get(name) ?? { line: shown, file: log.file };
-        if (known.line !== shown) {
-          const expected = `the group as ${known.file} describes it: \`${known.line}\``;
-          throw new TraceError({ file: log.file, line, text }, { column: 1, expected });
-        }
-        described.set(name, known);
-      }
+  const described = new Descriptions();
+  for (const log of logs) await log.next();
+  // By time, so that a description comes before the one that changes it.
+  for (const open = [...logs]; open.length > 0;) {
+    const log = open.sort((one, other) => Number((one.time ?? -1n) - (other.time ?? -1n)))[0]!;
+    const event = log.head?.event;
+    if (event?.kind === "trace") traces.push(event);
+    else if (event?.kind === "declares") { for (const kind of event.kinds) declared.add(kind); }
+    else if (!described.take(log)) {
+      open.shift();
+      continue;
     }
+    await log.next();
   }
   const system = traces.find((trace) => trace.system !== undefined)?.system;
   const errors = traces.flatMap(({ error }) => error ?? []);
@@ -218,7 +256,38 @@ async function mergedHeader(logs: readonly NodeLog[]): Promise<string[]> {
   };
   return [
     print(header),
-    print({ kind: "declares", kinds: [...declared] }),
-    ...Array.from(described.values(), ({ line }) => line),
+    ...declared.size > 0 ? [print({ kind: "declares", kinds: [...declared] })] : [],
+    ...described.lines,
   ];
+}
+
+/** The groups, instances and limits that headers describe. */
+class Descriptions {
+  readonly #known = new Map<string, { readonly line: string; readonly logs: NodeLog[] }>();
+
+  /** Each of them once. */
+  get lines(): string[] {
+    return Array.from(this.#known.values(), ({ line }) => line);
+  }
+
+  /**
+   * Takes the next line of a log, unless that is an event or changes what was described. Throws a
+   * {@link TraceError} if two logs disagree, and no time says which description is the later one.
+   */
+  take(log: NodeLog): boolean {
+    if (log.head === undefined || !HEADER_KINDS.has(log.head.event.kind)) return false;
+    const { event, line, text } = log.head;
+    const { by: _by, t, ...description } = event;
+    const shown = print(description as TraceEvent);
+    const own = event.kind === "group" ? event.pg : event.kind === "instance" ? event.name : "";
+    const name = event.kind === "setting" ? shown : `${event.kind} ${event.volume} ${own}`;
+    const known = this.#known.get(name) ?? { line: shown, logs: [] };
+    if (known.line === shown) {
+      this.#known.set(name, { line: shown, logs: [...known.logs, log] });
+      return true;
+    }
+    if (t !== undefined || known.logs.includes(log)) return false;
+    const expected = `the ${event.kind} as ${known.logs[0]!.file} describes it: \`${known.line}\``;
+    throw new TraceError({ file: log.file, line, text }, { column: 1, expected });
+  }
 }

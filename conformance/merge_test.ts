@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { locate } from "../traces/mod.ts";
+import { locate, print, recorderOf } from "../traces/mod.ts";
 import { checkTrace } from "./judge.ts";
 import { mergedTrace } from "./merge.ts";
 import { inTempFolder, runCli } from "./testing/commands.ts";
@@ -14,7 +14,7 @@ async function merged(logs: Readonly<Record<string, readonly string[]>>): Promis
     name: `logs/${node}.trace`,
     open: () => Promise.resolve(new Response(`${lines.join("\n")}\n`).body!),
   }));
-  const text = await new Response(await mergedTrace(sources).open()).text();
+  const text = await new Response(await mergedTrace(sources, () => {}).open()).text();
   locate(text);
   return text.trimEnd().split("\n");
 }
@@ -93,6 +93,17 @@ it("a recording that is cut into the logs of its nodes is judged as it was", asy
   assertEquals(await judged(text), await judged(lines.join("\n")));
 });
 
+it("a line that is right only between lines of two other nodes is not called wrong", async () => {
+  const trace = await Deno.readTextFile("traces/conforming/replica_follows_the_writer.trace");
+  const events = locate(trace).map(({ event }) => event);
+  const logs = Array.from(
+    Map.groupBy(events.slice(3), recorderOf),
+    ([node, own]) => [node, [...events.slice(0, 3), ...own].map((event) => print(event))],
+  );
+  const text = `${(await merged(Object.fromEntries(logs))).join("\n")}\n`;
+  assertEquals((await checkTrace(text, { only: ["V3"] })).verdict, "unjudged");
+});
+
 it("logs of one name in several folders are of nodes with the names of these", async () => {
   const own = [...header("vdl"), "vdl lsn=1"];
   const lines = await merged({ "n1/log": own, "n2/log": own });
@@ -116,7 +127,7 @@ describe("check --merge", () => {
         await Deno.writeTextFile(`${folder}/${node}.trace`, `${lines.join("\n")}\n`);
       }
       const { code, out, err } = await runCli("check", folder, ...options);
-      result = { code, out, err: err.replaceAll(folder, "logs") };
+      result = { code, out: out.replaceAll(folder, "logs"), err: err.replaceAll(folder, "logs") };
     });
     return result;
   };
@@ -136,8 +147,34 @@ describe("check --merge", () => {
     assertStringIncludes(out, "merged logs  ");
     assertEquals([code, /holds +D1/.test(out)], [0, true], out);
     // The clocks of all differ by what one log says.
-    const unsure = await check(timed(11), "--merge", "--only", "D1");
-    assertStringIncludes(unsure.out, "it holds\n                if they differ by less than 11 us");
+    const unsure = await check(timed(11), "--merge", "--only", "D1", "--json");
+    assertStringIncludes(unsure.out, "logs/client.trace:3 breaks it in some orders");
+    assertStringIncludes(unsure.out, "it holds if they differ by less than 11 us");
+  });
+
+  it("is not needed where the logs are clearly of one run, and asked for where they may be", async () => {
+    assertStringIncludes((await check(logs)).out, "merged logs  ");
+    assertStringIncludes((await check(logs, "--separate")).out, "4 traces");
+    const wall = (line: string) => ["trace version=1 clock=wall", "declares kinds=vdl,crash", line];
+    const apart = await check({ w: wall("vdl lsn=1"), a: wall("crash node=a") });
+    assertStringIncludes(apart.out, "merged logs  ");
+    const twoRuns = await check({ ...logs, again: logs.w });
+    assertStringIncludes(twoRuns.err, "--merge judges them as one run");
+    assertEquals([twoRuns.code, twoRuns.out], [3, ""]);
+  });
+
+  it("says whose log is missing", async () => {
+    assertStringIncludes((await check(logs)).err, "note: no log is of c: ");
+    assertEquals((await check({ ...logs, c: header("store") })).err, "");
+  });
+
+  it("takes a log that begins with a change of members", async () => {
+    const change = GROUP.replace("a,b,c", "a,b,d");
+    for (const own of [[GROUP, change], [`${change} t=5`]]) {
+      const lines = await merged({ admin: [...header("vdl"), ...own], b: logs.b });
+      assertEquals(lines[2], GROUP);
+      assertStringIncludes(lines.join(), `${change} by=admin`);
+    }
   });
 
   it("finds what no single log shows", async () => {
@@ -150,6 +187,11 @@ describe("check --merge", () => {
   it("names the log that cannot be read, or that describes a group in another way", async () => {
     const typo = await check({ ...logs, b: [...header("store"), "stoer seg=b lsn=1"] }, "--merge");
     assertStringIncludes(typo.err, "error: logs/b.trace:3:1\n");
+    const unknown = await check(
+      { ...logs, b: [...header("store"), "store seg=z lsn=1"] },
+      "--merge",
+    );
+    assertStringIncludes(unknown.err, "error: logs/b.trace:3\n");
     const other = GROUP.replace("a,b,c", "a,b");
     const differs = await check({ ...logs, b: [...header("store"), other] }, "--merge");
     assertStringIncludes(differs.err, "error: logs/b.trace:3:1\n");

@@ -15,7 +15,8 @@ export function recorderOf(event: TraceEvent): string {
   if (event.by !== undefined) return event.by;
   if ("node" in event) return event.node;
   if ("az" in event || "nodes" in event || event.kind === "heal") return NETWORK;
-  if ("seg" in event && event.seg !== undefined) return event.kind === "ack" ? WRITER : event.seg;
+  if (event.kind === "ship" || event.kind === "ack") return WRITER;
+  if ("seg" in event && event.seg !== undefined) return event.seg;
   if ("instance" in event && event.instance !== undefined) return event.instance;
   const isOfClient = "txn" in event && event.kind !== "write" && event.kind !== "rolled-back";
   return isOfClient ? `client of ${event.txn}` : WRITER;

@@ -23,6 +23,7 @@ import { findTraces, type InputTrace, reportWritten } from "../files.ts";
 import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
 import { judgeBatches, selectInvariants } from "../judge.ts";
 import { mergedTrace } from "../merge.ts";
+import { areLogsOfOneRun } from "../node_logs.ts";
 import { type FileReport, type Report, reportOf } from "../report.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import {
@@ -53,16 +54,21 @@ export const options = {
   json: {
     type: "boolean",
     summary: "Prints the report as one JSON document",
-    besides: ["list", "junit", "merge", "only", "except", "strict"],
+    besides: ["list", "junit", "merge", "separate", "only", "except", "strict"],
   },
-  merge: { type: "boolean", summary: "Judges the traces as one: each is the log of one node" },
+  merge: {
+    type: "boolean",
+    summary:
+      "Judges the traces as one: each is the log of one node. The default where they show that they are",
+  },
+  separate: { type: "boolean", summary: "Judges each trace on its own, whatever it looks like" },
   only: { type: "list", value: "CODE,...", summary: "Judges only these invariants, by code or id" },
   except: { type: "list", value: "CODE,...", summary: "Leaves these invariants out" },
   junit: { type: "string", value: "FILE", summary: "Writes the report as JUnit XML, too" },
   tap: {
     type: "boolean",
     summary: "Prints the report in the Test Anything Protocol",
-    besides: ["junit", "merge", "only", "except", "strict"],
+    besides: ["junit", "merge", "separate", "only", "except", "strict"],
   },
   strict: { type: "boolean", summary: "Exits with 2 if any invariant is unjudged" },
   shrink: {
@@ -96,12 +102,18 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   if (positionals.length === 0) throw new UsageError("no trace is named: a file, a folder or -");
   if (junit !== undefined) await tryOutput(junit, "JUnit report");
   const named = await findTraces(positionals, io);
-  const found = values.merge ? [mergedTrace(named)] : named;
+  if (values.merge && values.separate) {
+    throw new UsageError("--merge and --separate cannot be given together");
+  }
+  const isOneRun = values.merge ||
+    !values.separate && named.length > 1 && await areLogsOfOneRun(named);
+  const found = isOneRun ? [mergedTrace(named, (note) => io.err(`note: ${note}\n`))] : named;
   if (values.shrink) return await printShrunk(found, asked, io);
   const some = asked.length < invariants.length;
   const files: FileReport[] = [];
   for (const source of found) {
-    const file = await judgeFile(source, asked, io);
+    const judged = await judgeFile(source, asked, io);
+    const file = source.placed?.(judged) ?? judged;
     files.push(file);
     printFile(file, { ...values, some, isOnly: found.length === 1 }, io);
   }

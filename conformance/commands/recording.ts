@@ -62,7 +62,7 @@ function reportFailure(error: unknown, io: Io): number {
   }
   if (!(error instanceof RecordingError)) throw error;
   io.err(`error: ${error.message}\n`);
-  return EXIT.fault;
+  return EXIT.unreadable;
 }
 
 // What a recorder says while it runs and when it is done.

@@ -69,8 +69,48 @@ export class AllowedOrders<L extends TimedLine> {
     return this.#arrange((turn % 2 === 0 ? nodes : nodes.reverse()).flat(), isTaken);
   }
 
-  /** Every order, or undefined if there are more than `most`. */
+  /** An order in which these lines are as early as they can be. */
+  earliest(isEarly: (line: L) => boolean, isTaken?: (line: L) => boolean): L[] {
+    const early = this.#byEnd.filter((at) => isEarly(this.#lines[at]!));
+    return this.#arrange([...early, ...this.#lines.keys()], isTaken);
+  }
+
+  /** An order in which record after record reaches the copies as early as it can. */
+  copiesFirst(isTaken?: (line: L) => boolean): L[] {
+    const held = this.#lines.flatMap(({ event }, at) =>
+      event.kind === "store" || event.kind === "gossip" || event.kind === "scl"
+        ? { at, lsn: event.lsn }
+        : []
+    ).sort((one, other) => Number(one.lsn - other.lsn));
+    return this.#arrange([...held.map(({ at }) => at), ...this.#lines.keys()], isTaken);
+  }
+
+  /** The lines of an order that must come before this one, and those that may come on either side. */
+  around(line: L, order: readonly L[]): { before: L[]; concurrent: L[] } {
+    const places = new Map(this.#lines.map((line, at) => [line, at]));
+    const own = places.get(line)!;
+    const earlier = new Set(this.#arrange([own]));
+    const later = new Set([own]);
+    let end = this.#to[own]!;
+    const sides = Object.groupBy(order.filter((other) => other !== line), (other) => {
+      if (earlier.has(other)) return "before";
+      const at = places.get(other)!;
+      const follows = later.has(this.#previous[at]!) || end + this.#error < this.#from[at]! ||
+        this.#causes.of(at).some((cause) => later.has(cause));
+      if (!follows) return "concurrent";
+      later.add(at);
+      end = Math.min(end, this.#to[at]!);
+      return "after";
+    });
+    return { before: [], concurrent: [], ...sides };
+  }
+
+  /** Every order, or undefined if they are too many: about `most`. */
   all(most: number): L[][] | undefined {
+    if (this.#lines.every((_, at) => at === 0 || this.#isBefore(at - 1, at))) {
+      return [[...this.#lines]];
+    }
+    if (most < 4) return undefined; // not worth a search that is as deep as the trace is long
     const orders: L[][] = [];
     const order: number[] = [];
     const isOut = new Uint8Array(this.#lines.length);
@@ -167,7 +207,8 @@ export class AllowedOrders<L extends TimedLine> {
       const head = places[passed[node]!];
       if (head !== undefined) heads.push(head);
     }
-    const next = heads.filter((at) => !heads.some((other) => this.#isBefore(other, at)));
+    const first = heads.reduce((one, other) => this.#to[other]! < this.#to[one]! ? other : one);
+    const next = heads.filter((at) => !this.#isBefore(first, at));
     const free = next.filter((at) =>
       this.#causes.of(at).every((cause) => isOut[cause] === 1 || this.#isBefore(at, cause))
     );

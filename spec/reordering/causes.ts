@@ -74,6 +74,7 @@ function highestLsnOf(event: TraceEvent): Lsn | undefined {
   if ("upto" in event) return event.upto;
   return "scn" in event ? event.scn : undefined;
 }
+
 /** What an event causes, by a name. */
 function nameAsCause(event: TraceEvent): string | undefined {
   const { volume = "" } = event;
@@ -82,6 +83,8 @@ function nameAsCause(event: TraceEvent): string | undefined {
       return `${volume} request of ${event.txn}`;
     case "write":
       return event.commit ? `${volume} record of ${event.txn}` : undefined;
+    case "ship":
+      return `${volume} ${event.lsn} sent to ${event.seg}`;
     case "store":
     case "gossip":
       return `${volume} ${event.seg} ${event.lsn}`;
@@ -102,6 +105,9 @@ function namesOfCauses(event: TraceEvent): readonly string[] {
       return [`${volume} request of ${event.txn}`, `${volume} record of ${event.txn}`];
     case "gossip":
       return [`${volume} ${event.from} ${event.lsn}`];
+    case "receive":
+    case "store":
+      return [`${volume} ${event.lsn} sent to ${event.seg}`];
     case "ack":
       return [`${volume} ${event.seg} ${event.lsn}`];
     case "volume-epoch":

@@ -10,7 +10,13 @@ import type { Invariant } from "../invariant.ts";
 import type { Verdict } from "../trace_checker.ts";
 import { LongTrace } from "./long_trace.ts";
 import type { Line, LineSink, MovableLine, OrderJudge } from "./order_judge.ts";
-import { SHORT_TRACE, ShortTrace } from "./short_trace.ts";
+import { WholeTrace } from "./whole_trace.ts";
+
+/** Up to so many lines a trace is kept in memory, where any line can be moved to any place. */
+const LINES_KEPT = 100_000;
+
+const ORDERS_NOT_TRIED =
+  "orders that were not tried agree: the clocks allow too many to try them all";
 
 /** The lines of a trace, in an order in which they can be judged. */
 export interface LineOrders<L extends Line> {
@@ -43,19 +49,27 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
   readonly #error: number;
   readonly #letGo: LineSink<L>;
   readonly #groups = new Set<string>();
+  readonly #kept: number;
+  #isInHeader = true;
   #judge: OrderJudge<L>;
   /** The lines of a trace that is still short. */
   #lines: MovableLine<L>[] | undefined = [];
 
   /**
    * `error`: by how many microseconds the clocks of two nodes may differ; if undefined, by any.
-   * `letGo` judges the lines once the other orders have passed them.
+   * `letGo` judges the lines once the other orders have passed them. `kept` lines stay in memory.
    */
-  constructor(asked: readonly Invariant[], error: bigint | undefined, letGo: LineSink<L>) {
+  constructor(
+    asked: readonly Invariant[],
+    error: bigint | undefined,
+    letGo: LineSink<L>,
+    kept = LINES_KEPT,
+  ) {
+    this.#kept = kept;
     this.#asked = asked;
     this.#error = error === undefined ? Infinity : Number(error);
     this.#letGo = letGo;
-    this.#judge = new ShortTrace(asked, this.#error, letGo);
+    this.#judge = new WholeTrace(asked, this.#error, letGo);
     this.invariants = asked.map((invariant) => ({
       ...invariant,
       check: (view, event) => this.#judge.compare(invariant.code, invariant.check(view, event)),
@@ -66,7 +80,7 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
   take(line: L): void {
     const movable = this.#movable(line);
     this.#judge.take(movable);
-    if (this.#lines === undefined || this.#lines.push(movable) <= SHORT_TRACE) return;
+    if (this.#lines === undefined || this.#lines.push(movable) <= this.#kept) return;
     this.#judge = new LongTrace(this.#asked, this.#error, this.#letGo);
     for (const line of this.#lines) this.#judge.take(line);
     this.#lines = undefined;
@@ -79,13 +93,13 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
 
   /** The verdict in one order, unless others disagree. */
   verdict(verdict: Verdict): Verdict {
-    const doubt = this.#judge.doubts.get(verdict.invariant.code);
-    if (doubt === undefined || verdict.lacks !== undefined || verdict.verdict === "violated") {
-      return verdict;
+    if (verdict.lacks !== undefined) return verdict;
+    const { invariant, checks, leansOn = [] } = verdict;
+    const unjudged = this.#judge.doubt(verdict);
+    if (unjudged === undefined) {
+      const isSure = verdict.verdict !== "holds" || this.#judge.isExhaustive;
+      return isSure ? verdict : { ...verdict, leansOn: [...leansOn, ORDERS_NOT_TRIED] };
     }
-    const { line, hint = "" } = doubt;
-    const unjudged = `line ${line} breaks it in some orders that the clocks allow${hint}`;
-    const { invariant, checks } = verdict;
     // It was put to the test at that line, if at no other.
     return { invariant, verdict: "unjudged", checks: checks + 1, violations: 0, unjudged };
   }
@@ -97,12 +111,15 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
     return { of: line, event, node: recorderOf(event), time, isFixed: this.#isFixed(event) };
   }
 
-  /** A group that changes is an event of the node that tells of it. */
+  /** Behind the header, a description that says who gave it, or when, is an event like any other. */
   #isFixed(event: TraceEvent): boolean {
-    if (event.kind !== "group") return HEADER_KINDS.has(event.kind) || event.kind === "end";
-    const group = `${event.volume ?? ""} ${event.pg}`;
-    if (event.by !== undefined && this.#groups.has(group)) return false;
-    this.#groups.add(group);
-    return true;
+    if (event.kind === "end") return true;
+    if (!HEADER_KINDS.has(event.kind)) return this.#isInHeader = false;
+    if (event.kind === "group" && this.#isInHeader) {
+      const group = `${event.volume ?? ""} ${event.pg}`;
+      this.#isInHeader = !this.#groups.has(group);
+      this.#groups.add(group);
+    }
+    return this.#isInHeader || event.by === undefined && event.t === undefined;
   }
 }

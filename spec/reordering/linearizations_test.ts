@@ -13,20 +13,20 @@ import { CrashHistory, LAL, type ProtocolBug } from "../testing/crash_histories.
 import { examples } from "../testing/runs.ts";
 import { forEachSegment } from "../testing/verdicts.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
-import { ordersOf } from "./linearizations.ts";
+import { Linearizations, ordersOf } from "./linearizations.ts";
 
 const verdictText = ({ found, unjudged }: Verdict) => found?.violation.why ?? unjudged ?? "holds";
 const CLOCKS = /^line \d+ breaks it in some orders that the clocks allow/;
 
-/** The verdicts on a trace. */
-function verdictsOn(trace: string, asked = invariants): Verdict[] {
+/** The verdicts on a trace; `kept` of its lines stay in memory, if that is told. */
+function verdictsOn(trace: string, asked = invariants, kept?: number): Verdict[] {
   const lines = locate(trace);
-  const orders = ordersOf<Located>(
-    lines[0]!.event,
-    asked,
-    ({ event, line }) => checker.take(event, line),
-  );
-  const checker = new TraceChecker(orders.invariants);
+  const first = lines[0]!.event;
+  const judge = ({ event, line }: Located) => checker.take(event, line);
+  const orders = kept !== undefined && first.kind === "trace" && first.clock === "wall"
+    ? new Linearizations(asked, first.error, judge, kept)
+    : ordersOf(first, asked, judge);
+  const checker: TraceChecker = new TraceChecker(orders.invariants);
   for (const line of lines) orders.take(line);
   orders.end();
   return checker.finish().map((verdict) => orders.verdict(verdict));
@@ -254,6 +254,24 @@ const CASES: readonly {
     says: { 29: /^holds$/, 30: CLOCKS },
   },
   {
+    it: "a record is sent before it arrives",
+    code: "L11",
+    lines: [WRITTEN, "receive seg=a1 lsn=1 by=a1 t=115", STORED, "ship seg=a1 lsn=1 by=w t=125"],
+    says: { 10: /^holds$/, none: /^holds$/ },
+  },
+  {
+    it: "a description in the middle holds back no line of another node",
+    code: "C2",
+    lines: [
+      WRITTEN,
+      STORED,
+      "commit-acked txn=t1 by=c t=130",
+      "instance name=r by=r t=131",
+      "store seg=b1 lsn=1 by=b1 t=132",
+    ],
+    says: { 1: /durable on a1 only/, 2: CLOCKS },
+  },
+  {
     it: "two writers announce points",
     code: "L8",
     lines: ["vdl lsn=5 by=w1 t=100", "vdl lsn=4 by=w2 t=120"],
@@ -328,7 +346,7 @@ function byClocks(events: readonly TraceEvent[], skews: readonly number[]): stri
 const HISTORY_HEADER = [THREE_COPIES, `lal records=${LAL}`];
 
 const violatedCodes = (trace: string, asked = invariants) =>
-  verdictsOn(trace, asked).filter(({ verdict }) => verdict === "violated")
+  verdictsOn(trace, asked, 256).filter(({ verdict }) => verdict === "violated")
     .map(({ invariant }) => invariant.code);
 
 describe("a long history of recoveries that was merged by wall clocks", () => {
@@ -364,6 +382,49 @@ describe("a long history of recoveries that was merged by wall clocks", () => {
       }));
     });
   }
+});
+
+describe("a trace with more orders than can be tried", () => {
+  /** The logs of a writer and two copies, one after the other; the clock of b1 is ahead. */
+  function logs(ahead: number, lost?: number): string[] {
+    const lsns = Array.from({ length: 70 }, (_, i) => i + 1);
+    return [
+      ...lsns.flatMap((n) => [
+        `write lsn=${n} pg=p0 prev=${n - 1} txn=t${n} cpl commit by=w t=${1000 * n}`,
+        `commit-acked txn=t${n} by=w t=${1000 * n + 600}`,
+      ]),
+      ...lsns.map((n) => `store seg=a1 lsn=${n} by=a1 t=${1000 * n + 100}`),
+      ...lsns.filter((n) => n !== lost).map((n) =>
+        `store seg=b1 lsn=${n} by=b1 t=${1000 * n + 100 + ahead}`
+      ),
+    ];
+  }
+  const asked = invariants.filter(({ code }) => code === "D1");
+  const judged = (lines: readonly string[], error?: number, kept?: number) =>
+    verdictsOn(mergedTrace([THREE_COPIES, ...lines], error), asked, kept)[0]!;
+
+  it("holds however its lines are sorted, and says that orders were left out", () => {
+    const { verdict, leansOn } = judged(logs(0), 10);
+    assertEquals(verdict, "holds");
+    assertMatch(leansOn!.join(), /orders that were not tried/);
+  });
+
+  it("says which error would decide it", () => {
+    assertMatch(verdictText(judged(logs(0))), /it holds if they differ by less than 100 us$/);
+  });
+
+  it("is violated by a lost record, and blames no other", () => {
+    for (const error of [9000, undefined]) {
+      assertMatch(verdictText(judged(logs(9000, 50), error)), /^t50 .* takes LSN 50 away/);
+    }
+  });
+
+  it("is not violated by lines that come too late to be tried, where it is too long to be kept", () => {
+    assertMatch(verdictText(judged(logs(0), 10, 0)), /lines too far from it/);
+    const time = (line: string) => Number(line.split("t=").at(-1));
+    const sorted = logs(0, 50).sort((one, other) => time(one) - time(other));
+    assertMatch(verdictText(judged(sorted, 10, 0)), /^t50 /);
+  });
 });
 
 /** The verdict on one invariant where the lines were merged by wall clocks. */

@@ -1,14 +1,16 @@
 /**
- * A trace of any length, judged in a few orders at once: that of the file, and others in which one
- * node after the other is as early as it can be. Memory does not grow with the trace.
+ * A trace of any length, judged in a few orders at once. In the one that is reported the copies are as
+ * early as they can be, in others the answers to clients, or one node after the other. Memory does not
+ * grow with the trace.
  *
  * @module
  */
 import type { Finding, Invariant } from "../invariant.ts";
-import { TraceChecker } from "../trace_checker.ts";
+import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders } from "./allowed_orders.ts";
 import {
-  type Doubt,
+  disagreementAt,
+  FEW_NODES,
   kindest,
   type Line,
   type LineSink,
@@ -16,17 +18,17 @@ import {
   type OrderJudge,
 } from "./order_judge.ts";
 
-/** So many lines are looked at around an event. */
-export const REORDERING_WINDOW = 4096;
+/** So many lines are looked at around an event; up to the second number if the clocks ask for more. */
+const [WINDOW, WIDEST_WINDOW] = [4096, 65_536];
 
-/** How many orders are judged besides that of the file. */
+/** How many orders are judged besides the reported one. */
 const OTHER_ORDERS = 3;
 
 /** A line that some order has still to take. */
 interface OpenLine<L extends Line> extends MovableLine<L> {
   /** The orders that have taken it, a bit for each. */
   takenBy: number;
-  /** What it breaks in other orders than that of the file. */
+  /** What it breaks in other orders than the reported one. */
   breaks: readonly string[];
 }
 
@@ -47,7 +49,9 @@ interface SlidingOrder<L extends Line> {
 
 /** Judges a trace while it is read. */
 export class LongTrace<L extends Line> implements OrderJudge<L> {
-  readonly doubts = new Map<string, Doubt>();
+  isExhaustive = true;
+  /** The first line at which the orders disagree on an invariant. */
+  readonly #doubts = new Map<string, number>();
   readonly #error: number;
   readonly #letGo: LineSink<L>;
   readonly #checkers: readonly TraceChecker[];
@@ -55,9 +59,16 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** In the order of the file; the latest time of them. */
   #open: OpenLine<L>[] = [];
   #latest = -Infinity;
-  /** Lines in their order for the file, which other orders have still to take. */
+  /** Lines in the reported order, which other orders have still to take. */
   #passed: OpenLine<L>[] = [];
   #turn = 0;
+  /** The latest time of the lines that were let go; undefined before the first. */
+  #judgedUpTo: number | undefined;
+  /** The earliest time of a line that came too late to be tried before those. */
+  #missedFrom = Infinity;
+  /** The first two nodes, and the time of the last line that has one. */
+  readonly #nodes = new Set<string>();
+  #now: number | undefined;
   /** The line that is judged; undefined where every order has the same ones before it. */
   #judged: OpenLine<L> | undefined;
 
@@ -70,15 +81,17 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     this.#orders = [
       {
         bit: 1,
-        arrange: (lines, isTaken) => lines.asWritten(isTaken),
+        arrange: (lines, isTaken) => lines.copiesFirst(isTaken),
         take: (line) => void this.#passed.push(line),
       },
       ...this.#checkers.map((checker, which): SlidingOrder<L> => ({
         bit: 2 << which,
         arrange: (lines, isTaken) =>
-          which < OTHER_ORDERS - 1
-            ? lines.byNodes(this.#turn + which, isTaken)
-            : this.#open.some(isBroken)
+          which === 0
+            ? lines.earliest(({ event }) => event.kind === "commit-acked", isTaken)
+            : which === 1
+            ? lines.byNodes(this.#turn++, isTaken)
+            : lines.nodes <= FEW_NODES && this.#open.some(isBroken)
             ? lines.chosen(kindest<OpenLine<L>>(checker, isBroken), isTaken)
             : lines.asWritten(isTaken),
         take: (line) => {
@@ -93,11 +106,37 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** Takes the next line, and lets go those that the other orders have passed. */
   take(line: MovableLine<L>): void {
     const { isFixed, time } = line;
-    if (isFixed || time !== undefined && time - this.#error > this.#latest) this.#settle();
+    if (!isFixed) this.#noteArrival(line);
+    // Twice the error: a later line of the file may be earlier by as much as clocks differ.
+    if (isFixed || time !== undefined && time - 2 * this.#error > this.#latest) this.#settle();
     this.#open.push({ ...line, takenBy: 0, breaks: [] });
     this.#latest = Math.max(this.#latest, time ?? Infinity);
     if (isFixed) this.#settle();
-    else if (this.#open.length >= REORDERING_WINDOW) this.#slide();
+    else if (this.#open.length % WINDOW === 0) this.#slide();
+  }
+
+  /** A line without a time is taken to stand near its place, if any line has a time. */
+  #noteArrival({ node, time }: MovableLine<L>): void {
+    if (this.#nodes.size < 2) this.#nodes.add(node);
+    this.#now = time ?? this.#now;
+    if (this.#judgedUpTo === undefined || this.#nodes.size < 2) return;
+    const from = (this.#now ?? -Infinity) - this.#error;
+    if (from > this.#judgedUpTo || time === undefined && from > -Infinity) return;
+    this.#missedFrom = Math.min(this.#missedFrom, from);
+    this.isExhaustive = false;
+  }
+
+  /** A violation stands unless a line that may have happened before it came too late to be tried there. */
+  doubt({ invariant, found }: Verdict): string | undefined {
+    const remedy =
+      "give lines a time, sort them by it, and say with `error=` in the first line how little clocks differ";
+    if (found === undefined) {
+      const line = this.#doubts.get(invariant.code);
+      if (line === undefined) return undefined;
+      return disagreementAt(line) + (this.#missedFrom === Infinity ? "" : `; ${remedy}`);
+    }
+    if (Number(found.event.t ?? Number.MAX_VALUE) < this.#missedFrom) return undefined;
+    return `line ${found.line} breaks it, but lines too far from it to be tried there may have happened before it; ${remedy}`;
   }
 
   /** No more lines come: lets go the last ones. */
@@ -111,10 +150,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     const { breaks, of: { line } } = this.#judged;
     const count = breaks.filter((one) => one === code).length;
     if (count === (typeof finding === "number" ? 0 : OTHER_ORDERS)) return finding;
-    const hint = this.#error === Infinity
-      ? "; `error=` of the first line says how much they differ"
-      : "";
-    if (!this.doubts.has(code)) this.doubts.set(code, { line, hint });
+    if (!this.#doubts.has(code)) this.#doubts.set(code, line);
     return 0;
   }
 
@@ -140,19 +176,27 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
       (lines.length < 2 || lines.every(({ node }) => node === lines[0]!.node));
     if (!isCertain) return this.#arrange(() => true);
     this.#judged = undefined;
-    for (const { event, of } of lines) {
-      for (const checker of this.#checkers) checker.follow(event);
-      this.#letGo(of);
+    for (const line of lines) {
+      for (const checker of this.#checkers) checker.follow(line.event);
+      this.#release(line);
     }
     lines.length = 0;
     this.#latest = -Infinity;
   }
 
-  /** Lets go what happened before the lines to come, and the older half in any case. */
+  #release({ of, time = -Infinity, isFixed }: OpenLine<L>): void {
+    if (!isFixed) this.#judgedUpTo = Math.max(this.#judgedUpTo ?? time, time);
+    this.#letGo(of);
+  }
+
+  /** Lets go the older half, once it happened before the lines to come or a wider window is of no use. */
   #slide(): void {
-    const now = this.#open.at(-1)!.time ?? -Infinity;
-    const half = this.#open[REORDERING_WINDOW / 2]!.of.line;
-    this.#arrange(({ time = Infinity, of }) => of.line <= half || time + this.#error < now);
+    const older = this.#open.slice(0, this.#open.length / 2);
+    const past = (this.#now ?? -Infinity) - 2 * this.#error;
+    const isRecent = past > -Infinity && older.some(({ time = -Infinity }) => time >= past);
+    if (isRecent && this.#open.length < WIDEST_WINDOW) return;
+    const last = older.at(-1)!.of.line;
+    this.#arrange(({ of }) => of.line <= last);
   }
 
   /** Has each order take its next lines, up to the last one that is due. */
@@ -168,18 +212,18 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
         if (isDue(line) && --due === 0) break;
       }
     }
-    this.#turn += OTHER_ORDERS;
+    this.isExhaustive = false;
     this.#close();
   }
 
-  /** Lets go the lines that every order has taken, in the order of the file. */
+  /** Lets go the lines that every order has taken, in the reported order. */
   #close(): void {
     const all = (2 << OTHER_ORDERS) - 1;
     const isOpen = ({ takenBy }: OpenLine<L>) => takenBy !== all;
     const first = this.#passed.findIndex(isOpen);
     for (const line of this.#passed.splice(0, first < 0 ? this.#passed.length : first)) {
       this.#judged = line;
-      this.#letGo(line.of);
+      this.#release(line);
     }
     this.#open = this.#open.filter(isOpen);
     this.#latest = this.#open.reduce(

@@ -5,7 +5,7 @@
  */
 import type { Located } from "../../traces/mod.ts";
 import type { Finding } from "../invariant.ts";
-import type { TraceChecker } from "../trace_checker.ts";
+import type { TraceChecker, Verdict } from "../trace_checker.ts";
 import type { TimedLine } from "./allowed_orders.ts";
 
 /** What is judged: an event with its line. */
@@ -19,14 +19,6 @@ export interface MovableLine<L extends Line = Line> extends TimedLine {
   readonly isFixed: boolean;
 }
 
-/** An invariant that some orders break and others do not. */
-export interface Doubt {
-  /** The line of an event that breaks it in one of them. */
-  readonly line: number;
-  /** What would settle it. */
-  readonly hint?: string;
-}
-
 /** Judges the next line, at once. */
 export type LineSink<L extends Line> = (line: L) => void;
 
@@ -38,9 +30,19 @@ export interface OrderJudge<L extends Line> {
   end(): void;
   /** What an invariant found at the line that was let go, in view of the other orders. */
   compare(code: string, finding: Finding): Finding;
-  /** The invariants that the orders disagree on. */
-  readonly doubts: ReadonlyMap<string, Doubt>;
+  /** Why the verdict on the lines that were let go does not stand for all orders, if it does not. */
+  doubt(verdict: Verdict): string | undefined;
+  /** Was every order tried? */
+  readonly isExhaustive: boolean;
 }
+
+/** Says that the orders disagree on an invariant. */
+export function disagreementAt(line: number): string {
+  return `line ${line} breaks it in some orders that the clocks allow`;
+}
+
+/** Up to so many nodes {@link kindest} is quick enough: at each step it asks the next line of each. */
+export const FEW_NODES = 32;
 
 /**
  * Chooses the next line so that as few as possible break an invariant: one that another order broke
@@ -52,5 +54,7 @@ export function kindest<L extends MovableLine>(
 ): (next: readonly L[]) => L {
   const isRight = ({ event }: L) => !checker.wouldViolate(event);
   return (next) =>
-    next.find((line) => isBrokenElsewhere(line) && isRight(line)) ?? next.find(isRight) ?? next[0]!;
+    next.find((line) => isBrokenElsewhere(line) && isRight(line)) ?? next.find((line) =>
+      !isBrokenElsewhere(line) && isRight(line)
+    ) ?? next[0]!;
 }

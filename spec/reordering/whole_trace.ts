@@ -1,0 +1,366 @@
+/**
+ * A trace that is kept in memory, judged in every order in which its lines may have happened or, where
+ * these are too many, in those that are most likely to disagree.
+ *
+ * @module
+ */
+import type { Finding, Invariant } from "../invariant.ts";
+import { TraceChecker, type Verdict } from "../trace_checker.ts";
+import { AllowedOrders } from "./allowed_orders.ts";
+import {
+  disagreementAt,
+  FEW_NODES,
+  kindest,
+  type Line,
+  type LineSink,
+  type MovableLine,
+  type OrderJudge,
+} from "./order_judge.ts";
+
+/** So many lines are judged at most to try every order. */
+const LINES_FOR_ALL_ORDERS = 5000;
+
+/** So many lines are judged in orders that are chosen, but no fewer orders than the second number. */
+const [LINES_FOR_CHOSEN_ORDERS, FEWEST_ORDERS] = [100_000, 4];
+
+/** So many lines that break an invariant are moved one by one, in search of a place where they do not. */
+const MOST_SUSPECTS = 8;
+
+/** Arguing a violation takes long: one pass over the trace argues about so many of one invariant. */
+const MOST_ARGUED = 256;
+
+type Order<L = MovableLine> = readonly L[];
+
+/** What the orders say of an invariant that one of them breaks. */
+interface Disagreement {
+  /** The line of an event that breaks it. */
+  readonly line: number;
+  /** Does every order break it? */
+  readonly isAgreed: boolean;
+  /** The lines that break it in every order; none if each breaks it at another line. */
+  readonly always: ReadonlySet<number>;
+}
+
+/** Judges a trace once it is complete. */
+export class WholeTrace<L extends Line> implements OrderJudge<L> {
+  isExhaustive = true;
+  readonly #asked: readonly Invariant[];
+  readonly #error: number;
+  readonly #letGo: LineSink<L>;
+  readonly #lines: MovableLine<L>[] = [];
+  #found: ReadonlyMap<string, Disagreement> = new Map();
+  #settlement: Settlement | undefined;
+  /** The line that is judged. */
+  #judged = 0;
+
+  /** Asks these invariants. `error`: by how many microseconds the clocks of two nodes may differ. */
+  constructor(asked: readonly Invariant[], error: number, letGo: LineSink<L>) {
+    this.#asked = asked;
+    this.#error = error;
+    this.#letGo = letGo;
+  }
+
+  /** Keeps the line. */
+  take(line: MovableLine<L>): void {
+    this.#lines.push(line);
+  }
+
+  /** Judges the trace, and lets go its lines. */
+  end(): void {
+    const parts = partsOf(this.#lines);
+    const orders = new OrderSearch(parts, this.#error);
+    this.isExhaustive = orders.all !== undefined;
+    this.#found = orders.judge(this.#asked);
+    const doubtful = this.#asked.filter(({ code }) => this.#found.get(code)?.isAgreed === false);
+    this.#settlement = new Settlement(parts, doubtful);
+    // Where the order of the file accuses innocent lines, it would give a wrong reason for the guilty.
+    const misleads = [...this.#found.values()].some(({ line, always, isAgreed }) =>
+      isAgreed && always.size > 0 && !always.has(line)
+    );
+    for (const { of } of misleads ? orders.copiesFirst() : orders.asWritten) {
+      this.#judged = of.line;
+      this.#letGo(of);
+    }
+  }
+
+  /** A violation counts if every order has one, at this line if there is any such line. */
+  compare(code: string, finding: Finding): Finding {
+    if (typeof finding === "number") return finding;
+    const found = this.#found.get(code);
+    return found?.isAgreed && (found.always.size === 0 || found.always.has(this.#judged))
+      ? finding
+      : 0;
+  }
+
+  /** Where the orders disagree, and how exact the clocks would have to be. */
+  doubt({ invariant: { code }, verdict }: Verdict): string | undefined {
+    const found = this.#found.get(code);
+    if (found === undefined || verdict === "violated") return undefined;
+    return disagreementAt(found.line) + (found.isAgreed ? "" : this.#settlement!.hint(code));
+  }
+}
+
+/** The lines between those that keep their places. */
+function partsOf<L extends MovableLine>(lines: readonly L[]): L[][] {
+  const parts: L[][] = [];
+  for (const line of lines) {
+    if (line.isFixed || parts.at(-1)?.at(-1)?.isFixed !== false) parts.push([line]);
+    else parts.at(-1)!.push(line);
+  }
+  return parts;
+}
+
+/** Looks for orders that disagree, where clocks differ by a given time. */
+class OrderSearch<L extends MovableLine> {
+  /** Every order; undefined if these are too many. */
+  readonly all: readonly Order<L>[] | undefined;
+  /** The order that is nearest to that of the file. */
+  readonly asWritten: readonly L[];
+  readonly #parts: readonly Order<L>[];
+  readonly #allowed: readonly AllowedOrders<L>[];
+  readonly #nodes: number;
+
+  constructor(parts: readonly Order<L>[], error: number) {
+    this.#parts = parts;
+    this.#allowed = parts.map((lines) => new AllowedOrders(lines, error));
+    this.#nodes = this.#allowed.reduce((most, { nodes }) => Math.max(most, nodes), 0);
+    this.asWritten = this.#allowed.flatMap((part) => part.asWritten());
+    this.all = allOrders(this.#allowed, this.asWritten.length);
+  }
+
+  /** What the orders say of each invariant that one of them breaks. */
+  judge(asked: readonly Invariant[]): ReadonlyMap<string, Disagreement> {
+    const count = Math.max(FEWEST_ORDERS, LINES_FOR_CHOSEN_ORDERS / this.asWritten.length);
+    const orders = this.all ?? [...this.#extremes().take(count)];
+    const found = new Map<string, Disagreement>();
+    for (const [turn, order] of orders.entries()) {
+      const open = asked.filter(({ code }) => found.get(code)?.isAgreed !== false);
+      if (open.length === 0) break;
+      const suspects = (code: string) => this.all ? undefined : found.get(code)?.always;
+      for (const [code, lines] of brokenIn(order, open, suspects)) {
+        const known = found.get(code);
+        const [line] = known ? [known.line] : lines;
+        if (line === undefined) continue;
+        const isAgreed = lines.size > 0 && (turn === 0 || known !== undefined);
+        found.set(code, { line, isAgreed, always: known?.always.intersection(lines) ?? lines });
+      }
+    }
+    for (const invariant of this.all ? [] : asked) {
+      const known = found.get(invariant.code);
+      if (!known?.isAgreed) continue;
+      const always = this.#confirmed(invariant, known.always, orders);
+      found.set(invariant.code, { ...known, isAgreed: always.size > 0, always });
+    }
+    return found;
+  }
+
+  /** The order of the file, and those in which some lines are as early as they can be; the most telling first. */
+  *#extremes(): Generator<Order<L>> {
+    yield this.asWritten;
+    yield this.#earliest(({ event }) => event.kind === "commit-acked");
+    yield this.copiesFirst();
+    yield this.#earliest(({ event }) => !("seg" in event));
+    const kinds = [
+      ...new Set(this.asWritten.flatMap(({ event, isFixed }) => isFixed ? [] : event.kind)),
+    ];
+    for (let turn = 0; turn < Math.max(kinds.length, 2 * this.#nodes); turn++) {
+      if (turn < 2 * this.#nodes) yield this.#allowed.flatMap((part) => part.byNodes(turn));
+      if (turn < kinds.length) yield this.#earliest(({ event }) => event.kind === kinds[turn]);
+    }
+  }
+
+  /** The order in which records reach the copies as early as they can. */
+  copiesFirst(): L[] {
+    return this.#allowed.flatMap((part) => part.copiesFirst());
+  }
+
+  #earliest(isEarly: (line: L) => boolean): L[] {
+    return this.#allowed.flatMap((part) => part.earliest(isEarly));
+  }
+
+  /** Of the lines that break an invariant in these orders, those from the first that is right nowhere. */
+  #confirmed(
+    invariant: Invariant,
+    broken: ReadonlySet<number>,
+    orders: readonly Order<L>[],
+  ): ReadonlySet<number> {
+    const kind = this.#kindest(invariant, broken);
+    const left = brokenIn(kind, [invariant], () => broken).get(invariant.code)!;
+    const suspects = this.asWritten.filter(({ of }) => left.has(of.line));
+    const first = suspects.slice(0, MOST_SUSPECTS).findIndex((line) =>
+      ![kind, ...orders].some((order) => this.#isRightSomewhere(line, invariant, order))
+    );
+    return new Set(first < 0 ? [] : suspects.slice(first).map(({ of }) => of.line));
+  }
+
+  /** The order that {@link kindest} leads to or, where that takes too long, one with these lines late. */
+  #kindest(invariant: Invariant, broken: ReadonlySet<number>): Order<L> {
+    const isBroken = ({ of }: MovableLine) => broken.has(of.line);
+    if (this.#nodes > FEW_NODES) {
+      return this.#earliest((line) => !isBroken(line));
+    }
+    const checker = new TraceChecker([invariant]);
+    const order: L[] = [];
+    const choose = kindest<L>(checker, isBroken);
+    let suspects = 0;
+    for (const part of this.#allowed) {
+      for (
+        const line of part.chosen((next) => suspects < MOST_SUSPECTS ? choose(next) : next[0]!)
+      ) {
+        if (
+          suspects < MOST_SUSPECTS && isBroken(line) && checker.wouldViolate(line.event)
+        ) suspects++;
+        checker.follow(line.event);
+        order.push(line);
+      }
+    }
+    return order;
+  }
+
+  /** Does a line keep the invariant at any place that it can be moved to in this order? */
+  #isRightSomewhere(line: L, invariant: Invariant, order: Order<L>): boolean {
+    const part = this.#parts.findIndex((lines) => lines.includes(line));
+    const start = this.#parts.slice(0, part).flat().length;
+    const { before, concurrent } = this.#allowed[part]!
+      .around(line, order.slice(start, start + this.#parts[part]!.length));
+    const checker = new TraceChecker([invariant]);
+    for (const { event } of [...order.slice(0, start), ...before]) checker.follow(event);
+    const stride = Math.ceil(concurrent.length / MOST_ARGUED);
+    for (const [at, other] of concurrent.entries()) {
+      if (at % stride === 0 && !checker.wouldViolate(line.event)) break;
+      checker.follow(other.event);
+    }
+    checker.take(line.event, line.of.line);
+    return checker.violations.length === 0;
+  }
+}
+
+/**
+ * The lines that break each invariant in one order; only its `suspects` are asked, if it has any.
+ * Behind the first {@link MOST_ARGUED} of them, lines stay suspect without being asked.
+ */
+function brokenIn(
+  order: Order,
+  asked: readonly Invariant[],
+  suspects: (code: string) => ReadonlySet<number> | undefined,
+): ReadonlyMap<string, ReadonlySet<number>> {
+  const broken = new Map(asked.map(({ code }) => [code, new Set<number>()]));
+  let now = 0;
+  const checker = new TraceChecker(asked.map((invariant) => {
+    const [only, lines] = [suspects(invariant.code), broken.get(invariant.code)!];
+    return {
+      ...invariant,
+      check(view, event) {
+        if (only?.has(now) === false) return 0;
+        const isAsked = lines.size < MOST_ARGUED;
+        const finding = isAsked ? invariant.check(view, event) : 0;
+        if (!isAsked || typeof finding !== "number") lines.add(now);
+        return finding;
+      },
+    };
+  }));
+  for (const { event, of: { line } } of order) {
+    now = line;
+    checker.take(event, line);
+  }
+  const shown = new Set(checker.violations.map(({ invariant }) => invariant.code));
+  for (const [code, lines] of broken) if (!shown.has(code)) lines.clear();
+  return broken;
+}
+
+/** Every order of the whole trace, or undefined if these are too many. */
+function allOrders<L extends MovableLine>(
+  parts: readonly AllowedOrders<L>[],
+  lines: number,
+): L[][] | undefined {
+  let orders: L[][] = [[]];
+  for (const part of parts) {
+    const next = part.all(LINES_FOR_ALL_ORDERS / lines / orders.length);
+    if (next === undefined) return undefined;
+    orders = orders.flatMap((order) => next.map((more) => [...order, ...more]));
+  }
+  return orders;
+}
+
+// Orders disagree less, the less the clocks may differ. From some difference on they agree.
+
+/** Finds by how much clocks may differ for all orders to agree. */
+class Settlement {
+  readonly #parts: readonly (readonly MovableLine[])[];
+  readonly #doubtful: readonly Invariant[];
+  readonly #found = new Map<number, ReadonlyMap<string, Disagreement>>();
+  #differences: readonly number[] | undefined;
+
+  /** Of these invariants, on these lines. */
+  constructor(parts: readonly (readonly MovableLine[])[], doubtful: readonly Invariant[]) {
+    this.#parts = parts;
+    this.#doubtful = doubtful;
+  }
+
+  /** What would settle an invariant, to follow a sentence. */
+  hint(code: string): string {
+    const differences = this.#differences ??= differencesIn(this.#parts);
+    if (this.#isDoubtful(code, differences[0]!)) return this.#whyNever();
+    // The last one at which the orders agree, and the first one at which they do not.
+    let [low, high] = [0, differences.length];
+    while (high - low > 1) {
+      const middle = (low + high) >> 1;
+      if (this.#isDoubtful(code, differences[middle]!)) high = middle;
+      else low = middle;
+    }
+    const least = isFew(this.#parts) ? differences[high] : differences[low]! + 1;
+    if (least === undefined) return "";
+    const verdict = this.#at(differences[low]!).has(code) ? "is violated" : "holds";
+    return `; it ${verdict} if they differ by less than ${formatMicros(least)}`;
+  }
+
+  /** Why no clocks would be exact enough. */
+  #whyNever(): string {
+    const isUntimed = this.#parts.flat().some(({ time, isFixed }) =>
+      !isFixed && time === undefined
+    );
+    return isUntimed ? "; lines without `t=` may have happened at any time" : "";
+  }
+
+  #isDoubtful(code: string, error: number): boolean {
+    return this.#at(error).get(code)?.isAgreed === false;
+  }
+
+  #at(error: number): ReadonlyMap<string, Disagreement> {
+    const known = this.#found.get(error) ??
+      new OrderSearch(this.#parts, error).judge(this.#doubtful);
+    this.#found.set(error, known);
+    return known;
+  }
+}
+
+/** Are the lines few enough to try the difference between each two? */
+const isFew = (parts: readonly Order[]) => parts.flat().length <= 256;
+
+/**
+ * The differences between the times of lines, at which more orders become possible; of many lines, one
+ * below each power of ten. The first is the least that clocks must differ, since one of them went back
+ * by so much; mostly 0.
+ */
+function differencesIn(parts: readonly Order[]): number[] {
+  const lines = parts.flat().filter(({ time, isFixed }) => time !== undefined && !isFixed);
+  const latest = new Map<string, number>();
+  let least = 0;
+  for (const { node, time = 0 } of lines) {
+    latest.set(node, Math.max(time, latest.get(node) ?? time));
+    least = Math.max(least, latest.get(node)! - time);
+  }
+  const differences = isFew(parts)
+    ? lines.flatMap((one) =>
+      lines.filter(({ node }) => node !== one.node).map(({ time }) => time! - one.time!)
+    )
+    : Array.from({ length: 10 }, (_, power) => 10 ** power - 1);
+  const more = [...new Set(differences)].filter((difference) => difference > least);
+  return [least, ...more.sort((one, other) => one - other)];
+}
+
+/** A time in the largest unit that leaves two digits, rounded down. */
+function formatMicros(micros: number): string {
+  const [unit, size] = micros >= 1e7 ? ["s", 1e6] : micros >= 1e4 ? ["ms", 1e3] : ["us", 1];
+  return `${Math.floor(micros / size)} ${unit}`;
+}
