@@ -99,7 +99,7 @@ it("a line that is right only between lines of two other nodes is not called wro
   const logs = Array.from(
     Map.groupBy(events.slice(3), recorderOf),
     ([node, own]) => [node, [...events.slice(0, 3), ...own].map((event) => print(event))],
-  );
+  ).sort();
   const text = `${(await merged(Object.fromEntries(logs))).join("\n")}\n`;
   assertEquals((await checkTrace(text, { only: ["V3"] })).verdict, "unjudged");
 });
@@ -158,6 +158,7 @@ describe("check --merge", () => {
     const wall = (line: string) => ["trace version=1 clock=wall", "declares kinds=vdl,crash", line];
     const apart = await check({ w: wall("vdl lsn=1"), a: wall("crash node=a") });
     assertStringIncludes(apart.out, "merged logs  ");
+    assertStringIncludes((await runCli("check", "docs/examples")).err, "--merge judges");
     const twoRuns = await check({ ...logs, again: logs.w });
     assertStringIncludes(twoRuns.err, "--merge judges them as one run");
     assertEquals([twoRuns.code, twoRuns.out], [3, ""]);

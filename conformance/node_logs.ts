@@ -23,30 +23,36 @@ interface Beginning {
 }
 
 /**
- * Are these the logs of one run? They are if no two show the same, and either they speak of what
- * the others show, or all go by wall clocks and no two by that of the same node.
+ * Are these the logs of one run?
  *
- * @throws {UsageError} if they are not, and yet several look like the log of a single copy.
+ * @throws {UsageError} if they are not, and yet those of one folder are, or many are of a single copy.
  */
 export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<boolean> {
   const all: Beginning[] = [];
   for (const trace of traces) all.push(beginningOf(await firstEvents(trace)));
-  const nodes = all.flatMap(({ nodes }) => [...nodes]);
-  const logs = all.filter(({ shows }) => shows.size > 0);
-  const shown = logs.flatMap(({ shows }) => [...shows]);
-  const refers = (one: Beginning, other: Beginning) =>
-    one !== other && !one.mentions.isDisjointFrom(other.shows);
-  const isLinked = (one: Beginning) =>
-    logs.some((other) => refers(one, other) || refers(other, one));
-  const areApart = all.every(({ isWall }) => isWall) && areDistinct(nodes);
-  if (areDistinct(shown) && (areApart || logs.length > 1 && logs.every(isLinked))) return true;
-  const ofOneCopy = logs.filter(({ copies, shows }) => copies.size === 1 && shows.size === 1);
-  if (new Set(ofOneCopy.flatMap(({ copies }) => [...copies])).size < 2) return false;
-  if (logs.filter(({ copies }) => copies.size > 1).length >= ofOneCopy.length) return false;
+  if (fitTogether(all)) return true;
+  const folders = Map.groupBy(all, (_, at) => traces[at]!.name.replace(/[^/]*$/, ""));
+  const alone = all.flatMap(({ copies, shows }) => shows.size === 1 ? [...copies] : []);
+  const areMany = new Set(alone).size > 1 &&
+    alone.length > all.filter(({ copies }) => copies.size > 1).length;
+  if (!areMany && !folders.values().some(fitTogether)) return false;
   throw new UsageError(
-    "these traces look like logs of single nodes, but not clearly of one run\n" +
+    "some of these traces look like logs of single nodes, but not all like those of one run\n" +
       "  --merge judges them as one run, --separate each on its own",
   );
+}
+
+/** No two show the same; and they speak of what others show, or go by the clocks of different nodes. */
+function fitTogether(all: readonly Beginning[]): boolean {
+  if (all.length < 2 || !areDistinct(all.flatMap(({ shows }) => [...shows]))) return false;
+  // Lines without `by` do not tell one writer from the next.
+  const nodes = all.flatMap(({ nodes }) => [...nodes]).filter((node) => node !== "writer");
+  if (all.every(({ isWall }) => isWall) && nodes.length > 0 && areDistinct(nodes)) return true;
+  const logs = all.filter(({ shows }) => shows.size > 0);
+  const refers = (one: Beginning, other: Beginning) =>
+    one !== other && !one.mentions.isDisjointFrom(other.shows);
+  return logs.length > 1 &&
+    logs.every((one) => logs.some((other) => refers(one, other) || refers(other, one)));
 }
 
 const areDistinct = (names: readonly string[]) => new Set(names).size === names.length;

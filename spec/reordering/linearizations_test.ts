@@ -254,12 +254,6 @@ const CASES: readonly {
     says: { 29: /^holds$/, 30: CLOCKS },
   },
   {
-    it: "a record is sent before it arrives",
-    code: "L11",
-    lines: [WRITTEN, "receive seg=a1 lsn=1 by=a1 t=115", STORED, "ship seg=a1 lsn=1 by=w t=125"],
-    says: { 10: /^holds$/, none: /^holds$/ },
-  },
-  {
     it: "a description in the middle holds back no line of another node",
     code: "C2",
     lines: [
@@ -507,6 +501,15 @@ describe("a restore that is told of by another clock than what it is made of", (
 });
 
 describe("orders that are tried", () => {
+  it("have a record sent before it arrives", () => {
+    const lines = locate(mergedTrace(["receive seg=a1 lsn=1 t=1", "ship seg=a1 lsn=1 t=2"]));
+    const kinds: string[] = [];
+    const orders = ordersOf(lines[0]!.event, [], ({ event }) => kinds.push(event.kind));
+    for (const line of lines) orders.take(line);
+    orders.end();
+    assertEquals(kinds.slice(2), ["ship", "receive"]);
+  });
+
   it("let a fault happen earlier, and a copy collect later", () => {
     const announced = (instance: string, lsn: number, by = instance) =>
       `pgmrpl pg=p0 lsn=${lsn} instance=${instance} by=${by}`;
