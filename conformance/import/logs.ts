@@ -104,7 +104,7 @@ function reader({ file, format }: Log, sample = 20_480): string {
     case "parquet":
       return `read_parquet(${name})`;
     case "json":
-      // What lies deeper stays JSON: finding its type takes a frame of the stack for each level.
+      // What lies deeper stays JSON: a type of a thousand levels takes all the memory there is.
       return `read_json(${name}, sample_size=-1, maximum_depth=32)`;
     case "csv":
       return `read_csv(${name}, sample_size=${sample}, skip=0, comment='')`;

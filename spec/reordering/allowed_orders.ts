@@ -53,6 +53,11 @@ export class AllowedOrders<L extends TimedLine> {
     return this.#nodes.length;
   }
 
+  /** Is {@link chosen} quick enough? It looks at each node for each line. */
+  get canBeChosen(): boolean {
+    return this.#nodes.length * this.#lines.length <= 10_000_000;
+  }
+
   /** The order that is nearest to that of the file, without the lines that were taken. */
   asWritten(isTaken?: (line: L) => boolean): L[] {
     return this.#arrange(this.#lines.keys(), isTaken);

@@ -10,7 +10,6 @@ import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders } from "./allowed_orders.ts";
 import {
   disagreementAt,
-  FEW_NODES,
   kindest,
   type Line,
   type LineSink,
@@ -22,7 +21,7 @@ import {
 const [WINDOW, WIDEST_WINDOW] = [4096, 65_536];
 
 /** How many orders are judged besides the reported one. */
-const OTHER_ORDERS = 3;
+const OTHER_ORDERS = 6;
 
 /** A line that some order has still to take. */
 interface OpenLine<L extends Line> extends MovableLine<L> {
@@ -86,14 +85,19 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
       },
       ...this.#checkers.map((checker, which): SlidingOrder<L> => ({
         bit: 2 << which,
-        arrange: (lines, isTaken) =>
-          which === 0
-            ? lines.earliest(({ event }) => event.kind === "commit-acked", isTaken)
-            : which === 1
-            ? lines.byNodes(this.#turn++, isTaken)
-            : lines.nodes <= FEW_NODES && this.#open.some(isBroken)
+        arrange: (lines, isTaken) => {
+          if (which === 0) {
+            return lines.earliest(({ event }) => event.kind === "commit-acked", isTaken);
+          }
+          if (which === 1) {
+            return lines.earliest(({ event }) => "seg" in event && event.kind !== "ack", isTaken);
+          }
+          if (which === 2) return lines.asWritten(isTaken);
+          if (which < OTHER_ORDERS - 1) return lines.byNodes(this.#turn++, isTaken);
+          return lines.canBeChosen && this.#open.some(isBroken)
             ? lines.chosen(kindest<OpenLine<L>>(checker, isBroken), isTaken)
-            : lines.asWritten(isTaken),
+            : lines.earliest(({ event }) => event.kind !== "commit-acked", isTaken);
+        },
         take: (line) => {
           this.#judged = line;
           checker.take(line.event, line.of.line);

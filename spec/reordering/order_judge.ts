@@ -41,8 +41,8 @@ export function disagreementAt(line: number): string {
   return `line ${line} breaks it in some orders that the clocks allow`;
 }
 
-/** Up to so many nodes {@link kindest} is quick enough: at each step it asks the next line of each. */
-export const FEW_NODES = 32;
+/** How many violations {@link kindest} may have argued at first, and how many more with each line. */
+const [FIRST_CREDIT, CREDIT_PER_LINE] = [4096, 2];
 
 /**
  * Chooses the next line so that as few as possible break an invariant: one that another order broke
@@ -52,9 +52,16 @@ export function kindest<L extends MovableLine>(
   checker: TraceChecker,
   isBrokenElsewhere: (line: L) => boolean,
 ): (next: readonly L[]) => L {
-  const isRight = ({ event }: L) => !checker.wouldViolate(event);
-  return (next) =>
-    next.find((line) => isBrokenElsewhere(line) && isRight(line)) ?? next.find((line) =>
-      !isBrokenElsewhere(line) && isRight(line)
-    ) ?? next[0]!;
+  let credit = FIRST_CREDIT;
+  const isRight = ({ event }: L) => {
+    if (credit <= 0) return false;
+    const isWrong = checker.wouldViolate(event);
+    if (isWrong) credit--;
+    return !isWrong;
+  };
+  return (next) => {
+    credit += CREDIT_PER_LINE;
+    return next.find((line) => isBrokenElsewhere(line) && isRight(line)) ??
+      next.find((line) => !isBrokenElsewhere(line) && isRight(line)) ?? next[0]!;
+  };
 }

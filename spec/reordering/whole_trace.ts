@@ -9,7 +9,6 @@ import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders } from "./allowed_orders.ts";
 import {
   disagreementAt,
-  FEW_NODES,
   kindest,
   type Line,
   type LineSink,
@@ -21,7 +20,7 @@ import {
 const LINES_FOR_ALL_ORDERS = 5000;
 
 /** So many lines are judged in orders that are chosen, but no fewer orders than the second number. */
-const [LINES_FOR_CHOSEN_ORDERS, FEWEST_ORDERS] = [100_000, 4];
+const [LINES_FOR_CHOSEN_ORDERS, FEWEST_ORDERS] = [100_000, 5];
 
 /** So many lines that break an invariant are moved one by one, in search of a place where they do not. */
 const MOST_SUSPECTS = 8;
@@ -160,6 +159,7 @@ class OrderSearch<L extends MovableLine> {
     yield this.#earliest(({ event }) => event.kind === "commit-acked");
     yield this.copiesFirst();
     yield this.#earliest(({ event }) => !("seg" in event));
+    yield this.#earliest(({ event }) => event.kind !== "commit-acked");
     const kinds = [
       ...new Set(this.asWritten.flatMap(({ event, isFixed }) => isFixed ? [] : event.kind)),
     ];
@@ -196,7 +196,7 @@ class OrderSearch<L extends MovableLine> {
   /** The order that {@link kindest} leads to or, where that takes too long, one with these lines late. */
   #kindest(invariant: Invariant, broken: ReadonlySet<number>): Order<L> {
     const isBroken = ({ of }: MovableLine) => broken.has(of.line);
-    if (this.#nodes > FEW_NODES) {
+    if (this.#allowed.some((part) => !part.canBeChosen)) {
       return this.#earliest((line) => !isBroken(line));
     }
     const checker = new TraceChecker([invariant]);
