@@ -20,9 +20,10 @@ import * as blocks from "./segment/block_invariants.ts";
 import * as records from "./segment/record_invariants.ts";
 import * as commits from "./writer/commit_invariants.ts";
 import * as log from "./writer/log_invariants.ts";
+import * as undo from "./writer/undo_invariants.ts";
 
 const defined = [
-  ...[quorum, membership, growth, log, records, commits, fencing, truncation, reads],
+  ...[quorum, membership, growth, log, records, commits, undo, fencing, truncation, reads],
   ...[blocks, replica, cluster, lifecycle, backup, clones, backtrack],
 ].flatMap((file) => Object.values<Invariant>(file));
 

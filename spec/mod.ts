@@ -103,8 +103,10 @@ export {
   type PointFacts,
   Points,
   type ReadPoint,
+} from "./writer/view.ts";
+export {
   Transaction,
   type TransactionChange,
   type TransactionFacts,
   Transactions,
-} from "./writer/view.ts";
+} from "./writer/transactions.ts";

@@ -200,3 +200,20 @@ export function isFailingOver(view: View): boolean {
   return !recoveries.isOpen || points.epoch("volume") > vepoch ||
     writer !== undefined && isUnavailable(view, writer);
 }
+
+/** Is nobody there who writes, or has another begun to take over? */
+export function isWriterGone(view: View): boolean {
+  const { commits, faults, instances, terms } = view;
+  if (terms?.leader === "replaced") return true;
+  if (instances.writer !== undefined) {
+    return instances.isBeingReplaced || isUnavailable(view, instances.writer);
+  }
+  return faults.nodes().some((node) => mayBeWriter(view, node) && !commits.clients.has(node));
+}
+
+/** Does every group have a write quorum of segments that are up? */
+export function areWriteQuorumsInReach({ config, faults }: View): boolean {
+  return config.groups.every((group) =>
+    group.isWriteQuorum((segment) => !faults.isDown(segment, config.member(segment)?.az))
+  );
+}

@@ -27,14 +27,8 @@ import {
   WriterAcks,
 } from "./segment/view.ts";
 import { Log, type LogFacts } from "./writer/log.ts";
-import {
-  type CommitFacts,
-  Commits,
-  type PointFacts,
-  Points,
-  type TransactionFacts,
-  Transactions,
-} from "./writer/view.ts";
+import { type CommitFacts, Commits, type PointFacts, Points } from "./writer/view.ts";
+import { type TransactionFacts, Transactions } from "./writer/transactions.ts";
 
 /**
  * The facts that a view starts from. Each part is read at most once, when it is first used. Of a

@@ -1,7 +1,6 @@
 /**
- * When a client may be told that its commit is durable, or that it failed, and what is undone if it
- * never was: C1 to C4, C6, D1, U1. An acknowledgement that by design waits for no copy (`async`)
- * promises nothing, so only C3 asks about it.
+ * When a client may be told that its commit is durable, or that it failed: C1 to C4, C6, D1. An
+ * acknowledgement that by design waits for no copy (`async`) promises nothing, so only C3 asks about it.
  *
  * @module
  */
@@ -23,8 +22,8 @@ import { lsnText } from "../lsn_text.ts";
 import { knownScl } from "../quorum/durability.ts";
 import { checkNothingIsLost } from "../quorum/losses.ts";
 import { takenBack, termIn } from "../recovery/elections.ts";
-import { isUnavailable, mayBeWriter, type View } from "../view.ts";
-import type { CommitRecord, Transaction } from "./view.ts";
+import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
+import type { CommitRecord } from "./view.ts";
 
 /** The rule by which a writer answers a commit without asking anybody. */
 export const ackWaitsForVdl = defineInvariant({
@@ -279,16 +278,6 @@ function canTellWhoWaits(view: View): boolean {
   return KINDS_ENDING_A_WAIT.some((kind) => view.isVisible(kind));
 }
 
-/** Is nobody there who writes, or has another begun to take over? */
-function isWriterGone(view: View): boolean {
-  const { commits, faults, instances, terms } = view;
-  if (terms?.leader === "replaced") return true;
-  if (instances.writer !== undefined) {
-    return instances.isBeingReplaced || isUnavailable(view, instances.writer);
-  }
-  return faults.nodes().some((node) => mayBeWriter(view, node) && !commits.clients.has(node));
-}
-
 /** Up to here the writer can know what is durable: all, where enough segments are there to tell. */
 function knowablePoint(view: View): Lsn {
   const { log, points } = view;
@@ -300,12 +289,6 @@ function knowablePoint(view: View): Lsn {
     if (unacked !== undefined) heard = unacked.lsn - 1n;
   }
   return maxLsn(points.vdl, heard);
-}
-
-function areWriteQuorumsInReach({ config, faults }: View): boolean {
-  return config.groups.every((group) =>
-    group.isWriteQuorum((segment) => !faults.isDown(segment, config.member(segment)?.az))
-  );
 }
 
 /** Is the last record of the mini-transaction of this one not durable yet? */
@@ -566,103 +549,4 @@ function checkRecoveryKeepsAcked(view: View, event: EventOf<"recovery">): Findin
 function firstLsnBetween({ log }: View, from: Lsn, to: Lsn): Lsn | undefined {
   const [first] = log.above(from);
   return first !== undefined && first.lsn <= to ? first.lsn : undefined;
-}
-
-/** After a crash the log holds durable changes of transactions that nobody committed. */
-export const uncommittedChangesAreUndone = defineInvariant({
-  id: "uncommitted-changes-are-undone",
-  code: "U1",
-  statement:
-    "Only transactions that did not commit are rolled back, each with all of its changes, on each " +
-    "page the last one first, and once nothing is in flight so is every one that a recovery or a " +
-    "backtrack found unfinished.",
-  source: "S17 §4.3, S18 §2.4",
-  needs: [["write"], ["rolled-back"]],
-  example: `
-    declares kinds=write,recovery,open,rolled-back
-    ${SIX_COPIES}
-    write lsn=1 pg=p0 prev=0 txn=t1 cpl
-    recovery vepoch=2 responders=a1,b1,c1 vcl=1 vdl=1 from=1 to=11
-    open instance=w2 role=writer vepoch=2
-    ✓ write lsn=12 pg=p0 prev=1 txn=t1 undoes=1 cpl
-    ✓ rolled-back txn=t1 lsn=12
-    end
-  `,
-}, {
-  write(view, event) {
-    if (event.undoes === undefined) return 0;
-    const { transactions } = view;
-    const { lsn, undoes, txn = view.log.record(undoes)?.txn } = event;
-    const known = txn === undefined ? undefined : transactions.get(txn);
-    if (known === undefined) return 0;
-    if (known.commit !== undefined) {
-      return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known.commit);
-    }
-    return checkUndoGoesBackwards(transactions, known, { lsn, txn: txn!, undoes });
-  },
-  "rolled-back"({ transactions }, { txn }) {
-    const known = transactions.get(txn);
-    if (known === undefined) return 0;
-    if (known.commit !== undefined) {
-      return undoneAfterCommit(txn, `${txn} is rolled back`, known.commit);
-    }
-    const left = known.firstLeft(transactions.tellsPages);
-    if (left === undefined || !transactions.tellsUndo) return 1;
-    return violation("txn")`
-      ${txn} is rolled back, but nothing undoes LSN ${left}
-      given: LSN ${left} is a change of ${txn}, which did not commit
-      given: compensation records name what they undo, and none names LSN ${left}
-      so: ${txn} is over, so no recovery undoes it any more
-      so: others see LSN ${left} for ever, which was never committed`;
-  },
-  end: checkAllUndone,
-});
-
-/**
- * Transactions may be undone side by side, and so may the pages of one. Where no page is told, all
- * that a transaction changes may be in one.
- */
-function checkUndoGoesBackwards(
-  { tellsPages }: View["transactions"],
-  transaction: Transaction,
-  { lsn, txn, undoes }: { readonly lsn: Lsn; readonly txn: TxnId; readonly undoes: Lsn },
-): Finding {
-  const page = transaction.change(undoes)?.page;
-  const later = tellsPages && page === undefined ? undefined : transaction.lastLeft(page);
-  if (later === undefined || later <= undoes) return 1;
-  return violation("undoes")`
-    LSN ${lsn} undoes LSN ${undoes} of ${txn} before LSN ${later}
-    given: LSN ${undoes} and then LSN ${later} are changes of ${txn}${page && ` to page ${page}`}
-    given: nothing has undone LSN ${later} yet
-    so: to undo a change brings back what was there before it
-    so: when LSN ${later} is undone, what LSN ${undoes} had written is back`;
-}
-
-function undoneAfterCommit(txn: TxnId, what: string, scn: Lsn): Violation {
-  return violation("txn")`
-    ${what}, which committed with SCN ${scn}
-    given: LSN ${scn} is the commit record of ${txn}, and no recovery annulled it
-    so: others may have seen what ${txn} did, and its client may know that it is durable
-    so: it is undone all the same`;
-}
-
-/** Is every transaction rolled back that the last recovery or backtrack found unfinished? */
-function checkAllUndone(view: View): Finding {
-  const { transactions, recoveries, lastBacktrack } = view;
-  const owed = transactions.firstOwed();
-  if (owed === undefined || !recoveries.isOpen) return 0;
-  if (isWriterGone(view) || !areWriteQuorumsInReach(view)) return 0;
-  const [txn, unfinished] = owed;
-  const { tellsPages } = transactions;
-  const change = unfinished.firstLeft(tellsPages) ?? unfinished.first(tellsPages);
-  const [when, point] = lastBacktrack === undefined
-    ? ["its writer died", "the VDL of the last recovery"]
-    : ["the volume went back", `LSN ${lastBacktrack.to}, to which it went`];
-  return violation()`
-    ${txn} was under way when ${when}, and was never rolled back
-    given: LSN ${change} is a change of ${txn}, at or below ${point}
-    given: ${txn} has no commit record, and no line says that it was rolled back
-    given: nothing is in flight any more, and the writer of then is still there
-    so: nobody is left who would undo ${txn}
-    so: its changes stay, and were never committed`;
 }

@@ -30,7 +30,8 @@ import type { RecordAction, StorageStep } from "../observable_system.ts";
 import { currentWriter, lastRecovery, writerLog } from "../recovery/projection.ts";
 import { replicaReadPoints } from "../replica/projection.ts";
 import type { RecordSetFacts } from "../segment/view.ts";
-import type { CommitFacts, OpenCommit, PointFacts, TransactionFacts } from "./view.ts";
+import type { TransactionFacts } from "./transactions.ts";
+import type { CommitFacts, OpenCommit, PointFacts } from "./view.ts";
 
 /** A writer, for functions that read one part of its state. */
 type WriterPart = { readonly context: WriterContext };

@@ -1,0 +1,217 @@
+/**
+ * Transactions and their changes: what is to be undone if they do not commit.
+ *
+ * @module
+ */
+import type { Lsn, PageId, TxnId } from "../../model/basics.ts";
+import type { EventOf } from "../../traces/mod.ts";
+
+/** A transaction with changes in the log, as far as its end is not sure yet. */
+export interface TransactionFacts {
+  /** Its changes, and of those that were taken back the record that did it. */
+  readonly changes: readonly TransactionChange[];
+  /** LSN of its commit record. */
+  readonly commit?: Lsn;
+  /** The end of its rollback. */
+  readonly over?: Lsn;
+  /** True if a recovery found it under way: the next writer is to undo it. */
+  readonly owed?: true;
+}
+
+/** One change of a transaction. */
+export interface TransactionChange {
+  /** Its record. */
+  readonly lsn: Lsn;
+  /** The page that it changes, if known. */
+  readonly page?: PageId;
+  /** The record that takes it back. */
+  readonly undone?: Lsn;
+}
+
+/** One transaction that has changed something. */
+export class Transaction {
+  /** Its changes, in the order of the log. */
+  readonly #changes: Map<Lsn, Omit<TransactionChange, "lsn">>;
+  /** The changes of each page, as soon as one is taken back; the last ones only while they are left. */
+  #byPage: Map<PageId | undefined, Lsn[]> | undefined;
+  /** LSN of its commit record. */
+  commit: Lsn | undefined;
+  /** The end of its rollback. */
+  over: Lsn | undefined;
+  /** Did a recovery find it under way? */
+  isOwed: boolean;
+
+  /** The transaction that these facts tell. */
+  constructor({ changes, commit, over, owed }: TransactionFacts) {
+    this.#changes = new Map(changes.map(({ lsn, ...change }) => [lsn, change]));
+    this.commit = commit;
+    this.over = over;
+    this.isOwed = owed ?? false;
+  }
+
+  /** Is nothing left of it in the log? */
+  get isEmpty(): boolean {
+    return this.#changes.size === 0;
+  }
+
+  /** One of its changes. */
+  change(lsn: Lsn): Omit<TransactionChange, "lsn"> | undefined {
+    return this.#changes.get(lsn);
+  }
+
+  /** It changes something. */
+  add(lsn: Lsn, page: PageId | undefined): void {
+    this.#changes.set(lsn, page === undefined ? {} : { page });
+    if (this.#byPage === undefined) return;
+    const changes = this.#byPage.get(page);
+    if (changes === undefined) this.#byPage.set(page, [lsn]);
+    else changes.push(lsn);
+  }
+
+  /** A record takes one of its changes back. */
+  undo(lsn: Lsn, by: Lsn): void {
+    const change = this.#changes.get(lsn);
+    if (change !== undefined) this.#changes.set(lsn, { ...change, undone: by });
+  }
+
+  /** The last of its changes of a page that nothing takes back. */
+  lastLeft(page: PageId | undefined): Lsn | undefined {
+    this.#byPage ??= Map.groupBy(this.#changes.keys(), (lsn) => this.#changes.get(lsn)!.page);
+    const changes = this.#byPage.get(page) ?? [];
+    const isUndone = (lsn: Lsn) => this.#changes.get(lsn)?.undone !== undefined;
+    while (changes.length > 0 && isUndone(changes.at(-1)!)) changes.pop();
+    return changes.at(-1);
+  }
+
+  /**
+   * The first of its changes that nothing takes back. Where pages are told, each change names one:
+   * other records may be of its beginning or its end.
+   */
+  firstLeft(tellsPages: boolean): Lsn | undefined {
+    for (const [lsn, { page, undone }] of this.#changes) {
+      if (undone === undefined && !(tellsPages && page === undefined)) return lsn;
+    }
+    return undefined;
+  }
+
+  /** The first of its changes, taken back or not. */
+  first(tellsPages: boolean): Lsn | undefined {
+    for (const [lsn, { page }] of this.#changes) if (!tellsPages || page !== undefined) return lsn;
+    return undefined;
+  }
+
+  /** A recovery or a backtrack took back what lies above a point. */
+  cut(above: Lsn): void {
+    this.#byPage = undefined;
+    for (const [lsn, { undone, ...change }] of this.#changes) {
+      if (lsn > above) this.#changes.delete(lsn);
+      else if (undone !== undefined && undone > above) this.#changes.set(lsn, change);
+    }
+    if (this.commit !== undefined && this.commit > above) this.commit = undefined;
+    if (this.over !== undefined && this.over > above) this.over = undefined;
+  }
+
+  /** It as plain facts. */
+  facts(): TransactionFacts {
+    const { commit, over, isOwed } = this;
+    return {
+      changes: [...this.#changes].map(([lsn, change]) => ({ lsn, ...change })),
+      ...commit !== undefined && { commit },
+      ...over !== undefined && { over },
+      ...isOwed && { owed: true as const },
+    };
+  }
+}
+
+/** The transactions of a volume. */
+export class Transactions {
+  readonly #known: Map<TxnId, Transaction>;
+  /** Does any compensation record say what it takes back? A trace alone can tell. */
+  tellsUndo: boolean;
+  /** Does any of their records say which page it changes? */
+  tellsPages: boolean;
+
+  /** The transactions that these facts tell. */
+  constructor(facts: Readonly<Record<TxnId, TransactionFacts>> = {}) {
+    const known = Object.entries(facts);
+    this.#known = new Map(known.map(([txn, facts]) => [txn, new Transaction(facts)]));
+    this.tellsUndo = known.some(([, { changes }]) =>
+      changes.some(({ undone }) => undone !== undefined)
+    );
+    this.tellsPages = known.some(([, { changes }]) =>
+      changes.some(({ page }) => page !== undefined)
+    );
+  }
+
+  /** A transaction that has changed something. */
+  get(txn: TxnId): Transaction | undefined {
+    return this.#known.get(txn);
+  }
+
+  /** The first that a recovery found under way and that was not rolled back since. */
+  firstOwed(): [TxnId, Transaction] | undefined {
+    for (const [txn, one] of this.#known) {
+      if (one.isOwed && one.first(this.tellsPages) !== undefined) return [txn, one];
+    }
+    return undefined;
+  }
+
+  /** A record of a transaction was written. */
+  written(txn: TxnId, { lsn, page, undoes, commit }: EventOf<"write">): void {
+    const known = this.#known.get(txn);
+    if (page !== undefined) this.tellsPages = true;
+    if (undoes !== undefined) {
+      this.tellsUndo = true;
+      known?.undo(undoes, lsn);
+    } else if (commit) {
+      if (known !== undefined) known.commit = lsn;
+    } else if (known !== undefined && known.over === undefined) known.add(lsn, page);
+    else {
+      const change = { lsn, ...page !== undefined && { page } };
+      this.#known.set(txn, new Transaction({ changes: [change] }));
+    }
+  }
+
+  /** A transaction was rolled back; `upto` is the last record of it. */
+  rolledBack(txn: TxnId, upto: Lsn): void {
+    const known = this.#known.get(txn);
+    if (known === undefined) return;
+    known.over = upto;
+    known.isOwed = false;
+  }
+
+  /** Takes back what lies above a point. What a recovery leaves without an end is to be undone. */
+  cut(above: Lsn, left?: "owed"): void {
+    for (const [txn, one] of this.#known) {
+      one.cut(above);
+      if (one.isEmpty) this.#known.delete(txn);
+      else if (left === "owed") {
+        const isEnded = one.commit !== undefined || one.over !== undefined;
+        one.isOwed = !isEnded && one.firstLeft(this.tellsPages) !== undefined;
+      }
+    }
+  }
+
+  /** Nothing is known of any. */
+  clear(): void {
+    this.#known.clear();
+  }
+
+  /** The writer is gone: the next recovery finds what is left to do. */
+  abandon(): void {
+    for (const one of this.#known.values()) one.isOwed = false;
+  }
+
+  /** Forgets those whose end lies at or below a point. */
+  forget(upto: Lsn): void {
+    for (const [txn, { commit, over }] of this.#known) {
+      const end = commit ?? over;
+      if (end !== undefined && end <= upto) this.#known.delete(txn);
+    }
+  }
+
+  /** They as plain facts. */
+  facts(): Readonly<Record<TxnId, TransactionFacts>> {
+    return Object.fromEntries([...this.#known].map(([txn, one]) => [txn, one.facts()]));
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * What is undone if a transaction never commits, and in which order: U1.
+ *
+ * @module
+ */
+import type { Lsn, TxnId } from "../../model/basics.ts";
+import { SIX_COPIES } from "../example_traces.ts";
+import { defineInvariant, type Finding, type Violation, violation } from "../invariant.ts";
+import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
+import type { Transaction } from "./transactions.ts";
+
+/** After a crash the log holds durable changes of transactions that nobody committed. */
+export const uncommittedChangesAreUndone = defineInvariant({
+  id: "uncommitted-changes-are-undone",
+  code: "U1",
+  statement:
+    "Only transactions that did not commit are rolled back, each with all of its changes, on each " +
+    "page the last one first, and once nothing is in flight so is every one that a recovery or a " +
+    "backtrack found unfinished.",
+  source: "S17 §4.3, S18 §2.4",
+  needs: [["write"], ["rolled-back"]],
+  example: `
+    declares kinds=write,recovery,open,rolled-back
+    ${SIX_COPIES}
+    write lsn=1 pg=p0 prev=0 txn=t1 cpl
+    recovery vepoch=2 responders=a1,b1,c1 vcl=1 vdl=1 from=1 to=11
+    open instance=w2 role=writer vepoch=2
+    ✓ write lsn=12 pg=p0 prev=1 txn=t1 undoes=1 cpl
+    ✓ rolled-back txn=t1 lsn=12
+    end
+  `,
+}, {
+  write(view, event) {
+    if (event.undoes === undefined) return 0;
+    const { transactions } = view;
+    const { lsn, undoes, txn = view.log.record(undoes)?.txn } = event;
+    const known = txn === undefined ? undefined : transactions.get(txn);
+    if (known === undefined) return 0;
+    if (known.commit !== undefined) {
+      return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known.commit);
+    }
+    return checkUndoGoesBackwards(transactions, known, { lsn, txn: txn!, undoes });
+  },
+  "rolled-back"({ transactions }, { txn }) {
+    const known = transactions.get(txn);
+    if (known === undefined) return 0;
+    if (known.commit !== undefined) {
+      return undoneAfterCommit(txn, `${txn} is rolled back`, known.commit);
+    }
+    const left = known.firstLeft(transactions.tellsPages);
+    if (left === undefined || !transactions.tellsUndo) return 1;
+    return violation("txn")`
+      ${txn} is rolled back, but nothing undoes LSN ${left}
+      given: LSN ${left} is a change of ${txn}, which did not commit
+      given: compensation records name what they undo, and none names LSN ${left}
+      so: ${txn} is over, so no recovery undoes it any more
+      so: others see LSN ${left} for ever, which was never committed`;
+  },
+  end: checkAllUndone,
+});
+
+/**
+ * Transactions may be undone side by side, and so may the pages of one. Where no page is told, all
+ * that a transaction changes may be in one.
+ */
+function checkUndoGoesBackwards(
+  { tellsPages }: View["transactions"],
+  transaction: Transaction,
+  { lsn, txn, undoes }: { readonly lsn: Lsn; readonly txn: TxnId; readonly undoes: Lsn },
+): Finding {
+  const page = transaction.change(undoes)?.page;
+  const later = tellsPages && page === undefined ? undefined : transaction.lastLeft(page);
+  if (later === undefined || later <= undoes) return 1;
+  return violation("undoes")`
+    LSN ${lsn} undoes LSN ${undoes} of ${txn} before LSN ${later}
+    given: LSN ${undoes} and then LSN ${later} are changes of ${txn}${page && ` to page ${page}`}
+    given: nothing has undone LSN ${later} yet
+    so: to undo a change brings back what was there before it
+    so: when LSN ${later} is undone, what LSN ${undoes} had written is back`;
+}
+
+function undoneAfterCommit(txn: TxnId, what: string, scn: Lsn): Violation {
+  return violation("txn")`
+    ${what}, which committed with SCN ${scn}
+    given: LSN ${scn} is the commit record of ${txn}, and no recovery annulled it
+    so: others may have seen what ${txn} did, and its client may know that it is durable
+    so: it is undone all the same`;
+}
+
+/** Is every transaction rolled back that the last recovery or backtrack found unfinished? */
+function checkAllUndone(view: View): Finding {
+  const { transactions, recoveries, lastBacktrack } = view;
+  const owed = transactions.firstOwed();
+  if (owed === undefined || !recoveries.isOpen) return 0;
+  if (isWriterGone(view) || !areWriteQuorumsInReach(view)) return 0;
+  const [txn, unfinished] = owed;
+  const { tellsPages } = transactions;
+  const change = unfinished.firstLeft(tellsPages) ?? unfinished.first(tellsPages);
+  const [when, point] = lastBacktrack === undefined
+    ? ["its writer died", "the VDL of the last recovery"]
+    : ["the volume went back", `LSN ${lastBacktrack.to}, to which it went`];
+  return violation()`
+    ${txn} was under way when ${when}, and was never rolled back
+    given: LSN ${change} is a change of ${txn}, at or below ${point}
+    given: ${txn} has no commit record, and no line says that it was rolled back
+    given: nothing is in flight any more, and the writer of then is still there
+    so: nobody is left who would undo ${txn}
+    so: its changes stay, and were never committed`;
+}
