@@ -229,7 +229,14 @@ function invariantReport(
   const { id, code, statement, source } = invariant;
   return {
     ...{ id, code, statement, source, verdict, checks, violations },
-    ...found && { violation: { ...contexts.of(code), ...found.violation } },
+    ...found &&
+      {
+        violation: {
+          ...contexts.of(code),
+          ...found.violation,
+          ...found.unless && { unless: found.unless },
+        },
+      },
     ...unjudged !== undefined && { unjudged },
     ...leansOn.length > 0 && { leansOn },
     ...lacks !== undefined && { lacks },

@@ -46,6 +46,8 @@ export interface ReportedViolation extends TraceLine {
   readonly so: readonly string[];
   /** The field of the event that is wrong. */
   readonly field?: string;
+  /** What would make it none, and the word by which a trace says so. */
+  readonly unless?: string;
   /** What the event changed. */
   readonly changed: readonly FactChange[];
 }

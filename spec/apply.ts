@@ -78,9 +78,12 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   // The log, and what segments do with its records.
   write(view, event) {
     if (view.terms?.election !== undefined) recover(view, view.terms.election);
-    if (view.terms !== undefined) view.terms.leader = "writes";
+    if (event.by !== undefined && view.instances.isFormer(event.by)) {
+      view.commits.writtenLate(event);
+    } else if (view.terms !== undefined) view.terms.leader = "writes";
     const { lsn, pg, prev, vprev, page, mtr, cpl = false, commit, txn } = event;
     if (areBackupsVisible(view)) noteWriteForBackups(view, event);
+    if (event.undoes !== undefined) view.followUndo();
     const commits = commit ? txn : undefined;
     const record = { lsn, pg, prev, cpl, ...txn && { txn }, ...commits && { commits } };
     view.log.append(record, page, vprev);
@@ -90,7 +93,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (commits !== undefined) view.commits.written(commits, lsn);
     const owner = txn ??
       (event.undoes === undefined ? undefined : view.log.record(event.undoes)?.txn);
-    if (owner !== undefined && view.isVisible("rolled-back")) {
+    if (owner !== undefined && (view.followsUndo || view.isVisible("rolled-back"))) {
       view.transactions.written(owner, event);
     }
     if (event.by !== undefined) view.lastWriteBy = event.by;
@@ -143,6 +146,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   },
   vdl(view, { lsn }) {
     view.points.vdl = lsn;
+    if (view.terms !== undefined) view.terms.isVdlAnnounced = true;
     if (view.hasRecovered) view.recoveries.isOpen = true;
   },
   pgmrpl: ({ points }, { pg, lsn, instance }) => points.setPgmrpl(pg, lsn, instance),
@@ -167,7 +171,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
         view.lastSeen = { ...lastSeen, before: undefined };
       }
       view.commits.ackedAsync(txn);
-    } else view.commits.acked(txn, scn);
+    } else view.commits.acked(txn, scn ?? view.commits.forgottenScnOf(txn));
     if (view.mayHaveBranched) view.branches.end(txn);
   },
   "commit-failed"(view, { txn }) {
@@ -196,6 +200,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (mayWrite) view.transactions.abandon();
     if (node !== instances.writer && commits.clients.has(node)) commits.abandon(node);
     else if (mayWrite) commits.abandon();
+    else if (mayBeClient(view, node)) commits.abandonNameless();
     view.replicas.lose(node);
     view.points.lose(node);
     view.readViews.lose(node);
@@ -222,17 +227,18 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     noteReturn(view, view.cluster.namesIn(az));
     view.faults.azs.delete(az);
   },
-  partition({ faults }, { nodes }) {
-    for (const node of nodes) faults.partitioned.add(node);
+  partition({ commits, faults, instances }, { nodes }) {
+    for (const node of nodes) {
+      faults.partitioned.add(node);
+      // The connection of a client does not come back with the network.
+      if (node !== instances.writer && commits.clients.has(node)) commits.abandon(node);
+    }
   },
   heal(view) {
     noteReturn(view, view.faults.partitioned);
     view.faults.partitioned.clear();
   },
-  "disk-loss"(view, { node }) {
-    loseDisk(view, node);
-    view.points.loseEpochs(node);
-  },
+  "disk-loss": (view, { node }) => loseDisk(view, node),
 
   // Epochs, recoveries and backtracks.
   "volume-epoch"(view, event) {
@@ -358,6 +364,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
   }
   switch (event.kind) {
     case "write":
+      view.commits.writtenLate(event);
       if (terms?.areUsed) terms.setAside(absentRecord(event));
       break;
     case "recovery":
@@ -409,6 +416,13 @@ function isSegment({ config, segments }: View, node: string): boolean {
   return config.wasSegment(node) || segments.has(node);
 }
 
+/** Is a node known as neither a segment nor an instance? */
+function mayBeClient(view: View, node: string): boolean {
+  const { cluster, instances } = view;
+  return !isSegment(view, node) && !cluster.replicas.has(node) && !cluster.attributes.has(node) &&
+    !instances.isFormer(node);
+}
+
 function recover(view: View, event: EventOf<"recovery">): void {
   const exposed = highestExposedVdl(view);
   const cut = cutOf(view, event);
@@ -420,6 +434,7 @@ function recover(view: View, event: EventOf<"recovery">): void {
     // No backtrack can lead to a point that is annulled.
     view.branches.takeSettled(from);
   }
+  view.mayHaveLostSeen ||= view.perhapsSeen > from;
   cutHistory(view, { from, to, vdl });
   beginTerm(view, event);
   view.transactions.cut(from, "owed");
@@ -548,6 +563,7 @@ function noteSeen(
     : seg !== undefined || txn === undefined;
   const record: Partial<LogRecord> | undefined = view.log.record(lsn) ??
     (isSettled ? { lsn } : undefined);
+  if (record === undefined && lsn > view.perhapsSeen) view.perhapsSeen = lsn;
   if (record === undefined || txn !== undefined && record.txn === txn) return;
   if (record.txn !== undefined && view.commits.isAsync(record.txn)) return;
   const seen = record.txn === undefined || record.commits !== undefined
@@ -602,7 +618,7 @@ function forgetOldRecords(view: View): void {
     log.forgetFirst();
   }
   view.commits.forget(log.floor);
-  view.transactions.forget(log.floor);
+  view.transactions.forget(log.floor, view.isVisible("rolled-back"));
   for (const segment of view.segments.values()) segment.tidy();
   view.acks.tidy();
   view.reportedScls.tidy();

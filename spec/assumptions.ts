@@ -1,11 +1,12 @@
 /**
  * What a verdict leans on and the trace does not show: what copies hold where no store is told, an
- * order that was taken from clocks, records from before the trace begins.
+ * order that was taken from clocks, records from before the trace begins, a word that is left out.
  *
  * @module
  */
-import type { Clock } from "../traces/mod.ts";
+import type { Clock, TraceEvent } from "../traces/mod.ts";
 import type { Invariant } from "./invariant.ts";
+import { nameRecords } from "./recovery/elections.ts";
 import type { View } from "./view.ts";
 
 /** What a verdict on the invariant takes for granted in one view, each in a sentence. */
@@ -39,8 +40,30 @@ export function assumptionsOf(
 ): string[] {
   // Of a group nothing came before that could be out of order.
   const isOrdered = clock !== "wall" || invariant.on.every((kind) => kind === "group");
-  return [
-    ...isOrdered ? [] : [ORDER_OF_CLOCKS],
-    ...new Set(views.flatMap((view) => [...assumptionsIn(view, invariant)])),
-  ];
+  const assumptions = new Set(isOrdered ? [] : [ORDER_OF_CLOCKS]);
+  for (const view of views) {
+    for (const each of assumptionsIn(view, invariant)) assumptions.add(each);
+  }
+  return [...assumptions];
+}
+
+/** The word that a recorder may have left out, if the violation at an event would be none with it. */
+export function missingWord(
+  { code, assumesNewLsns }: Invariant,
+  view: View,
+  event: TraceEvent,
+): string | undefined {
+  if (code === "C4" || code === "C6") {
+    return "the client lost its connection or timed out: then its line is `commit-unknown`";
+  }
+  if (event.kind === "commit-acked" && ["C1", "C2", "D1"].includes(code)) {
+    const { txn, scn = view.commits.scnOf(txn) } = nameRecords(view, event);
+    if (scn === undefined || view.isDurable(scn) || view.commits.pastScnOf(txn)) return undefined;
+    return "this commit waits for no copy by design: then its line says `async`";
+  }
+  const isOfLeader = assumesNewLsns || code === "L7" ||
+    code === "R2" && event.kind === "recovery" &&
+      (event.from > event.vdl || view.terms?.absent(event.from));
+  if (!isOfLeader || view.terms?.areUsed || view.config.lal !== undefined) return undefined;
+  return "an elected leader goes on from its own log: then the `trace` line says `terms`";
 }

@@ -71,7 +71,13 @@ describe("a commit whose writer is gone before it answers", () => {
   it("is not confused by the crash of a copy, of a replica, or of another than the writer", () => {
     expect(unanswered, ...first!, "crash node=c1");
     expect(unanswered, "open instance=r1 role=replica", ...first!, "crash node=r1");
-    expect(unanswered, "open instance=w role=writer", ...first!, "crash node=r1");
+    expect(
+      unanswered,
+      "instance name=r1",
+      "open instance=w role=writer",
+      ...first!,
+      "crash node=r1",
+    );
   });
 
   it("does not excuse those that the next writer is asked for", () => {

@@ -9,6 +9,7 @@
 import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
+import { plainLsn } from "./recovery/terms.ts";
 import type { AnnulledRange } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/view.ts";
 import type { View } from "./view.ts";
@@ -49,9 +50,14 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
   }
 }
 
-/** Was the event recorded by a writer that was replaced since? */
-export function isFromFormerWriter(view: View, { by }: TraceEvent): boolean {
-  return by !== undefined && view.instances.isFormer(by);
+/**
+ * Was the event recorded by a writer that was replaced since? Its records still lengthen the log
+ * until a recovery or a record tells where that of the new leader ends.
+ */
+export function isFromFormerWriter(view: View, event: TraceEvent): boolean {
+  if (event.by === undefined || !view.instances.isFormer(event.by)) return false;
+  return event.kind !== "write" || view.terms?.leader !== "replaced" ||
+    plainLsn(event.prev) !== plainLsn(view.log.chain(event.pg)?.end ?? NO_LSN);
 }
 
 /** Was the page read by a replaced writer, which may not know it yet? */
@@ -148,6 +154,7 @@ export function cutHistory(
 /** Nobody relies any more on what lies above a point. */
 function cutExposed(view: View, above: Lsn): void {
   view.commits.cut(above);
+  if (view.perhapsSeen > above) view.perhapsSeen = above;
   if (view.lastSeen !== undefined && view.lastSeen.lsn > above) view.lastSeen = undefined;
 }
 
@@ -192,13 +199,13 @@ export function loseDisk(view: View, segment: SegmentId): void {
   view.terms?.follow(segment);
   view.reportedScls.loseDisk(segment);
   view.segment(segment).loseDisk();
+  view.points.loseEpochs(segment);
   beginEmpty(view, segment);
 }
 
 /** From now on a segment has only what it is sent, or gets from its peers. */
 export function beginEmpty(view: View, segment: SegmentId, held?: RecordSet): void {
-  const { log, reportedScls } = view;
-  view.segment(segment).beginEmpty(log.isStarted ? log.highest : reportedScls.highest, held);
+  view.segment(segment).beginEmpty(view.highestLsn, held);
   view.durability.mayRestOnReports = true;
 }
 

@@ -40,6 +40,8 @@ export interface Invariant extends InvariantStatement {
   check(view: View, event: TraceEvent): Finding;
   /** Why nothing of a trace put it to the test, if more can be said than that. */
   readonly whyUnjudged?: (view: View) => string | undefined;
+  /** Why it cannot be said to hold at the end of a trace, however many checks were passed. */
+  readonly whyInDoubt?: (view: View) => string | undefined;
 }
 
 /**
@@ -65,7 +67,9 @@ export interface Violation {
 
 /** What an invariant says of itself, for {@link defineInvariant}. */
 export interface InvariantDefinition
-  extends InvariantStatement, Pick<Invariant, "needs" | "assumesNewLsns" | "whyUnjudged"> {
+  extends
+    InvariantStatement,
+    Pick<Invariant, "needs" | "assumesNewLsns" | "whyUnjudged" | "whyInDoubt"> {
   /**
    * Both example traces in one: lines that begin with ✓ stand in the valid trace only, lines that
    * begin with ✗ in the violating one only.

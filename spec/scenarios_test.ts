@@ -265,3 +265,145 @@ describe("a volume", () => {
       end
   `);
 });
+
+describe("where a trace leaves kinds of lines out", () => {
+  judgeScenarios(`
+    what a recovery kept goes with all disks: D1 violated
+      commit 1 0 t; hold a 1; recover a,b 2 1 10; disk-loss node=a,b,c; acked t 1
+
+    acks do not tell what newcomers have: D1 unjudged: ack
+      members a,b,c 2/all 2/all; ${ACKED}; members d,e,c 2/all 2/all
+
+    until they acknowledge a later commit: D1 holds: ack
+      members a,b,c 2/all 2/all; ${ACKED}; members d,e,c 2/all 2/all; commit 2 1 u; hold d,e 2
+      acked u 2
+
+    SCLs alone show that a commit survives: D1 holds: scl
+      hold a,b 5; acked t 5; disk-loss node=a
+
+    or goes with its disks: D1 violated: scl
+      hold a,b 5; acked t 5; disk-loss node=a,b
+
+    or is truncated: D1 violated: scl
+      hold a,b 5; acked t 5; annul a,b 2 0 9
+
+    or is not in the log of a later leader: D1 violated: scl
+      terms; recover a,b 2 0 0; hold a,b 5; acked t 5; recover b,c 3 2 5
+
+    or that an LSN is given again: no violation: scl
+      hold a 5; recover b,c 2 0 5; hold b,c 5; acked t 5
+
+    SCLs that are all taken back prove nothing: no violation, D1 unjudged: scl
+      record 1 0; commit 2 1 t; hold a,b 2; acked t 2; restart node=a,b; hold a,b 1
+
+    records alone show that a commit is written over: D1 violated
+      commit 1 0 t; acked t 1; record 2 0
+
+    or truncated on a read quorum: D1 violated
+      commit 1 0 t; acked t 1; annul a,b 2 0 9
+
+    a reader may have lost a change of its own or of another: R7 unjudged
+      read page=x at=1 instance=w txn=u lsn=1; recover b,c 2 0 10
+
+    a crashed node may be the client of a request that names none: no violation
+      sees commit-acked; ${OPENED}; commit-requested txn=t; commit 1 0 t; hold a,b 1
+      crash node=client; end
+
+    a client that was cut off may have lost its connection: no violation
+      ${WAITS}; partition nodes=c1; heal; end
+
+    a copy may drop the records of an old leader unseen: no violation: scl
+      ${FORK}; epoch a,b,c 2; hold c 20
+
+    but none that were acknowledged: L8 violated: scl
+      ${FORK}; hold a 40; acked u 40; epoch a,b,c 2; hold c 20
+
+    a discarded copy begins anew with its epochs: L8 holds
+      epoch a 2; discard seg=a; epoch a 1
+  `);
+});
+
+describe("an undo", () => {
+  const changes = "sees store; record 1 0 page=x txn=t; record 2 1 page=x txn=t";
+  const undone = `${changes}; record 3 2 page=x undoes=2; record 4 3 page=x undoes=1`;
+  judgeScenarios(`
+    goes backwards though its end is not shown: U1 violated
+      ${changes}; record 3 2 page=x undoes=1
+
+    is not done twice: U1 violated
+      ${undone}; record 5 4 page=x undoes=2; rolled-back txn=t
+
+    may be begun anew by the next writer: no violation, U1 holds
+      ${undone}; recover a,b 2 4 9; record 10 4 page=x undoes=2; record 11 10 page=x undoes=1; end
+
+    spares what was acknowledged: D1 violated
+      ${ACKED}; rolled-back txn=t
+  `);
+});
+
+describe("after a change of leaders", () => {
+  const first = "open instance=a role=writer; commit 1 0 t by=a; hold a,b,c 1; acked t 1";
+  const promoted = `terms; ${first}; promote instance=c; commit 2 1 u by=a`;
+  const recovered = `${first}; recover b,c 2 1 1; open instance=c role=writer; commit 2 1 u by=a`;
+  const diverged =
+    `terms; sees truncate; ${FORK}; recover a,b,c 2 20 40; record 40 20; record 50 40`;
+  judgeScenarios(`
+    the old one may write on: no violation, D1 holds
+      ${promoted}; hold a 2; commit 2 1 v by=c; hold b,c 2; acked v 2
+
+    but not acknowledge it: D1 violated
+      ${promoted}; hold a,b 2; acked u 2
+
+    it may write beyond what was annulled: no violation
+      ${recovered}; hold a 2
+
+    but not acknowledge that either: D1 violated
+      ${recovered}; hold a,b 2; acked u 2
+
+    a copy truncates before it follows: no violation, R1 holds: scl
+      ${diverged}; annul c 2 20 40; hold c 50
+
+    or else its log differs for ever: R1 violated: scl
+      ${diverged}; hold c 50
+
+    no page holds a record of another branch: R1 violated
+      record 1/1 0; record 1/2 1/1 page=x; hold a 1/2; recover b,c 2 1/1 2/0; record 2/1 1/1
+      hold a,b 2/1; read page=x at=2/1 seg=a lsn=1/2
+
+    a majority does not secure a record of an old term: D1 unjudged
+      ${FIGURE_8}; acked t 2/2
+
+    until it has one of the new term: no violation, D1 holds
+      ${FIGURE_8}; hold a,b,c 4/3; acked t 2/2
+
+    one copy fences a writer that waits for all: no violation, R4 holds
+      members a,b,c 3/all 1/all; ${ON_THREE}; recover b 2 1 1
+
+    but none that waits for two: R4 violated
+      ${ON_THREE}; recover b 2 1 1
+
+    the next may lack what the last had and never announced: no violation
+      sees vdl; record 1 0; hold a 1; recover a,b 2 1 1; record 2 1; recover b,c 3 0 2
+
+    but nothing that it announced: R7 violated
+      record 1 0; hold a,b 1; recover a,b 2 1 1; vdl lsn=1; recover b,c 3 0 1
+
+    an annulled record may come back, if leaders are elected: no violation, R6 unjudged
+      commit 1 0 t; hold a 1; recover b,c 2 0 100; recover a,c 3 1 200; record 201 1
+      hold a,c 201; acked t 1
+
+    but not in a store with a LAL: R6 violated
+      lal records=100; record 1 0; hold a 1; recover b,c 2 0 100; recover a,c 3 1 200
+
+    a record may come back before its leader writes: no violation
+      record 30 0; hold a 30; open instance=v role=writer; record 10 0
+      open instance=w role=writer; hold c 30
+
+    the epoch may be above the term in the LSNs: no violation, D1 holds
+      record 1/1 0; hold a,b 1/1; recover a,b 7 1/1 2/0; commit 2/2 1/1 t; hold a,b 2/2; acked t 2/2
+
+    the upper half of an LSN that is given again is no term: no violation, D1 holds
+      record 1/30 0; record 1/50 1/30; recover b,c 2 1/30 1/FFFFFFFF; commit 1/50 1/30 t
+      hold b,c 1/50; acked t 1/50
+  `);
+});

@@ -6,7 +6,7 @@
  */
 import type { Clock, EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
-import { assumptionsOf } from "./assumptions.ts";
+import { assumptionsOf, missingWord } from "./assumptions.ts";
 import type { Invariant, Needs, Violation } from "./invariant.ts";
 import { noteTerms } from "./recovery/elections.ts";
 import { View } from "./view.ts";
@@ -22,6 +22,8 @@ export interface FirstViolation {
   readonly event: TraceEvent;
   /** Why it is a violation. */
   readonly violation: Violation;
+  /** What would make it none, and the word by which a trace says so. */
+  readonly unless?: string;
 }
 
 /** What a trace shows about one invariant. */
@@ -167,7 +169,8 @@ export class TraceChecker {
       else {
         tally.violations++;
         if (tally.found !== undefined) continue;
-        tally.found = { invariant, line, event, violation: finding };
+        const unless = missingWord(invariant, view, event);
+        tally.found = { invariant, line, event, violation: finding, ...unless && { unless } };
         this.#found.push(tally.found);
       }
     }
@@ -229,8 +232,8 @@ export class TraceChecker {
       return { invariant, ...counts, verdict: "unjudged", unjudged: TERMS_NOT_TOLD };
     }
     for (const view of this.#allViews()) {
-      if (!view.durability.mayRestOnReports || !restsOnReports(invariant, view)) continue;
-      return { invariant, ...counts, verdict: "unjudged", unjudged: ONLY_REPORTED };
+      const unjudged = invariant.whyInDoubt?.(view);
+      if (unjudged !== undefined) return { invariant, ...counts, verdict: "unjudged", unjudged };
     }
     if (counts.checks > 0) return { invariant, ...counts, verdict: "holds", leansOn };
     const unjudged = this.#whyNeverChecked(invariant);
@@ -269,26 +272,6 @@ export class TraceChecker {
 const TERMS_NOT_TOLD =
   "it depends on whether a new leader may give LSNs again: if so, write `terms` in the `trace` " +
   "line; if not, write a `lal` line";
-
-const ONLY_REPORTED =
-  "what was acknowledged is reported by segments that came back empty, and nothing shows how they " +
-  "got it";
-
-/**
- * Did an acknowledged commit become durable (C1, C2), or is it still there (D1), only by the word of
- * segments that began empty? Other commits that passed do not make up for that.
- */
-function restsOnReports({ code }: Invariant, view: View): boolean {
-  const scn = view.commits.lastAcked?.scn;
-  if (scn === undefined || !["C1", "C2", "D1"].includes(code)) return false;
-  if (view.durability.firstOnReports(scn) !== undefined) return true;
-  return code === "D1" && view.config.groups.some(({ pg, segments }) => {
-    const lsn = view.log.chain(pg)?.endUpto(scn) ?? scn;
-    const holders = segments.filter((segment) => view.holds(segment, lsn));
-    return holders.length > 0 &&
-      holders.every((segment) => view.segment(segment).merelyReports(lsn));
-  });
-}
 
 /** Header lines, which hold for the volumes that are named later, too. */
 const HEADER_KINDS: ReadonlySet<string> = new Set<EventKind>(["trace", "declares", "setting"]);

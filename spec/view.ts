@@ -35,6 +35,12 @@ export class View extends ViewParts {
   readonly answeredPages = new Map<PageId, AnsweredPage>();
   /** The highest record that a client has seen in a page, of those that must still be there. */
   lastSeen: SeenRecord | undefined;
+  /** The highest LSN that was read in a page, of those of which nobody knows whose change they are. */
+  perhapsSeen: Lsn = NO_LSN;
+  /** Did a recovery take that LSN back? */
+  mayHaveLostSeen = false;
+  /** Did a record say what it undoes, though no `rolled-back` is shown? */
+  followsUndo = false;
   /** The node that recorded the last `write`, if that is told. */
   lastWriteBy: string | undefined;
   /** The highest volume epoch that was raised, installed or told with a truncation. */
@@ -61,6 +67,11 @@ export class View extends ViewParts {
   /** Which records are durable. */
   get durability(): Durability {
     return this.#durability ??= new Durability(this);
+  }
+
+  /** The highest LSN that was given or, where no record was seen, reported. */
+  get highestLsn(): Lsn {
+    return this.log.isStarted ? this.log.highest : this.reportedScls.highest;
   }
 
   /** The log of the group that a segment is a member of. */
@@ -158,6 +169,19 @@ export class View extends ViewParts {
   /** Where the last backtrack led, if the history of now began with one. */
   get lastBacktrack(): BacktrackOutcome | undefined {
     return this.mayHaveBranched ? this.branches.lastBacktrack : undefined;
+  }
+
+  /**
+   * Follows transactions from the records that are kept. Where no `rolled-back` is shown that waits
+   * for the first undo, so that other traces do not pay for it.
+   */
+  followUndo(): void {
+    if (this.followsUndo || this.isVisible("rolled-back")) return;
+    this.followsUndo = true;
+    for (const { lsn, page, txn, commits } of this.log.records()) {
+      if (txn === undefined) continue;
+      this.transactions.written(txn, { lsn, ...page && { page }, ...commits && { commit: true } });
+    }
   }
 
   /** Takes the SCL of a segment as given if the records that it would need to prove are forgotten. */

@@ -422,6 +422,11 @@ export class ViewParts {
       : this.reportedScls.hasLost(segment, lsn);
   }
 
+  /** Can it be seen what a hydrated segment holds? It sends no acks for what it got from its peers. */
+  isHydrationVisible(): boolean {
+    return this.isVisible("store") || this.isVisible("scl");
+  }
+
   /** Does any event show which segment holds which record? */
   areHoldersVisible(): boolean {
     return this.isVisible("store") || this.isVisible("scl") || this.isVisible("ack");

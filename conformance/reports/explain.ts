@@ -39,6 +39,7 @@ export function explain(
     ),
     ...row("Given", violation.given),
     ...row("Then", violation.so),
+    ...row("Unless", violation.unless === undefined ? [] : [violation.unless]),
     ...row("Order", [orderBasis(file.clock)]),
     // Commands are never broken into lines: they are there to be copied.
     ...isFile && file.file !== STDIN && file.file !== MERGED

@@ -31,7 +31,7 @@ import {
   onlyNames,
   violation,
 } from "../invariant.ts";
-import { firstUnreadable, isHydrationVisible, readRules } from "../quorum/read_coverage.ts";
+import { firstUnreadable, readRules } from "../quorum/read_coverage.ts";
 import { isJointMembership, writeRules } from "../quorum/view.ts";
 import type { View } from "../view.ts";
 
@@ -149,7 +149,7 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
   group(view, event) {
     const { pg, members } = event;
     const old = view.config.group(pg);
-    const isKnown = isHydrationVisible(view) && view.isVisible("write");
+    const isKnown = view.isHydrationVisible() && view.isVisible("write");
     if (!isKnown || old === undefined || !haveMembersChanged(old, view.config.changed(event))) {
       return 0;
     }
@@ -169,7 +169,7 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
       so: a recovery that hears them alone goes ahead without R`;
   },
   recovery(view, { responders, vepoch }) {
-    if (!isHydrationVisible(view) || !view.isVisible("write")) return 0;
+    if (!view.isHydrationVisible() || !view.isVisible("write")) return 0;
     let met = 0;
     // Where one membership stands, R7 asks for a read quorum.
     for (const group of view.config.groups.filter(isJointMembership)) {
@@ -245,7 +245,7 @@ export const replacedCopiesCountNoMore = defineInvariant({
         so: a change that is to replace ${seg} may still be taken back, and then ${seg} counts
         so: what ${seg} has made durable is gone by then`;
     }
-    return isHydrationVisible(view) ? checkSafeWithout(view, seg) : 1;
+    return view.isHydrationVisible() ? checkSafeWithout(view, seg) : 1;
   },
 });
 

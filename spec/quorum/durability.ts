@@ -139,7 +139,7 @@ export class Durability {
     }
     let next = nextInVolume(this.#view, at);
     while (next !== undefined && next.lsn <= upto) {
-      const atRisk = this.#atRisk(next);
+      const atRisk = this.atRisk(next);
       if (atRisk !== undefined) return atRisk;
       at = next;
       next = next.vnext;
@@ -207,7 +207,7 @@ export class Durability {
     for (const chain of this.#view.log.chains.values()) {
       const { lastForgotten } = chain;
       if (lastForgotten === undefined) continue;
-      const atRisk = this.#atRisk(lastForgotten, (segment) => {
+      const atRisk = this.atRisk(lastForgotten, (segment) => {
         const end = this.#view.held(segment).end(chain);
         return end !== undefined && end >= lastForgotten.lsn;
       });
@@ -235,12 +235,16 @@ export class Durability {
     return lsn <= this.#view.recoveredVdl && !this.#view.isVisible("store");
   }
 
-  #atRisk(
+  /** The loss of its group that would take a record away for good, if there is one. */
+  atRisk(
     record: LogRecord,
     holds = (segment: SegmentId) => this.#view.holds(segment, record.lsn),
   ): RecordAtRisk | undefined {
-    if (this.#isRecovered(record)) return undefined;
     const group = this.#view.config.group(record.pg);
+    if (
+      this.#isRecovered(record) &&
+      (group?.segments.some((seg) => mayHold(this.#view, seg, record.lsn)) ?? true)
+    ) return undefined;
     if (group === undefined) {
       if (this.isKnownUpto(record.lsn)) this.#unknownFrom = record.lsn;
       return undefined;
@@ -383,4 +387,19 @@ export function knownScl(view: ViewParts, segment: SegmentId): Lsn {
   if (view.isVisible("store")) return scl;
   const told = view.reportedScls.scl(segment);
   return told > scl ? told : scl;
+}
+
+/**
+ * Where no holders can be seen, a segment may have all that it was not told to annul.
+ * Where no store can be seen, a recovery may have written back what it kept, to any member. An election
+ * writes nothing back; and once a write quorum has reported a record by SCLs, these tell who has it.
+ */
+export function mayHold(view: ViewParts, segment: SegmentId, lsn: Lsn): boolean {
+  if (view.holds(segment, lsn)) return true;
+  if (!view.areHoldersVisible()) return !view.segment(segment).wasToldToAnnul(lsn);
+  if (lsn > view.recoveries.vdl || view.isVisible("store") || view.terms?.areUsed) return false;
+  const [copy, group] = [view.segment(segment), view.config.groupOf(segment)];
+  const isReported = view.isVisible("scl") && group !== undefined &&
+    group.isWriteQuorum((member) => view.everHeld(member, lsn));
+  return !isReported && !copy.beganEmptyAfter(view.recoveries.end) && !copy.wasToldToAnnul(lsn);
 }

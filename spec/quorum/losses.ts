@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Lsn, meets, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, meets, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
   checkAll,
@@ -18,6 +18,7 @@ import {
 } from "../invariant.ts";
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
+import { mayHold } from "./durability.ts";
 
 /** What somebody relies on: every record up to a point is to stay. */
 export interface Reliance {
@@ -97,11 +98,10 @@ function lostWithDisk(
   field: string,
 ): LostRecord | undefined {
   const group = view.config.groupOf(node);
-  const chain = group && view.log.chain(group.pg);
-  if (chain === undefined || !view.areHoldersVisible()) return undefined;
-  const record = firstOnNone(view, chain, group!.segments.filter((seg) => seg !== node), upto);
+  if (group === undefined || !view.areHoldersVisible()) return undefined;
+  const record = firstOnNone(view, group.pg, group.segments.filter((seg) => seg !== node), upto);
   if (record === undefined || !mayHold(view, node, record.lsn)) return undefined;
-  const why = `no other member of ${group!.pg} has R, and no read quorum finds it any more`;
+  const why = `no other member of ${group.pg} has R, and no read quorum finds it any more`;
   return { record, what: `The disk of ${node} was the last with`, why, field };
 }
 
@@ -115,22 +115,23 @@ function lostByTruncation(
   { seg, from, to }: EventOf<"truncate">,
   relied: Lsn,
 ): LostRecord | undefined {
-  if (relied <= from || !view.areHoldersVisible()) return undefined;
+  if (relied <= from) return undefined;
   const group = view.config.groupOf(seg);
-  const chain = group && view.log.chain(group.pg);
+  if (group === undefined) return undefined;
+  const chain = view.log.chain(group.pg);
   const upto = relied < to ? relied : to;
-  let record = chain && firstAbove(view, chain, from, relied);
-  while (record !== undefined && !view.holds(seg, record.lsn)) record = record.next;
+  let record = chain ? firstAbove(view, chain, from, relied) : unseenRecord(view, relied);
+  while (record !== undefined && !mayHold(view, seg, record.lsn)) record = record.next;
   if (record === undefined || record.lsn > upto) return undefined;
   const { lsn } = record;
-  const { segments } = group!;
+  const { segments } = group;
   const lacking = segments.filter((segment) => segment === seg || !mayHold(view, segment, lsn));
   const without = lacking.length === segments.length ? lacking : lacking.filter((segment) => {
     const copy = view.segment(segment);
     return segment === seg || !copy.beganEmpty || copy.wasToldToAnnul(lsn);
   });
-  if (!meets(group!.read, without, group!.members)) return undefined;
-  const why = `${formatSet(without)} meet the read rule of ${group!.pg}, and none of them has R`;
+  if (!meets(group.read, without, group.members)) return undefined;
+  const why = `${formatSet(without)} meet the read rule of ${group.pg}, and none of them has R`;
   return { record, what: `${seg} is told to annul`, why, field: "from" };
 }
 
@@ -141,13 +142,11 @@ function lostByChange(
   upto: Lsn,
 ): LostRecord | undefined {
   const before = view.config.group(pg);
-  const chain = view.log.chain(pg);
-  // What a newcomer got from its peers is not seen where only acknowledgements are.
-  if (before === undefined || !(view.isVisible("store") || view.isVisible("scl"))) return undefined;
+  if (before === undefined || !view.isHydrationVisible()) return undefined;
   const now = members.map(({ segment }) => segment);
   const gone = before.segments.filter((segment) => !now.includes(segment));
-  if (gone.length === 0 || chain === undefined) return undefined;
-  const record = firstOnNone(view, chain, now, upto);
+  if (gone.length === 0) return undefined;
+  const record = firstOnNone(view, pg, now, upto);
   if (record === undefined || !gone.some((segment) => view.holds(segment, record.lsn))) {
     return undefined;
   }
@@ -192,10 +191,13 @@ function firstAbove({ log }: View, chain: GroupLog, point: Lsn, upto: Lsn): LogR
  */
 function firstOnNone(
   view: View,
-  chain: GroupLog,
+  pg: PgId,
   segments: readonly SegmentId[],
   upto: Lsn,
 ): LogRecord | undefined {
+  const chain = view.log.chain(pg);
+  const isHeld = (lsn: Lsn) => segments.some((segment) => mayHold(view, segment, lsn));
+  if (chain === undefined) return isHeld(upto) ? undefined : unseenRecord(view, upto);
   let at = firstAbove(view, chain, chain.start, upto);
   for (const segment of segments) {
     const missing = view.held(segment).firstMissing(chain);
@@ -203,21 +205,48 @@ function firstOnNone(
     if (missing !== chain.lastForgotten && missing.lsn > at!.lsn) at = missing;
   }
   for (; at !== undefined && at.lsn <= upto; at = at.next) {
-    const { lsn } = at;
-    if (!segments.some((segment) => mayHold(view, segment, lsn))) return at;
+    if (!isHeld(at.lsn)) return at;
   }
   return undefined;
 }
 
-/**
- * Where no store can be seen, a recovery may have written back what it kept, to any member. An election
- * writes nothing back; and once a write quorum has reported a record by SCLs, these tell who has it.
- */
-function mayHold(view: View, segment: SegmentId, lsn: Lsn): boolean {
-  if (view.holds(segment, lsn)) return true;
-  if (lsn > view.recoveries.vdl || view.isVisible("store") || view.terms?.areUsed) return false;
-  const [copy, group] = [view.segment(segment), view.config.groupOf(segment)];
-  const isReported = view.isVisible("scl") && group !== undefined &&
-    group.isWriteQuorum((member) => view.everHeld(member, lsn));
-  return !isReported && !copy.beganEmptyAfter(view.recoveries.end) && !copy.wasToldToAnnul(lsn);
+/** The record with an LSN where no `write` is shown; of several groups nobody knows which has it. */
+export function unseenRecord(view: View, lsn: Lsn): LogRecord | undefined {
+  if (view.isVisible("write") || view.config.size !== 1) return undefined;
+  return new LogRecord({ lsn, pg: view.config.groups[0]!.pg, prev: NO_LSN, cpl: true });
+}
+
+/** Why the records up to a point may be lost at the end of a trace, though no line is to blame. */
+export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | undefined {
+  const { config, log, terms } = view;
+  if (upto === undefined) return undefined;
+  for (const { pg, segments } of config.groups) {
+    const chain = log.chain(pg);
+    const lsn = chain?.endUpto(upto) ?? unseenRecord(view, upto)?.lsn;
+    if (lsn === undefined || lsn <= (chain?.start ?? NO_LSN)) continue;
+    const isInDoubt = view.areHoldersVisible()
+      ? !segments.some((segment) => surelyHolds(view, segment, lsn))
+      : segments.every((segment) => view.segment(segment).merelyReports(lsn));
+    if (isInDoubt) {
+      return `no member of group ${pg} is shown to have all that clients rely on: those that came ` +
+        "back empty or fell behind may have got it in a way that the trace does not show";
+    }
+    // Figure 8 of the Raft paper: a majority is enough only for a record of the latest term.
+    const rival = terms?.areUsed && segments.find((segment) => {
+      const end = terms.divergedAt(segment);
+      return end !== undefined && end > (view.durablePoint() ?? end) && terms.forkOf(end) < lsn;
+    });
+    if (rival) {
+      return `${rival} lacks what clients rely on, and has a later term by which it may be elected`;
+    }
+  }
+  return undefined;
+}
+
+/** Not by the mere word of a segment that began empty, nor by an SCL that it has taken back. */
+function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
+  const copy = view.segment(segment);
+  const reportsLess = !view.isVisible("store") && copy.scl !== NO_LSN && copy.scl < lsn &&
+    copy.holds(lsn) && copy.collected < lsn;
+  return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !reportsLess;
 }

@@ -57,11 +57,6 @@ export function readRules({ read }: Pick<Group, "read">): readonly QuorumRule[] 
   return "or" in read ? read.or : [read];
 }
 
-/** Can it be seen what a hydrated segment holds? It sends no acks for what it got from its peers. */
-export function isHydrationVisible(view: View): boolean {
-  return view.isVisible("store") || view.isVisible("scl");
-}
-
 /** A durable record that a read may miss, and who has it. */
 export interface UnreadableRecord {
   /** The record. */

@@ -7,6 +7,7 @@
 import {
   type Annulment,
   type Lsn,
+  minLsn,
   NO_LSN,
   type SegmentId,
   type TxnId,
@@ -48,12 +49,21 @@ export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
 export function noteTerms(view: View, event: TraceEvent): void {
   if (event.kind === "write") noteLeader(view, event);
   else if (event.kind === "recovery") noteRecovery(view, event);
+  else if (view.terms?.use === "untold" && event.kind === "scl") noteScl(view, view.terms, event);
+}
+
+/** Where no `write` is shown, an SCL among the annulled LSNs may tell that they are given again. */
+function noteScl(view: View, terms: Terms, { lsn }: EventOf<"scl">): void {
+  const { recoveries } = view;
+  if (terms.annulMore || view.isVisible("write") || !recoveries.annulling(lsn)) return;
+  presumeTerms(view, terms);
+  terms.begin(recoveries.vepoch, recoveries.vdl);
 }
 
 /**
  * Decides by what a recovery shows, where the trace does not say. A store with a LAL gives no LSN
  * again; where LSNs hold their term, a recovery annuls whole terms. Else both are possible once an LSN
- * is given again; and what was annulled may come back if no recovery annulled more than was written.
+ * is given again, or a recovery looks like an election.
  */
 function noteRecovery(view: View, event: EventOf<"recovery">): void {
   const annulsWholeTerms = endsWithTerm(view, event);
@@ -62,11 +72,12 @@ function noteRecovery(view: View, event: EventOf<"recovery">): void {
   else if (annulsWholeTerms) view.terms = new Terms("told", true);
   else {
     const terms = view.terms ??= new Terms("untold");
-    const annulsNone = event.to === event.from && event.to < view.log.highest;
-    if (event.to > view.log.highest) terms.annulMore = true;
-    else if (!terms.annulMore && (annulsNone || terms.absentAt(event.from).length > 0)) {
-      presumeTerms(view, terms);
-    }
+    terms.annulMore ||= event.to > view.highestLsn;
+    if (isElection(view, terms, event)) presumeTerms(view, terms);
+  }
+  if (event.vepoch >= view.recoveries.vepoch) {
+    const next = termIn(event.to + 1n);
+    view.terms!.firstTerm = annulsWholeTerms && next < event.vepoch ? next : undefined;
   }
   // The leader may have written before its election is told.
   const last = plainLsn(view.log.last?.lsn ?? NO_LSN);
@@ -76,7 +87,22 @@ function noteRecovery(view: View, event: EventOf<"recovery">): void {
   if (event.from < plainLsn(view.recoveries.exposed)) view.terms!.inferredEpoch = undefined;
 }
 
-/** The same by a record that is written: is it the first of a leader that no recovery told of? */
+/** Does a recovery do what only the election of a leader may? */
+function isElection(
+  { log, recoveries }: View,
+  terms: Terms,
+  { from, to, responders, vepoch }: EventOf<"recovery">,
+): boolean {
+  const revived = terms.absent(from);
+  if (terms.annulMore) {
+    return !terms.tellTruncations && responders.some((segment) => revived?.holders.has(segment));
+  }
+  const annulsNone = to === from && to < log.highest;
+  const keepsLess = from < recoveries.vdl && vepoch > recoveries.vepoch;
+  return revived !== undefined || annulsNone || keepsLess;
+}
+
+/** Decides by a record that is written: is it the first of a leader that no recovery told of? */
 function noteLeader(view: View, event: EventOf<"write">): void {
   if (!view.terms?.areUsed && hasOtherTermInLsn(view, event) && view.recoveries.vepoch === 0) {
     view.terms = new Terms("told", true);
@@ -90,6 +116,8 @@ function noteLeader(view: View, event: EventOf<"write">): void {
   }
   if (view.named?.event === event) return;
   terms.areInLsns ||= hasOtherTermInLsn(view, event);
+  // An LSN that holds its term is given once.
+  if (terms.leader === "elected" && terms.absentAt(event.lsn).length > 0) terms.areInLsns = false;
   terms.election = electionBefore(view, terms, event);
   const { end = event.prev } = view.log.chain(event.pg) ?? {};
   if (event.by === undefined || terms.nameOf(event.prev) !== end) return;
@@ -125,9 +153,10 @@ function electionBefore(
     isInLog(view, here) && !KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
   const from = isInLog(view, here) ? here : anyNameOf(terms, prev);
-  const vepoch = terms.areInLsns
-    ? Number(termIn(lsn))
-    : Math.max(recoveries.vepoch + 1, view.highestEpoch);
+  const vepoch = Math.max(
+    recoveries.vepoch + 1,
+    terms.areInLsns ? Number(termIn(lsn)) : view.highestEpoch,
+  );
   return { kind: "recovery", vepoch, responders: [], vcl: from, vdl: from, from, to: log.highest };
 }
 
@@ -140,9 +169,10 @@ export function termIn(lsn: Lsn): bigint {
   return plainLsn(lsn) >> 32n;
 }
 
-function presentTerm({ recoveries, log }: View): bigint {
+function presentTerm({ recoveries, log, terms }: View): bigint {
   const last = termIn(log.last?.lsn ?? log.floor);
-  return last > recoveries.vepoch ? last : BigInt(recoveries.vepoch);
+  const elected = terms?.firstTerm ?? BigInt(recoveries.vepoch);
+  return last > elected ? last : elected;
 }
 
 /**
@@ -165,11 +195,17 @@ function isGivenAgain(view: View, event: EventOf<"write">): boolean {
   if (terms!.leader === "replaced" && recoveries.vepoch === 0) {
     return event.lsn <= log.highest || view.config.size === 1 && event.prev < log.highest;
   }
-  return recoveries.annulling(event.lsn) !== undefined && !isFromFormerWriter(view, event) &&
-    (log.last?.lsn ?? log.floor) <= recoveries.vdl;
+  if ((log.last?.lsn ?? log.floor) > recoveries.vdl) return false;
+  const isAnnulled = recoveries.annulling(event.lsn) !== undefined;
+  // An old leader that writes beyond what was annulled takes the LSNs of the new one.
+  return isFromFormerWriter(view, event) ? !isAnnulled && !terms!.annulMore : isAnnulled;
 }
 
-function presumeTerms({ recoveries }: View, terms: Terms): void {
+function presumeTerms({ recoveries, points }: View, terms: Terms): void {
+  // Where the log of a leader ended was no promise.
+  if (recoveries.vepoch > 0 && !terms.isVdlAnnounced) {
+    points.vdl = minLsn(points.vdl, recoveries.exposed);
+  }
   terms.use = "presumed";
   terms.isInDoubt = true;
   recoveries.annulNothing();
@@ -223,7 +259,8 @@ function oldWriterNamer(view: View, terms: Terms, event: EventOf<"write">): Name
   const isOld = isFormer || terms.areInLsns && termIn(lsn) < presentTerm(view) ||
     before !== undefined && !isInLog(view, terms.nameOf(prev));
   if (!isOld) return undefined;
-  const term = terms.areInLsns ? termIn(lsn) << LSN_BITS : before! - plainLsn(before!);
+  const last = before ?? terms.nameOf(prev);
+  const term = terms.areInLsns ? termIn(lsn) << LSN_BITS : last - plainLsn(last);
   return (lsn, field) => field === "lsn" ? term | lsn : anyNameOf(terms, lsn);
 }
 
@@ -263,13 +300,16 @@ function recordOn(
   const here = terms.nameOf(lsn);
   const names = terms.absentAt(lsn);
   const own = names.findLast((name) => terms.absent(name)!.holders.has(segment));
-  if (terms.areInLsns) return isInLog(view, here) ? here : own ?? names.at(-1) ?? here;
+  const absent = isInLog(view, here) ? undefined : own ?? names.at(-1);
+  if (terms.areInLsns) return absent ?? here;
   if ("vepoch" in event && event.vepoch !== undefined) return terms.nameIn(event.vepoch, lsn);
   // Who tells what it truncates still has what it never told of.
   if (own !== undefined && terms.tellTruncations) return own;
   const installed = view.points.epoch(`volume on ${segment}`);
   if (installed > 0 && installed < terms.vepoch) return terms.nameIn(installed, lsn);
-  return own !== undefined && installed === 0 && view.isVisible("volume-epoch") ? own : here;
+  return own !== undefined && installed === 0 && view.isVisible("volume-epoch")
+    ? own
+    : absent ?? here;
 }
 
 // Elections.
@@ -297,9 +337,10 @@ export function noteEpoch(view: View, vepoch: number): void {
 }
 
 /** The LSNs that are not in the log any more after a recovery: above the first, up to the second. */
-export function takenBack({ terms, log }: View, event: EventOf<"recovery">): Annulment {
+export function takenBack(view: View, event: EventOf<"recovery">): Annulment {
+  const { terms } = view;
   const { from, to } = event;
-  return terms?.areUsed ? { from: terms.forkOf(from), to: log.highest } : { from, to };
+  return terms?.areUsed ? { from: terms.forkOf(from), to: view.highestLsn } : { from, to };
 }
 
 /**
@@ -310,6 +351,8 @@ export function cutOf(view: View, event: EventOf<"recovery">): EventOf<"recovery
   const { terms } = view;
   if (terms === undefined) return event;
   terms.leader = "elected";
+  terms.isVdlAnnounced = false;
+  terms.tellTruncations ||= !terms.areInLsns && view.isVisible("truncate");
   const { from } = takenBack(view, event);
   let before = from;
   for (const record of view.log.above(from)) {

@@ -97,7 +97,12 @@ function checkEpochUse(view: View, { kind, vepoch }: EpochUse): Finding {
     return recoveries.vepoch > 0 || instances.vepoch > 0 ? 1 : 0;
   }
   const hasInstalled = (segment: string) => points.highestEpoch(`volume on ${segment}`) >= vepoch;
-  const group = config.groups.find((group) => !group.isWriteQuorum(hasInstalled));
+  // An elected leader need only leave no write quorum to the old one, as where writes wait for all.
+  const mayBeElected = view.terms !== undefined && (view.terms.areUsed || !view.terms.annulMore);
+  const group = config.groups.find((group) =>
+    !group.isWriteQuorum(hasInstalled) &&
+    (!mayBeElected || group.isWriteQuorum((segment) => !hasInstalled(segment)))
+  );
   if (group === undefined) return config.size + 1;
   const { pg, segments } = group;
   const have = segments.filter(hasInstalled);
@@ -167,8 +172,24 @@ export const annulledRecordsStayDead = defineInvariant({
   vcl: (view, event) => isFromFormerWriter(view, event) ? 0 : checkWriterEvent(view, event),
   vdl: checkWriterEvent,
   read: (view, event) =>
-    event.lsn === undefined || isLateRead(view, event) ? 0 : checkWriterEvent(view, event),
+    event.lsn === undefined || isLateRead(view, event)
+      ? 0
+      : readOfAbsentRecord(view, event) ?? checkWriterEvent(view, event),
 });
+
+/** A page as of a point in the log of the leader holds nothing of another branch. */
+function readOfAbsentRecord(
+  { terms, recoveries }: View,
+  event: EventOf<"read">,
+): Violation | undefined {
+  const { at, lsn } = event;
+  if (!terms?.areUsed || terms.isAbsent(at) || terms.absent(lsn!) === undefined) return undefined;
+  return violation("lsn")`
+    ${describeEvent(event)}, which the leader of volume epoch ${recoveries.vepoch} does not have
+    given: the read point ${at} is in the log of that leader, and LSN ${lsn} is not
+    so: a page as of ${at} holds records of that log only
+    so: this one holds LSN ${lsn}`;
+}
 
 /** Where terms name records, a segment drops what the leader does not have before it goes on. */
 function keptDivergedRecord(

@@ -66,13 +66,17 @@ export class Terms {
   annulMore = false;
   /** Do LSNs hold their term in the upper half, such as `3/2`? */
   areInLsns: boolean;
+  /** The lowest term that the leader may write in LSNs, where that is below its volume epoch. */
+  firstTerm: bigint | undefined = undefined;
+  /** Was a VDL announced since the last recovery? */
+  isVdlAnnounced = false;
   /** Does the leader write, was it elected before its first record, or did another take over? */
   leader: "writes" | "elected" | "replaced" = "writes";
   /** The election before the record at hand, where no line tells of it. */
   election: EventOf<"recovery"> | undefined = undefined;
   /** The volume epoch of the leader, while only its records have told of its election. */
   inferredEpoch: number | undefined = undefined;
-  /** Did any segment tell what it truncates? */
+  /** Do segments tell what they truncate? Where LSNs hold their term: has one done so? */
   tellTruncations = false;
   #leaderName: string | undefined = undefined;
   /** The volume epoch in which each leader was elected last. */

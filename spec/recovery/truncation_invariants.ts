@@ -20,7 +20,7 @@ import {
   violation,
 } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
-import { checkNothingIsLost } from "../quorum/losses.ts";
+import { checkNothingIsLost, whyPerhapsLost } from "../quorum/losses.ts";
 import type { SeenRecord } from "../reads/view.ts";
 import type { View } from "../view.ts";
 import { takenBack } from "./elections.ts";
@@ -183,7 +183,11 @@ export const recoveryKeepsWhatWasExposed = defineInvariant({
     "A recovery hears a read quorum of every group, and keeps all that was announced, acknowledged or " +
     "read before; what a client has read is lost in no other way either.",
   source: "S18 §2.4, S17 §4.3 (the comparison is derived)",
-  needs: [["recovery", "read"], ["group", "vdl", "commit-acked"]],
+  needs: [["recovery", "read"], ["group", "vdl", "commit-acked", "read"]],
+  whyInDoubt: (view) =>
+    view.mayHaveLostSeen
+      ? "a change that a transaction had read is gone, and no `write` tells whether it was committed"
+      : whyPerhapsLost(view, view.lastSeen?.lsn),
   example: `
     declares kinds=vdl,recovery
     ${SIX_COPIES}

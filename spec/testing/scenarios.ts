@@ -27,7 +27,7 @@ const SHORTHAND: Readonly<Record<string, string>> = {
 function expand(step: string): string[] {
   const words = step.split(" ");
   const fields = words.filter((word) => word.includes("=")).join(" ");
-  const text = SHORTHAND[words[0]!]?.replace("$*", fields)
+  const text = SHORTHAND[words[0]!]?.replace("$*", fields).replace(/( by=\S+)(.*)/, "$2$1")
     .replace(/\$(\d)/g, (_, at) => words[at] ?? "") ?? step;
   return text.split("\n").flatMap((line) => {
     const list = /(?<= seg=| node=)\S+/;
@@ -86,7 +86,10 @@ export function judgeScenarios(table: string): void {
     it(name!, () => {
       for (const trace of new Set(kinds.split(" ").map((kind) => traceOf(steps, kind)))) {
         assertVerdicts(expected!, trace);
-        const withoutScns = trace.replace(/(?<=commit-acked \S+) scn=\S+/g, "");
+        // Only its commit record can tell the SCN of an answer that names none.
+        const withoutScns = !trace.includes("\nwrite ")
+          ? trace
+          : trace.replace(/(?<=commit-acked \S+) scn=\S+/g, "");
         assertVerdicts(expected!, withoutScns, new View(undefined, { every: 1 }));
       }
     });

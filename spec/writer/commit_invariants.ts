@@ -19,8 +19,8 @@ import {
   violation,
 } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
-import { knownScl } from "../quorum/durability.ts";
-import { checkNothingIsLost } from "../quorum/losses.ts";
+import { knownScl, type RecordAtRisk } from "../quorum/durability.ts";
+import { checkNothingIsLost, unseenRecord, whyPerhapsLost } from "../quorum/losses.ts";
 import { takenBack, termIn } from "../recovery/elections.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
 import type { CommitRecord } from "./view.ts";
@@ -33,6 +33,7 @@ export const ackWaitsForVdl = defineInvariant({
     "A commit is acknowledged only once VDL has reached its SCN, the LSN of its commit record.",
   source: "S17 §4.2.2, S18 §2.3",
   needs: [["commit-acked"], ["vdl", "write"], ["vdl", "group"], ["vdl", "store", "scl", "ack"]],
+  whyInDoubt: whyOnlyReported,
   example: `
     declares kinds=write,vdl,commit-acked
     ${SIX_COPIES}
@@ -68,6 +69,7 @@ export const ackLeavesNoLowerRecordBehind = defineInvariant({
     "group and any transaction, have been durable on a write quorum.",
   source: "S17 §4.2.2, S18 §2.3, User Guide (Best practices with Aurora MySQL)",
   needs: [["group"], ["commit-acked"], ["write", "scl"], ["store", "scl", "ack"]],
+  whyInDoubt: whyOnlyReported,
   example: `
     declares kinds=write,store,commit-acked
     ${TWO_GROUPS}
@@ -122,7 +124,13 @@ function checksUnlessReported({ durability }: View, scn: Lsn): number {
   return durability.firstOnReports(scn) === undefined ? 1 : 0;
 }
 
-/** The same where writes cannot be seen: by the SCLs that segments have reported. */
+/** Other commits that passed do not make up for one that is durable by such a word alone. */
+function whyOnlyReported({ commits, durability }: View): string | undefined {
+  return durability.firstOnReports(commits.lastAcked?.scn ?? NO_LSN) &&
+    "what was acknowledged is reported by segments that came back empty, and nothing shows how they got it";
+}
+
+/** C2 where writes cannot be seen: by the SCLs that segments have reported. */
 function checkAckByScls(view: View, txn: TxnId, scn: Lsn): Finding {
   const point = view.durablePoint();
   if (point === undefined) return 0;
@@ -319,8 +327,7 @@ export const failedCommitIsNeverSeen = defineInvariant({
   `,
 }, {
   "commit-failed"(view, { txn }) {
-    const past = view.commits.pastScnOf(txn);
-    const scn = view.commits.scnOf(txn) ?? (past?.isTakenBack ? undefined : past?.scn);
+    const scn = view.commits.scnOf(txn) ?? view.commits.forgottenScnOf(txn);
     if (scn === undefined) return view.isVisible("write") ? 1 : 0;
     if (invalidRangeAt(view, scn) !== undefined) return 1;
     const isDurable = scn <= settledPoint(view);
@@ -414,13 +421,13 @@ export const ackedCommitSurvives = defineInvariant({
     "An acknowledged commit survives every loss that its groups must survive (an AZ and one " +
     "more segment, where AZs hold two), every recovery and every rollback.",
   source: "S17 §2.1, §4.2.2; S18 §1, §2.3",
-  // A recovery tells by itself what it annuls.
-  needs: [
-    ["commit-acked"],
-    ["group", "recovery"],
-    ["write", "recovery"],
-    ["store", "scl", "ack", "recovery"],
-  ],
+  // A recovery tells by itself what it annuls, and a record what it goes on from.
+  needs: [["commit-acked"], ["group", "recovery"], ["write", "store", "scl", "ack", "recovery"]],
+  whyUnjudged: (view) =>
+    view.areHoldersVisible()
+      ? undefined
+      : "the trace does not show store or scl or ack or recovery",
+  whyInDoubt: (view) => whyOnlyReported(view) ?? whyPerhapsLost(view, view.commits.lastAcked?.scn),
   example: `
     declares kinds=write,store,commit-acked
     ${SIX_COPIES}
@@ -437,8 +444,11 @@ export const ackedCommitSurvives = defineInvariant({
   recovery: checkRecoveryKeepsAcked,
   write(view, event) {
     const lost = ACKED_STAYS.write!(view, event) || checkAckedWasWritten(view, event);
-    return lost === 0 ? checkNoAckedIsUndone(view, event) : lost;
+    const { lsn, txn, undoes } = event;
+    if (lost !== 0 || undoes === undefined || txn === undefined) return lost;
+    return checkNotAcked(view, txn, `LSN ${lsn} undoes LSN ${undoes}, a change of`, "undoes");
   },
+  "rolled-back": (view, { txn }) => checkNotAcked(view, txn, "A rollback ends", "txn"),
 });
 
 /** LSNs increase: what was acknowledged ahead of the log is written before the log passes it. */
@@ -455,15 +465,14 @@ function checkAckedWasWritten({ log, commits }: View, { lsn }: EventOf<"write">)
     so: the client of ${txn} was told that its commit is durable`;
 }
 
-function checkNoAckedIsUndone(view: View, { lsn, txn, undoes }: EventOf<"write">): Finding {
-  if (undoes === undefined || txn === undefined || !view.commits.isAcked(txn)) return 0;
+function checkNotAcked(view: View, txn: TxnId, what: string, field: string): Finding {
+  if (!view.commits.isAcked(txn)) return 0;
   // A backtrack may have taken the commit back.
-  if (view.transactions.get(txn)?.commit === undefined) return 0;
-  return violation("undoes")`
-    LSN ${lsn} undoes LSN ${undoes}, a change of ${txn}, which was acknowledged
+  if (view.isVisible("backtrack") && view.transactions.get(txn)?.commit === undefined) return 0;
+  return violation(field)`
+    ${what} ${txn}, which was acknowledged
     given: ${txn} was acknowledged on an earlier line
-    given: LSN ${undoes} is a change of ${txn}
-    so: with LSN ${lsn} what ${txn} committed is not in the volume any more
+    so: what ${txn} committed is not in the volume any more
     so: the client of ${txn} was told that its commit is durable`;
 }
 
@@ -473,7 +482,8 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
   if (async) return 0;
   const cutOff = view.hasRecovered ? checkNotCutOff(view, txn, scn) : 0;
   if (cutOff !== 0) return cutOff;
-  if (scn === undefined || !view.isVisible("write") || !view.areHoldersVisible()) return 0;
+  if (scn === undefined || !view.areHoldersVisible()) return 0;
+  if (!view.isVisible("write")) return checkSurvivalByScls(view, txn, scn);
   const lost = durability.firstAtRisk(scn);
   if (lost === undefined) {
     if (isInNoRecord(view, scn)) {
@@ -486,7 +496,22 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
     const isInSeenLog = log.isStarted && scn > log.start && scn <= log.highest;
     return isInSeenLog && durability.isKnownUpto(scn) ? checksUnlessReported(view, scn) : 0;
   }
-  const { record, loss, holders, gone } = lost;
+  return ackedAtRisk(txn, scn, lost);
+}
+
+/** Where writes cannot be seen, D1 can tell as often as C2 can. */
+function checkSurvivalByScls(view: View, txn: TxnId, scn: Lsn): Finding {
+  const record = unseenRecord(view, scn);
+  if (record === undefined || checkAckByScls(view, txn, scn) === 0) return 0;
+  const lost = view.durability.atRisk(record);
+  return lost === undefined ? 1 : ackedAtRisk(txn, scn, lost);
+}
+
+function ackedAtRisk(
+  txn: TxnId,
+  scn: Lsn,
+  { record, loss, holders, gone }: RecordAtRisk,
+): Violation {
   const isLeft = holders.length > 0;
   const what = isLeft
     ? `the loss of ${listNames(loss)} takes LSN ${record.lsn} away for good`
@@ -505,12 +530,17 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
 
 /** Did a recovery annul the commit record, or does the present leader lack it? */
 function checkNotCutOff(view: View, txn: TxnId, scn = view.commits.pastScnOf(txn)?.scn): Finding {
-  const { recoveries, terms } = view;
+  const { commits, recoveries, terms } = view;
   if (scn === undefined) return 0;
+  const past = commits.pastScnOf(txn);
+  const isLate = past?.isLate && past.scn === scn &&
+    (view.log.record(scn)?.commits !== txn || view.instances.isFormer(view.lastWriteBy ?? ""));
   // Without the records, an annulled LSN may have been given again unseen.
   const annulled = view.isVisible("write") ? recoveries.annulling(scn) : undefined;
-  if (annulled === undefined && !terms?.isAbsent(scn)) return 0;
-  const fact = annulled === undefined
+  if (annulled === undefined && !terms?.isAbsent(scn) && !isLate) return 0;
+  const fact = isLate
+    ? "its writer had been replaced when it wrote it"
+    : annulled === undefined
     ? `the log of the leader that was elected in volume epoch ${recoveries.vepoch} does not have it`
     : `the recovery of volume epoch ${annulled.vepoch} annulled it`;
   return violation("scn")`
@@ -534,7 +564,7 @@ function checkRecoveryKeepsAcked(view: View, event: EventOf<"recovery">): Findin
   if (lastAcked === undefined) return 0;
   const { txn, scn } = lastAcked;
   if (scn <= from) return 1;
-  const cut = scn <= to ? scn : firstLsnBetween(view, from, to);
+  const cut = scn <= to || to === from ? scn : firstLsnBetween(view, from, to);
   if (cut === undefined) return 0;
   return violation("from")`
     The recovery annuls LSN ${cut}, ${cut === scn ? "the" : "below the"} SCN of ${txn}, which was

@@ -5,6 +5,7 @@
  */
 import { type Lsn, maxLsn, NO_LSN, type PgId } from "../../model/basics.ts";
 import { SIX_COPIES, THREE_COPIES, TWO_GROUPS } from "../example_traces.ts";
+import { highestExposedVdl } from "../history.ts";
 import {
   defineInvariant,
   type Finding,
@@ -349,6 +350,11 @@ export const pointsNeverGoBack = defineInvariant({
 }, {
   scl(view, { seg, lsn }) {
     const { scl, mayReportLess } = view.segment(seg);
+    // A new leader may have had it drop what nobody relies on.
+    if (
+      lsn < scl && view.terms?.leader === "replaced" && !view.isVisible("truncate") &&
+      lsn >= highestExposedVdl(view)
+    ) return 0;
     return mayReportLess && lsn < scl ? 1 : checkNotBelow(scl, lsn, `the SCL of ${seg}`);
   },
   pgcl: ({ points }, { pg, lsn }) => checkNotBelow(points.pgcl(pg), lsn, `the PGCL of group ${pg}`),

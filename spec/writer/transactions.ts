@@ -157,7 +157,10 @@ export class Transactions {
   }
 
   /** A record of a transaction was written. */
-  written(txn: TxnId, { lsn, page, undoes, commit }: EventOf<"write">): void {
+  written(
+    txn: TxnId,
+    { lsn, page, undoes, commit }: Omit<EventOf<"write">, "kind" | "pg" | "prev">,
+  ): void {
     const known = this.#known.get(txn);
     if (page !== undefined) this.tellsPages = true;
     if (undoes !== undefined) {
@@ -202,10 +205,10 @@ export class Transactions {
     for (const one of this.#known.values()) one.isOwed = false;
   }
 
-  /** Forgets those whose end lies at or below a point. */
-  forget(upto: Lsn): void {
-    for (const [txn, { commit, over }] of this.#known) {
-      const end = commit ?? over;
+  /** Forgets those that end at or below a point; where no rollback is told, those that begin there. */
+  forget(upto: Lsn, areRollbacksTold: boolean): void {
+    for (const [txn, one] of this.#known) {
+      const end = areRollbacksTold ? one.commit ?? one.over : one.first(false);
       if (end !== undefined && end <= upto) this.#known.delete(txn);
     }
   }

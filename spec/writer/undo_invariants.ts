@@ -18,7 +18,11 @@ export const uncommittedChangesAreUndone = defineInvariant({
     "page the last one first, and once nothing is in flight so is every one that a recovery or a " +
     "backtrack found unfinished.",
   source: "S17 §4.3, S18 §2.4",
-  needs: [["write"], ["rolled-back"]],
+  needs: [["write"]],
+  whyUnjudged: (view) =>
+    view.isVisible("rolled-back")
+      ? undefined
+      : "the trace shows neither rolled-back nor a write with `undoes`",
   example: `
     declares kinds=write,recovery,open,rolled-back
     ${SIX_COPIES}
@@ -32,12 +36,22 @@ export const uncommittedChangesAreUndone = defineInvariant({
 }, {
   write(view, event) {
     if (event.undoes === undefined) return 0;
+    view.followUndo();
     const { transactions } = view;
     const { lsn, undoes, txn = view.log.record(undoes)?.txn } = event;
     const known = txn === undefined ? undefined : transactions.get(txn);
     if (known === undefined) return 0;
     if (known.commit !== undefined) {
       return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known.commit);
+    }
+    // A new writer may begin a rollback anew.
+    const undone = known.change(undoes)?.undone;
+    if (undone !== undefined && undone > view.log.annulled) {
+      return violation("undoes")`
+        LSN ${lsn} undoes LSN ${undoes} of ${txn} a second time
+        given: LSN ${undone} has undone LSN ${undoes}, and no recovery came since
+        so: to undo a change brings back what was there before it
+        so: what was written or undone since LSN ${undone} is overwritten`;
     }
     return checkUndoGoesBackwards(transactions, known, { lsn, txn: txn!, undoes });
   },
@@ -56,7 +70,7 @@ export const uncommittedChangesAreUndone = defineInvariant({
       so: ${txn} is over, so no recovery undoes it any more
       so: others see LSN ${left} for ever, which was never committed`;
   },
-  end: checkAllUndone,
+  end: (view) => view.isVisible("rolled-back") ? checkAllUndone(view) : 0,
 });
 
 /**
@@ -68,7 +82,9 @@ function checkUndoGoesBackwards(
   transaction: Transaction,
   { lsn, txn, undoes }: { readonly lsn: Lsn; readonly txn: TxnId; readonly undoes: Lsn },
 ): Finding {
-  const page = transaction.change(undoes)?.page;
+  const change = transaction.change(undoes);
+  if (change === undefined) return 0;
+  const { page } = change;
   const later = tellsPages && page === undefined ? undefined : transaction.lastLeft(page);
   if (later === undefined || later <= undoes) return 1;
   return violation("undoes")`

@@ -5,6 +5,7 @@
  * @module
  */
 import { type Lsn, NO_LSN, type PgId, type TxnId } from "../../model/basics.ts";
+import type { EventOf } from "../../traces/mod.ts";
 
 /** The points that were announced: `NO_LSN`, or no entry, where none was. */
 export interface PointFacts {
@@ -264,6 +265,8 @@ export interface PastScn {
   readonly scn: Lsn;
   /** True if a recovery or a backtrack took it back, false if it is old and was forgotten. */
   readonly isTakenBack: boolean;
+  /** True if its writer had been replaced when it wrote it. */
+  readonly isLate?: true;
 }
 
 /** Of so many unanswered commits the SCN is remembered when their records have left the log. */
@@ -355,10 +358,21 @@ export class Commits {
     return this.#pastScns.get(txn) ?? this.#olderScns.get(txn);
   }
 
+  /** LSN of such a record if it was merely forgotten: it is still in the volume. */
+  forgottenScnOf(txn: TxnId): Lsn | undefined {
+    const past = this.pastScnOf(txn);
+    return past?.isTakenBack ? undefined : past?.scn;
+  }
+
   /** Its commit record was written. */
   written(txn: TxnId, scn: Lsn): void {
     this.#open.set(txn, { requested: false, ...this.#open.get(txn), scn });
     if (this.isFailed(txn)) this.#noteEarlyFailure(txn, scn);
+  }
+
+  /** A writer that was replaced wrote a record. */
+  writtenLate({ lsn, txn, commit }: EventOf<"write">): void {
+    if (commit && txn) this.#notePastScn(txn, { scn: lsn, isTakenBack: true, isLate: true });
   }
 
   /** A client asked for it. */
@@ -374,6 +388,11 @@ export class Commits {
     for (const [txn, commit] of this.#open) {
       if (client === undefined || commit.client === client) this.giveUp(txn);
     }
+  }
+
+  /** A client is gone that may have asked for any commit whose request names none. */
+  abandonNameless(): void {
+    for (const [txn, { client }] of this.#open) if (client === undefined) this.giveUp(txn);
   }
 
   /** Its client waits no longer. An answer may come all the same. */
