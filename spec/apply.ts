@@ -171,7 +171,10 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
         view.lastSeen = { ...lastSeen, before: undefined };
       }
       view.commits.ackedAsync(txn);
-    } else view.commits.acked(txn, scn ?? view.commits.forgottenScnOf(txn));
+    } else {
+      const old = scn === undefined ? view.commits.forgottenScnOf(txn) : undefined;
+      view.commits.acked(txn, old === undefined || invalidRangeAt(view, old) ? scn : old);
+    }
     if (view.mayHaveBranched) view.branches.end(txn);
   },
   "commit-failed"(view, { txn }) {

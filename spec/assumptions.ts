@@ -54,16 +54,18 @@ export function missingWord(
   event: TraceEvent,
 ): string | undefined {
   if (code === "C4" || code === "C6") {
-    return "the client lost its connection or timed out: then its line is `commit-unknown`";
+    return "its client was cut off or timed out: then write `commit-unknown`";
   }
   if (event.kind === "commit-acked" && ["C1", "C2", "D1"].includes(code)) {
     const { txn, scn = view.commits.scnOf(txn) } = nameRecords(view, event);
     if (scn === undefined || view.isDurable(scn) || view.commits.pastScnOf(txn)) return undefined;
-    return "this commit waits for no copy by design: then its line says `async`";
+    // A writer whose VDL has passed the commit did wait for it.
+    if (scn <= view.points.vdl) return undefined;
+    return "this commit waits for no copy by design: then write `async`";
   }
   const isOfLeader = assumesNewLsns || code === "L7" ||
     code === "R2" && event.kind === "recovery" &&
       (event.from > event.vdl || view.terms?.absent(event.from));
   if (!isOfLeader || view.terms?.areUsed || view.config.lal !== undefined) return undefined;
-  return "an elected leader goes on from its own log: then the `trace` line says `terms`";
+  return "leaders are elected: then write `terms` in the first line";
 }

@@ -1,6 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { STDIN } from "../files.ts";
+import { checkTrace } from "../mod.ts";
 import type { FileReport, InvariantReport, ReportedViolation } from "../report.ts";
 import { COLORED, PLAIN, printable } from "../terminal.ts";
 import { excerpt, explain, fieldRange, orderBasis } from "./explain.ts";
@@ -174,4 +175,27 @@ Deno.test("a line that writes LSNs as X/Y is told from one that has a slash else
   assertEquals(hasHexLsns("vdl lsn=22164136"), false);
   assertEquals(hasHexLsns("group pg=p0 members=a1@A write=4/all read=3/all"), false);
   assertEquals(hasHexLsns("crash node=rel.7/0:3"), false);
+});
+
+Deno.test("a violation that may be a word left out names the word, and no other does", async () => {
+  const start = `trace version=1 clock=order
+declares kinds=write,scl,commit-acked,commit-failed,disk-loss
+group pg=p members=a,b,c write=2/all read=2/all
+write lsn=1 pg=p prev=0 txn=t cpl commit`;
+  const durable = "scl seg=a lsn=1\nscl seg=b lsn=1";
+  for (
+    const [word, ...lines] of [
+      ["async", "commit-acked txn=t"],
+      ["commit-unknown", durable, "commit-failed txn=t"],
+      ["terms", "write lsn=1 pg=p prev=0"],
+      [undefined, "lal records=9", "write lsn=1 pg=p prev=0"],
+      [undefined, durable, "disk-loss node=a", "disk-loss node=b", "commit-acked txn=t"],
+    ]
+  ) {
+    const trace = new Blob([[start, ...lines, ""].join("\n")]).stream();
+    const report = (await checkTrace(trace)).files[0]!;
+    const violated = report.invariants.find(({ verdict }) => verdict === "violated")!;
+    const text = explain(report, violated, page).join("\n");
+    assertEquals(text.match(/Unless .*`(\S+)`/s)?.[1], word, text);
+  }
 });

@@ -159,7 +159,9 @@ describe("an acknowledged commit", () => {
       ...forEachSegment("ack", "a1 b1", "lsn=1 scl=1"),
       ACKED,
     ];
-    for (const [expected, ...lines] of [...cases, ["holds", recovery, ...disks("a1 b1")] as Case]) {
+    for (
+      const [expected, ...lines] of [...cases, ["unjudged", recovery, ...disks("a1 b1")] as Case]
+    ) {
       const kinds = "write,ack,commit-acked,disk-loss,recovery";
       assertVerdict(expected, "D1", kinds, ...reported, ...lines);
     }

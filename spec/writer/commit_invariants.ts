@@ -126,6 +126,7 @@ function checksUnlessReported({ durability }: View, scn: Lsn): number {
 
 /** Other commits that passed do not make up for one that is durable by such a word alone. */
 function whyOnlyReported({ commits, durability }: View): string | undefined {
+  if (!durability.mayRestOnReports) return undefined;
   return durability.firstOnReports(commits.lastAcked?.scn ?? NO_LSN) &&
     "what was acknowledged is reported by segments that came back empty, and nothing shows how they got it";
 }
