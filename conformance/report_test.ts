@@ -100,7 +100,7 @@ describe("a trace of which nothing can be judged", () => {
       "nothing in trace can be judged",
       "  A recorder would have to show, and name in its declares line, one of these:",
       "    group (Q1, Q2, Q4, Q5, Q6, M2)",
-      "    write (L1, L7, L10)",
+      "    write (L1, L7, L10, U1)",
       "    recovery (R2, R6)",
       "    cluster-status (E3, E11)",
       "    geometry-epoch (N2)",
