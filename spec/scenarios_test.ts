@@ -395,9 +395,9 @@ describe("after a change of leaders", () => {
     but not in a store with a LAL: R6 violated
       lal records=100; record 1 0; hold a 1; recover b,c 2 0 100; recover a,c 3 1 200
 
-    a record may come back before its leader writes: no violation
+    a record may come back before its leader writes: no violation: store
       record 30 0; hold a 30; open instance=v role=writer; record 10 0
-      open instance=w role=writer; hold c 30
+      open instance=w role=writer; hold c 30; store seg=b lsn=30 vepoch=3
 
     the epoch may be above the term in the LSNs: no violation, D1 holds
       record 1/1 0; hold a,b 1/1; recover a,b 7 1/1 2/0; commit 2/2 1/1 t; hold a,b 2/2; acked t 2/2

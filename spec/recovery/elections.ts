@@ -302,7 +302,10 @@ function recordOn(
   const own = names.findLast((name) => terms.absent(name)!.holders.has(segment));
   const absent = isInLog(view, here) ? undefined : own ?? names.at(-1);
   if (terms.areInLsns) return absent ?? here;
-  if ("vepoch" in event && event.vepoch !== undefined) return terms.nameIn(event.vepoch, lsn);
+  if ("vepoch" in event && event.vepoch !== undefined) {
+    // A leader of which no record has told yet may have what the one before it lacked.
+    return event.vepoch > terms.vepoch ? absent ?? here : terms.nameIn(event.vepoch, lsn);
+  }
   // Who tells what it truncates still has what it never told of.
   if (own !== undefined && terms.tellTruncations) return own;
   const installed = view.points.epoch(`volume on ${segment}`);
