@@ -104,7 +104,7 @@ export async function run(args: readonly string[], io: Io): Promise<number> {
       io.err(`error: ${printable(error.message)}\n`);
       return EXIT.unreadable;
     }
-    // By its name: to load the checker would take longer than most commands.
+    // Matched by name: loading the checker would take longer than most commands.
     if (error instanceof Error && error.name === "ModelError") return reportModelError(error, io);
     return reportBug(error, debug, io);
   }
@@ -135,7 +135,7 @@ function reportUsageError(error: UsageError, name: string | undefined, io: Io): 
   return EXIT.unreadable;
 }
 
-/** Whoever changed the model can mend it: the message says where. */
+/** An error in the model is the user's to fix: the message says where. */
 function reportModelError({ message }: Error, io: Io): number {
   io.err(`error: this model cannot be explored: ${message}\n`);
   return EXIT.unreadable;

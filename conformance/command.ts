@@ -23,7 +23,6 @@ export interface Command {
 
 /** What the module of a command exports. */
 export interface CommandModule {
-  /** Its options. */
   readonly options: Options;
   /** What it can be given by name, for its help. */
   readonly names?: NamedArguments;
@@ -143,7 +142,6 @@ export type OptionValues<O extends Options> = { readonly [K in keyof O]?: Option
 
 /** What was given on the command line. */
 export interface ParsedArguments<O extends Options> {
-  /** The options. */
   readonly values: OptionValues<O>;
   /** Everything that is no option. */
   readonly positionals: readonly string[];
@@ -151,11 +149,10 @@ export interface ParsedArguments<O extends Options> {
 
 /** A command was used wrongly. The message says what is wrong and what would do. */
 export class UsageError extends Error {
-  /** Its class. */
   override readonly name = "UsageError";
 }
 
-/** Did the operating system refuse something, or Deno for want of a permission? */
+/** Is it an error of the operating system, or a missing Deno permission? */
 export function isSystemError(error: unknown): error is Error {
   return error instanceof Error &&
     (/\(os error \d+\)/.test(error.message) ||

@@ -117,10 +117,10 @@ const POINTS: readonly string[] = ["pgcl", "vcl", "vdl", "pgmrpl"];
 class DiagramWriter {
   readonly #azs = new Map<string, string | undefined>();
   readonly #groups = new Set<string>();
-  /** What lies in the queue of a copy: when it is stored, it has arrived before. */
+  /** Records in the queue of a segment, whose arrival is drawn already. */
   readonly #received = new Set<string>();
 
-  /** Volumes that are told apart by name: what is told of one stands there. */
+  /** Named volumes, each with a lane for its events. */
   readonly #volumes = new Set<string>();
 
   constructor(all: readonly TraceEvent[]) {
@@ -142,7 +142,7 @@ class DiagramWriter {
     return [{ name: CLIENT }, { name: WRITER }, ...volumes, ...copies];
   }
 
-  /** The rows of one moment; what one of them brought about stands in its text. */
+  /** The rows of one step; the consequences of an event are folded into its row. */
   rows(events: readonly TraceEvent[]): DiagramRow[] {
     const rows: DiagramRow[] = [];
     for (const event of events) {
@@ -170,7 +170,7 @@ class DiagramWriter {
     return `${kind.toUpperCase()} ${lsn}${pg ? this.#ofGroup(pg) : ""}`;
   }
 
-  /** Where there is one group only, nobody wonders which. */
+  /** The group is named only if there are several. */
   #ofGroup(pg: string): string {
     return this.#groups.size > 1 ? ` of ${pg}` : "";
   }
@@ -230,7 +230,7 @@ class DiagramWriter {
     }
   }
 
-  /** A record passes to a copy once, whatever is seen of it there. */
+  /** One arrow for each record and segment, however many events show it. */
   #arrival(
     { kind, seg, lsn }: Extract<TraceEvent, { kind: "ship" | "receive" | "store" }>,
   ): DiagramRow {
@@ -246,7 +246,7 @@ class DiagramWriter {
     return { over: [first, last], text: `AZ ${az} ${what}` };
   }
 
-  /** What has no form of its own stands as it is printed, over the place that it names. */
+  /** Any other event becomes a note over the node that it names. */
   #plain(event: TraceEvent): Note {
     const { seg, node } = event as { seg?: string; node?: string };
     const place = [seg, node].find((name) => name !== undefined && this.#azs.has(name));

@@ -10,13 +10,13 @@ import { type Io, printable } from "./terminal.ts";
 
 /** A trace that can be read once. */
 export interface InputTrace {
-  /** As the reader named it, or {@link STDIN}. */
+  /** As the user named it, or {@link STDIN}. */
   readonly name: string;
   /** Size of the file. Unit: bytes, as stored. */
   readonly size?: number;
   /** Its bytes. */
   readonly open: () => Promise<ReadableStream<Uint8Array>>;
-  /** Of a trace that is made of other files: puts their places into the report on it. */
+  /** For a merged trace: maps the lines in its report back to the source files. */
   readonly placed?: (report: FileReport) => FileReport;
 }
 
@@ -70,7 +70,7 @@ async function traceFilesIn(folder: string): Promise<string[]> {
   return found;
 }
 
-/** What a reading gives. Throws a {@link UsageError} that says in plain words why it cannot be read. */
+/** The result of a read. Throws a {@link UsageError} with the reason if it fails. */
 export async function readable<T>(path: string, reading: Promise<T>): Promise<T> {
   try {
     return await reading;

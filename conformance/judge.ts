@@ -133,11 +133,11 @@ export function namedIn<T extends { readonly id: string; readonly code: string }
   });
 }
 
-/** What the trace is called, and who wants to know how far it is. */
+/** The name of the trace, and a progress callback. */
 export interface JudgeOptions {
   /** What errors and the report call it. */
   readonly file: string;
-  /** Is told how many more events were judged. */
+  /** Called with the number of newly judged events. */
   readonly judged?: (count: number) => void;
 }
 
@@ -205,7 +205,7 @@ class LineJudge {
   }
 }
 
-/** The same batches, of which every copy, group and AZ is declared, and whose clocks can be right. */
+/** Passes the batches on, checking that names are declared and clocks do not go back. */
 async function* checkDeclarations(
   batches: AsyncGenerator<readonly Located[]>,
   file: string,

@@ -88,7 +88,7 @@ async function* mergedText(
 
 /** The lines behind a header of `count` lines. */
 async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGenerator<string> {
-  /** The records of commits that nobody was told of yet. */
+  /** The commit records that have no answer yet. */
   const commits = new Map<string, Lsn>();
   for (let log = firstOf(logs, commits); log !== undefined; log = firstOf(logs, commits)) {
     const { event } = log.head!;
@@ -100,8 +100,7 @@ async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGene
 }
 
 /**
- * The log whose next line comes first. A log without times tells what it does about an LSN before
- * others speak of it.
+ * The log whose next line comes first. At the same LSN, a log without times goes before the others.
  */
 function firstOf(
   logs: readonly NodeLog[],
@@ -142,9 +141,9 @@ class NodeLog {
   head: Located | undefined;
   /** Does it say that nothing is missing at its end? */
   hasEnded = false;
-  /** The latest time so far; undefined if it has told none. */
+  /** The latest time so far; undefined if it has none. */
   time: bigint | undefined;
-  /** The members of the groups that it describes; its own node, and the copies that it speaks for. */
+  /** The members of its groups; its own node, and the segments that it reports on. */
   readonly members = new Set<string>();
   readonly named = new Set<string>();
   readonly file: string;
@@ -156,10 +155,10 @@ class NodeLog {
   readonly #batches: AsyncGenerator<readonly Located[]>;
   #batch: readonly Located[] = [];
   #at = 0;
-  /** The highest LSN that it spoke of so far. */
+  /** The highest LSN that it has mentioned. */
   #reached: Lsn = 0n;
 
-  /** Lines that do not tell `by` are of the node that has the short name of the file. */
+  /** Lines without `by` belong to the node that is named like the file. */
   constructor(file: string, shortName: string, batches: AsyncGenerator<readonly Located[]>) {
     this.file = file;
     this.#shownAs = printable(shortName);
@@ -220,7 +219,6 @@ class NodeLog {
     return line === undefined ? undefined : `${printable(this.file)}:${line}`;
   }
 
-  /** Closes the file. */
   async close(): Promise<void> {
     await this.#batches.return(undefined);
   }

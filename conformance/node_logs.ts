@@ -16,9 +16,9 @@ interface Beginning {
   readonly nodes: Set<string>;
   /** The copies of which it shows what they hold. */
   readonly copies: Set<string>;
-  /** What one log of a run shows, and no other: what a copy holds, the write of a record, an answer. */
+  /** Keys of facts that only one log of a run can record: a stored record, a write, an answer. */
   readonly shows: Set<string>;
-  /** What it speaks of, by the same names. */
+  /** Keys of the facts that it refers to. */
   readonly mentions: Set<string>;
 }
 
@@ -42,7 +42,10 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
   );
 }
 
-/** No two show the same; and they speak of what others show, or go by the clocks of different nodes. */
+/**
+ * No two logs record the same fact, and they refer to each other's or use the clocks of different
+ * nodes.
+ */
 function fitTogether(all: readonly Beginning[]): boolean {
   if (all.length < 2 || !areDistinct(all.flatMap(({ shows }) => [...shows]))) return false;
   // Lines without `by` do not tell one writer from the next.
@@ -57,7 +60,7 @@ function fitTogether(all: readonly Beginning[]): boolean {
 
 const areDistinct = (names: readonly string[]) => new Set(names).size === names.length;
 
-/** None of a pipe, which can be read only once, nor of a trace that its judge will call unreadable. */
+/** Empty for a pipe, which can be read only once, and for an unreadable trace. */
 async function firstEvents({ name, size, open }: InputTrace): Promise<TraceEvent[]> {
   if (!size) return [];
   try {

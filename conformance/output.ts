@@ -1,6 +1,6 @@
 /**
- * The files that a command writes. Each is written beside the old one and moved into its place once it
- * is whole, and takes the place of no file of another kind.
+ * The files that a command writes. Each is written to a temporary file and renamed when complete,
+ * and never replaces a file of another kind.
  *
  * @module
  */
@@ -107,7 +107,7 @@ async function replacementOf(name: string, kind: OutputKind): Promise<Replacemen
 
 const folderOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1) || "./";
 
-/** Where a name leads, whether a file is there or not: a link stays a link. */
+/** Resolves symbolic links, even dangling ones, so that a link is not replaced. */
 async function behindLinks(path: string): Promise<string> {
   const next = await Deno.readLink(path).catch(() => undefined);
   if (next === undefined) return path;

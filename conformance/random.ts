@@ -1,5 +1,5 @@
 /**
- * Choices that a seed makes again.
+ * Seeded pseudo-random numbers.
  *
  * @module
  */

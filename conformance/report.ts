@@ -46,7 +46,7 @@ export interface ReportedViolation extends TraceLine {
   readonly so: readonly string[];
   /** The field of the event that is wrong. */
   readonly field?: string;
-  /** What would make it none, and the word by which a trace says so. */
+  /** The flag or event that would excuse it, in case the recorder left that out. */
   readonly unless?: string;
   /** What the event changed. */
   readonly changed: readonly FactChange[];
@@ -98,7 +98,7 @@ export interface UnpromisedCommits {
 
 /** What was found in one trace. */
 export interface FileReport {
-  /** As the reader named it, or `standard input`. */
+  /** As the user named it, or `standard input`. */
   readonly file: string;
   /** The worst verdict of its invariants; `unjudged` if none could be judged. */
   readonly verdict: Outcome;

@@ -30,7 +30,7 @@ export function realIo(): Io {
       try {
         writeAll(Deno.stderr, text);
       } catch {
-        // Nobody can be told: the exit code must still say what it says.
+        // The error cannot be reported, and must not change the exit code.
       }
     },
     stdin: () => Deno.stdin.readable,
@@ -76,9 +76,8 @@ function writeAll(to: { writeSync(bytes: Uint8Array): number }, text: string): v
   }
 }
 
-/** Standard output does not take what is written, such as on a disk that is full. */
+/** Writing to standard output failed, such as on a full disk. */
 export class OutputError extends Error {
-  /** Its class. */
   override readonly name = "OutputError";
 }
 
@@ -148,7 +147,7 @@ export const COLORED: Style = {
   faint: ansi(2, 22),
 };
 
-/** The page that a terminal is: lines longer than 100 characters are hard to read. */
+/** The page of a terminal, at most 100 characters wide: longer lines are hard to read. */
 export function pageFor({ color, columns }: Io): Page {
   return { style: styleFor(color), width: Math.max(40, Math.min(columns, 100)) };
 }

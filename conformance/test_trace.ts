@@ -11,7 +11,7 @@ import { countOf, PLAIN } from "./terminal.ts";
 
 /** How a trace is tested. */
 export interface TestTraceOptions extends InvariantSelection {
-  /** Name of the test. Default: the file, or `trace` for a text,. */
+  /** Name of the test. Default: the file, or `trace` for a text. */
   readonly name?: string;
   /** True: an invariant that could not be judged fails. So does one that `only` names. */
   readonly strict?: boolean;
@@ -67,7 +67,6 @@ function nameOf(source: string | URL): string {
   return isPath ? decodeURIComponent(source.pathname) : `${source}`;
 }
 
-/** How steps are made. */
 export interface StepOptions extends TestTraceOptions {
   /** False: the trace is no file, and no command can judge it again. */
   readonly isFile?: boolean;

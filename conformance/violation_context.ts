@@ -46,7 +46,6 @@ export class ViolationContexts {
   /** Lists that the first line of the next batch belongs to. */
   #waiting: TraceLine[][] = [];
 
-  /** Follows these invariants. */
   constructor(invariants: readonly Invariant[]) {
     this.invariants = invariants.map((invariant) => ({
       ...invariant,
@@ -133,7 +132,7 @@ export function factsAbout(view: View, event: TraceEvent): Fact[] {
     .map(({ of, fact, is }) => ({ of: say(of), fact: say(fact), is: say(is) }));
 }
 
-/** What is not as it was. Both lists name the same facts in the same order. */
+/** The facts that changed. Both lists name the same facts in the same order. */
 export function changedFacts(before: readonly Fact[], after: readonly Fact[]): FactChange[] {
   return before.flatMap(({ of, fact, is }, i) => {
     const to = after[i]!.is;

@@ -159,12 +159,12 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   },
   "commit-requested"({ commits, faults }, { txn, scn, by }) {
     commits.requested(txn, scn, by);
-    // Who asks is up, even if no event told of its restart.
+    // A node that sends a request is up, even if the trace showed no restart.
     if (by !== undefined) faults.crashed.delete(by);
   },
   "commit-acked"(view, { txn, scn = view.commits.scnOf(txn), async }) {
     if (async) {
-      // Its client was promised nothing, and neither was who has seen what it did.
+      // An asynchronous commit promises nothing, neither to its client nor to its readers.
       const { lastSeen } = view;
       if (lastSeen?.lsn === scn) view.lastSeen = lastSeen?.before;
       else if (lastSeen && lastSeen.before?.lsn === scn) {
@@ -362,7 +362,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
   const { terms } = view;
   if (terms !== undefined && "seg" in event && "lsn" in event) {
     const isNews = terms.hold(event.seg!, event.lsn!);
-    // The segment has told before that it is complete up to where the logs part.
+    // The segment has already reported an SCL up to where the logs diverge.
     if (terms.areUsed && !isNews && (event.kind === "scl" || event.kind === "ack")) return;
   }
   switch (event.kind) {
@@ -414,7 +414,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
   }
 }
 
-/** Is a node a segment, as far as was seen? Of instances no segment is kept. */
+/** Is the node known to be a segment? No segment state is kept for instances. */
 function isSegment({ config, segments }: View, node: string): boolean {
   return config.wasSegment(node) || segments.has(node);
 }
@@ -542,7 +542,7 @@ function closeFormerReadViews(view: View): void {
   }
 }
 
-/** A replica that becomes the writer keeps no read view of before. */
+/** A promoted replica loses its read views. */
 function forgetReadPoints({ points, readViews }: View, instance: string): void {
   points.lose(instance);
   readViews.lose(instance);
@@ -557,10 +557,10 @@ function noteSeen(
   { page, at, seg, txn, lsn = view.log.lastOfBlockAt(page, at) }: EventOf<"read">,
 ): void {
   if (lsn === undefined) return;
-  // Under a change of its own the reader sees that of another.
+  // A transaction that reads its own change also sees the earlier changes of that page.
   const last = view.log.record(lsn);
   if (txn !== undefined && last?.txn === txn) lsn = last.pprev ?? NO_LSN;
-  // Without the record nobody knows whose change it is: it may be one of the reader, in its cache.
+  // Without the record, the change may be the reader's own, uncommitted and only in its cache.
   const isSettled = view.isVisible("write")
     ? lsn <= view.log.floor && view.areHoldersVisible()
     : seg !== undefined || txn === undefined;
@@ -602,8 +602,8 @@ export function scnOfNotedCommit(
 // Forgetting: memory follows what is in flight, not the length of the trace.
 
 /**
- * Forgets the records that every segment holds and every announced point has passed. So many writes
- * go by until the next time that the cost is constant for each.
+ * Forgets the records that every segment holds and every announced point has passed. It runs rarely
+ * enough for the amortized cost of a write to be constant.
  */
 function forgetOldRecords(view: View): void {
   const { log, limits: { every, most } } = view;

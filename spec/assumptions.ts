@@ -1,6 +1,6 @@
 /**
- * What a verdict leans on and the trace does not show: what copies hold where no store is told, an
- * order that was taken from clocks, records from before the trace begins, a word that is left out.
+ * Assumptions behind a verdict: that reports are true where no `store` is recorded, that clocks are
+ * accurate, that records from before the trace are durable, that no flag was left out.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import type { View } from "./view.ts";
 /** What a verdict on the invariant takes for granted in one view, each in a sentence. */
 function* assumptionsIn(view: View, { code, needs }: Invariant): Generator<string> {
   const seesVdl = view.isVisible("vdl");
-  // An announced VDL may tell an invariant enough of what copies hold.
+  // An announced VDL may be all that an invariant needs to know about the segments.
   const looksAtCopies = needs.some((kinds) =>
     kinds.includes("store") && !(kinds.includes("vdl") && seesVdl)
   );
@@ -32,13 +32,13 @@ function* assumptionsIn(view: View, { code, needs }: Invariant): Generator<strin
 
 const ORDER_OF_CLOCKS = "lines of different nodes stand in the order of their clocks";
 
-/** What a verdict on the invariant leans on, in any of these views of a trace. */
+/** The assumptions of a verdict on the invariant, over all views of a trace. */
 export function assumptionsOf(
   invariant: Invariant,
   views: readonly View[],
   clock: Clock | undefined,
 ): string[] {
-  // Of a group nothing came before that could be out of order.
+  // A check of a `group` line does not depend on the order of events.
   const isOrdered = clock !== "wall" || invariant.on.every((kind) => kind === "group");
   const assumptions = new Set(isOrdered ? [] : [ORDER_OF_CLOCKS]);
   for (const view of views) {
@@ -47,7 +47,9 @@ export function assumptionsOf(
   return [...assumptions];
 }
 
-/** The word that a recorder may have left out, if the violation at an event would be none with it. */
+/**
+ * A hint at the flag or event that would excuse this violation, in case the recorder left it out.
+ */
 export function missingWord(
   { code, assumesNewLsns }: Invariant,
   view: View,

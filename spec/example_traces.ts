@@ -4,7 +4,7 @@
  * @module
  */
 
-/** Six like segments, two in each of three AZs: write 4 of 6, read 3 of 6. */
+/** Six full segments, two in each of three AZs: write 4 of 6, read 3 of 6. */
 export const SIX_COPIES =
   "group pg=p0 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C write=4/all read=3/all";
 
@@ -28,7 +28,6 @@ export const FIRST_GROUP = "group pg=p1 members=a1@A,b1@B,c1@C write=2/all read=
 /** The second of them. */
 export const SECOND_GROUP = "group pg=p2 members=a2@A,b2@B,c2@C write=2/all read=2/all";
 
-/** Both. */
 export const TWO_GROUPS = `${FIRST_GROUP}\n${SECOND_GROUP}`;
 
 /** The first record of a volume of one group. */

@@ -51,8 +51,8 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
 }
 
 /**
- * Was the event recorded by a writer that was replaced since? Its records still lengthen the log
- * until a recovery or a record tells where that of the new leader ends.
+ * Was the event recorded by a writer that has been replaced? Its records still extend the log until
+ * a recovery or a new record shows where the new leader's log ends.
  */
 export function isFromFormerWriter(view: View, event: TraceEvent): boolean {
   if (event.by === undefined || !view.instances.isFormer(event.by)) return false;
@@ -173,7 +173,7 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
   if (view.terms !== undefined) {
     view.terms.tellTruncations = true;
     view.terms.follow(seg);
-    // What an earlier leader has it drop is none of the records of the present leader.
+    // A truncation ordered by an earlier leader drops no record of the current leader.
     if (view.terms.areUsed && vepoch < view.recoveries.vepoch) return;
   }
   const dropped = (chain?.above(from) ?? [])
@@ -181,7 +181,7 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
     .filter((lsn) => lsn <= to && segment.held.has(lsn));
   segment.truncate({ from, to }, dropped, chain?.endUpto(from) ?? NO_LSN);
   view.reportedScls.truncate(seg, { from, to });
-  // An SCL above the range spoke for the records within it, too: now there is a gap.
+  // An SCL above the range covered the records within it, too: now there is a gap.
   const held = view.held(seg);
   if (
     chain === undefined || !held.has(from + 1n) || view.recoveries.annulling(to) !== undefined ||

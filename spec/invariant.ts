@@ -1,6 +1,6 @@
 /**
- * How an invariant is written down: what it says and where that stands in the papers, an example,
- * and one check for each kind of event that it is about.
+ * How an invariant is defined: its statement, its source in the papers, an example, and one check
+ * for each kind of event that it is about.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { nameRecords } from "./recovery/elections.ts";
 import type { View } from "./view.ts";
 import type { LogRecord } from "./writer/log.ts";
 
-/** What an invariant states, and where that stands in the papers. */
+/** The statement of an invariant, and its source in the papers. */
 export interface InvariantStatement {
   /** The statement in a few words, with hyphens. */
   readonly id: string;
@@ -28,7 +28,7 @@ export interface InvariantStatement {
 export interface Invariant extends InvariantStatement {
   /** What a trace must show; otherwise the invariant cannot be judged on it. */
   readonly needs: Needs;
-  /** True: it asks what is right only where no LSN is ever given again. */
+  /** True if the invariant applies only to logs that never reuse an LSN. */
   readonly assumesNewLsns?: true;
   /** The kinds of events that it checks. */
   readonly on: readonly EventKind[];
@@ -38,7 +38,7 @@ export interface Invariant extends InvariantStatement {
   readonly violatingTrace: string;
   /** May this event happen now? `view` is all that was seen before the event. */
   check(view: View, event: TraceEvent): Finding;
-  /** Why nothing of a trace put it to the test, if more can be said than that. */
+  /** A specific reason why the trace never exercised the invariant, if there is one. */
   readonly whyUnjudged?: (view: View) => string | undefined;
   /** Why it cannot be said to hold at the end of a trace, however many checks were passed. */
   readonly whyInDoubt?: (view: View) => string | undefined;
@@ -65,7 +65,7 @@ export interface Violation {
   readonly field?: string;
 }
 
-/** What an invariant says of itself, for {@link defineInvariant}. */
+/** The description of an invariant, for {@link defineInvariant}. */
 export interface InvariantDefinition
   extends
     InvariantStatement,
@@ -125,7 +125,7 @@ export function checkAll<K extends EventKind>(
   return Object.fromEntries(kinds.map((kind) => [kind, check]));
 }
 
-/** Fields that hold a time: what a violation of one names is no LSN. */
+/** Fields that hold a time, whose values must not be formatted as LSNs. */
 const TIMES: readonly (string | undefined)[] = ["time", "earliest", "latest", "t"];
 
 type TextValue = string | number | bigint | false | undefined;
@@ -168,7 +168,7 @@ export function needsAreMet(needs: Needs, kinds: readonly EventKind[]): boolean 
 
 // Phrases and arguments that several invariants share.
 
-/** Of longer lists the first names stand for all. */
+/** Longer lists are abbreviated. */
 const MAX_NAMES = 16;
 
 /** `a1, a2 and b1`, or `none`: of segments or of any other names. */
@@ -290,7 +290,7 @@ interface EpochRequest {
   readonly epoch: number | undefined;
 }
 
-/** Is the request, and the peer that it asks, free of newer epochs than that in which it was sent? */
+/** Checks that neither the segment nor the peer that it asks has a newer epoch than the request. */
 export function checkRequestEpoch(
   { event, of, epoch }: EpochRequest,
   installed: (segment: SegmentId) => number,

@@ -36,7 +36,6 @@ const READING_ORDER = `
   E1 E2 E3 E4 E5 E6 E7 E8 E9 E10 E11
   T1 T2 T3 T4 K1 K2 K3 K4 K5 B1 B2 B3 B4 B5 B6`;
 
-/** The invariants. */
 export const invariants: readonly Invariant[] = inOrder(READING_ORDER.trim().split(/\s+/), defined);
 
 /**

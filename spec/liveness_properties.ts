@@ -1,5 +1,5 @@
 /**
- * What a liveness requirement must say of itself.
+ * Liveness requirements: what must eventually happen, and under which fairness assumptions.
  *
  * @module
  */
@@ -17,13 +17,11 @@ import {
 import { segmentLocations } from "../model/mod.ts";
 import type { View } from "./view.ts";
 
-/** Something that comes to be owed and must come about, at once or later. */
+/** A temporal property: `from` leads to `goal` or, without `from`, eventually always `goal`. */
 export interface EventualGoal {
-  /** What is owed, and to whom. */
+  /** The goal in words, for reports. */
   readonly of: string;
-  /** Where it comes to be owed; absent: it is owed from the start, and must stay for ever at last. */
   readonly from?: (view: View) => boolean;
-  /** What pays it. */
   readonly goal: (view: View) => boolean;
 }
 
@@ -41,7 +39,7 @@ export interface LivenessRequirement {
   readonly scopes: readonly string[];
   /** Names of the mutants that it must catch, in their scopes. */
   readonly catches: readonly string[];
-  /** What is owed in a system of that size. */
+  /** Its goals in a system of these bounds. */
   debts(bounds: Bounds): readonly EventualGoal[];
   /** What is assumed of the network and the nodes, in one sentence. */
   assumes(bounds: Bounds): string;
@@ -49,10 +47,9 @@ export interface LivenessRequirement {
   fairness(bounds: Bounds): readonly Fairness[];
 }
 
-// What is assumed of a network and of nodes, so that anything must happen at all: of actions, whatever
-// copy and record they are about.
+// Fairness assumptions about the network and the nodes, for each segment and record.
 
-/** What reaches a copy, or becomes of it there until it is sorted into the hot log. */
+/** The actions that take a record into the hot log of a segment. */
 const STORING_ACTIONS: readonly ActionLabel["action"][] = ["receive", "store", "persist", "sort"];
 
 /** Can copies be down? */
@@ -60,7 +57,7 @@ function hasFaults({ faults }: Bounds): boolean {
   return faults.azs + faults.copies > 0;
 }
 
-/** Each acknowledgement arrives that can. It does not matter if its copy is down since. */
+/** Every ack that was sent arrives, even if its segment has crashed since. */
 export const acksArriveFairly: readonly Fairness[] = [weakEach(isAction("ack"))];
 
 /** A transition of members that was begun is written to each copy, and the writer learns of it. */
@@ -83,22 +80,22 @@ function recoveryProgresses(bounds: Bounds): Fairness[] {
   ];
 }
 
-/** Each record that can reach a copy does, and is sorted there. */
+/** Records reach the segments and are sorted into their hot logs. */
 function recordsArrive(bounds: Bounds): Fairness[] {
   return [...arriveFairly(bounds, ...STORING_ACTIONS), ...outagesEnd(bounds)];
 }
 
-/** Each record that a copy can learn from a peer it learns. */
+/** Segments fetch missing records from their peers. */
 function gossipArrives(bounds: Bounds): Fairness[] {
   return [...arriveFairly(bounds, "gossip"), ...outagesEnd(bounds)];
 }
 
-/** A copy that is down again and again takes part between: only strong fairness asks that of it. */
+/** A segment that crashes repeatedly is enabled only now and then, which takes strong fairness. */
 function arriveFairly(bounds: Bounds, ...labels: readonly ActionLabel["action"][]): Fairness[] {
   return [(hasFaults(bounds) ? strongEach : weakEach)(isAction(...labels))];
 }
 
-/** What is down comes back. */
+/** Crashed segments restart, and lost AZs return. */
 function outagesEnd(bounds: Bounds): Fairness[] {
   return hasFaults(bounds) ? [weakEach(isAction("restart", "regainAz"))] : [];
 }
@@ -107,7 +104,7 @@ function isAction(...labels: readonly ActionLabel["action"][]): (move: Move) => 
   return (move) => labels.includes((move as StorageMove).label.action);
 }
 
-// What a system of a given size can owe: to the clients of its workload, and to its copies.
+// The requirements.
 
 /** The transactions that a workload commits, in its order. */
 function committedTransactions(workload: Bounds["workload"]): TxnId[] {
@@ -150,7 +147,7 @@ function isCommitDurable(view: View, txn: TxnId): boolean {
   return scn !== undefined && scn <= (view.durableCpl() ?? NO_LSN);
 }
 
-/** What all of the write path is for. Whatever waits for something that never comes breaks it. */
+/** The purpose of the write path. Any deadlock on that path violates it. */
 const noClientWaitsForEver: LivenessRequirement = {
   id: "no-client-waits-for-ever",
   code: "C5",
@@ -237,7 +234,7 @@ function isCoveredByPeerScl(view: View, segment: SegmentId, pg: PgId, lsn: Lsn):
   return members.some((peer) => peer.segment !== segment && view.segment(peer.segment).scl >= lsn);
 }
 
-/** Who stays behind for ever can serve no read, and counts in no recovery by SCLs. */
+/** A segment that lags for ever can serve no read, and its SCL is of no use to a recovery. */
 const copyIsCompleteAtLast: LivenessRequirement = {
   id: "copy-is-complete-at-last",
   code: "L2",
@@ -268,8 +265,8 @@ const copyIsCompleteAtLast: LivenessRequirement = {
 };
 
 /**
- * A change may stop between two transitions for ever: a quorum of every membership needs no end of
- * it. Within one it may not: copies of the new epoch refuse who cannot know it yet.
+ * A change may pause between two transitions for ever, since joint quorums keep working. A
+ * transition must finish: segments in the new epoch reject a writer that cannot know it yet.
  */
 export const writesGoOnWhileMembersChange: LivenessRequirement = {
   id: "writes-go-on-while-members-change",
@@ -294,7 +291,7 @@ export const writesGoOnWhileMembersChange: LivenessRequirement = {
   ) => [...recordsArrive(bounds), ...acksArriveFairly, ...membershipChangesArrive(bounds)],
 };
 
-/** Who waits for a page does nothing else: a copy that never answers stops it for good. */
+/** A reader blocks on its page, so a segment that never answers would stop it for good. */
 const pageIsReadAtLast: LivenessRequirement = {
   id: "page-is-read-at-last",
   code: "P5",
@@ -367,9 +364,6 @@ const uncommittedChangesAreUndoneAtLast: LivenessRequirement = {
   fairness: () => [weak("newWriter.undoes")],
 };
 
-// Every liveness requirement, in reading order.
-
-/** The requirements. */
 export const livenessRequirements: readonly LivenessRequirement[] = [
   writesGoOnWhileMembersChange,
   copyIsCompleteAtLast,

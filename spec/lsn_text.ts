@@ -1,5 +1,6 @@
 /**
- * How sentences tell LSNs: as the trace writes them, in decimal or in two halves such as `0/15232A8`.
+ * Formats LSNs in messages as the trace writes them: in decimal, or in two halves such as
+ * `0/15232A8`.
  *
  * @module
  */
@@ -7,7 +8,7 @@ import type { Lsn } from "../model/basics.ts";
 import { hexOf } from "../traces/mod.ts";
 import { plainLsn } from "./recovery/terms.ts";
 
-/** Stands before an LSN until the sentence is told; nobody can write it in a name. */
+/** Marks an LSN until the message is formatted; it cannot occur in a name. */
 const MARK = "\u2063";
 
 const TOLD_LSN = new RegExp(

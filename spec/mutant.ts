@@ -24,7 +24,7 @@ export interface Mutant {
   readonly liveness?: true;
   /** The guard or action that is replaced, behind the name of its machine: `writer.advancePgcl`. */
   readonly rule: string;
-  /** What stands in its place: an XState guard or action. */
+  /** The XState guard or action that replaces it. */
   readonly replacement?: unknown;
   /** The same, where it depends on the bounds of the scope. */
   replacementFor?(bounds: never): unknown;

@@ -57,11 +57,9 @@ export type SystemKindName =
 
 /** A scope of any kind of system. */
 export interface Scope {
-  /** What it exercises, in one sentence. */
   readonly summary: string;
-  /** What kind of system it is: a mutant can be looked for in scopes of its own kind only. */
   readonly kind: SystemKindName;
-  /** Is it explored by hand alone, since that takes minutes or hours? */
+  /** True if it is explored only on request, because that takes minutes or hours. */
   readonly isLarge: boolean;
   /** Its correct machines, by name. */
   machines(): Readonly<Record<string, Machine>>;
@@ -75,7 +73,6 @@ export interface SystemKind<
   Machines extends object,
   Made extends ObservableSystem = ObservableSystem,
 > {
-  /** What kind of system it is. */
   readonly kind: SystemKindName;
   /** The correct machines. */
   machinesFor(bounds: Bounds): Machines;

@@ -247,7 +247,7 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     promote: cluster ?? replicas,
     endpoint: cluster,
     "custom-endpoint": cluster?.custom,
-    // Whoever sees no faults cannot tell a client that waits from one that is gone.
+    // Without fault events, a waiting client cannot be distinguished from a crashed one.
     crash: true,
     restart: true,
     "az-down": true,

@@ -128,8 +128,8 @@ function runInvariantChecks(
 }
 
 /**
- * The questions that the events of a step raise. Each remembers its answers by what it reads, so
- * that an invariant about one segment is not asked again when another segment has changed.
+ * The checks for the events of a step. Each is memoized by what it reads, so that an invariant
+ * about one segment is not evaluated again when another segment has changed.
  */
 function stepChecksFor(
   system: ObservableSystem,
@@ -167,10 +167,7 @@ function stepChecksFor(
   };
 }
 
-/**
- * The view of a volume after some events: where volumes have views of their own, it knows of the
- * others what matters to all.
- */
+/** The view of a volume after some events, with the state that all volumes share. */
 export function viewAfterEvents(
   system: ObservableSystem,
   before: GlobalState,

@@ -56,7 +56,7 @@ export const scopes: Readonly<Record<string, Scope>> = {
   ...scopesOf(growthScopes, growthKind),
 };
 
-/** The names of those that are explored whenever all are, and of those explored by hand. */
+/** The names of the scopes that are explored by default, and of the large ones. */
 export const [smallScopes, largeScopes] = [false, true].map((large) =>
   Object.keys(scopes).filter((name) => scopes[name]!.isLarge === large)
 ) as [string[], string[]];
@@ -84,7 +84,6 @@ export function systemOfScope(scope: string, mutant?: Mutant, symmetry = true): 
 
 /** The exploration of one scope. */
 export interface RecordedRun {
-  /** Name of the scope. */
   readonly scope: string;
   /** Its bounds, in one line. */
   readonly bounds: string;
@@ -102,7 +101,7 @@ export interface RecordedRun {
   readonly checks: Readonly<Record<string, number>>;
   /** How long it took when it was recorded, whatever else the machine did. Unit: seconds. */
   readonly seconds: number;
-  /** Of what it was recorded: the first digits of a SHA-256 of all sources that decide a search. */
+  /** The first digits of a SHA-256 of all sources that decide a search. */
   readonly revision: string;
 }
 
@@ -116,6 +115,6 @@ export function withoutZeros(
 /** One entry for each scope. */
 export const recordedRuns: readonly RecordedRun[] = recorded;
 
-/** Those of the scopes that are explored whenever all are. */
+/** The entries of the scopes that are explored by default. */
 export const recordedSmallRuns: readonly RecordedRun[] = recordedRuns
   .filter(({ scope }) => smallScopes.includes(scope));

@@ -14,21 +14,18 @@ import { EMPTY_SOURCE } from "./view_parts.ts";
 
 /** The first violation of an invariant. */
 export interface FirstViolation {
-  /** The invariant. */
   readonly invariant: Invariant;
   /** The line of the event that violates it. */
   readonly line: number;
-  /** That event. */
   readonly event: TraceEvent;
   /** Why it is a violation. */
   readonly violation: Violation;
-  /** What would make it none, and the word by which a trace says so. */
+  /** The flag or event that would excuse it, in case the recorder left that out. */
   readonly unless?: string;
 }
 
 /** What a trace shows about one invariant. */
 export interface Verdict {
-  /** The invariant. */
   readonly invariant: Invariant;
   /** `unjudged`: the trace does not show the events that it needs, or never put it to the test. */
   readonly verdict: "holds" | "violated" | "unjudged";
@@ -46,7 +43,7 @@ export interface Verdict {
   readonly lacks?: Needs;
 }
 
-interface Tally {
+interface InvariantResult {
   readonly invariant: Invariant;
   checks: number;
   violations: number;
@@ -58,7 +55,7 @@ export class TraceChecker {
   /** The view of the events that name no volume. */
   readonly view: View;
   readonly #ownView: readonly View[];
-  readonly #tallies: readonly Tally[];
+  readonly #results: readonly InvariantResult[];
   readonly #found: FirstViolation[] = [];
   /** Events that name a volume have a view each. */
   readonly #views = new Map<string, View>();
@@ -68,16 +65,16 @@ export class TraceChecker {
   readonly #shown = new Set<string>();
   #declared: Set<string> | undefined;
   #clock: Clock | undefined;
-  /** Is it open whether a term is a part of what names a record, and does a verdict rest on it? */
+  /** Does a verdict depend on whether the log has terms, though the trace does not say? */
   #isInDoubt = false;
-  #byKind: ReadonlyMap<string, readonly Tally[]>;
+  #byKind: ReadonlyMap<string, readonly InvariantResult[]>;
 
   /** Checks these invariants, from an empty view or from a given one. */
   constructor(invariants: readonly Invariant[], view: View = new View()) {
     this.view = view;
     this.#ownView = [view];
-    this.#tallies = invariants.map((invariant) => ({ invariant, checks: 0, violations: 0 }));
-    this.#byKind = this.#talliesByKind();
+    this.#results = invariants.map((invariant) => ({ invariant, checks: 0, violations: 0 }));
+    this.#byKind = this.#resultsByKind();
   }
 
   /** Takes the next event: checks it against the view, and then applies it. */
@@ -147,12 +144,12 @@ export class TraceChecker {
 
   /** How many checks were passed so far, by all invariants together. */
   get checks(): number {
-    return this.#tallies.reduce((sum, { checks }) => sum + checks, 0);
+    return this.#results.reduce((sum, { checks }) => sum + checks, 0);
   }
 
   /** The verdicts, in the order of the invariants. */
   finish(): Verdict[] {
-    return this.#tallies.map((tally) => this.#verdict(tally));
+    return this.#results.map((result) => this.#verdict(result));
   }
 
   /** A deleted volume is not looked at any more; its name may be given again. */
@@ -162,30 +159,33 @@ export class TraceChecker {
   }
 
   #check(view: View, event: TraceEvent, line: number): void {
-    for (const tally of this.#byKind.get(event.kind) ?? []) {
-      const { invariant } = tally;
+    for (const result of this.#byKind.get(event.kind) ?? []) {
+      const { invariant } = result;
       const finding = invariant.check(view, event);
-      if (typeof finding === "number") tally.checks += finding;
+      if (typeof finding === "number") result.checks += finding;
       else {
-        tally.violations++;
-        if (tally.found !== undefined) continue;
+        result.violations++;
+        if (result.found !== undefined) continue;
         const unless = missingWord(invariant, view, event);
-        tally.found = { invariant, line, event, violation: finding, ...unless && { unless } };
-        this.#found.push(tally.found);
+        result.found = { invariant, line, event, violation: finding, ...unless && { unless } };
+        this.#found.push(result.found);
       }
     }
     if (view.terms?.isInDoubt) this.#beginDoubt();
   }
 
-  /** A new leader may be in the right where what was found of recoveries so far says the opposite. */
+  /**
+   * Withdraws violations about recoveries: with terms, those recoveries may have been valid
+   * elections.
+   */
   #beginDoubt(): void {
     if (this.#isInDoubt) return;
     this.#isInDoubt = true;
-    for (const tally of this.#tallies) {
-      const { assumesNewLsns, needs } = tally.invariant;
+    for (const result of this.#results) {
+      const { assumesNewLsns, needs } = result.invariant;
       if (!assumesNewLsns || !needs.some((kinds) => kinds.includes("recovery"))) continue;
-      delete tally.found;
-      tally.violations = 0;
+      delete result.found;
+      result.violations = 0;
     }
   }
 
@@ -194,19 +194,19 @@ export class TraceChecker {
     if (event.volume === undefined) this.#header.push(event);
     if (event.kind !== "declares") return;
     this.#declared = new Set([...this.#declared ?? [], ...event.kinds]);
-    this.#byKind = this.#talliesByKind();
+    this.#byKind = this.#resultsByKind();
   }
 
   /** Leaves out invariants that the declared kinds cannot show. */
-  #talliesByKind(): ReadonlyMap<string, readonly Tally[]> {
+  #resultsByKind(): ReadonlyMap<string, readonly InvariantResult[]> {
     const declared = this.#declared;
     const mayShow = (kind: EventKind) =>
       declared === undefined || declared.has(kind) || KINDS_ALWAYS_DECLARED.has(kind);
-    const lists = new Map<string, Tally[]>();
-    for (const tally of this.#tallies) {
-      const { on, needs } = tally.invariant;
+    const lists = new Map<string, InvariantResult[]>();
+    for (const result of this.#results) {
+      const { on, needs } = result.invariant;
       if (!needs.every((kinds) => kinds.some(mayShow))) continue;
-      for (const kind of on) lists.set(kind, [...lists.get(kind) ?? [], tally]);
+      for (const kind of on) lists.set(kind, [...lists.get(kind) ?? [], result]);
     }
     return lists;
   }
@@ -220,7 +220,7 @@ export class TraceChecker {
     return needs.filter((kinds) => !kinds.some(isShown));
   }
 
-  #verdict({ invariant, found, ...counts }: Tally): Verdict {
+  #verdict({ invariant, found, ...counts }: InvariantResult): Verdict {
     const lacks = this.#lacking(invariant);
     if (lacks.length > 0) {
       const unjudged = this.#whyNotShown(lacks[0]!);

@@ -37,9 +37,8 @@ import { type FirstViolation, TraceChecker } from "./trace_checker.ts";
 import { View } from "./view.ts";
 import { witnesses } from "./witnesses.ts";
 
-/** What every run through a scope says of itself. */
+/** What the results of all kinds of searches have in common. */
 export interface ScopeRun {
-  /** Name of the scope. */
   readonly scope: string;
   /** Its bounds, in one line. */
   readonly size: string;
@@ -47,7 +46,6 @@ export interface ScopeRun {
   readonly mutant?: Mutant;
 }
 
-/** What is verified. */
 export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   /** A mutant to verify instead of the correct machines. */
   readonly mutant?: Mutant | undefined;
@@ -122,7 +120,6 @@ function headerOf({ name, eventKinds }: ObservableSystem): TraceEvent[] {
 
 // Random walks through one scope, with every invariant and every witness.
 
-/** What is walked through. */
 export interface SimulateScopeOptions extends Omit<SimulateOptions, "properties"> {
   /** A mutant to walk through instead of the correct machines. */
   readonly mutant?: Mutant;
@@ -198,17 +195,15 @@ export function verifyPath(
 
 // Liveness of one scope: what must happen at last, judged over all fair behaviours.
 
-/** What is verified. */
 export interface VerifyLivenessOptions extends LivenessBounds {
   /** A mutant to verify instead of the correct machines. */
   readonly mutant?: Mutant;
-  /** The invariants that are asked. Default: those that are made for the scope, or else all. */
+  /** Default: the requirements that name the scope, or else all. */
   readonly requirements?: readonly LivenessRequirement[];
 }
 
-/** What was found of one invariant in one scope. */
+/** The result for one requirement in one scope. */
 export interface LivenessFinding {
-  /** The invariant. */
   readonly requirement: LivenessRequirement;
   /** What is assumed in this scope, in one sentence. */
   readonly assumes: string;
@@ -218,7 +213,6 @@ export interface LivenessFinding {
 
 /** What was found in one scope. */
 export interface LivenessVerification extends ScopeRun {
-  /** Invariant by invariant. */
   readonly findings: readonly LivenessFinding[];
 }
 
@@ -245,7 +239,7 @@ export function verifyLiveness(
   return { scope, size: system.size, ...mutant && { mutant }, findings };
 }
 
-/** The same of any storage system: invariant by invariant, of those that can be owed anything there. */
+/** Checks each requirement that has a goal in this storage system. */
 export function checkLivenessOf(
   system: ObservableStorage,
   requirements: readonly LivenessRequirement[],

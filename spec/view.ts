@@ -35,7 +35,7 @@ export class View extends ViewParts {
   readonly answeredPages = new Map<PageId, AnsweredPage>();
   /** The highest record that a client has seen in a page, of those that must still be there. */
   lastSeen: SeenRecord | undefined;
-  /** The highest LSN that was read in a page, of those of which nobody knows whose change they are. */
+  /** The highest LSN read in a page whose transaction is unknown. */
   perhapsSeen: Lsn = NO_LSN;
   /** Did a recovery take that LSN back? */
   mayHaveLostSeen = false;
@@ -53,7 +53,7 @@ export class View extends ViewParts {
   writesUntilForgetting: number;
   #durability: Durability | undefined;
 
-  /** A view of what the source shows. Default: of nothing, where a trace starts. */
+  /** A view of what the source shows. Default: empty, as at the start of a trace. */
   constructor(
     source: ViewSource = EMPTY_SOURCE,
     { clones, every = 64, most = 2 ** 20 }: ViewOptions = {},
@@ -117,7 +117,7 @@ export class View extends ViewParts {
     return chain && this.durability.firstNotDurable(chain, upto);
   }
 
-  /** The first record of a group, up to a point, of which no write quorum has told the writer. */
+  /** The first record of a group, up to a point, that no write quorum has acknowledged. */
   firstUnacked(pg: PgId, upto?: Lsn): LogRecord | undefined {
     const chain = this.log.chain(pg);
     return chain && this.durability.firstUnacked(chain, upto);
@@ -166,7 +166,7 @@ export class View extends ViewParts {
     return this.isVisible("replica-vdl") ? this.replicas.find(instance)?.vdl : this.knownVdl();
   }
 
-  /** Where the last backtrack led, if the history of now began with one. */
+  /** Where the last backtrack led, if the current history began with one. */
   get lastBacktrack(): BacktrackOutcome | undefined {
     return this.mayHaveBranched ? this.branches.lastBacktrack : undefined;
   }
@@ -197,7 +197,7 @@ export class View extends ViewParts {
   }
 }
 
-/** Is an instance out of reach, for itself or with its AZ, or does it serve nobody by intent? */
+/** Is an instance unreachable, alone or with its AZ, or deliberately out of service? */
 export function isUnavailable({ faults, cluster, lifecycle }: View, instance: string): boolean {
   return lifecycle.isIdle(instance) ||
     faults.isDown(instance, cluster.attributes.get(instance)?.az);
@@ -213,19 +213,19 @@ export function mayBeWriter(
   return lastWriteBy === undefined ? terms?.areUsed === true : node === lastWriteBy;
 }
 
-/** Is an instance in reach, and does it serve, as far as is told? What reboots may or may not. */
+/** Is an instance known to be reachable and in service? A rebooting one is not. */
 export function isServing(view: View, instance: string): boolean {
   return !isUnavailable(view, instance) && view.lifecycle.isReady(instance);
 }
 
-/** Is somebody to take the place of the writer, or about to? */
+/** Is a failover due or under way? */
 export function isFailingOver(view: View): boolean {
   const { points, instances: { writer, vepoch }, recoveries } = view;
   return !recoveries.isOpen || points.epoch("volume") > vepoch ||
     writer !== undefined && isUnavailable(view, writer);
 }
 
-/** Is nobody there who writes, or has another begun to take over? */
+/** Is there no writer, or has another instance begun to take over? */
 export function isWriterGone(view: View): boolean {
   const { commits, faults, instances, terms } = view;
   if (terms?.leader === "replaced") return true;

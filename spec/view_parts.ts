@@ -37,13 +37,10 @@ import { type TransactionFacts, Transactions } from "./writer/transactions.ts";
 export interface ViewSource {
   /** The protection groups with their members and quorum rules. */
   config?(): ConfigFacts;
-  /** The log of the volume. */
   log?(): LogFacts;
   /** The points that were announced. */
   points?(): PointFacts;
-  /** The commits of clients. */
   commits?(): CommitFacts;
-  /** One segment of a protection group. */
   segment?(id: SegmentId): SegmentFacts;
   /** The records of which the writer received an ack by a segment. */
   acks?(id: SegmentId): RecordSetFacts;
@@ -57,7 +54,6 @@ export interface ViewSource {
   instances?(): InstanceFacts;
   /** Volumes that were cloned from one another. */
   clones?(): CloneFamilyFacts;
-  /** The open read views. */
   readViews?(): ReadViewFacts;
   /** The instances of the cluster and its endpoints. */
   cluster?(): ClusterFacts;
@@ -95,7 +91,6 @@ export class ReportedScls {
   readonly #reports = new Map<SegmentId, ReportedSegment>();
   readonly #highest = new Map<SegmentId, Lsn>();
 
-  /** The reports of a view. */
   constructor(view: ViewParts) {
     this.#view = view;
   }
@@ -209,7 +204,7 @@ export class ReportedScls {
   }
 }
 
-/** The parts of a view. Each is made from its source when it is first used. */
+/** The parts of a view, described at {@link ViewSource}. Each is read when it is first used. */
 export class ViewParts {
   readonly #source: ViewSource;
   readonly #segments = new Map<SegmentId, SegmentView>();
@@ -220,7 +215,7 @@ export class ViewParts {
   readonly acks: WriterAcks = new WriterAcks((segment) => this.#source.acks?.(segment));
   /** Does the trace write LSNs in two halves, such as `0/15232A8`? */
   writesHexLsns = false;
-  /** The terms of its log, where they may be a part of what names a record. */
+  /** The terms of its log, if it may have any. */
   terms: Terms | undefined = undefined;
   /** The last event whose records were named by term and LSN. */
   named: { readonly event: TraceEvent; readonly as: TraceEvent } | undefined = undefined;
@@ -250,22 +245,18 @@ export class ViewParts {
     this.#clones = clones;
   }
 
-  /** The protection groups with their members and quorum rules. */
   get config(): VolumeConfig {
     return this.#config ??= new VolumeConfig(this.#source.config?.());
   }
 
-  /** The log of the volume. */
   get log(): Log {
     return this.#log ??= new Log(this.#source.log?.());
   }
 
-  /** The points that were announced. */
   get points(): Points {
     return this.#points ??= new Points(this.#source.points?.());
   }
 
-  /** The commits of clients. */
   get commits(): Commits {
     return this.#commits ??= new Commits(this.#source.commits?.());
   }
@@ -275,52 +266,42 @@ export class ViewParts {
     return this.#transactions ??= new Transactions(this.#source.transactions?.());
   }
 
-  /** The read views that are open. */
   get readViews(): ReadViews {
     return this.#readViews ??= new ReadViews(this.#source.readViews?.());
   }
 
-  /** Crashed, frozen and partitioned nodes, and lost AZs. */
   get faults(): Faults {
     return this.#faults ??= new Faults(this.#source.faults?.());
   }
 
-  /** What recoveries annulled and computed. */
   get recoveries(): Recoveries {
     return this.#recoveries ??= new Recoveries(this.#source.recoveries?.() ?? NO_RECOVERY);
   }
 
-  /** Which instance is the writer, and which ones were. */
   get instances(): Instances {
     return this.#instances ??= new Instances(this.#source.instances?.());
   }
 
-  /** The instances of the cluster and its endpoints. */
   get cluster(): Cluster {
     return this.#cluster ??= new Cluster(this.#source.cluster?.());
   }
 
-  /** Statuses of the cluster and its instances. */
   get lifecycle(): Lifecycle {
     return this.#lifecycle ??= new Lifecycle(this.#source.lifecycle?.());
   }
 
-  /** What each replica has applied and cached. */
   get replicas(): Replicas {
     return this.#replicas ??= new Replicas(this.#source.replicas?.());
   }
 
-  /** Backups and snapshots of the volume. */
   get backups(): Backups {
     return this.#backups ??= new Backups(this.#source.backups?.());
   }
 
-  /** How large the volume may become, and where its pages lie. */
   get geometry(): Geometry {
     return this.#geometry ??= new Geometry(this.#source.geometry?.());
   }
 
-  /** What backtracks undid. */
   get branches(): Branches {
     return this.#branches ??= new Branches(this.#source.branches?.());
   }
@@ -350,7 +331,6 @@ export class ViewParts {
     return this.#clones ??= this.#source.clones && new CloneFamilies(this.#source.clones());
   }
 
-  /** One segment of a protection group. */
   segment(segment: SegmentId): SegmentView {
     let known = this.#segments.get(segment);
     if (known === undefined) {
@@ -362,7 +342,7 @@ export class ViewParts {
     return known;
   }
 
-  /** Keeps no more of a former member than which records it holds: no event has to look at it. */
+  /** Reduces a former member to its set of records, so that no event has to visit it. */
   retire(segment: SegmentId): void {
     const held = this.held(segment).facts(undefined);
     this.#retired ??= new Map();
@@ -413,7 +393,10 @@ export class ViewParts {
       : this.reportedScls.everHeld(segment, lsn);
   }
 
-  /** The same, but not by the mere word of a segment that began empty after it was written. */
+  /**
+   * As `everHeld`, but ignores the report of a segment that began empty after the record was
+   * written.
+   */
   provablyHeld(segment: SegmentId, lsn: Lsn): boolean {
     const copy = this.segment(segment);
     if (!copy.merelyReports(lsn)) return this.everHeld(segment, lsn);

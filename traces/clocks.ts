@@ -1,5 +1,5 @@
 /**
- * Who recorded a line, and what the clocks of these nodes may not do.
+ * The node that recorded a line, and the check that its clock does not go back.
  *
  * @module
  */

@@ -26,7 +26,7 @@ interface Use {
 
 const EXPECTED: Readonly<Record<What, string>> = { copy: "a copy", group: "a group", az: "an AZ" };
 
-/** How many names may wait for a line that declares them. */
+/** Limit on the names that are used before they are declared. */
 const WAITING_MOST = 1000;
 
 /**

@@ -1,22 +1,21 @@
 /**
- * What is wrong with a trace, told with its place.
+ * Syntax errors of a trace, with their locations.
  *
  * @module
  */
 
 /** A line of a file. */
 export interface Place {
-  /** As the reader named it. */
+  /** As the user named it. */
   readonly file: string;
   /** From 1. */
   readonly line: number;
-  /** The line itself. */
   readonly text: string;
 }
 
 /** Where in a line the mistake is, and what was expected. */
 export interface Misread {
-  /** What could stand there, in words. */
+  /** The expected input, in words. */
   readonly expected: string;
   /** From 1, in UTF-16 units as editors count. */
   readonly column: number;
@@ -27,22 +26,22 @@ export interface Misread {
 }
 
 /**
- * A line that is no event, or an event that may not stand there. The message is complete: place,
- * line, caret, what was expected.
+ * A line that is malformed or out of place. The message is complete: location, line, caret, and the
+ * expected input.
  */
 export class TraceError extends SyntaxError {
-  /** Tells it apart from other syntax errors. */
+  /** Distinguishes it from other syntax errors. */
   override readonly name = "TraceError";
-  /** The file, as the reader named it. */
+  /** The file, as the user named it. */
   readonly file: string;
   /** From 1. */
   readonly line: number;
   /** From 1, in UTF-16 units as editors count. */
   readonly column: number;
-  /** What could stand there, in words. */
+  /** The expected input, in words. */
   readonly expected: string;
 
-  /** Tells what is wrong with the line at `place`. */
+  /** An error in the line at `place`. */
   constructor(place: Place, misread: Misread) {
     super(message(place, misread));
     this.file = place.file;
@@ -65,7 +64,7 @@ function message(place: Place, misread: Misread): string {
   ].join("\n");
 }
 
-/** The line, or the part of a long line that counts, with the caret below. */
+/** The line, or the relevant part of a long line, with the caret below. */
 function shown(place: Place, { column, length = 1 }: Misread): string[] {
   const number = `${place.line}`;
   const cut = column > WIDTH - 10 ? column - LEAD : 0;
@@ -80,7 +79,7 @@ function shown(place: Place, { column, length = 1 }: Misread): string[] {
   ];
 }
 
-/** Control characters as one visible character each, so that the caret stands where it should. */
+/** Replaces each control character by one visible character, so that the caret stays aligned. */
 function visible(text: string): string {
   return text.replace(
     // deno-lint-ignore no-control-regex

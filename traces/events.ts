@@ -46,7 +46,7 @@ export type FieldsOf<R> =
 
 /** What every event may have besides its own fields. */
 export interface Tail extends FieldsOf<typeof TAIL_FIELDS> {
-  /** Fields of a vendor: each name starts with `x-`. */
+  /** Vendor fields: each name starts with `x-`. */
   readonly x?: Readonly<Record<string, string>>;
 }
 
@@ -61,7 +61,7 @@ export type Events = {
 /** The event of one kind. */
 export type EventOf<K extends EventKind> = Events[K];
 
-/** An event of a kind of a vendor: passed through and never judged. */
+/** A vendor event: passed through and never judged. */
 export interface Extension extends Tail {
   /** Its name starts with `x-`. */
   readonly kind: `x-${string}`;
@@ -87,7 +87,7 @@ export interface Field {
   readonly type: FieldType;
   /** True if an event may be without it. */
   readonly optional: boolean;
-  /** The words it is one of, where the type is `oneOf`. */
+  /** The allowed values, if the type is `oneOf`. */
   readonly words: readonly string[];
   /** Its meaning. */
   readonly summary: string;
@@ -106,7 +106,7 @@ const fieldsOf = (row: Row) => Object.entries(row).map(([name, cell]) => field(n
 /** Every kind that the vocabulary defines. */
 export const KINDS: readonly EventKind[] = Object.keys(EVENTS) as EventKind[];
 
-/** The fields that every event may end with, before those of a vendor. */
+/** The optional fields that every event has after its own, and before vendor fields. */
 export const TAIL: readonly Field[] = fieldsOf(TAIL_FIELDS);
 
 const ownFields = new Map<string, readonly Field[]>(
@@ -116,17 +116,17 @@ const allFields = new Map<string, readonly Field[]>(
   KINDS.map((kind) => [kind, [...ownFieldsOf(kind), ...TAIL]]),
 );
 
-/** The fields that only this kind has, in the order of a line; none for a kind of a vendor. */
+/** The fields specific to a kind, in line order; none for a vendor event. */
 export function ownFieldsOf(kind: string): readonly Field[] {
   return ownFields.get(kind) ?? [];
 }
 
-/** The fields of a kind, those at the end included, in the order of a line. */
+/** All fields of a kind, the common ones included, in line order. */
 export function allFieldsOf(kind: string): readonly Field[] {
   return allFields.get(kind) ?? TAIL;
 }
 
-/** The kind that a trace names by `word`, which may be a former word for it. */
+/** The kind that `word` names, which may be a deprecated alias. */
 export function kindOf(word: string): string {
   return FORMER_KINDS.get(word) ?? word;
 }

@@ -1,6 +1,6 @@
 /**
- * What the grammar `trace.ohm` says of a line: its event, or why it is none. The grammar is the
- * definition of the language, and reads the lines that the scanner cannot.
+ * Parses a line with the grammar `trace.ohm`, or explains its syntax error. The grammar defines the
+ * language, and reads the lines that the scanner cannot.
  *
  * @module
  */
@@ -56,7 +56,7 @@ function matched(place: Place): ohm.MatchResult {
   }
 }
 
-/** A value that the grammar accepts and that is too great, nested too deep or there twice. */
+/** A value that the grammar accepts, but that is too large, nested too deeply or repeated. */
 class Refused extends Error {
   readonly at: ohm.Interval;
   readonly expected: string;
@@ -187,7 +187,7 @@ function eventOf(match: ohm.MatchResult): TraceEvent | undefined {
   return event["kind"] === undefined ? undefined : event as unknown as TraceEvent;
 }
 
-/** A field of a line with its value, or whatever stands in its place. */
+/** A `key=value` token of a line, well-formed or not. */
 interface Token {
   readonly start: number;
   readonly end: number;
@@ -195,7 +195,10 @@ interface Token {
   readonly key: string;
 }
 
-/** Says why `text` did not match: Ohm knows where and what could stand there, the table what was meant. */
+/**
+ * Explains a failed match: Ohm knows the position and the expected input, the vocabulary the likely
+ * intent.
+ */
 function explain(text: string, match: ohm.FailedMatchResult): Misread {
   const start = /^[ \t]*/.exec(text)![0].length;
   const word = /^[^ \t=]*/.exec(text.slice(start))![0];
@@ -219,7 +222,7 @@ function explain(text: string, match: ohm.FailedMatchResult): Misread {
   return field === undefined ? plain : wrongValue(plain, text, token, field);
 }
 
-/** A control character at the failure, in the kind or in a comment line, where none may stand. */
+/** Reports a control character at the failure, in the kind or in a comment line. */
 function controlCharacter(text: string, at: number): Misread | undefined {
   // deno-lint-ignore no-control-regex
   const found = /[\u0000-\u0008\u000a-\u001f]/.exec(text)?.index;
@@ -252,7 +255,7 @@ function tokens(text: string, from: number): Token[] {
   return found;
 }
 
-/** Explains a field that is unknown, there twice or out of order. */
+/** Explains a field that is unknown, repeated or out of order. */
 function misplaced(
   plain: Misread,
   text: string,
@@ -289,7 +292,7 @@ const FORM: Partial<Record<Field["type"], string>> = {
   micros: "a whole number",
 };
 
-/** What Ohm expects where a rule lacks a part, as `write=2` does; it may be at its end. */
+/** What Ohm expects after an incomplete quorum rule, such as `write=2`. */
 const LACKING: readonly string[] = ['"/"', '"(" or a whole number'];
 
 const QUOTABLE: ReadonlySet<Field["type"]> = new Set(["name", "text", "names"]);
@@ -328,7 +331,7 @@ const PLAIN: Readonly<Record<string, string>> = {
   '"\\""': 'a quote (")',
 };
 
-/** What could stand where the match failed, in the order of the grammar. */
+/** The expected input where the match failed, in the order of the grammar. */
 export function expectations(match: ohm.FailedMatchResult): string {
   const failures = (match as ohm.FailedMatchResult & Failures).getRightmostFailures();
   const words = failures.filter((failure) => !failure.isFluffy()).map(String).reverse()

@@ -101,17 +101,17 @@ function readExactly(text: string): unknown {
   }
 }
 
-interface Tally {
+interface Counts {
   scanned: number;
   refused: number;
 }
 
 /** The scanner may be unsure, and is then not asked again; what it reads must be what the grammar reads. */
-function agree(text: string, tally: Tally = { scanned: 0, refused: 0 }): void {
+function agree(text: string, counts: Counts = { scanned: 0, refused: 0 }): void {
   const [fast, exact] = [scanLine(text), readExactly(text)];
-  if (exact === "refused") tally.refused++;
+  if (exact === "refused") counts.refused++;
   if (fast === UNSURE) return;
-  tally.scanned++;
+  counts.scanned++;
   assertEquals(fast, exact);
 }
 
@@ -120,26 +120,26 @@ Deno.test("the scanner reads every example of the grammar as the grammar does", 
 });
 
 Deno.test("the scanner reads every line as the grammar does", () => {
-  const tally = { scanned: 0, refused: 0 };
+  const counts = { scanned: 0, refused: 0 };
   const lines = anyEvent.map((event) => print(event));
-  fc.assert(fc.property(lines, (line) => agree(line, tally)), { seed: SEED, numRuns: 3000 });
-  assert(tally.scanned > 500, `only ${tally.scanned} lines were scanned`);
-  assertEquals(tally.refused, 0);
+  fc.assert(fc.property(lines, (line) => agree(line, counts)), { seed: SEED, numRuns: 3000 });
+  assert(counts.scanned > 500, `only ${counts.scanned} lines were scanned`);
+  assertEquals(counts.refused, 0);
 });
 
 Deno.test("the scanner judges damaged lines as the grammar does", () => {
-  const tally = { scanned: 0, refused: 0 };
+  const counts = { scanned: 0, refused: 0 };
   const lines = anyEvent.chain((event) => damaged(print(event)));
-  fc.assert(fc.property(lines, (line) => agree(line, tally)), { seed: SEED, numRuns: 4000 });
-  assert(tally.scanned > 300, `only ${tally.scanned} damaged lines were scanned`);
-  assert(tally.refused > 1000, `only ${tally.refused} damaged lines were refused`);
+  fc.assert(fc.property(lines, (line) => agree(line, counts)), { seed: SEED, numRuns: 4000 });
+  assert(counts.scanned > 300, `only ${counts.scanned} damaged lines were scanned`);
+  assert(counts.refused > 1000, `only ${counts.refused} damaged lines were refused`);
 });
 
 Deno.test("the scanner reads the rules of a change of members, and former words, alone", () => {
-  const tally = { scanned: 0, refused: 0 };
-  agree("group pg=p members=a,b,c write=2/{a,b}&2/{a,c/1} read=1/{a,b}|1/all&1/full", tally);
-  agree("sees kinds=write", tally);
-  assertEquals(tally.scanned, 2);
+  const counts = { scanned: 0, refused: 0 };
+  agree("group pg=p members=a,b,c write=2/{a,b}&2/{a,c/1} read=1/{a,b}|1/all&1/full", counts);
+  agree("sees kinds=write", counts);
+  assertEquals(counts.scanned, 2);
 });
 
 /** Types whose values the scanner leaves to the grammar. */

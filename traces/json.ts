@@ -1,6 +1,6 @@
 /**
- * Events as the objects of JSON Lines: the same fields, a vendor's among them; LSNs as numbers up
- * to 2^53-1 and as decimal text above.
+ * Events as JSON Lines, with the same fields as in a `.trace` line. LSNs are numbers up to 2^53-1,
+ * and decimal strings above.
  *
  * @module
  */
@@ -26,8 +26,8 @@ import { VENDOR_NAME } from "./vocabulary.ts";
 export type JsonEvent = { readonly kind: string } & Readonly<Record<string, unknown>>;
 
 /**
- * The object of an event, ready for `JSON.stringify`. Throws a RangeError for an event that has
- * none, such as one with a negative LSN or an empty name.
+ * The object of an event, ready for `JSON.stringify`. Throws a RangeError for an invalid event,
+ * such as one with a negative LSN or an empty name.
  */
 export function toJson(event: TraceEvent): JsonEvent {
   print(event);
@@ -57,8 +57,8 @@ export function printJson(event: TraceEvent): string {
 type Values = Readonly<Record<string, unknown>>;
 
 /**
- * The event that an object stands for. Throws a {@link Misfit} for an object that is none: an
- * unknown or missing field, a value that does not fit.
+ * Converts an object to an event. Throws a {@link FieldError} for an unknown or missing field, or an
+ * invalid value.
  */
 function eventOf(value: unknown): TraceEvent {
   const json = objectOf(value);
@@ -70,7 +70,7 @@ function eventOf(value: unknown): TraceEvent {
     if (held === undefined) {
       if (field.optional) continue;
       vendorFields(kind, json);
-      throw new Misfit([], `"${field.name}"`, `each ${kind} has it`);
+      throw new FieldError([], `"${field.name}"`, `each ${kind} has it`);
     }
     const read = READ[field.type](held, [field.name], field);
     if (read !== undefined) event[field.name] = read;
@@ -82,42 +82,49 @@ function eventOf(value: unknown): TraceEvent {
 
 function objectOf(value: unknown): Values {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Values;
-  throw new Misfit([], 'an object such as {"kind":"vdl","lsn":17}');
+  throw new FieldError([], 'an object such as {"kind":"vdl","lsn":17}');
 }
 
 function kindIn(json: Values): string {
   const kind = json["kind"];
-  if (kind === undefined) throw new Misfit([], '"kind"', "every event names its kind");
+  if (kind === undefined) throw new FieldError([], '"kind"', "every event names its kind");
   if (typeof kind === "string") {
     const current = kindOf(kind);
     if (isKind(current) || VENDOR_NAME.test(current)) return current;
   }
   const meant = typeof kind === "string" ? nearest(kind, KINDS) : undefined;
-  throw new Misfit(["kind"], "an event kind", slip(meant, "a kind"));
+  throw new FieldError(["kind"], "an event kind", slip(meant, "a kind"));
 }
 
 function slip(meant: string | undefined, what: string): string {
   return meant === undefined ? `${what} of your own starts with x-` : `did you mean "${meant}"?`;
 }
 
-/** The fields of a vendor. Throws a {@link Misfit} for any other that the vocabulary does not have. */
+/** The vendor fields. Throws a {@link FieldError} for any other field that is not in the vocabulary. */
 function vendorFields(kind: string, json: Values): Values {
   const known = ["kind", ...allFieldsOf(kind).map((field) => field.name)];
   const x: Record<string, string> = {};
   for (const [name, value] of Object.entries(json)) {
     if (known.includes(name)) continue;
     if (!VENDOR_NAME.test(name)) {
-      throw new Misfit([name], `a field of ${kind}`, slip(nearest(name, known), "a field"), true);
+      throw new FieldError(
+        [name],
+        `a field of ${kind}`,
+        slip(nearest(name, known), "a field"),
+        true,
+      );
     }
-    if (typeof value !== "string") throw new Misfit([name], "a text: fields of a vendor are texts");
+    if (typeof value !== "string") {
+      throw new FieldError([name], "a text: fields of a vendor are texts");
+    }
     x[name] = value;
   }
   return x;
 }
 
 /**
- * The event that the line holds, or undefined if it is blank. Throws a {@link TraceError} for
- * anything else, a key that stands twice included.
+ * The event in the line, or undefined if it is blank. Throws a {@link TraceError} for anything
+ * else, duplicate keys included.
  */
 export function readJsonLine(place: Place): TraceEvent | undefined {
   const { text } = place;
@@ -130,7 +137,7 @@ export function readJsonLine(place: Place): TraceEvent | undefined {
     }
     return eventAt(place, value);
   } catch (error) {
-    // The stack does not suffice to find the place of what is wrong.
+    // The stack overflowed while locating the error.
     if (!(error instanceof RangeError)) throw error;
     const column = columnAtDepth(text, 2 * DEPTH_MAX);
     throw new TraceError(place, { column, expected: "values that are nested less" });
@@ -165,7 +172,7 @@ function eventAt(place: Place, value: unknown): TraceEvent {
   try {
     return eventOf(value);
   } catch (error) {
-    if (!(error instanceof Misfit)) throw error;
+    if (!(error instanceof FieldError)) throw error;
     const { expected, hint } = error;
     const spot = spotAt(place.text, error.path, error.isKey);
     throw new TraceError(place, { ...spot, expected, ...(hint === undefined ? {} : { hint }) });
@@ -173,9 +180,8 @@ function eventAt(place: Place, value: unknown): TraceEvent {
 }
 
 /**
- * False if no key stands twice in the text of `value`: JSON.parse keeps the last one and says nothing.
- * Each key has a colon, so a text with as many colons as `value` has keys repeats none. Only a text
- * with more colons is looked at closely.
+ * Can the text of `value` have a duplicate key? JSON.parse silently keeps the last one. Each key
+ * has a colon, so only a text with more colons than `value` has keys needs a closer look.
  */
 function mayRepeat(text: string, value: unknown): boolean {
   const keys = keysIn(value);
@@ -206,8 +212,8 @@ function keysIn(value: unknown): number {
 /** Keys of objects and indices of lists, from the outside in. */
 type Path = readonly (string | number)[];
 
-/** A value of JSON that does not fit, or a key that may not be there. */
-class Misfit extends Error {
+/** An invalid JSON value, or an unexpected key. */
+class FieldError extends Error {
   /** Empty for the whole object. */
   readonly path: Path;
   readonly expected: string;
@@ -236,23 +242,23 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
 function bits(value: unknown, path: Path, form: RegExp, expected: string): bigint {
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return BigInt(value);
   const read = typeof value === "string" && form.test(value) ? lsnOf(value) : undefined;
-  if (read === undefined) throw new Misfit(path, expected, QUOTED);
+  if (read === undefined) throw new FieldError(path, expected, QUOTED);
   return read;
 }
 
 function number(value: unknown, path: Path): number {
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new Misfit(path, `${WHOLE} of at most 2^53-1`);
+  throw new FieldError(path, `${WHOLE} of at most 2^53-1`);
 }
 
 function text(value: unknown, path: Path): string {
   if (typeof value === "string") return value;
-  throw new Misfit(path, "a text");
+  throw new FieldError(path, "a text");
 }
 
 function name(value: unknown, path: Path): string {
   if (typeof value === "string" && value !== "") return value;
-  throw new Misfit(path, "a name: a text that is not empty");
+  throw new FieldError(path, "a name: a text that is not empty");
 }
 
 function list<T>(
@@ -263,7 +269,7 @@ function list<T>(
   of: string,
 ): T[] {
   if (isList(value) && value.length >= least) return value.map((v, i) => item(v, [...path, i]));
-  throw new Misfit(path, `a list of ${least} or more ${of}`);
+  throw new FieldError(path, `a list of ${least} or more ${of}`);
 }
 
 const names = (value: unknown, path: Path) => list(value, path, name, 1, "names");
@@ -271,14 +277,16 @@ const names = (value: unknown, path: Path) => list(value, path, name, 1, "names"
 function onlyKeys(value: Readonly<Record<string, unknown>>, path: Path, known: string[]): void {
   const unknown = Object.keys(value).find((key) => !known.includes(key));
   if (unknown === undefined) return;
-  throw new Misfit([...path, unknown], `one of ${known.join(", ")}`, undefined, true);
+  throw new FieldError([...path, unknown], `one of ${known.join(", ")}`, undefined, true);
 }
 
 function member(value: unknown, path: Path): Member {
-  if (!isObject(value)) throw new Misfit(path, 'a member such as {"segment":"a1","az":"A"}');
+  if (!isObject(value)) throw new FieldError(path, 'a member such as {"segment":"a1","az":"A"}');
   onlyKeys(value, path, ["segment", "az", "kind"]);
   const kind = value["kind"] ?? "full";
-  if (kind !== "full" && kind !== "tail") throw new Misfit([...path, "kind"], '"full" or "tail"');
+  if (kind !== "full" && kind !== "tail") {
+    throw new FieldError([...path, "kind"], '"full" or "tail"');
+  }
   const segment = name(value["segment"], [...path, "segment"]);
   const az = value["az"];
   return { segment, ...az !== undefined && { az: name(az, [...path, "az"]) }, kind };
@@ -287,13 +295,13 @@ function member(value: unknown, path: Path): Member {
 function quorum(value: unknown, path: Path): QuorumRule {
   const rule = isObject(value) ? value : {};
   const joined = "and" in rule ? "and" : "or" in rule ? "or" : undefined;
-  if (path.length > 2 * DEPTH_MAX) throw new Misfit(path, "a rule that is nested less");
+  if (path.length > 2 * DEPTH_MAX) throw new FieldError(path, "a rule that is nested less");
   if (joined !== undefined) {
     onlyKeys(rule, path, [joined]);
     const parts = list(rule[joined], [...path, joined], quorum, 2, "rules");
     return { [joined]: parts } as unknown as QuorumRule;
   }
-  if (!("count" in rule)) throw new Misfit(path, 'a rule such as {"count":4,"of":"all"}');
+  if (!("count" in rule)) throw new FieldError(path, 'a rule such as {"count":4,"of":"all"}');
   onlyKeys(rule, path, ["count", "of"]);
   return {
     count: number(rule["count"], [...path, "count"]),
@@ -304,17 +312,17 @@ function quorum(value: unknown, path: Path): QuorumRule {
 function copies(value: unknown, path: Path): "all" | "full" | "tail" | string[] {
   if (value === "all" || value === "full" || value === "tail") return value;
   if (isList(value)) return names(value, path);
-  throw new Misfit(path, '"all", "full", "tail" or a list of names');
+  throw new FieldError(path, '"all", "full", "tail" or a list of names');
 }
 
 function flag(value: unknown, path: Path): true | undefined {
   if (typeof value === "boolean") return value || undefined;
-  throw new Misfit(path, "true or false");
+  throw new FieldError(path, "true or false");
 }
 
 function oneOf(value: unknown, path: Path, { words }: Field): string {
   if (typeof value === "string" && words.includes(value)) return value;
-  throw new Misfit(path, words.map((word) => `"${word}"`).join(" or "));
+  throw new FieldError(path, words.map((word) => `"${word}"`).join(" or "));
 }
 
 /** How the value of each type of field is read; a flag that is false reads as undefined. */
@@ -341,7 +349,7 @@ export const jsonGrammar: () => ohm.Grammar = once(() => ohm.grammar(source));
 
 type Spot = Pick<Misread, "column" | "length">;
 
-/** A key and its value in the parse tree; an item of a list stands for both. */
+/** A key and its value in the parse tree; an array item serves as both. */
 interface Entry {
   readonly key: ohm.Node;
   readonly value: ohm.Node;
@@ -374,7 +382,7 @@ function step(node: ohm.Node, key: string | number): Entry | undefined {
   return entries.findLast((entry) => JSON.parse(entry.key.sourceString) === key);
 }
 
-/** Where the value at `path` (or its key) stands in `text`, a line of JSON. */
+/** The position of the value at `path` (or its key) in `text`, a line of JSON. */
 function spotAt(text: string, path: Path, isKey: boolean): Spot {
   let entry: Entry | undefined;
   let node = root(text);
@@ -385,7 +393,7 @@ function spotAt(text: string, path: Path, isKey: boolean): Spot {
   return entry === undefined ? { column: 1 } : spotOf(isKey ? entry.key : entry.value);
 }
 
-/** The first key in `text`, a line of JSON, that stands twice in one object; undefined if none. */
+/** The first duplicate key of an object in `text`, a line of JSON; undefined if none. */
 function repeatedKey(text: string): Spot | undefined {
   const found: ohm.Node[] = [];
   const look = (node: ohm.Node) => {
@@ -401,7 +409,7 @@ function repeatedKey(text: string): Spot | undefined {
   return found[0] === undefined ? undefined : spotOf(found[0]);
 }
 
-/** Why `text` is no JSON. */
+/** Explains why `text` is not valid JSON. */
 function notJson(text: string): Misread {
   const match = jsonGrammar().match(text);
   if (match.succeeded()) return { column: 1, expected: "JSON" };

@@ -31,7 +31,7 @@ const readTraceLine: ReadLine = (place) => {
   return event === UNSURE ? readWithGrammar(place) : event;
 };
 
-/** The encoding of a file, told by its first line that is not blank. */
+/** Detects the encoding of a file from its first non-blank line. */
 function encodingOf(text: string): ReadLine {
   return /^[ \t]*\{/.test(text) ? readJsonLine : readTraceLine;
 }
@@ -56,7 +56,7 @@ export class Lines {
     return { file: this.#file, line: this.#line + 1, text };
   }
 
-  /** Takes the next line. Throws a {@link TraceError} if it is no event, or may not stand here. */
+  /** Reads the next line. Throws a {@link TraceError} if it is malformed or out of place. */
   take(line: string): Located | undefined {
     const place = this.next(this.#line === 0 ? bare(line).replace(/^\ufeff/, "") : bare(line));
     const { text } = place;
@@ -79,8 +79,8 @@ export class Lines {
 }
 
 /**
- * The events of a whole trace, either encoding. `file` names it in errors. Throws a
- * {@link TraceError} at the first line that is no event or may not stand where it does.
+ * The events of a whole trace, in either encoding. `file` names it in errors. Throws a {@link
+ * TraceError} at the first line that is malformed or out of place.
  */
 export function parse(text: string, file = "trace"): TraceEvent[] {
   return locate(text, file).map((located) => located.event);
@@ -113,7 +113,7 @@ class Order {
   #at: "start" | "header" | "declared" | "events" | "end" = "start";
   readonly #declared = new Set<string>();
 
-  /** Checks the next event. Throws a {@link TraceError} if it may not stand here. */
+  /** Checks the next event. Throws a {@link TraceError} if it is out of place. */
   take(event: TraceEvent, place: Place): void {
     if (this.#at === "events" && this.#declared.has(event.kind) && event.kind !== "end") return;
     const misread = this.#next(event, place.text);
@@ -171,7 +171,7 @@ class Order {
   }
 }
 
-/** The word that `text` has for the kind: it may be a former one. */
+/** The kind as `text` spells it, which may be a deprecated alias. */
 function wordFor(kind: string, text: string): string {
   if (text.includes(kind)) return kind;
   return [...FORMER_KINDS].find(([, current]) => current === kind)?.[0] ?? kind;

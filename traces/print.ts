@@ -80,7 +80,7 @@ function printField({ name, type }: Field, value: unknown, options: PrintOptions
 
 /**
  * The line of an event, without a line break; fields in the order of the grammar. Throws a
- * RangeError for an event that has no line, such as one with a negative LSN or an empty name.
+ * RangeError for an invalid event, such as one with a negative LSN or an empty name.
  */
 export function print(event: TraceEvent, options: PrintOptions = {}): string {
   const { kind, x } = event;

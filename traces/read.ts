@@ -1,6 +1,6 @@
 /**
- * A trace as a stream: packed with gzip or not, in either encoding, in batches. Memory does not grow
- * with the length of the trace.
+ * Streams a trace in batches, gzipped or not, in either encoding. Memory does not grow with the
+ * length of the trace.
  *
  * @module
  */
@@ -9,17 +9,17 @@ import { LINE_MAX, Lines, type Located } from "./parse.ts";
 
 /** How a stream is read. */
 export interface ReadTraceOptions {
-  /** What errors call the file. */
+  /** The file name in errors. */
   readonly file: string;
 }
 
 const BYTES_MAX = 4 * LINE_MAX;
 
 /**
- * The events of a trace in batches, in file order. Throws a {@link TraceError} at the first line
- * that is no event or may not stand where it does, for text that is not UTF-8, for gzip that is
- * damaged or cut, and for a last line that may have been cut. Errors of the source pass. What came
- * before an error is right; the source is cancelled when the reading stops early.
+ * The events of a trace in batches, in file order. Throws a {@link TraceError} for a line that is
+ * malformed or out of place, invalid UTF-8, damaged gzip, and a last line that may be truncated.
+ * Errors of the source propagate. Batches before an error are valid; the source is cancelled when
+ * reading stops early.
  */
 export async function* readTrace(
   source: ReadableStream<Uint8Array>,
@@ -68,8 +68,8 @@ function mustBeWhole(lines: Lines, text: string): void {
 }
 
 /**
- * The bytes of `source`, unpacked if they start as gzip does, be it in one member or in several.
- * `node:zlib` is loaded only then: `DecompressionStream` stops after the first member.
+ * The bytes of `source`, decompressed if they are gzip of one or more members. `node:zlib` is
+ * loaded only then: `DecompressionStream` stops after the first member.
  */
 async function* inflated(source: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const chunks = chunksOf(source);
@@ -109,9 +109,8 @@ function isGzipError(error: unknown): boolean {
   return error instanceof Error && "code" in error && `${error.code}`.startsWith("Z_");
 }
 
-/** Lines that stand together in a file. */
+/** Consecutive lines of a file. */
 interface Block {
-  /** The lines, without their ends. */
   readonly lines: readonly string[];
   /** False if the last line has no line break. */
   readonly ended: boolean;
@@ -125,8 +124,8 @@ const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /**
- * The lines of `chunks`, in blocks of moderate size. A line longer than `longest` bytes comes as one
- * that has not ended, and is the last. Nothing follows a block that is bad.
+ * The lines of `chunks`, in blocks of moderate size. It stops after invalid UTF-8, and after a line
+ * of more than `longest` bytes, which is marked as not ended.
  */
 async function* blocks(
   chunks: AsyncIterable<Uint8Array>,

@@ -114,7 +114,7 @@ const HOLDS: Readonly<Record<FieldType, string>> = {
   flag: "",
 };
 
-/** The table shows lists of up to so many words. */
+/** The table spells out enumerations of up to this many values. */
 const WORDS_MOST = 12;
 
 function written({ name, type, optional, words }: Field): string {

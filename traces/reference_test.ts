@@ -84,15 +84,15 @@ function isRead(json: unknown): boolean {
 Deno.test("the schema takes what is written, and of spoiled objects what the reader takes", () => {
   const taken = fc.property(anyEvent, (event) => fits(whole, JSON.parse(printJson(event))));
   fc.assert(taken, { seed: SEED, numRuns: 200 });
-  const tally = { read: 0, refused: 0 };
+  const counts = { read: 0, refused: 0 };
   const same = fc.property(spoiled, (json) => {
     const plain = JSON.parse(JSON.stringify(json));
     const read = isRead(plain);
-    tally[read ? "read" : "refused"]++;
+    counts[read ? "read" : "refused"]++;
     assertEquals(fits(whole, plain), read);
   });
   fc.assert(same, { seed: SEED, numRuns: 600 });
-  assertEquals(tally.read > 50 && tally.refused > 50, true, JSON.stringify(tally));
+  assertEquals(counts.read > 50 && counts.refused > 50, true, JSON.stringify(counts));
 });
 
 /** The fenced blocks of one language. */

@@ -34,7 +34,7 @@ const NO_EVENT = new RegExp(String.raw`^[ \t]*(?:${COMMENT})?$`);
 const KIND = /[^ \t]+/g;
 const VENDOR_FIELD = /([^ \t=]+)=("(?:[^"\\]|\\.)*"|[^ \t]+)/g;
 
-/** How the values of a type are written, and what they mean; undefined for one that is too great. */
+/** The pattern of a value type and its conversion, which returns undefined on overflow. */
 interface Form {
   readonly pattern: string;
   readonly read: (written: string) => unknown;
@@ -79,7 +79,7 @@ function unquoted(written: string): string {
   return written.includes("\\") ? JSON.parse(written) : copyString(written.slice(1, -1));
 }
 
-/** What may follow the kind of an event, each field captured, and how these are read. */
+/** The pattern for the fields of one kind of event, with a conversion for each capture. */
 interface Scanner {
   readonly rest: RegExp;
   readonly names: readonly string[];
@@ -139,7 +139,7 @@ export function scanLine(text: string): TraceEvent | undefined | typeof UNSURE {
   return event as unknown as TraceEvent;
 }
 
-/** The fields of a vendor, or undefined if one stands there twice. */
+/** The vendor fields, or undefined if one is repeated. */
 function vendorFields(written: string): Record<string, string> | undefined {
   const x: Record<string, string> = {};
   for (const [, name, value] of written.matchAll(VENDOR_FIELD)) {

@@ -1,7 +1,7 @@
 /**
- * The vocabulary of a trace: every kind of event, its fields and what they mean. The types, the JSON
- * Schema, the reference in `README.md`, the printers and the scanner are made from this table, and a
- * test keeps the grammar `trace.ohm` equal to it.
+ * The vocabulary of a trace: every kind of event, its fields and what they mean. The types, the
+ * JSON Schema, `docs/reference/events.md`, the printers and the scanner are made from this table,
+ * and a test keeps the grammar `trace.ohm` equal to it.
  *
  * Events are judged in file order. An event says what became true at that moment, at the place that
  * it names. A kind that the recorder cannot see is left out of `declares`, so that its absence
@@ -97,7 +97,7 @@ export type ValueType =
   | "quorum"
   | "flag";
 
-/** A field: its type, with `?` if it is optional, or the words that it is one of; its meaning. */
+/** A field: its type (with `?` if optional) or its allowed values, and its meaning. */
 export type Cell = readonly [
   holds: ValueType | `${ValueType}?` | readonly string[],
   summary: string,
@@ -514,17 +514,17 @@ export const EVENTS = {
   end: ["The last line, if the recorder knows that no message is in flight any more.", {}],
 } as const satisfies Readonly<Record<string, readonly [summary: string, fields: Row]>>;
 
-/** The fields that every event may end with, before those of a vendor. */
+/** The optional fields that every event has after its own, and before vendor fields. */
 export const TAIL_FIELDS = {
   volume: ["name?", "The volume, where a trace tells of more than one."],
   by: ["name?", "The node that recorded the event. Events of one node stand in their true order."],
   t: ["micros?", "When it was recorded, by the clock of that node. In microseconds."],
 } as const satisfies Row;
 
-/** The name of a kind or field of a vendor: passed through, never judged. */
+/** The name of a vendor event or field: passed through, never judged. */
 export const VENDOR_NAME: RegExp = /^x-[A-Za-z0-9_.-]+$/;
 
-/** The kinds that may stand before the first event. */
+/** The kinds of header lines. */
 export const HEADER_KINDS: ReadonlySet<string> = new Set<keyof typeof EVENTS>([
   "trace",
   "declares",
@@ -538,7 +538,7 @@ export const HEADER_KINDS: ReadonlySet<string> = new Set<keyof typeof EVENTS>([
   "cluster",
 ]);
 
-/** Former words for kinds, which older traces have: they are read, and no longer written. */
+/** Deprecated aliases of kinds: still read, no longer written. */
 export const FORMER_KINDS: ReadonlyMap<string, keyof typeof EVENTS> = new Map([
   ["sees", "declares"],
 ]);

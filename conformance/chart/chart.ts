@@ -13,8 +13,8 @@ export interface ChartTransition {
   /** Id of the state that declares it. */
   readonly source: string;
   /**
-   * What sets it off: an event, `always`, `after 100`, `done`, `*` for any other
-   * event; empty for the way from a history state when there is nothing to remember.
+   * The trigger: an event, `always`, `after 100`, `done`, or `*` for any other event; empty for the
+   * default transition of a history state.
    */
   readonly event: string;
   /** Ids of the states it leads to; none when it stays where it is. */
@@ -39,13 +39,12 @@ export interface ChartState {
   readonly id: string;
   /** Its name among its siblings. */
   readonly key: string;
-  /** What it is made of. */
   readonly kind: StateKind;
   /** Ids of the states entered first; only for a compound state. */
   readonly initial?: readonly string[];
   /** The actions that run on the way to `initial`. */
   readonly initialActions?: readonly string[];
-  /** How far a history state remembers. */
+  /** Shallow or deep, for a history state. */
   readonly history?: "shallow" | "deep";
   /** What its author says about it. */
   readonly description?: string;
@@ -59,7 +58,6 @@ export interface ChartState {
   readonly invokes: readonly string[];
   /** The transitions that it declares, in the order in which they are tried. */
   readonly transitions: readonly ChartTransition[];
-  /** The states inside it. */
   readonly states: readonly ChartState[];
 }
 
@@ -295,7 +293,7 @@ function isDelayTimer(action: unknown): boolean {
   return typeof timer === "string" && timer.startsWith("xstate.after.");
 }
 
-/** What sets a transition of the state off: XState's own event names in short words. */
+/** The trigger of a transition, with XState's internal event names shortened. */
 export function eventText(type: string, stateId: string): string {
   const [, kind, rest = ""] =
     /^xstate\.(done\.state|done\.actor|error\.actor|snapshot|after)\.(.*)$/

@@ -29,13 +29,11 @@ export interface Area {
   readonly x: number;
   /** Of its upper edge; it grows downwards. */
   readonly y: number;
-  /** To its right edge. */
   readonly width: number;
-  /** To its lower edge. */
   readonly height: number;
 }
 
-/** A state where it stands. */
+/** A state with its position. */
 export interface Box extends Area {
   /** What it shows. */
   readonly state: ChartState;
@@ -52,19 +50,16 @@ export interface Box extends Area {
  * becomes several.
  */
 export interface Mark extends Area {
-  /** Which of the three. */
   readonly kind: "start" | "any" | "split";
 }
 
 /** A point of the picture, in pixels. */
 export interface Point {
-  /** From the left edge. */
   readonly x: number;
-  /** From the upper edge. */
   readonly y: number;
 }
 
-/** An arrow: a way with corners, and what is written on it. */
+/** An arrow: a polyline and its label. */
 export interface Wire {
   /** From its start to its tip; two in a row differ in one coordinate. */
   readonly points: readonly Point[];
@@ -84,7 +79,6 @@ export interface Picture extends Area {
   readonly boxes: readonly Box[];
   /** Dots, bars, and boxes for any state. */
   readonly marks: readonly Mark[];
-  /** The arrows. */
   readonly wires: readonly Wire[];
 }
 
@@ -262,7 +256,7 @@ function layoutOptions(direction: Direction): Record<string, string> {
     "elk.layered.spacing.nodeNodeBetweenLayers": "16",
     "elk.layered.spacing.edgeNodeBetweenLayers": "12",
     "elk.layered.spacing.edgeEdgeBetweenLayers": "10",
-    // From the start on: what is reached first stands first.
+    // Lay out states in the order in which they are reached.
     "elk.layered.cycleBreaking.strategy": "DEPTH_FIRST",
     "elk.layered.thoroughness": "30",
   };

@@ -50,7 +50,6 @@ import type { Io } from "../terminal.ts";
 const FORMATS = ["mermaid", "svg", "json"] as const;
 type Format = typeof FORMATS[number];
 
-/** The options of `chart`. */
 export const options = {
   format: {
     type: "string",

@@ -48,7 +48,6 @@ import {
 } from "../terminal.ts";
 import { hasHexLsns } from "../violation_context.ts";
 
-/** The options of `check`. */
 export const options = {
   all: { type: "boolean", summary: "Lists every invariant, and argues every violation" },
   json: {
@@ -130,8 +129,8 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
 }
 
 /**
- * Exit code of a run: unreadable before violated before unjudged. To have a trace judged that shows
- * nothing is a wrong use, unless `strict` asks what is unjudged.
+ * The exit code: unreadable outranks violated, which outranks unjudged. A trace in which nothing
+ * can be judged is a usage error, except with `strict`.
  */
 export function checkExitCode({ verdict, totals }: Report, strict: boolean): ExitCode {
   if (verdict === "unjudged") return strict ? EXIT.unjudged : EXIT.unreadable;
@@ -180,7 +179,9 @@ interface PrintedFile extends CheckValues {
   readonly isOnly: boolean;
 }
 
-/** The only trace is told in full; of several, what is violated, and what shows nothing. */
+/**
+ * A single trace is reported in full; of several, only violations and those with nothing to judge.
+ */
 function printFile(file: FileReport, how: PrintedFile, io: Io): void {
   if (how.json || how.tap) return;
   const page = pageFor(io);

@@ -11,7 +11,6 @@ import { run as check } from "./check.ts";
 import { mutantNamed } from "./scopes.ts";
 import { exploreScope, verificationText } from "./search.ts";
 
-/** It has no options. */
 export const options: Options = {};
 
 const SCOPE = "two-groups";

@@ -11,7 +11,6 @@ import { suggestedMapping } from "../import/suggestion.ts";
 import { tryOutput, writeOutput } from "../output.ts";
 import type { Io } from "../terminal.ts";
 
-/** The options of `import`. */
 export const options = {
   out: {
     type: "string",

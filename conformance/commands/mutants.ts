@@ -25,7 +25,6 @@ import { countOf, type Io, styleFor } from "../terminal.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
 
-/** The options of `mutants`. */
 export const options = {
   all: { type: "boolean", summary: "Lists the mutants that are caught, too" },
   ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },
@@ -106,7 +105,7 @@ function searchSafety(mutant: Mutant, onProgress: (progress: Progress) => void):
   return { states, path: violation?.path };
 }
 
-/** What liveness shows: a stem, and once round the cycle. */
+/** The counterexample to liveness: the stem, and one turn of the cycle. */
 function searchLiveness(mutant: Mutant): MutantFinding {
   const asked = livenessRequirements.filter(({ code }) => code === mutant.caughtBy);
   const { states, verdicts } =

@@ -8,7 +8,6 @@ import { record } from "../etcd/recording.ts";
 import type { Io } from "../terminal.ts";
 import { recordToFile } from "./recording.ts";
 
-/** The options of `record:etcd`. */
 export const options = {
   out: {
     type: "string",

@@ -8,7 +8,6 @@ import { record } from "../postgres/recording.ts";
 import type { Io } from "../terminal.ts";
 import { recordToFile } from "./recording.ts";
 
-/** The options of `record:postgres`. */
 export const options = {
   out: {
     type: "string",

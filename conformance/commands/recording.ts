@@ -1,6 +1,6 @@
 /**
- * What every command does that records a live system: writes the trace into a file, tells how it
- * goes, and ends early with everything cleaned up.
+ * Shared by the `record:*` commands: writes the trace to a file, reports progress, and cleans up
+ * when interrupted.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { countPhases, type PhaseCounts, type PhaseEnd, textChunks } from "../rec
 import { Interrupted, RecordingError } from "../recording/processes.ts";
 import { countOf, type Io } from "../terminal.ts";
 
-/** As a shell sees a program that was ended with Ctrl-C. */
+/** The conventional exit code after Ctrl-C. */
 const INTERRUPTED_EXIT_CODE = 130;
 const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -19,11 +19,14 @@ const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 export interface RecorderControls {
   /** Ends the recording early: it rejects, and everything is cleaned up. */
   readonly signal: AbortSignal;
-  /** Told when a phase has ended. */
+  /** Called when a phase has ended. */
   readonly ended: (phase: PhaseEnd) => void;
 }
 
-/** Records a trace into the file `out` and gives the exit code. A signal to end is obeyed. */
+/**
+ * Records a trace into the file `out` and returns the exit code. Stops on SIGINT, SIGTERM or
+ * SIGHUP.
+ */
 export async function recordToFile(
   { out, json = false }: { readonly out: string; readonly json?: boolean | undefined },
   io: Io,
@@ -85,13 +88,12 @@ export interface RecordingSummary {
   readonly events: number;
   /** How many of them are WAL records. */
   readonly records: number;
-  /** How many tell what a node has on its disk. */
+  /** How many are `scl` or `store` events. */
   readonly reports: number;
   /** How many commits were acknowledged. */
   readonly commits: number;
   /** Start to end. Unit: seconds. */
   readonly seconds: number;
-  /** Phase by phase. */
   readonly phases: readonly (Omit<PhaseCounts, "unanswered"> & { readonly unanswered: number })[];
 }
 

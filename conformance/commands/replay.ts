@@ -175,7 +175,7 @@ function replayToJson(
 export interface JudgedCounterexample {
   /** What is violated, and how. */
   readonly violation: Counterexample;
-  /** Where it stands: the trace first. */
+  /** The files that were written, the trace first. */
   readonly files: readonly string[];
   /** What the judge says of the trace. */
   readonly report: FileReport;

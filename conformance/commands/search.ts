@@ -1,6 +1,5 @@
 /**
- * One scope explored to the end, with its progress, and what was found: never a verdict without its
- * size.
+ * The exhaustive search of one scope: its progress, and its report.
  *
  * @module
  */
@@ -159,7 +158,7 @@ function searchSizes({ exploration }: TimedVerification): string {
   const { states, statesWithoutSymmetry, symmetry, complete, transitions, depth, terminalStates } =
     exploration;
   const renamings = `up to ${formatCount(symmetry)} renamings of alike copies`;
-  // What states stand for is known when all were expanded.
+  // The count without symmetry is known only after a complete search.
   const counted = symmetry === 1
     ? `${formatCount(states)},`
     : complete

@@ -45,7 +45,6 @@ import {
 } from "./scopes.ts";
 import { chartRows, checkRows } from "./search.ts";
 
-/** The options of `simulate`. */
 export const options = {
   seed: { type: "number", value: "N", from: 0, summary: "Same seed, same walks; default 1" },
   steps: { type: "number", value: "N", summary: "Ends after so many steps; default 100,000" },
@@ -158,7 +157,7 @@ function progressText(
     `${formatCount(states)} states  ${formatCount(Math.round(steps / seconds))} steps/s`;
 }
 
-// What random walks found, for people and as JSON: never a verdict without its size.
+// Reports of random walks, as text and as JSON.
 
 /** Walks through one scope, and how long they took. Unit: seconds. */
 interface TimedWalks extends SimulationResult {
@@ -180,7 +179,7 @@ function simulationText(run: TimedWalks, page: Page, { all }: TextOptions): stri
     ...row("States", statesText(run)),
     ...row("Moves", movesText(run)),
     ...all ? chartRows(simulation.charts, page) : [],
-    // Walks prove nothing of other ways, so that no invariant is said to hold.
+    // Walks prove nothing about other paths, so no invariant is said to hold.
     ...simulation.violation ? [] : verdictLines(rows, page, { all, held: "unbroken" }),
     "",
     ...conclusion(run, page, isSummedUp(rows) && !all),

@@ -43,7 +43,6 @@ import {
 } from "./search.ts";
 import { runLiveness } from "./verify_liveness.ts";
 
-/** The options of `verify`. */
 export const options = {
   mutant: {
     type: "string",
@@ -238,7 +237,7 @@ function onlyName(what: string, given: string | undefined, others: readonly stri
   throw new UsageError(`--replay leads through one ${what}, not through ${name} and ${other}`);
 }
 
-/** The scopes in which liveness is judged: of the storage alone. None for all that it is judged in. */
+/** The named scopes, which must be storage scopes; an empty list means the default ones. */
 function livenessScopes(names: readonly string[], mutant: Mutant | undefined): readonly string[] {
   if (names.length === 0 && mutant === undefined) return [];
   const named = scopesNamed(names, mutant);
@@ -274,7 +273,7 @@ async function recordsOf(runs: readonly TimedVerification[]): Promise<RecordedRu
   });
 }
 
-/** The ledger as a file, in the order of the scopes. Of what was found twice the newer stands. */
+/** The ledger as a file, in the order of the scopes. A newer entry replaces an older one. */
 export function ledgerText(known: readonly RecordedRun[], found: readonly RecordedRun[]): string {
   const entries = Object.keys(scopes).flatMap((name) =>
     [...found, ...known].find(({ scope }) => scope === name) ?? []
@@ -302,7 +301,7 @@ async function modelRevision(): Promise<string> {
   }
 }
 
-/** Tests decide nothing. */
+/** Test files do not affect a search. */
 function sourceFilesAt(path: string): string[] {
   if (!Deno.statSync(new URL(path, ROOT)).isDirectory) return [path];
   return [...Deno.readDirSync(new URL(`${path}/`, ROOT))].flatMap(({ name, isDirectory }) => {

@@ -28,7 +28,6 @@ import {
 } from "../terminal.ts";
 import { replayCommand, scopeTitle } from "./scopes.ts";
 
-/** What to judge. */
 export interface LivenessSearch {
   /** Scopes. None: those that the requirements are made for, or the mutant. */
   readonly scopes: readonly string[];
@@ -63,7 +62,7 @@ function livenessExitCode(runs: readonly TimedLiveness[]): ExitCode {
   return isTold ? EXIT.holds : EXIT.unjudged;
 }
 
-/** A search in which nothing was owed proves nothing. */
+/** A search in which no goal was ever pending proves nothing. */
 function requireChecks(
   runs: readonly TimedLiveness[],
   requirements: readonly LivenessRequirement[],
@@ -113,21 +112,21 @@ function livenessInvariantsNamed(
   });
 }
 
-// What a check of liveness found, for people and as JSON: no verdict without what was assumed.
+// Reports of liveness checks, as text and as JSON. Every verdict lists its assumptions.
 
 /** One scope judged, and how long it took. Unit: seconds. */
 interface TimedLiveness extends LivenessVerification {
   readonly seconds: number;
 }
 
-/** The worst verdict on all that a requirement owes. */
+/** The worst verdict over the goals of a requirement. */
 function livenessVerdict({ liveness }: LivenessFinding): LivenessVerdict["verdict"] {
   const found = liveness.verdicts.map(({ verdict }) => verdict);
   if (found.includes("violated")) return "violated";
   return found.includes("holds") && liveness.complete ? "holds" : "unjudged";
 }
 
-/** Did anything come to be owed? */
+/** Was a goal ever pending? */
 function hasChecks({ liveness }: LivenessFinding): boolean {
   return checksOf(liveness.verdicts) > 0;
 }
@@ -164,7 +163,7 @@ function livenessRows(finding: LivenessFinding, page: Page): string[] {
   ];
 }
 
-/** A fair behaviour that violates a requirement: of several debts, the first that is never paid. */
+/** A fair behaviour that violates a requirement: the lasso of its first violated goal. */
 function lassoLines(
   run: TimedLiveness,
   { requirement, liveness }: LivenessFinding,

@@ -21,7 +21,7 @@ export interface ClientsContext extends Pick<ClusterContext, "observer" | "timeo
   readonly choose: RandomBelow;
 }
 
-/** Four clients. They rest when they have written what was asked of them. */
+/** Four clients, which pause when they have written the requested number of keys. */
 export class Clients implements AsyncDisposable {
   /** The keys that were acknowledged. */
   readonly acked: string[] = [];
@@ -33,7 +33,7 @@ export class Clients implements AsyncDisposable {
   #goal = 0;
   #isStopped = false;
 
-  /** Starts them, at rest. */
+  /** Starts them, paused. */
   constructor(context: ClientsContext) {
     this.#context = context;
     this.#ended = Promise.all(CLIENTS.map((name) => this.#run(name)))
@@ -79,7 +79,7 @@ export class Clients implements AsyncDisposable {
       observer.noteAck(txn, by);
       this.acked.push(txn);
     } else {
-      // No error is taken for a refusal: the entry may be in a log, and be committed later.
+      // An error does not mean failure: the entry may be in a log, and be committed later.
       observer.note({ kind: "commit-unknown", txn, why: error.message, by });
       await sleep(BACKOFF_MS);
     }

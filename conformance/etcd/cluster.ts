@@ -55,7 +55,7 @@ export interface ClusterContext {
 /** The members `m1`, `m2` and so on. Each fault is noted once it has taken effect. */
 export class Cluster implements AsyncDisposable {
   readonly #context: ClusterContext;
-  /** Addresses of its own, so that nobody takes the ports of a member that is down. */
+  /** Private addresses, so that no other process takes the ports of a member that is down. */
   readonly #network = `127.${crypto.getRandomValues(new Uint8Array(2)).join(".")}`;
   readonly #processes = new Map<string, ChildProcess>();
   readonly #frozen = new Set<string>();

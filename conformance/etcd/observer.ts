@@ -1,6 +1,6 @@
 /**
- * Makes a trace of what the WALs of the members show, and of what clients and the operator tell.
- * Nothing that a member holds is concluded from an answer to a client.
+ * Builds a trace from the WALs of the members and from the events of clients and the operator. What
+ * a member holds is never inferred from an answer to a client.
  *
  * @module
  */
@@ -28,7 +28,6 @@ interface MemberLog {
 
 /** The trace of a cluster, as it grows. An LSN is the term and the index of an entry: `3/1F`. */
 export class Observer {
-  /** The events so far. */
   readonly events: TraceEvent[] = [];
   readonly #members: MemberLog[] = [];
   /** Entries by LSN and key: `--force-new-cluster` gives a term and an index a second time. */
@@ -71,9 +70,9 @@ export class Observer {
   }
 
   /**
-   * Reads until no WAL has grown in a whole round: then they all were like that at one moment, and no
-   * entry is seen without the votes for its leader. What is new is told by term and index, but always
-   * in the order of each WAL.
+   * Reads until no WAL has grown for a whole round. That is a consistent snapshot: no entry is seen
+   * without the votes for its leader. New entries are emitted by term and index, preserving the
+   * order of each WAL.
    */
   #readWals(): void {
     while (this.#members.map(readMore).includes(true));

@@ -11,13 +11,12 @@ import { Clients, type ClientsContext, TIMEOUT_SECONDS } from "./clients.ts";
 import { Cluster, FLAGS, versionOf } from "./cluster.ts";
 import { Observer } from "./observer.ts";
 
-/** How to record. */
 export interface EtcdOptions {
   /** Three or five. Default: 3. */
   readonly members?: number;
   /** Acknowledged writes to wait for after each fault and each repair. Default: 50. */
   readonly writes?: number;
-  /** What the choices of members follow from. Default: 1. */
+  /** Seeds the choice of members. Default: 1. */
   readonly seed?: number;
   /** In place of the faults, an operator forces a new cluster on a member that lags. */
   readonly forceNewCluster?: boolean;
@@ -25,7 +24,7 @@ export interface EtcdOptions {
   readonly etcd?: string;
   /** Ends the recording early: it rejects, and everything is cleaned up. */
   readonly signal?: AbortSignal;
-  /** Told when a phase has ended. */
+  /** Called when a phase has ended. */
   readonly ended?: (phase: PhaseEnd) => void;
 }
 
@@ -151,7 +150,10 @@ async function killAndRestart({ cluster, clients, writes }: Run, member: string)
   cluster.restart(member);
 }
 
-/** Writes once all members have caught up. Gives their roles, the followers from any one on. */
+/**
+ * Writes once all members have caught up. Returns their roles, with the followers in random
+ * rotation.
+ */
 async function writeToAll(run: Run): Promise<{ leader: string; followers: string[] }> {
   const { cluster, clients, writes, choose } = run;
   await awaitCaughtUp(run);

@@ -16,7 +16,7 @@ export interface Entry {
   readonly key: string | undefined;
 }
 
-/** What a WAL tells: the ID of its member, whom that voted for, and its entries. */
+/** A WAL record: the ID of the member, a vote, or an entry. */
 export type WalRecord =
   | { readonly type: "member"; readonly id: bigint }
   | { readonly type: "vote"; readonly term: number; readonly candidate: bigint }
@@ -45,7 +45,7 @@ export class WalReader {
       const { numbers: [, type, checksum], parts: [, , , data = new Uint8Array()] } = decode(
         bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length),
       );
-      // The file has its full size from the start: only the checksum tells a frame that is half there.
+      // The file is preallocated: only the checksum reveals a partly written frame.
       if (checksum !== BigInt(crc32c(this.#checksum, data))) break;
       if (data.length === 0 && type !== CHECKSUM) break;
       const size = LENGTH_BYTES + Math.ceil(length / 8) * 8;

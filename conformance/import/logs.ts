@@ -63,7 +63,7 @@ async function connect(folder: string): Promise<DuckDBConnection> {
   return connection;
 }
 
-/** A text of SQL. */
+/** An SQL string literal. */
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }
@@ -91,7 +91,7 @@ async function load(connection: DuckDBConnection, logs: readonly Log[]): Promise
   }
 }
 
-/** A name of SQL, in quotes. */
+/** A quoted SQL identifier. */
 export function identifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

@@ -18,11 +18,9 @@ import {
 import { UsageError } from "../command.ts";
 import { identifier, messageOf, quoted, rowsOf } from "./logs.ts";
 
-/** A mapping as its reader named it. */
+/** A mapping file. */
 export interface Mapping {
-  /** Its name. */
   readonly file: string;
-  /** What it says. */
   readonly text: string;
 }
 
@@ -109,7 +107,7 @@ interface Query extends Statement {
   readonly place: string;
 }
 
-/** Lets a name, or a list of them, stand in a line of a trace. */
+/** Macros that format a name, or a list of names, for a trace line. */
 const PREPARATION = `
   CREATE TABLE trace_lines (query INTEGER, file VARCHAR, row BIGINT, t BIGINT, line VARCHAR);
   CREATE MACRO trace_name(x) AS
@@ -121,7 +119,7 @@ const PREPARATION = `
     ELSE trace_place(split_part(x, '@', 1)) ||
       CASE WHEN contains(x, '@') THEN '@' || trace_place(split_part(x, '@', 2)) ELSE '' END END;`;
 
-/** Runs a mapping: the lines of its queries stand in a table then. */
+/** Runs a mapping, and collects the lines of its queries in a table. */
 async function runMapping(
   connection: DuckDBConnection,
   mapping: Mapping,
@@ -179,7 +177,10 @@ async function firstFailingRow(
   return rows[0]?.join(", row ");
 }
 
-/** What DuckDB says of a statement that begins in `line`, and had lines `before` it; the place first. */
+/**
+ * DuckDB's error, located in the mapping: the statement begins in `line`, after `before` added
+ * lines.
+ */
 function sqlError(
   error: unknown,
   file: string,
@@ -204,7 +205,7 @@ interface Column {
 function columnsOf(statement: DuckDBPreparedStatement): Column[] {
   return Array.from({ length: statement.columnCount }, (_, i) => {
     const type = statement.columnType(i);
-    // SQL does not tell `LSN` from `lsn`.
+    // SQL names are case-insensitive.
     const name = statement.columnName(i);
     return {
       name: VENDOR_NAME.test(name) ? name : name.toLowerCase(),
@@ -314,7 +315,7 @@ function linesInOrder(files: readonly string[]): string {
       list_position([${files.map(quoted).join()}], file) NULLS FIRST, row, id`;
 }
 
-/** Throws a {@link UsageError} for a line that is no event, or may not stand there. */
+/** Throws a {@link UsageError} for a line that is malformed or out of place. */
 function checkLine(
   line: string,
   { kind, place }: Query,

@@ -24,11 +24,9 @@ export interface QueryResult {
 export interface Session {
   /** Runs one statement; `$1` stands for the first of `values`. Rejects with what the server says. */
   readonly query: (sql: string, values?: readonly (string | number)[]) => Promise<QueryResult>;
-  /** Closes it. */
   readonly end: () => Promise<void>;
 }
 
-/** How to connect. */
 export interface ConnectOptions {
   /** Folder of the unix socket. */
   readonly socket: string;
@@ -89,7 +87,6 @@ export async function connect(options: ConnectOptions): Promise<Session> {
 
 // A physical replication connection: WAL comes in, reports of what is durable go out.
 
-/** How to receive. */
 export interface ReplicationOptions {
   /** Folder of the unix socket. */
   readonly socket: string;

@@ -1,5 +1,6 @@
 /**
- * The phases of a recording: nodes are slow, frozen and killed, and at last a standby may take over.
+ * The phases of a recording: nodes are slow, frozen and killed, and finally a standby may take
+ * over.
  *
  * @module
  */
@@ -26,11 +27,10 @@ interface Participants extends RecordingContext {
   readonly workload: Workload;
   /** The first primary. */
   readonly primary: Primary;
-  /** Told when a phase has ended. */
+  /** Called when a phase has ended. */
   readonly ended: (phase: PhaseEnd) => void;
   /** Commits to wait for, over all phases. */
   readonly transactions: number;
-  /** How many clients there are. */
   readonly clients: number;
   /** How long commits stall. Unit: seconds. */
   readonly stall: number;
@@ -42,7 +42,7 @@ const ONE_MORE = ["b1"];
 const KILLED = "b2";
 /** The last in priority, so that commits go on without it under `FIRST`, too. */
 const LAGGING = "c2";
-/** No answer for so long: those that were on their way have arrived. */
+/** After this long without an answer, none is in flight. */
 const QUIET_SECONDS = 0.5;
 
 /**

@@ -27,13 +27,12 @@ import type { Primary } from "./standby.ts";
 import { allEnded, StorageNodes } from "./storage_nodes.ts";
 import { schemaStatements, Workload } from "./workload.ts";
 
-/** How to record. */
 export interface RecordOptions extends SetupOptions {
   /** Commits to wait for, over all phases. Default: 1500. */
   readonly transactions?: number;
   /** How long commits stall while AZ+1 is frozen. Default: 2.5. Unit: seconds. */
   readonly stall?: number;
-  /** What the choices of the clients follow from. Default: 1. */
+  /** Seeds the workload. Default: 1. */
   readonly seed?: number;
   /** How many clients there are. Default: 8. */
   readonly clients?: number;
@@ -41,7 +40,7 @@ export interface RecordOptions extends SetupOptions {
   readonly bindir?: string;
   /** Ends the recording early: it rejects, and everything is cleaned up. */
   readonly signal?: AbortSignal;
-  /** Told when a phase has ended. */
+  /** Called when a phase has ended. */
   readonly ended?: (phase: PhaseEnd) => void;
 }
 
@@ -173,9 +172,8 @@ export interface RecorderSettings {
   readonly setup: Setup;
   /** The LSN at which recording began. */
   readonly base: Lsn;
-  /** What the choices of the clients follow from. */
+  /** Seeds the workload. */
   readonly seed: number;
-  /** How many clients there were. */
   readonly clients: number;
 }
 

@@ -120,7 +120,7 @@ const SERVER_SETTINGS: Readonly<Record<string, string>> = {
   // A frozen node stays connected; a killed one is noticed when its socket closes.
   wal_sender_timeout: "0",
   wal_receiver_timeout: "0",
-  // Under FIRST, who takes the place of a killed node releases commits only with its next report.
+  // Under FIRST, the node that replaces a killed one releases commits only with its next report.
   wal_receiver_status_interval: "1s",
   wal_retrieve_retry_interval: "200ms",
   // All WAL is read when the recording is over.

@@ -86,7 +86,6 @@ export interface WalRecord {
 
 /** The output of `pg_waldump` is not what is expected; the message names the line. */
 export class WalDumpError extends Error {
-  /** Its name among errors. */
   override readonly name = "WalDumpError";
 }
 
@@ -247,7 +246,9 @@ export interface Timeline {
   readonly start: Lsn;
 }
 
-/** The first byte of a range of WAL that two folders do not both hold alike; undefined if none. */
+/**
+ * The first byte of a range of WAL that differs or is missing in two folders; undefined if none.
+ */
 export function firstDifference(
   folders: readonly [string, string],
   { from, to, timeline }: { readonly from: Lsn; readonly to: Lsn; readonly timeline: Timeline },
@@ -284,7 +285,6 @@ function readPart(path: string, offset: bigint, length: number): Uint8Array {
 
 /** WAL from the server. */
 export interface WalData {
-  /** Which message it is. */
   readonly kind: "wal";
   /** Where the first byte belongs. */
   readonly start: Lsn;
@@ -294,7 +294,6 @@ export interface WalData {
 
 /** A sign of life from the server. */
 export interface Keepalive {
-  /** Which message it is. */
   readonly kind: "keepalive";
   /** Does the server want an answer at once? */
   readonly reply: boolean;

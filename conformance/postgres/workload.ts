@@ -11,15 +11,12 @@ import { type LogEvent, type RecordingContext, txnName } from "./journal.ts";
 import { isAsynchronous } from "./setup.ts";
 import type { Primary } from "./standby.ts";
 
-/** The clients of a recording. */
 export interface WorkloadOptions extends Pick<RecordingContext, "setup" | "note" | "timeouts"> {
-  /** How many there are. */
   readonly clients: number;
-  /** What their choices follow from. */
+  /** Seeds the workload. */
   readonly seed: number;
 }
 
-/** The clients. */
 export class Workload {
   readonly #options: WorkloadOptions;
   readonly #paused = new Set<number>();
@@ -176,7 +173,7 @@ interface Client {
   readonly isAsync: boolean;
 }
 
-/** Runs one transaction of a client. False if that took the connection along. */
+/** Runs one transaction of a client. False if the connection was lost. */
 async function runTransaction(session: Session, client: Client): Promise<boolean> {
   const { index, choose, note } = client;
   const die = choose(100);

@@ -8,7 +8,6 @@ import { print, type TraceEvent } from "../../traces/mod.ts";
 
 /** How a phase ended. */
 export interface PhaseEnd {
-  /** Which one. */
   readonly name: string;
   /** Commits that were acknowledged in it. */
   readonly acked: number;
@@ -18,7 +17,6 @@ export interface PhaseEnd {
 
 /** The commits of one phase. */
 export interface PhaseCounts {
-  /** Its name. */
   readonly name: string;
   /** Commits that clients asked for in it. */
   readonly requested: number;

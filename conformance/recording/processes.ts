@@ -4,11 +4,10 @@
  * @module
  */
 
-/** How to start a child. */
 export interface ChildProcessOptions extends Pick<Deno.CommandOptions, "args" | "uid" | "gid"> {
   /** What messages call it. */
   readonly name: string;
-  /** Told if it ends without having been asked to. */
+  /** Notified if it exits unexpectedly. */
   readonly timeouts: Timeouts;
 }
 
@@ -27,7 +26,6 @@ export class ChildProcess {
   #isGone = false;
   #words = "";
 
-  /** Starts `program`. */
   constructor(program: string, { name, timeouts, ...options }: ChildProcessOptions) {
     this.#name = name;
     this.#process = new Deno.Command(program, {
@@ -40,7 +38,6 @@ export class ChildProcess {
     this.ended = this.#watch(timeouts);
   }
 
-  /** Its process id. */
   get pid(): number {
     return this.#process.pid;
   }
@@ -56,9 +53,9 @@ export class ChildProcess {
   }
 
   /**
-   * Ends it, and is back when it is gone. The signal is sent again and again: a process that has just
-   * started may still ignore it, as whoever started us may have wished. In the end it is killed. A
-   * frozen process can be ended with SIGKILL only.
+   * Ends the process and waits for its exit. The signal is repeated, because a new process may
+   * still ignore it by inheritance; SIGKILL is the last resort, and the only way to end a frozen
+   * process.
    */
   async end(signal: Deno.Signal = "SIGKILL"): Promise<void> {
     this.#asked = true;
@@ -72,7 +69,7 @@ export class ChildProcess {
     try {
       this.#process.kill(signal);
     } catch {
-      // It has ended by itself, and its last words are still on the way.
+      // It has exited already, and its standard error is still being read.
     }
   }
 
@@ -119,18 +116,15 @@ function threadState(line: string): string | undefined {
   return line.slice(line.lastIndexOf(")") + 1).trim()[0];
 }
 
-// Waiting that always ends: because it came true, because it took too long, because a process of the
-// recording failed, or because the user has had enough.
+// Waits that always end: on success, on a timeout, when a child process fails, or on an interrupt.
 
 /** The user stopped the recording. */
 export class Interrupted extends Error {
-  /** Its name among errors. */
   override readonly name = "Interrupted";
 }
 
 /** A recording could not go on; the message says why. */
 export class RecordingError extends Error {
-  /** Its name among errors. */
   override readonly name = "RecordingError";
 }
 
@@ -159,8 +153,8 @@ export class Timeouts {
   }
 
   /**
-   * What was behind an error: throws as {@link check} does, or else the error. The news that a process
-   * ended, or that the user wants to stop, may come a moment after what followed from it.
+   * Throws the root cause of an error: as {@link check} does, or else the error itself. An exit or
+   * an interrupt may be noticed a moment after its consequences.
    */
   async explain(error: unknown): Promise<never> {
     await sleep(FAILURE_REPORT_MS);
@@ -190,7 +184,7 @@ export class Timeouts {
   }
 }
 
-/** Back after that long. Unit: milliseconds. */
+/** Unit: milliseconds. */
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -29,7 +29,6 @@ export interface TestCase {
   readonly line?: number;
 }
 
-/** How cases are made. */
 export interface TestCaseOptions {
   /** Does an invariant that the trace cannot show fail? */
   readonly strict: boolean;
@@ -134,7 +133,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
   "'": "&apos;",
 };
 
-/** What XML 1.0 cannot hold in any way becomes the sign for what cannot be shown. */
+/** Characters that XML 1.0 cannot hold become U+FFFD. */
 function xmlEscaped(text: string): string {
   return text.toWellFormed()
     .replace(/[&<>"']/g, (sign) => ENTITIES[sign]!)
@@ -173,7 +172,7 @@ function tapLines(
   ];
 }
 
-/** A text as YAML takes it: what cannot be seen is shown. */
+/** A quoted YAML string, with control characters made visible. */
 function yamlQuoted(text: string): string {
   return JSON.stringify(printable(text.toWellFormed()));
 }

@@ -56,7 +56,7 @@ export function violationsText(file: FileReport, page: Page, { all }: TextOption
   );
 }
 
-/** Of each invariant the first violation alone is told. */
+/** Only the first violation of each invariant is reported. */
 function firstLineText({ line }: { readonly line: number }): string {
   return `first on line ${formatCount(line)}`;
 }
@@ -121,7 +121,7 @@ export type InvariantRow =
   & Pick<InvariantReport, "leansOn">
   & { readonly where?: string };
 
-/** So few invariants are listed in any case. */
+/** Up to this many invariants are always listed. */
 const MAX_LISTED = 10;
 
 /** Are these invariants summed up unless all are asked for? */
@@ -141,7 +141,7 @@ export function verdictLines(
   return all ? [...listLines(rows, page, held), ...bases, "", ...sum] : sum;
 }
 
-/** What verdicts lean on that no line shows, each with the invariants that do. */
+/** The assumptions of the verdicts, each with the invariants that rest on it. */
 function basisLines(rows: readonly InvariantRow[], page: Page): string[] {
   const bases = new Set(rows.flatMap(({ leansOn = [] }) => leansOn));
   const says = [...bases].map((basis) => {
@@ -274,13 +274,13 @@ export function invariantListText(
 
 // A trace in which nothing could be judged is an error: a green verdict would say nothing of it.
 
-/** So many invariants are named where not all were asked. */
+/** Limit on the codes that are named when only some invariants were selected. */
 const MAX_CODES_NAMED = 5;
 
-/** So many ways to have something judged are offered. */
+/** Limit on the suggestions of what to record. */
 const MAX_WAYS = 6;
 
-/** That nothing in a trace can be judged, and what it would have to show. */
+/** The error for a trace in which nothing can be judged, with the events that it would need. */
 export function nothingJudgedText({ file, invariants }: FileReport, width = 80): string {
   const codes = invariants.map(({ code }) => code);
   const by = codes.length > MAX_CODES_NAMED ? "" : ` by ${codes.join(", ")}`;

@@ -13,7 +13,7 @@ import type { View } from "../view.ts";
 import { lastInVolumeUpto, type LogRecord } from "../writer/log.ts";
 import type { BacktrackOutcome } from "./view.ts";
 
-/** Whoever goes back to a point wants all that was there, and nothing of what came later. */
+/** A backtrack keeps every record up to its target, and no later one. */
 export const backtrackEndsAtThePointAskedFor = defineInvariant({
   id: "backtrack-ends-at-the-point-asked-for",
   code: "B1",
@@ -234,7 +234,7 @@ export const lsnsAfterABacktrackAreNew = defineInvariant({
   },
 });
 
-/** What is undone is out of sight, and not gone. */
+/** A backtrack hides records; it does not delete them. */
 export const forthAgainIsAsItWas = defineInvariant({
   id: "forth-again-is-as-it-was",
   code: "B5",

@@ -11,9 +11,9 @@ import { countWhile, LogRecord, type RecordFacts } from "../writer/log.ts";
 
 /** A range of LSNs that are not on the current branch. */
 export interface LsnRange {
-  /** They are above this. */
+  /** Exclusive. */
   readonly from: Lsn;
-  /** The last of them. */
+  /** Inclusive. */
   readonly to: Lsn;
 }
 
@@ -37,11 +37,11 @@ export interface RewindWindow {
 
 /** Where a backtrack led. */
 export interface BacktrackOutcome {
-  /** Back, forth again, or away: what the volume was there is not known. */
+  /** `away`: to a point at which the state of the volume is unknown. */
   readonly direction: "back" | "forth" | "away";
-  /** To this point. */
+  /** The LSN at which the backtrack ended. */
   readonly to: Lsn;
-  /** No LSN above this had been given. */
+  /** The highest LSN that was allocated before it. */
   readonly highest: Lsn;
 }
 
@@ -67,7 +67,6 @@ export interface BranchFacts {
   readonly window?: RewindWindow;
 }
 
-/** Nothing was seen. */
 export const NO_BRANCHES: BranchFacts = {
   discarded: [],
   settled: [],
@@ -81,23 +80,16 @@ const MAX_QUIET_POINTS: number = 2 ** 20;
 
 /** Records that a backtrack undid, and that another one may bring back. */
 export interface UndoneRecords extends LsnRange {
-  /** The records, in order. */
   readonly records: readonly LogRecord[];
-  /** The LSNs among them at which no transaction was open. */
   readonly settled: readonly Lsn[];
-  /** Are all records known? */
   readonly isWhole: boolean;
 }
 
-/** The branches of the history of a volume. */
+/** The branches of the history of a volume; see {@link BranchFacts} for the fields. */
 export class Branches {
-  /** Where the last backtrack led. */
   lastBacktrack: BacktrackOutcome | undefined;
-  /** What can be brought back. */
   undone: UndoneRecords | undefined;
-  /** For how long changes are kept at most. Unit: microseconds. */
   keeps: bigint | undefined;
-  /** How far the volume can be rewound, as it was announced last. */
   window: RewindWindow | undefined;
   readonly #discarded: LsnRange[];
   readonly #settled: Lsn[];
@@ -158,13 +150,12 @@ export class Branches {
     this.#cutOff.delete(txn);
   }
 
-  /** A transaction came to its end. */
   end(txn: TxnId): void {
     this.#begun.delete(txn);
     this.#open.delete(txn);
   }
 
-  /** A record was written: what is undone cannot come back. True if there was some. */
+  /** Notes a write, which discards the undone records. True if there were any. */
   write({ lsn, txn, commit }: Pick<EventOf<"write">, "lsn" | "txn" | "commit">): boolean {
     if (txn !== undefined && commit) this.#open.delete(txn);
     else if (txn !== undefined) this.#open.add(txn);
@@ -175,7 +166,7 @@ export class Branches {
     return this.discard();
   }
 
-  /** What is undone cannot come back. True if there was some. */
+  /** Discards the undone records for good. True if there were any. */
   discard(): boolean {
     const { undone } = this;
     if (undone === undefined) return false;
@@ -186,7 +177,7 @@ export class Branches {
     return true;
   }
 
-  /** A backtrack led somewhere: whoever was connected is cut off. */
+  /** Notes a backtrack, which cuts off all open transactions. */
   leadTo(led: BacktrackOutcome, undone: UndoneRecords | undefined): void {
     this.lastBacktrack = led;
     this.undone = undone !== undefined && undone.from < undone.to ? undone : undefined;
@@ -195,7 +186,7 @@ export class Branches {
     this.#begun.clear();
   }
 
-  /** What was before is not known any more, nor which LSNs are off the branch. */
+  /** Forgets the earlier history, including which LSNs are off the branch. */
   forget(): void {
     this.#settled.length = this.#discarded.length = 0;
   }
@@ -205,7 +196,6 @@ export class Branches {
     return this.#settled.splice(countWhile(this.#settled, (point) => point <= above));
   }
 
-  /** Puts points back. */
   putSettled(points: readonly Lsn[]): void {
     this.#settled.push(...points);
   }

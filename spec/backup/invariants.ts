@@ -10,7 +10,7 @@ import { defineInvariant, type Finding, noCpl, type Violation, violation } from 
 import { lsnText } from "../lsn_text.ts";
 import type { View } from "../view.ts";
 
-/** Whoever goes back to a time wants what was there then. */
+/** The promise of point-in-time recovery. */
 export const restoreHasTheCommitsOfItsTime = defineInvariant({
   id: "restore-has-the-commits-of-its-time",
   code: "T1",
@@ -71,7 +71,7 @@ function restoreTooEarly({ backups }: View, time: bigint): Violation | undefined
     so: the new volume is taken for that`;
 }
 
-/** Whoever restores in order to look at the past still wants the present. */
+/** A restore must not overwrite the live volume. */
 export const restoreMakesANewVolume = defineInvariant({
   id: "restore-makes-a-new-volume",
   code: "T2",
@@ -209,7 +209,7 @@ function checkEndsAtCpl({ backups, log }: View, at: Lsn, what: string): Finding 
 /** Is a block of a restored volume, to which nobody wrote since, what it was in the source? */
 function checkRestoredBlock(view: View, { volume, page, at, lsn }: EventOf<"read">): Finding {
   const restored = volume === undefined ? undefined : view.volumes.restored(volume);
-  // What is above was written to the new volume itself; a read point below is of other LSNs.
+  // Higher LSNs were written to the new volume itself; a lower read point uses its own numbering.
   if (restored === undefined || lsn === undefined || lsn > restored.at || at < restored.at) {
     return 0;
   }

@@ -16,7 +16,7 @@ export interface RestorePoint {
   readonly time?: bigint;
 }
 
-/** The times to which a volume can be restored; neither is there if it is to none. */
+/** The times to which a volume can be restored; both absent if it cannot be restored. */
 export interface RestoreWindow {
   /** EarliestRestorableTime. Unit: microseconds. */
   readonly earliest?: bigint;
@@ -33,7 +33,7 @@ export interface VolumeImage {
   readonly at: Lsn;
   /** Its blocks, as far as they are known. */
   readonly blocks: BlockVersions;
-  /** Is a block that is absent one that nothing changed? Else it may not be known. */
+  /** True: an absent block was never written. False: it may be unknown. */
   readonly isWhole: boolean;
 }
 
@@ -56,7 +56,6 @@ export interface BackupFacts {
   readonly restoredAt: Lsn;
 }
 
-/** Nothing was seen. */
 export const NO_BACKUPS: BackupFacts = {
   start: NO_LSN,
   points: [],
@@ -67,7 +66,7 @@ export const NO_BACKUPS: BackupFacts = {
   restoredAt: NO_LSN,
 };
 
-/** So much is kept of the log of one volume; of what is older, a restore is not judged. */
+/** Limit on the records kept for one volume; a restore to an older point is not judged. */
 const MAX_BACKUP_RECORDS: number = 2 ** 20;
 
 /** The commits around a time. */
@@ -82,7 +81,7 @@ export interface NeighbouringCommits {
 export class Backups {
   /** Nothing is known of records at or below this LSN. */
   start: Lsn;
-  /** The earliest restorable time of all that were announced: a trace alone can tell. */
+  /** The lowest earliest restorable time that was ever announced. Traces only. */
   earliest: bigint | undefined;
   /** What was announced last; undefined where nothing was. */
   window: RestoreWindow | undefined;
@@ -96,7 +95,7 @@ export class Backups {
   readonly #blocks: Map<PageId, Lsn[]>;
   #isWhole: boolean;
   readonly #unstaged: Map<PgId, Lsn[]>;
-  /** Of earlier times it is not known any more which commits are around them. */
+  /** The commits around earlier times have been forgotten. */
   #blind = 0n;
   #size = 0;
   #limit: number;
@@ -148,7 +147,6 @@ export class Backups {
     if (last !== undefined) this.#cut(last.lsn - 1n);
   }
 
-  /** A snapshot was taken. */
   takeSnapshot(name: string, at: Lsn): void {
     this.snapshots.set(name, this.imageAt(at));
   }
@@ -168,7 +166,6 @@ export class Backups {
     return taken ?? this.imageAt(at);
   }
 
-  /** The commits around a time. */
   commitsAround(time: bigint): NeighbouringCommits {
     if (time < this.#blind) return { last: undefined, next: undefined };
     const nth = countWhile(this.#latest, (latest) => latest <= time);
@@ -290,7 +287,6 @@ export interface RestoredVolume extends VolumeImage {
   readonly snapshot?: string;
 }
 
-/** The volumes, as plain facts. */
 export interface VolumeFacts {
   /** Those that were restored, by name. */
   readonly restored: Readonly<Record<string, RestoredVolume>>;
@@ -318,13 +314,15 @@ export class Volumes {
     return this.#restored.get(name);
   }
 
-  /** A volume was restored. */
   restore({ of, as, snapshot }: EventOf<"restore">, picture: VolumeImage): void {
     this.#used.add(of);
     this.#restored.set(as, { of, ...snapshot !== undefined && { snapshot }, ...picture });
   }
 
-  /** A volume was written to. If its LSNs begin anew, they cannot be told from those of its source. */
+  /**
+   * Notes a write. LSNs of a volume that restarts its numbering cannot be compared with its
+   * source's.
+   */
   write(name: string, lsn: Lsn): void {
     if (!this.#used.has(name)) this.#used.add(name);
     const restored = this.#restored.get(name);
@@ -332,7 +330,6 @@ export class Volumes {
     this.#restored.set(name, { ...restored, blocks: {}, isWhole: false });
   }
 
-  /** A volume is gone. */
   delete(name: string): void {
     this.#used.delete(name);
     this.#restored.delete(name);

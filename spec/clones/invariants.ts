@@ -32,7 +32,7 @@ export const volumesOfAFamilyAreApart = defineInvariant({
     const { page, physical, lsn = NO_LSN, volume = "" } = event;
     const { clones } = view;
     const found = checkOwnRecord(view, event);
-    // Of a volume whose deletion nobody saw, the pointers are old.
+    // The pointers of a volume whose deletion was not recorded are stale.
     if (typeof found !== "number" || clones === undefined || !view.isVisible("delete-volume")) {
       return found ?? 0;
     }
@@ -182,7 +182,7 @@ export const pageIsFreedWhenNobodyPointsAtIt = defineInvariant({
     if (clones === undefined) return 0;
     const family = clones.familyOf(of);
     const used = family.pointers.size;
-    // What is not free yet may be charged, too. Without sight of the first pages, more may be there.
+    // Pages not yet freed may be charged, too, and so may pages from before the trace began.
     const most = used + family.unfreed;
     const isKnown = view.isVisible("free") && family.isWhole();
     if (pages >= used && (pages <= most || !isKnown)) return isKnown ? 1 : 0;

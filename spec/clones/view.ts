@@ -17,7 +17,7 @@ import type { LsnRange } from "../backtrack/view.ts";
 export interface CloneOrigin {
   /** The volume that it was cloned from. */
   readonly of: VolumeId;
-  /** What it holds of that, up to here. */
+  /** The LSN of the source at which it was cloned. */
   readonly at: Lsn;
   /** It shares no page with that volume. */
   readonly full: boolean;
@@ -58,9 +58,8 @@ export interface ClonedVolumeFacts {
   readonly isRewound?: boolean;
 }
 
-/** All volumes that were told apart by name. */
+/** All named volumes. */
 export interface CloneFamilyFacts {
-  /** Each of them. */
   readonly volumes: Readonly<Record<VolumeId, ClonedVolumeFacts>>;
   /** Physical pages that no volume points at and that are not free yet, with their family. */
   readonly garbage: Readonly<Record<PhysicalId, VolumeId>>;
@@ -68,7 +67,6 @@ export interface CloneFamilyFacts {
   readonly limit?: number;
 }
 
-/** No volume was named. */
 export const NO_CLONES: CloneFamilyFacts = { volumes: {}, garbage: {} };
 
 /** The records of one page in one volume. */
@@ -104,7 +102,6 @@ export class PageVersions {
     return this.#kept.findLast((lsn) => lsn <= at) ?? (this.#older ? "forgotten" : "none");
   }
 
-  /** They as plain facts, no more than is needed at this VDL. */
   facts(vdl: Lsn): PageVersionFacts {
     this.#prune(vdl);
     return { kept: [...this.#kept], older: this.#older };
@@ -128,7 +125,7 @@ const UNSEEN_VOLUME: ClonedVolumeFacts = {
   isDeleted: false,
 };
 
-/** So many of its last records are kept at least. */
+/** Minimum number of recent records kept for a volume. */
 const MIN_LAST_RECORDS = 1024;
 
 /** Volumes that share physical pages: a first one, and its clones that are no full copies. */
@@ -202,7 +199,6 @@ export class ClonedVolume {
     return this.#isWhole && !this.#isBlind;
   }
 
-  /** A record is written. */
   write({ lsn, prev, page, cpl = false }: EventOf<"write">): void {
     this.#last.push({ lsn, cpl });
     if (this.#last.length > 2 * MIN_LAST_RECORDS) this.#last.splice(0, MIN_LAST_RECORDS);
@@ -297,8 +293,8 @@ export class ClonedVolume {
   }
 
   /**
-   * Does a mini-transaction end where history is cut at a point? Undefined where that is not known:
-   * what lies there was not seen, or is forgotten, or nothing is marked as a CPL.
+   * Does a mini-transaction end at this point? Undefined if the record was not seen or is
+   * forgotten, or if no record is marked as a CPL.
    */
   endsMtr(at: Lsn): boolean | undefined {
     const last = this.#last.findLast(({ lsn }) => lsn <= at);
@@ -324,13 +320,13 @@ export class ClonedVolume {
   }
 }
 
-// Volumes that were cloned from one another, and the physical pages that they share. One for all
-// volumes of a trace: what is told of one volume matters to the others.
-
-/** So many deleted volumes are remembered. */
+/** Limit on the deleted volumes that are remembered. */
 const MAX_DELETED_VOLUMES = 1024;
 
-/** All volumes that were told apart by name. Each event costs the same, however many there were. */
+/**
+ * All named volumes, shared by the views of one trace. The cost of an event is independent of their
+ * number.
+ */
 export class CloneFamilies {
   readonly #volumes = new Map<VolumeId, ClonedVolume>();
   readonly #families = new Map<VolumeId, PageFamily>();
@@ -343,7 +339,6 @@ export class CloneFamilies {
   /** How many clones of a family may share its pages. */
   limit: number | undefined;
 
-  /** Volumes of which these facts are known. */
   constructor({ volumes, garbage, limit }: CloneFamilyFacts = NO_CLONES) {
     this.limit = limit;
     for (const [volume, facts] of Object.entries(volumes)) {
@@ -360,17 +355,15 @@ export class CloneFamilies {
     return this.#volumes;
   }
 
-  /** One volume. */
   of(volume: VolumeId): ClonedVolume {
     return this.#volumes.get(volume) ?? new ClonedVolume();
   }
 
-  /** The same, known from now on if it was not before. */
+  /** The volume of this name, created if it is new. */
   named(volume: VolumeId): ClonedVolume {
     return this.#volumes.get(volume) ?? this.#add(volume, new ClonedVolume());
   }
 
-  /** A volume is cloned. */
   clone({ of, as, at, full = false }: EventOf<"clone">): void {
     // No volume is a clone of itself: a line that says so changes nothing.
     if (of === as) return;
@@ -389,7 +382,6 @@ export class CloneFamilies {
     if (old !== undefined) this.#leave(volume, old.physical);
   }
 
-  /** A physical page is free. */
   free(physical: PhysicalId): void {
     const family = this.#garbage.get(physical);
     if (family === undefined) return;
@@ -402,13 +394,11 @@ export class CloneFamilies {
     for (const physical of this.#garbage.keys()) this.free(physical);
   }
 
-  /** A volume goes back to a point. */
   rewind(volume: VolumeId, to: Lsn): void {
     this.named(volume).rewind(to);
     this.#relatives.get(volume)!.rewound.add(volume);
   }
 
-  /** A volume is deleted. */
   delete(volume: VolumeId): void {
     const gone = this.named(volume);
     gone.isDeleted = true;
@@ -464,7 +454,6 @@ export class CloneFamilies {
     return least;
   }
 
-  /** Was a volume deleted? */
   get hasDeleted(): boolean {
     return this.#deleted.size > 0;
   }

@@ -92,7 +92,7 @@ function checkReaderEndpoint(
   const gone = instances.find((instance) =>
     cluster.crashedTargets.get(name)?.has(instance) && faults.crashed.has(instance)
   );
-  // Whether an instance reads that nobody saw open the volume is not known.
+  // The role of an instance is unknown unless the trace shows it opening the volume.
   if (gone === undefined) return instances.every((one) => readers.includes(one)) ? 1 : 0;
   return violation()`
     Endpoint ${name} is for readers and leads to ${gone}, which had crashed, though ${others} can
@@ -148,7 +148,7 @@ export const failoverPicksTheFirstInLine = defineInvariant({
         so: clients that want to write are led to ${instance}, and nobody answers them
         so: ${listNames(ready)} would`;
     }
-    // Where no crash can be seen, who is passed over may be down.
+    // If crashes are not recorded, a replica that was passed over may be down.
     if (asked || chosen?.tier === undefined || !view.isVisible("crash")) return 0;
     const others = ready.filter((name) => attributes.get(name)?.tier !== undefined);
     const better = others.find((name) => isPreferred(attributes.get(name)!, chosen));

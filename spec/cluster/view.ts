@@ -1,6 +1,6 @@
 /**
- * What an observer knows of the instances of a cluster: who writes, who reads, what a failover goes
- * by, and where endpoints lead.
+ * What an observer knows of the instances of a cluster: their roles, their failover priorities, and
+ * the targets of endpoints.
  *
  * @module
  */
@@ -8,30 +8,27 @@ import type { AzId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import type { VolumeConfig } from "../quorum/view.ts";
 
-/** What a failover goes by, as far as it is told. */
+/** The known attributes by which a failover ranks an instance. */
 export interface FailoverAttributes {
-  /** The AZ in which the instance runs. */
   readonly az?: AzId;
   /** Its promotion tier. */
   readonly tier?: number;
-  /** Its size. */
   readonly size?: number;
 }
 
-/** An endpoint. */
 export interface EndpointFacts {
-  /** Whom it leads to. */
+  /** The role of its targets. */
   readonly role: EventOf<"endpoint">["role"];
   /** The instances that it leads to now. */
   readonly instances: readonly string[];
 }
 
-/** Whom a custom endpoint is for. */
+/** The instances that a custom endpoint may lead to. */
 export type CustomEndpointFacts = Pick<EventOf<"custom-endpoint">, "type" | "members" | "excluded">;
 
 /** The instances of a cluster and its endpoints. */
 export interface ClusterFacts {
-  /** What a failover goes by, by instance. */
+  /** Failover priorities, by instance. */
   readonly attributes: Readonly<Record<string, FailoverAttributes>>;
   /** The instances that opened the volume to read, and are not known to be gone. */
   readonly replicas: readonly string[];
@@ -39,13 +36,12 @@ export interface ClusterFacts {
   readonly endpoints: Readonly<Record<string, EndpointFacts>>;
   /** Instances that came back while a failover was under way: they may be chosen, or be too late. */
   readonly lateCandidates: readonly string[];
-  /** Whom each custom endpoint is for. */
+  /** The definition of each custom endpoint. */
   readonly custom: Readonly<Record<string, CustomEndpointFacts>>;
-  /** Whose each endpoint of an instance is. */
+  /** The instance that owns each instance endpoint. */
   readonly owners: Readonly<Record<string, string>>;
 }
 
-/** Nothing was told of a cluster. */
 export const NO_CLUSTER: ClusterFacts = {
   attributes: {},
   replicas: [],
@@ -55,24 +51,17 @@ export const NO_CLUSTER: ClusterFacts = {
   owners: {},
 };
 
-/** The instances of a volume and its endpoints. */
+/** The instances of a volume and its endpoints; see {@link ClusterFacts} for the fields. */
 export class Cluster {
-  /** What a failover goes by, by instance. */
   readonly attributes: Map<string, FailoverAttributes>;
-  /** The instances that opened the volume to read, and are not known to be gone. */
   readonly replicas: Set<string>;
-  /** Where each endpoint leads. */
   readonly endpoints: Map<string, EndpointFacts>;
   /** The crashed instances to which each endpoint was pointed. Known from traces only. */
   readonly crashedTargets = new Map<string, ReadonlySet<string>>();
-  /** Instances that came back while a failover was under way: they may be chosen, or be too late. */
   readonly lateCandidates: Set<string>;
-  /** Whom each custom endpoint is for. */
   readonly custom: Map<string, CustomEndpointFacts>;
-  /** Whose each endpoint of an instance is. */
   readonly owners: Map<string, string>;
 
-  /** The cluster that these facts tell. */
   constructor(
     { attributes, replicas, endpoints, lateCandidates, custom, owners }: ClusterFacts = NO_CLUSTER,
   ) {
@@ -84,7 +73,7 @@ export class Cluster {
     this.owners = new Map(Object.entries(owners));
   }
 
-  /** An instance is, from now on, as it is told here. What is left out stays as it was. */
+  /** Updates the attributes of an instance; those left out keep their values. */
   tell({ name, az, tier, size }: Omit<EventOf<"instance">, "kind">): void {
     this.attributes.set(name, {
       ...this.attributes.get(name),
@@ -94,7 +83,7 @@ export class Cluster {
     });
   }
 
-  /** An endpoint leads to these instances. That of an instance is that of the first it leads to. */
+  /** Points an endpoint at these instances. An instance endpoint belongs to its first target. */
   point({ name, role, instances = [] }: Omit<EventOf<"endpoint">, "kind">): void {
     this.endpoints.set(name, { role, instances });
     const [owner] = instances;
@@ -114,7 +103,6 @@ export class Cluster {
     return [...this.attributes].filter(([, shape]) => shape.az === az).map(([name]) => name);
   }
 
-  /** They as plain facts. */
   facts(): ClusterFacts {
     return {
       attributes: Object.fromEntries(this.attributes),
@@ -127,7 +115,7 @@ export class Cluster {
   }
 }
 
-/** Who answers clients. */
+/** The current writer and its predecessors. */
 export interface InstanceFacts {
   /** The instance that opened the volume last to write. */
   readonly writer?: string;
@@ -137,7 +125,6 @@ export interface InstanceFacts {
   readonly vepoch: number;
 }
 
-/** No instance was named. */
 export const NO_INSTANCE: InstanceFacts = { former: [], vepoch: 0 };
 
 /** The instances of a volume. */
@@ -147,10 +134,9 @@ export class Instances {
   vepoch: number;
   readonly #former: Set<string>;
   readonly #replicas = new Set<string>();
-  /** Who raised a volume epoch that no recovery has come to the end of. */
+  /** The instances that raised a volume epoch whose recovery has not finished. */
   readonly #raised = new Map<number, string>();
 
-  /** The instances that these facts tell. */
   constructor({ writer, former, vepoch }: InstanceFacts = NO_INSTANCE) {
     this.#writer = writer;
     this.vepoch = vepoch;
@@ -169,7 +155,7 @@ export class Instances {
       return false;
     }
     if (vepoch < this.vepoch || vepoch < recovered) {
-      // Another was faster: this one has lost the volume before it knows that it has it.
+      // Another instance was faster: this one is fenced already.
       if (instance !== this.#writer) this.#former.add(instance);
       return false;
     }
@@ -183,8 +169,8 @@ export class Instances {
   }
 
   /**
-   * A recovery came to its end: who raised its epoch is the writer, whenever it opens the volume.
-   * Where that is not told, nobody is until one does.
+   * A recovery finished: the instance that raised its epoch is the writer. If that instance is
+   * unknown, there is no writer until one opens the volume.
    */
   recover(vepoch: number): void {
     const instance = this.#raised.get(vepoch);
@@ -217,7 +203,6 @@ export class Instances {
     return !config.wasSegment(node) && !this.#replicas.has(node);
   }
 
-  /** They as plain facts. */
   facts(): InstanceFacts {
     const writer = this.#writer;
     const former = [...this.#former].sort();

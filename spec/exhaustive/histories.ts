@@ -1,6 +1,6 @@
 import { tryAllExamples } from "../testing/runs.ts";
 
-// Every run of the tests tries the laws of these files on a fifth of the examples.
+// `deno task test` runs these property tests on a fifth of their examples only.
 tryAllExamples();
 await import("../backtrack/view_test.ts");
 await import("../clones/histories_test.ts");

@@ -20,9 +20,9 @@ describe("random walks", () => {
     });
   }
 
-  // Chance does not come by where two segments with different gaps must answer and no third one; where
-  // of five segments three know what is annulled, one the epoch only, and one nothing; or where a new
-  // member lacks nothing but what was collected.
+  // Random walks do not reach these states: exactly two segments with different gaps answer; of
+  // five segments three know the annulled range, one only the epoch, and one nothing; a new member
+  // lacks only records that were garbage-collected.
   const missed = [
     "recovery-by-highest-scl",
     "gossip-before-the-ranges",

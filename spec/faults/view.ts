@@ -5,7 +5,6 @@
  */
 import type { AzId, SegmentId } from "../../model/basics.ts";
 
-/** What is out of order. */
 export interface FaultFacts {
   /** Nodes that crashed on their own: they stay down when their AZ is back. */
   readonly crashed: readonly string[];
@@ -19,20 +18,14 @@ export interface FaultFacts {
 
 const NO_FAULTS: FaultFacts = { crashed: [], frozen: [], partitioned: [], azs: [] };
 
-/** What is out of order. */
 export class Faults {
-  /** Nodes that crashed on their own: they stay down when their AZ is back. */
   readonly crashed: Set<string>;
-  /** Nodes that do not answer. */
   readonly frozen: Set<string>;
-  /** Nodes that are cut off. */
   readonly partitioned: Set<string>;
-  /** Instances that crashed and have not opened the volume since: a trace alone can tell. */
+  /** Instances that crashed and have not opened the volume since. Traces only. */
   readonly starting: Set<string> = new Set();
-  /** Lost availability zones. */
   readonly azs: Set<AzId>;
 
-  /** The faults that these facts tell. */
   constructor({ crashed, frozen, partitioned, azs }: FaultFacts = NO_FAULTS) {
     this.crashed = new Set(crashed);
     this.frozen = new Set(frozen);
@@ -51,7 +44,6 @@ export class Faults {
     return [...this.crashed, ...this.frozen, ...this.partitioned];
   }
 
-  /** They as plain facts, in order. */
   facts(): FaultFacts {
     const [crashed, frozen, cut, azs] = [this.crashed, this.frozen, this.partitioned, this.azs]
       .map((names) => [...names].sort()) as [string[], string[], string[], string[]];

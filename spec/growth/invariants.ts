@@ -37,7 +37,7 @@ export const groupsAreUsedOnceTheyStand = defineInvariant({
   },
 });
 
-/** Of two who have seen the same geometry, only one may change it: the other asks again. */
+/** Compare-and-swap on the epoch: of two concurrent changes, one wins and the other retries. */
 export const geometryEpochsFollowEachOther = defineInvariant({
   id: "geometry-epochs-follow-each-other",
   code: "N2",

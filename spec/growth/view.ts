@@ -13,11 +13,8 @@ export interface GeometryFacts {
   readonly pages: Readonly<Record<PageId, PgId>>;
 }
 
-/** The geometry of a volume. */
 export class Geometry {
-  /** The geometry epoch in which the last group was added. */
   since: number;
-  /** The group in which each page was written. */
   readonly pages: Map<PageId, PgId>;
 
   constructor({ since, pages }: GeometryFacts = { since: 0, pages: {} }) {

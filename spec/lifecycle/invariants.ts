@@ -12,7 +12,7 @@ import { mayStatusFollow } from "./view.ts";
 /** Seven days. Unit: microseconds. */
 const LONGEST_STOP = 7n * 24n * 3600n * 1_000_000n;
 
-/** A stopped cluster gets no maintenance, and what it is changed into could not be tried. */
+/** A stopped cluster gets no maintenance, and a modification could not be applied to it. */
 export const stoppedClusterIsLeftAlone = defineInvariant({
   id: "stopped-cluster-is-left-alone",
   code: "E3",
@@ -129,7 +129,7 @@ const BLOCKER_DESCRIPTIONS: Readonly<Record<string, string>> = {
   serverless: "is a cluster of Serverless v1",
 };
 
-/** Other clusters depend on these. */
+/** Other clusters depend on a cluster that is global or replicates. */
 export const onlyUnboundClustersAreStopped = defineInvariant({
   id: "only-unbound-clusters-are-stopped",
   code: "E8",
@@ -217,7 +217,7 @@ export const clusterIsDeletedEmptyAndUnprotected = defineInvariant({
   },
 });
 
-/** After the deletion there is nothing else. */
+/** After the deletion, the final snapshot is the only copy of the data. */
 export const finalSnapshotHasAll = defineInvariant({
   id: "final-snapshot-has-all",
   code: "E10",
@@ -254,7 +254,7 @@ export const finalSnapshotHasAll = defineInvariant({
   },
 });
 
-/** What a recorder missed between two looks may be anything that leads from one to the other. */
+/** A recorder that polls misses statuses, so any path between two statuses is accepted. */
 export const statusesLeadWhereTheyMay = defineInvariant({
   id: "statuses-lead-where-they-may",
   code: "E11",

@@ -19,9 +19,7 @@ export interface StoppedSince {
   readonly by?: string;
 }
 
-/** The life of a cluster as plain facts. */
 export interface LifecycleFacts {
-  /** The status of the cluster. */
   readonly status?: EventOf<"cluster-status">["status"];
   /** Since when it is stopped, where a time was told. */
   readonly stopped?: StoppedSince;
@@ -37,7 +35,6 @@ export interface LifecycleFacts {
   readonly final?: string;
 }
 
-/** Nothing was told. */
 const NO_LIFECYCLE: LifecycleFacts = {
   areBlockersKnown: false,
   isProtected: false,
@@ -45,21 +42,14 @@ const NO_LIFECYCLE: LifecycleFacts = {
   members: {},
 };
 
-/** What a cluster and its instances are, and what is to become of them. */
+/** The statuses of a cluster and its instances; see {@link LifecycleFacts} for the fields. */
 export class Lifecycle {
-  /** The status of the cluster. */
   status: LifecycleFacts["status"];
-  /** Since when it is stopped, where a time was told. */
   stopped: StoppedSince | undefined;
-  /** True once a `cluster` event has told its protection and blockers. */
   areBlockersKnown: boolean;
-  /** Is it protected from being deleted? */
   isProtected: boolean;
-  /** Why it cannot be stopped: it is global, replicates, or is serverless. */
   blockers: readonly string[];
-  /** Its instances, those that are gone, too. */
   readonly members: Map<string, InstanceStatusFacts>;
-  /** The final snapshot that was asked for and is not there yet. */
   final: string | undefined;
 
   constructor(facts: LifecycleFacts = NO_LIFECYCLE) {
@@ -164,7 +154,7 @@ export type ClusterStatus = EventOf<"cluster-status">["status"];
 /** Of these a cluster has each at most once, before any other. */
 const INITIAL_STATUSES: readonly ClusterStatus[] = ["creating", "migrating"];
 
-/** Nothing comes after these but what is said here, and what comes after that. */
+/** The only statuses that may follow each of these, applied transitively. */
 const FINAL_STATUSES: Readonly<Partial<Record<ClusterStatus, readonly ClusterStatus[]>>> = {
   "cloning-failed": ["deleting"],
   "migration-failed": ["deleting"],

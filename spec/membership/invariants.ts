@@ -35,7 +35,7 @@ import { firstUnreadable, readRules } from "../quorum/read_coverage.ts";
 import { isJointMembership, writeRules } from "../quorum/view.ts";
 import type { View } from "../view.ts";
 
-/** Of two who have seen the same members, only one may change them: the other asks again. */
+/** Compare-and-swap on the epoch: of two concurrent changes, one wins and the other retries. */
 export const membershipEpochsFollowEachOther = defineInvariant({
   id: "membership-epochs-follow-each-other",
   code: "M1",
@@ -88,7 +88,7 @@ function ruleKey(rule: QuorumRule): string {
   return JSON.stringify([sign, ...parts.map(ruleKey).sort()]);
 }
 
-/** Whichever membership stands in the end must have all that was written meanwhile. */
+/** Whichever membership is kept must have every record that was written during the change. */
 export const jointWritesReachEveryMembership = defineInvariant({
   id: "joint-writes-reach-every-membership",
   code: "M2",
@@ -126,7 +126,7 @@ export const jointWritesReachEveryMembership = defineInvariant({
   },
 });
 
-/** A new segment that has no records must not be taken for one that knows of none. */
+/** A new, empty segment must not count as evidence that a record does not exist. */
 export const newMembershipHasWhatWasDurable = defineInvariant({
   id: "new-membership-has-what-was-durable",
   code: "M3",
@@ -153,7 +153,7 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
     if (!isKnown || old === undefined || !haveMembersChanged(old, view.config.changed(event))) {
       return 0;
     }
-    // While several memberships stand, it is enough that one of them can be read from.
+    // During a joint membership, it is enough that one of the memberships can be read from.
     const missed = readRules(event).map((rule) => firstUnreadable(view, pg, { members }, rule));
     const last = missed.at(-1);
     if (last === undefined || missed.includes(undefined)) return 1;
@@ -171,7 +171,7 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
   recovery(view, { responders, vepoch }) {
     if (!view.isHydrationVisible() || !view.isVisible("write")) return 0;
     let met = 0;
-    // Where one membership stands, R7 asks for a read quorum.
+    // With a single membership, R7 checks the read quorum.
     for (const group of view.config.groups.filter(isJointMembership)) {
       const { pg, members } = group;
       const missed = readRules(group).filter((rule) => meets(rule, responders, members))
@@ -271,7 +271,10 @@ function checkSafeWithout(view: View, seg: string): Finding {
 
 type MemberRequest = EventOf<"receive" | "store" | "gossip" | "baseline">;
 
-/** What a segment had when it entered an epoch was counted then: nobody looks for more. */
+/**
+ * The records of a segment are counted when it enters an epoch; later ones of the old epoch would
+ * be missed.
+ */
 export const copiesRefuseOlderMemberships = defineInvariant({
   id: "copies-refuse-older-memberships",
   code: "M7",
@@ -299,7 +302,7 @@ export const copiesRefuseOlderMemberships = defineInvariant({
   }),
 });
 
-/** The group of a segment that is no member is told by its peer or by the record. */
+/** For a segment that is not a member, the group is that of its peer or of the record. */
 function groupOfRequest({ config, log }: View, event: MemberRequest): PgId | undefined {
   const home = config.groupOf(event.seg) ??
     ("from" in event ? config.groupOf(event.from) : undefined);

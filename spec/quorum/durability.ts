@@ -13,7 +13,6 @@ import { GroupConfig, type PastMembership } from "./view.ts";
 
 /** A record that a loss would take away for good. */
 export interface RecordAtRisk {
-  /** The record. */
   readonly record: LogRecord;
   /** The segments that are lost; none where no segment holds the record any more. */
   readonly loss: readonly SegmentId[];
@@ -36,12 +35,11 @@ export class Durability {
   /** Up to here it is remembered which records are durable. */
   #remembered: LogRecord | undefined;
   #cpl: Lsn | undefined;
-  /** Every record up to here is durable by more than reports. */
+  /** Every record up to here is durable without relying on reports of segments that began empty. */
   #proved: LogRecord | undefined;
   /** Did a segment begin empty while the volume was in use? */
   mayRestOnReports = false;
 
-  /** The durability of the records of a view. */
   constructor(view: ViewParts) {
     this.#view = view;
   }
@@ -58,9 +56,9 @@ export class Durability {
   }
 
   /**
-   * The first record of the volume, up to a point, that is durable only by the word of segments that
-   * began empty after it was written. They may have got it again in a way that the trace does not
-   * show, or tell of what they were sent since: so nothing follows.
+   * The first record, up to a point, whose write quorum rests on reports of segments that began
+   * empty after it was written. Such a report proves nothing: the segment may have been refilled
+   * unseen, or its SCL may cover only newer records.
    */
   firstOnReports(upto: Lsn): LogRecord | undefined {
     if (!this.mayRestOnReports) return undefined;
@@ -75,8 +73,8 @@ export class Durability {
   }
 
   /**
-   * Did a write quorum acknowledge the record to the writer? Members of before a change of the group
-   * may acknowledge what they held then. A recovery knows of all records up to its VDL.
+   * Did a write quorum acknowledge the record to the writer? Former members may acknowledge what
+   * they held before a membership change. A recovery knows of all records up to its VDL.
    */
   isAcked(record: LogRecord): boolean {
     if (record.acked || record.lsn <= this.#view.recoveredVdl) return true;
@@ -99,7 +97,7 @@ export class Durability {
     return at === undefined || at.lsn < chain.floor ? chain.floor : at.lsn;
   }
 
-  /** The first record of a group of which no write quorum has told the writer. */
+  /** The first record of a group that no write quorum has acknowledged to the writer. */
   firstUnacked(chain: GroupLog, upto?: Lsn): LogRecord | undefined {
     return advanceWhile(this.#acked, chain, (record) => this.isAcked(record), upto);
   }
@@ -149,14 +147,14 @@ export class Durability {
   }
 
   /**
-   * Can it be told of each record up to here whether a loss takes it away? Not if it is of a group
-   * that is not described. Call `firstAtRisk` before.
+   * Is the risk of every record up to here known? Not if its group was never described. Call
+   * `firstAtRisk` first.
    */
   isKnownUpto(lsn: Lsn): boolean {
     return this.#unknownFrom === undefined || lsn < this.#unknownFrom;
   }
 
-  /** Groups or segments have changed: looks at all records again for what a loss takes. */
+  /** Invalidates the cached risks, because groups or segments have changed. */
   lookAgain(): void {
     this.#safe = undefined;
     this.#unknownFrom = undefined;
@@ -216,7 +214,7 @@ export class Durability {
     return undefined;
   }
 
-  /** The record up to which so many segments have no gap that no loss takes them all. */
+  /** The record up to which enough segments are complete that no loss takes them all. */
   #lastSurelySafe(): LogRecord | undefined {
     const { log, config } = this.#view;
     let first: LogRecord | undefined;
@@ -268,7 +266,7 @@ export class Durability {
   }
 }
 
-/** So many records are looked at one by one sooner than the gaps of all segments are compared. */
+/** Up to this many records, a linear scan is faster than comparing the gaps of all segments. */
 const SHORT_LOG = 4;
 
 /**
@@ -390,9 +388,9 @@ export function knownScl(view: ViewParts, segment: SegmentId): Lsn {
 }
 
 /**
- * Where no holders can be seen, a segment may have all that it was not told to annul.
- * Where no store can be seen, a recovery may have written back what it kept, to any member. An election
- * writes nothing back; and once a write quorum has reported a record by SCLs, these tell who has it.
+ * Can the segment hold the record? If the trace shows no holders: yes, unless it was told to annul
+ * it. If it shows no stores, a recovery may have written the record back to any member. That does
+ * not apply after an election, nor once the SCLs of a write quorum have covered the record.
  */
 export function mayHold(view: ViewParts, segment: SegmentId, lsn: Lsn): boolean {
   if (view.holds(segment, lsn)) return true;

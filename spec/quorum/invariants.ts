@@ -268,7 +268,7 @@ function checkAz(
     so: with two in one AZ, or none, AZ+1 can take them all`;
 }
 
-/** Why nothing is said of AZs: they are not known, and how that is to be told. */
+/** The reason for `unjudged` when AZs are unknown, with a hint on how to record them. */
 function whyAzsUnknown({ config }: View): string | undefined {
   const group = config.groups.find(({ areAzsKnown }) => !areAzsKnown);
   if (group === undefined) return undefined;
@@ -364,7 +364,7 @@ export const azPlusOneLeavesAReadQuorum = defineInvariant({
   },
 });
 
-/** Each AZ with one segment more; of those that the rules count alike, one stands for all. */
+/** Each AZ with one more segment; of segments that are interchangeable in the rules, only one. */
 function* lossesOfAzPlusOne(
   members: readonly Member[],
   rules: readonly QuorumRule[],

@@ -20,13 +20,13 @@ import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
 import { mayHold } from "./durability.ts";
 
-/** What somebody relies on: every record up to a point is to stay. */
+/** A promise that every record up to a point survives. */
 export interface Reliance {
   /** The point; undefined while nobody relies on anything. */
   upto(view: View): Lsn | undefined;
   /** Why, such as `t1 was acknowledged with SCN 4`. */
   fact(view: View): string;
-  /** Whom a loss deceives, such as `the client of t1 was told that its commit is durable`. */
+  /** The promise in words, such as `the client of t1 was told that its commit is durable`. */
   promise(view: View): string;
 }
 
@@ -38,15 +38,15 @@ interface LostRecord {
   readonly record: LogRecord;
   /** What takes it away. */
   readonly what: string;
-  /** Who is without it then, and why nobody finds it. */
+  /** Which segments lack it then, and why no read finds it. */
   readonly why: string;
   /** The field of the event to blame. */
   readonly field: string;
 }
 
 /**
- * For each event that can take copies away: does what somebody relies on stay where a read quorum
- * finds it? No check is counted, for one was when somebody began to rely on it.
+ * For each event that can remove copies: does a read quorum still find every promised record? It
+ * counts no check, since one was counted when the promise was made.
  */
 export function checkNothingIsLost(reliance: Reliance): EventChecks {
   const kinds = ["disk-loss", "discard", "truncate", "group", "write"] as const;
@@ -90,7 +90,10 @@ function findLost(view: View, event: LossEvent, upto: Lsn): LostRecord | undefin
   }
 }
 
-/** The loss of a disk takes what no other member has. As many as a quorum can do without, it can. */
+/**
+ * A lost disk loses the records that no other member has, within the losses that the quorums
+ * tolerate.
+ */
 function lostWithDisk(
   view: View,
   node: SegmentId,
@@ -106,9 +109,9 @@ function lostWithDisk(
 }
 
 /**
- * Who is told that a record is annulled says so to a recovery. Together with those that never had the
- * record that may be a read quorum. A segment that came back empty knows that it has to be filled,
- * which helps as long as another has the record.
+ * A segment that truncated a record reports it as missing to a recovery. Together with those that
+ * never had it, such segments may form a read quorum. A segment that came back empty knows that it
+ * must be refilled, which helps as long as another has the record.
  */
 function lostByTruncation(
   view: View,
@@ -135,7 +138,7 @@ function lostByTruncation(
   return { record, what: `${seg} is told to annul`, why, field: "from" };
 }
 
-/** Those that are members no more are not asked. */
+/** A recovery does not ask former members. */
 function lostByChange(
   view: View,
   { pg, members }: EventOf<"group">,
@@ -186,8 +189,8 @@ function firstAbove({ log }: View, chain: GroupLog, point: Lsn, upto: Lsn): LogR
 }
 
 /**
- * The first record of a group, up to a point, that none of these segments has. The search begins
- * where the longest unbroken chain among them ends, so that it costs what is out of order.
+ * The first record of a group, up to a point, that none of these segments has. The search starts at
+ * the end of their longest unbroken chain, so it visits only records that are out of order.
  */
 function firstOnNone(
   view: View,
@@ -210,7 +213,9 @@ function firstOnNone(
   return undefined;
 }
 
-/** The record with an LSN where no `write` is shown; of several groups nobody knows which has it. */
+/**
+ * A stand-in for a record whose `write` is not recorded; with several groups, its group is unknown.
+ */
 export function unseenRecord(view: View, lsn: Lsn): LogRecord | undefined {
   if (view.isVisible("write") || view.config.size !== 1) return undefined;
   return new LogRecord({ lsn, pg: view.config.groups[0]!.pg, prev: NO_LSN, cpl: true });
@@ -243,7 +248,7 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
   return undefined;
 }
 
-/** Not by the mere word of a segment that began empty, nor by an SCL that it has taken back. */
+/** Excludes reports of a segment that began empty, and an SCL that it has since lowered. */
 function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const copy = view.segment(segment);
   const reportsLess = !view.isVisible("store") && copy.scl !== NO_LSN && copy.scl < lsn &&

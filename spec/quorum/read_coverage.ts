@@ -52,14 +52,13 @@ export function* segmentsWithoutRecord(
   }
 }
 
-/** The read rule of each membership that stands. */
+/** The read rule of each current membership. */
 export function readRules({ read }: Pick<Group, "read">): readonly QuorumRule[] {
   return "or" in read ? read.or : [read];
 }
 
 /** A durable record that a read may miss, and who has it. */
 export interface UnreadableRecord {
-  /** The record. */
   readonly record: LogRecord;
   /** The members that hold it. */
   readonly holders: readonly SegmentId[];

@@ -21,14 +21,13 @@ import {
 export interface PastMembership {
   /** The epoch; 0 where none was told. */
   readonly mepoch: number;
-  /** Its members and rules. */
   readonly group: Group;
 }
 
 /**
- * Each membership that may stand in the end: while members change, the sets that the parts of the
- * write rule name, if they overlap and the read rule names the same ones; otherwise all members. A
- * rule that names some copies only makes no membership of them: all members are there to be lost.
+ * The memberships that a change may end in: the sets that the parts of the write rule name, if they
+ * overlap and the read rule names the same ones; otherwise all members. A rule that names only some
+ * segments defines no membership: any member can still be lost.
  */
 export function possibleMemberships(group: Group): readonly (readonly Member[])[] {
   if (group instanceof GroupConfig) return group.memberships;
@@ -59,7 +58,7 @@ function setsNamedIn(rules: readonly QuorumRule[]): Map<string, ReadonlySet<Segm
   );
 }
 
-/** In how many AZs a group stands; while its members change, that membership in most of them. */
+/** The number of AZs that a group spans; during a change, the maximum over its memberships. */
 export function countAzs(group: Group): number {
   return Math.max(...possibleMemberships(group).map((members) => segmentsByAz(members).size));
 }
@@ -69,7 +68,9 @@ export function isJointMembership(group: Group): boolean {
   return possibleMemberships(group).length > 1;
 }
 
-/** The write rule of each membership. To write to any of them is a mistake, and no other shape. */
+/**
+ * The write rule of each membership. A rule that accepts any one of them is a bug to be reported.
+ */
 export function writeRules({ write, read }: Pick<Group, "write" | "read">): readonly QuorumRule[] {
   if ("and" in write) return write.and;
   return "or" in write && "or" in read ? write.or : [write];
@@ -87,11 +88,11 @@ function segmentsNamedIn(rule: QuorumRule): Set<SegmentId> | undefined {
 
 /** The protection groups of a volume. */
 export interface ConfigFacts {
-  /** Each protection group as it stands now. */
+  /** The current protection groups. */
   readonly groups: Readonly<Record<PgId, Group>>;
-  /** In how many AZs a group has stood at most, where it has stood in more than now. */
+  /** The most AZs that a group has ever spanned, if more than now. */
   readonly azsAtMost?: Readonly<Record<PgId, number>>;
-  /** The membership epoch in which the members of a group were told, where one was. */
+  /** The membership epoch of the last `group` line of each group, if known. */
   readonly since?: Readonly<Record<PgId, number>>;
   /** What a group was before, in the order of its membership epochs. */
   readonly past?: Readonly<Record<PgId, readonly PastMembership[]>>;
@@ -105,7 +106,6 @@ export interface ConfigFacts {
 
 /** One group, and what follows from its members and rules. */
 export class GroupConfig implements Group {
-  /** Its name. */
   readonly pg: PgId;
   readonly members: readonly Member[];
   readonly write: QuorumRule;
@@ -116,13 +116,13 @@ export class GroupConfig implements Group {
   readonly fullSegments: readonly SegmentId[];
   /** Its members by their AZs. */
   readonly azs: ReadonlyMap<AzId, readonly SegmentId[]>;
-  /** Each membership that may stand in the end. */
+  /** The memberships that a change may end in. */
   readonly memberships: readonly (readonly Member[])[];
-  /** In how many AZs it has stood at most. */
+  /** The most AZs that it has ever spanned. */
   readonly azsAtMost: number;
   /**
-   * Can it be told what the loss of an AZ takes? Not if a member names none, and not if nothing has
-   * ever named a second one: systems that know no AZs are recorded so.
+   * False if a member names no AZ, or only one AZ was ever named: systems without AZs are recorded
+   * that way.
    */
   readonly areAzsKnown: boolean;
   /**
@@ -137,7 +137,7 @@ export class GroupConfig implements Group {
   readonly mustSurviveAzPlusOne: boolean;
   readonly #distinct: readonly Member[];
 
-  /** A group told before is not worked out again: a model tells the same one in every state. */
+  /** Cached, because the model describes the same group in every state. */
   static of(pg: PgId, group: Group, azsAtMost = 0): GroupConfig {
     if (group instanceof GroupConfig) return group;
     const known = knownGroupConfigs.get(group);
@@ -214,7 +214,7 @@ export class GroupConfig implements Group {
   }
 }
 
-/** So many earlier memberships of a group are remembered. */
+/** Limit on the earlier memberships remembered for a group. */
 const MAX_PAST_MEMBERSHIPS = 16;
 
 const NO_PAST: readonly PastMembership[] = [];
@@ -231,13 +231,12 @@ export class VolumeConfig {
   readonly #groups = new Map<PgId, GroupConfig>();
   readonly #homes = new Map<SegmentId, GroupConfig>();
   readonly #copies = new Set<SegmentId>();
-  /** The membership epoch of each group when its `group` line stood there. */
+  /** The membership epoch of the last `group` line of each group. */
   readonly #since = new Map<PgId, number>();
   readonly #past = new Map<PgId, readonly PastMembership[]>();
   #next: { readonly line: Group; readonly group: GroupConfig } | undefined;
   #areAzsKnown = false;
 
-  /** The groups that these facts tell. */
   constructor(
     { groups, azsAtMost, since, past, lal, sizeLimit, declared }: ConfigFacts = { groups: {} },
   ) {
@@ -255,17 +254,15 @@ export class VolumeConfig {
     return [...this.#groups.values()];
   }
 
-  /** Number of groups. */
   get size(): number {
     return this.#groups.size;
   }
 
-  /** The group of this name. */
   group(pg: PgId): GroupConfig | undefined {
     return this.#groups.get(pg);
   }
 
-  /** The membership epoch in which the members of a group were told; 0 where none was. */
+  /** The membership epoch of the group's last `group` line; 0 if unknown. */
   since(pg: PgId): number {
     return this.#since.get(pg) ?? 0;
   }
@@ -306,7 +303,7 @@ export class VolumeConfig {
     return this.groups.flatMap(({ azs }) => azs.get(az) ?? []);
   }
 
-  /** A group as this line tells it, with what is known of AZs from lines before. */
+  /** The group that this line describes, with what earlier lines say about AZs. */
   changed(line: Group & { readonly pg: PgId }): GroupConfig {
     // Several invariants ask about each line.
     if (this.#next?.line === line) return this.#next.group;
@@ -318,7 +315,7 @@ export class VolumeConfig {
     return group;
   }
 
-  /** A group is, from now on, as it is told here. */
+  /** Replaces the description of a group. */
   set(group: GroupConfig, since = 0): void {
     const before = this.#groups.get(group.pg);
     for (const { segment } of before?.members ?? []) this.#homes.delete(segment);
@@ -336,7 +333,7 @@ export class VolumeConfig {
     }
   }
 
-  /** Forgets the segments of an old membership that are in none that is remembered, and names them. */
+  /** Forgets and returns the segments that are in no remembered membership. */
   forgetMembers(pg: PgId, { members }: Group): SegmentId[] {
     const isRemembered = (segment: SegmentId) =>
       this.#homes.has(segment) ||

@@ -83,7 +83,7 @@ function checkPageVersion(
 ): Finding {
   if (lsn === undefined) return 0;
   if (lsn > at) {
-    // An instance may have a newer page in its cache: it takes back by undo what lies above.
+    // An instance may have a newer page in its cache: it undoes the changes above the read point.
     return seg === undefined ? 0 : violation("lsn")`
       ${seg} answers with page ${page} as of LSN ${lsn}, above read point ${at}
       given: page ${page} was asked for as of ${at}
@@ -164,7 +164,7 @@ export const droppedPagesAreDurable = defineInvariant({
   },
 });
 
-/** One segment answers a read, no quorum: so that one must have all. */
+/** A read goes to one segment, not to a quorum, so that segment must be complete. */
 export const whoAnswersAReadHasItAll = defineInvariant({
   id: "who-answers-a-read-has-it-all",
   code: "P3",
@@ -242,7 +242,7 @@ function checkReadInView(volume: View, event: EventOf<"read">): Finding {
   const point = pointOfView(volume, event);
   if (point === undefined) return 0;
   if (point === at) return 1;
-  // As of another point a page may be the same: what changed it last may lie below both.
+  // A page is the same at two read points if its last change lies below both.
   const [lower, higher] = at < point ? [at, point] : [point, at];
   const last = volume.log.lastOfBlockAt(page, higher);
   if (last === undefined || last <= lower) return last === undefined ? 0 : 1;
@@ -277,7 +277,9 @@ function pointOfView({ readViews }: View, { by, instance = by, view }: EventOf<"
   return instance && view ? readViews.pointOf(instance, view) : undefined;
 }
 
-/** Storage keeps what may still be read, and believes who says that it will not be. */
+/**
+ * Segments collect garbage up to PGMRPL, so an instance must never read below the one it announced.
+ */
 export const givenUpPointsAreNotRead = defineInvariant({
   id: "given-up-points-are-not-read",
   code: "P6",
@@ -300,7 +302,7 @@ export const givenUpPointsAreNotRead = defineInvariant({
   pgmrpl(view, event) {
     const { readViews, points } = view;
     const { pg, lsn, instance } = event;
-    // A point without a name speaks for all that announce none of their own.
+    // A PGMRPL without `instance` applies to all instances that announce none of their own.
     const giving = instance === undefined
       ? readViews.instances.filter((name) => points.pgmrplOf(pg, name) === NO_LSN)
       : [instance];

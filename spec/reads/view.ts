@@ -18,10 +18,9 @@ interface NamedPoint {
 /** The read views of all instances. */
 export class ReadViews {
   readonly #points: Map<string, Map<string, Lsn>>;
-  /** Of each instance the one with the lowest point, as long as it is known without a search. */
+  /** Cache: the read view with the lowest point, by instance. */
   readonly #lowest = new Map<string, NamedPoint>();
 
-  /** The read views that these facts tell. */
   constructor(facts: ReadViewFacts = {}) {
     this.#points = new Map(
       Object.entries(facts).map(([instance, views]) => [instance, new Map(Object.entries(views))]),
@@ -53,7 +52,6 @@ export class ReadViews {
     this.#lowest.delete(instance);
   }
 
-  /** All are closed. */
   clear(): void {
     this.#points.clear();
     this.#lowest.clear();
@@ -70,12 +68,11 @@ export class ReadViews {
     return lowest;
   }
 
-  /** The instances that have some. */
+  /** The instances with an open read view. */
   get instances(): string[] {
     return [...this.#points.keys()];
   }
 
-  /** They as plain facts. */
   facts(): ReadViewFacts {
     return Object.fromEntries(
       [...this.#points].map(([instance, views]) => [instance, Object.fromEntries(views)]),

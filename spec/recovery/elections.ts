@@ -1,6 +1,6 @@
 /**
- * Reads the events of a log in which a term is a part of what names a record: which record each LSN
- * means, by the epochs that lines tell, by what each segment was told to truncate, and by order.
+ * Resolves the LSNs of a log with terms to records, which are identified by term and LSN. It goes
+ * by the epochs in events, by the truncations of each segment, and by the order of lines.
  *
  * @module
  */
@@ -26,10 +26,7 @@ const LSN_FIELDS: ReadonlyMap<string, readonly string[]> = new Map(
   ]),
 );
 
-/**
- * The event with its records named by term and LSN, where a term is a part of what names them; else
- * the event itself.
- */
+/** The event with each LSN qualified by its term; unchanged if the log has no terms. */
 export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
   const { terms } = view;
   if (!terms?.areUsed) return event;
@@ -43,16 +40,16 @@ export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
   return named as unknown as E;
 }
 
-// Whether a term is a part of what names a record.
+// Whether the log has terms.
 
-/** Sees by an event, before it is judged, whether a term is a part of what names a record. */
+/** Infers from an event, before it is judged, whether the log has terms. */
 export function noteTerms(view: View, event: TraceEvent): void {
   if (event.kind === "write") noteLeader(view, event);
   else if (event.kind === "recovery") noteRecovery(view, event);
   else if (view.terms?.use === "untold" && event.kind === "scl") noteScl(view, view.terms, event);
 }
 
-/** Where no `write` is shown, an SCL among the annulled LSNs may tell that they are given again. */
+/** Without `write` events, an SCL among the annulled LSNs may show that they are reused. */
 function noteScl(view: View, terms: Terms, { lsn }: EventOf<"scl">): void {
   const { recoveries } = view;
   if (terms.annulMore || view.isVisible("write") || !recoveries.annulling(lsn)) return;
@@ -61,9 +58,9 @@ function noteScl(view: View, terms: Terms, { lsn }: EventOf<"scl">): void {
 }
 
 /**
- * Decides by what a recovery shows, where the trace does not say. A store with a LAL gives no LSN
- * again; where LSNs hold their term, a recovery annuls whole terms. Else both are possible once an LSN
- * is given again, or a recovery looks like an election.
+ * Infers from a recovery whether the log has terms. A store with a LAL reuses no LSN; where LSNs
+ * hold their term, a recovery annuls whole terms. Otherwise the question is open once an LSN is
+ * reused, or a recovery looks like an election.
  */
 function noteRecovery(view: View, event: EventOf<"recovery">): void {
   const annulsWholeTerms = endsWithTerm(view, event);
@@ -83,7 +80,7 @@ function noteRecovery(view: View, event: EventOf<"recovery">): void {
   const last = plainLsn(view.log.last?.lsn ?? NO_LSN);
   const hasWritten = annulsWholeTerms && last > event.to && termIn(last) === BigInt(event.vepoch);
   if (hasWritten && event.vepoch > view.recoveries.vepoch) view.terms!.inferredEpoch = event.vepoch;
-  // A recovery that keeps less than was relied on tells more than the records did.
+  // A recovery that keeps less than was promised overrules what the records suggested.
   if (event.from < plainLsn(view.recoveries.exposed)) view.terms!.inferredEpoch = undefined;
 }
 
@@ -102,7 +99,7 @@ function isElection(
   return revived !== undefined || annulsNone || keepsLess;
 }
 
-/** Decides by a record that is written: is it the first of a leader that no recovery told of? */
+/** Is this the first record of a leader whose recovery was not recorded? */
 function noteLeader(view: View, event: EventOf<"write">): void {
   if (!view.terms?.areUsed && hasOtherTermInLsn(view, event) && view.recoveries.vepoch === 0) {
     view.terms = new Terms("told", true);
@@ -126,9 +123,8 @@ function noteLeader(view: View, event: EventOf<"write">): void {
 }
 
 /**
- * Does an LSN hold its term and an index, such as `3/2`, and is the term another than that of the last
- * record, though it does not follow that one? The index is one more than that of the record before it,
- * or starts anew.
+ * Is the LSN a term and an index, such as `3/2`, of another term than the last record, and not its
+ * successor? The index either continues from the record before it, or restarts.
  */
 function hasOtherTermInLsn({ log, config }: View, { lsn, prev }: EventOf<"write">): boolean {
   if (lsn <= MAX_INDEX || log.last === undefined) return false;
@@ -139,7 +135,7 @@ function hasOtherTermInLsn({ log, config }: View, { lsn, prev }: EventOf<"write"
     (index <= 1n || index === (prev & MAX_INDEX) + 1n);
 }
 
-/** The election of a leader that goes on from another record than the last, where no line tells of it. */
+/** The unrecorded election of a leader that continues from an earlier record than the last. */
 function electionBefore(
   view: View,
   terms: Terms,
@@ -202,7 +198,7 @@ function isGivenAgain(view: View, event: EventOf<"write">): boolean {
 }
 
 function presumeTerms({ recoveries, points }: View, terms: Terms): void {
-  // Where the log of a leader ended was no promise.
+  // The end of a leader's log is not a promise of durability.
   if (recoveries.vepoch > 0 && !terms.isVdlAnnounced) {
     points.vdl = minLsn(points.vdl, recoveries.exposed);
   }
@@ -249,7 +245,9 @@ function anyNameOf(terms: Terms, lsn: Lsn): Lsn {
   return terms.absentAt(lsn).at(-1) ?? terms.nameOf(lsn);
 }
 
-/** Names what a writer writes that does not know yet that another was elected; undefined for the present one. */
+/**
+ * Resolves the LSNs of a deposed writer that does not know it yet; undefined for the current one.
+ */
 function oldWriterNamer(view: View, terms: Terms, event: EventOf<"write">): Namer | undefined {
   const { lsn, prev } = event;
   const isFormer = isFromFormerWriter(view, event);
@@ -265,8 +263,8 @@ function oldWriterNamer(view: View, terms: Terms, event: EventOf<"write">): Name
 }
 
 /**
- * The last record of a new leader: what the one has there that tells of its election, or else the one
- * of the latest term that any of its voters has.
+ * The last record of a new leader: that of the node that reports the election, or else the one with
+ * the latest term among its voters.
  */
 function lastOfLeader(view: View, terms: Terms, event: EventOf<"recovery">): Lsn {
   const { from, by = "" } = event;
@@ -303,10 +301,10 @@ function recordOn(
   const absent = isInLog(view, here) ? undefined : own ?? names.at(-1);
   if (terms.areInLsns) return absent ?? here;
   if ("vepoch" in event && event.vepoch !== undefined) {
-    // A leader of which no record has told yet may have what the one before it lacked.
+    // A leader that has not written yet may have records that its predecessor lacked.
     return event.vepoch > terms.vepoch ? absent ?? here : terms.nameIn(event.vepoch, lsn);
   }
-  // Who tells what it truncates still has what it never told of.
+  // A segment whose truncations are recorded still has every record that it did not truncate.
   if (own !== undefined && terms.tellTruncations) return own;
   const installed = view.points.epoch(`volume on ${segment}`);
   if (installed > 0 && installed < terms.vepoch) return terms.nameIn(installed, lsn);
@@ -327,7 +325,7 @@ export function replaceLeader(
   if (vepoch !== undefined) view.terms?.lead(instance, vepoch);
 }
 
-/** A line names a volume epoch: a new one tells of another leader, with or without a `recovery`. */
+/** A new volume epoch in any line implies a new leader, with or without a `recovery`. */
 export function noteEpoch(view: View, vepoch: number): void {
   const isNew = vepoch > view.highestEpoch;
   if (isNew) view.highestEpoch = vepoch;
@@ -347,8 +345,8 @@ export function takenBack(view: View, event: EventOf<"recovery">): Annulment {
 }
 
 /**
- * What a recovery takes back. An election takes nothing back for good: the log is cut where that of
- * the leader parts from it, and nothing is durable but what was before.
+ * What a recovery cuts off. An election annuls nothing: the log is cut where the leader's diverges,
+ * and no further record becomes durable.
  */
 export function cutOf(view: View, event: EventOf<"recovery">): EventOf<"recovery"> {
   const { terms } = view;
@@ -369,7 +367,7 @@ export function cutOf(view: View, event: EventOf<"recovery">): EventOf<"recovery
   return { ...event, from, to: from, vdl: exposed < from ? exposed : from };
 }
 
-/** The log is that of the new leader: what it has of the absent records is there again. */
+/** Switches to the log of the new leader, which restores the absent records that it has. */
 export function beginTerm(view: View, { vepoch, from, by, responders }: EventOf<"recovery">): void {
   const { terms, log, commits } = view;
   if (!terms?.areUsed) return;

@@ -97,7 +97,8 @@ function checkEpochUse(view: View, { kind, vepoch }: EpochUse): Finding {
     return recoveries.vepoch > 0 || instances.vepoch > 0 ? 1 : 0;
   }
   const hasInstalled = (segment: string) => points.highestEpoch(`volume on ${segment}`) >= vepoch;
-  // An elected leader need only leave no write quorum to the old one, as where writes wait for all.
+  // An elected leader need only deny the old one a write quorum; if writes wait for all, one vote
+  // does.
   const mayBeElected = view.terms !== undefined && (view.terms.areUsed || !view.terms.annulMore);
   const group = config.groups.find((group) =>
     !group.isWriteQuorum(hasInstalled) &&
@@ -128,10 +129,9 @@ type SegmentEvent = EventOf<typeof SEGMENT_EVENTS[number]>;
 type WriterEvent = EventOf<"ack" | "pgcl" | "vcl" | "vdl" | "read">;
 
 /**
- * A segment that was away during a recovery may still have what was annulled, and get more of it:
- * until it learns of the new epoch, that counts nowhere. So it is with a writer that was replaced: it
- * may hear late acknowledgements, and find a PGCL or VCL by them, but no VDL that the recovery did
- * not find.
+ * A segment that was down during a recovery may still hold annulled records, and receive more: they
+ * count for nothing. Likewise a replaced writer may get late acks and advance PGCL or VCL, but not
+ * VDL beyond what the recovery found.
  */
 export const annulledRecordsStayDead = defineInvariant({
   id: "annulled-records-stay-dead",

@@ -1,10 +1,10 @@
 /**
- * Logs in which a term is a part of what names a record: each leader may give LSNs again that one
- * before it gave (Raft, timelines of PostgreSQL, terms of Neon, leader epochs of Kafka). Its election
- * annuls nothing. What it lacks is absent from its log, and comes back with a leader that has it.
+ * Logs with terms, in which a leader may reuse the LSNs of its predecessors (Raft, timelines of
+ * PostgreSQL, terms of Neon, leader epochs of Kafka). An election annuls nothing: a record that the
+ * leader lacks is _absent_, and returns with a leader that has it.
  *
- * In a view such a record is named by its LSN in the lower 64 bits, and by its term above them: so
- * each name is given once, and those of later terms are higher.
+ * The _name_ of a record in a view has its LSN in the lower 64 bits and its term above them. So
+ * names are unique, and those of later terms are higher.
  *
  * @module
  */
@@ -12,10 +12,10 @@ import type { Lsn, SegmentId } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { countWhile, type LogRecord } from "../writer/log.ts";
 
-/** The term of a record stands above so many bits of its name. */
+/** The lower bits of a name hold the LSN, the upper ones the term. */
 export const LSN_BITS = 64n;
 
-/** The term of a name, where it stands in the name. */
+/** The term of a name, not shifted down. */
 export function termBits(vepoch: number): bigint {
   return BigInt(vepoch) << LSN_BITS;
 }
@@ -27,7 +27,6 @@ export function plainLsn(name: Lsn): Lsn {
 
 /** A record that the present leader does not have. */
 export interface AbsentRecord {
-  /** The record. */
   readonly record: LogRecord;
   /** The record before it in the volume. */
   readonly before: Lsn;
@@ -38,16 +37,16 @@ export interface AbsentRecord {
 /** A part of a log: above `from`, its records are of this term. */
 interface LogPart {
   readonly from: Lsn;
-  /** As it stands in a name. */
+  /** Shifted up, as in a name. */
   readonly term: bigint;
   /** The part below it. */
   readonly below: LogPart | undefined;
 }
 
-/** The logs of so many leaders are remembered. */
+/** Limit on the leaders whose logs are remembered. */
 const MAX_BEGINNINGS = 64;
 
-/** So many absent records are remembered; what is older cannot be told to come back. */
+/** Limit on the absent records that are remembered; the return of an older one goes unnoticed. */
 const MAX_ABSENT_RECORDS = 2 ** 16;
 
 /** The same for the records of one LSN. */
@@ -56,13 +55,13 @@ const MAX_ABSENT_OF_ONE_LSN = 64;
 /** The terms of a log, and the records that the present leader does not have. */
 export class Terms {
   /**
-   * Whether a term is a part of what names a record. `untold`: the trace does not say, and nothing
-   * speaks for either; `presumed`: it does not say, and all else would be wrong.
+   * Whether the log has terms. `untold`: the trace does not say, and there is no evidence;
+   * `presumed`: it does not say, and would be invalid without them.
    */
   use: "told" | "presumed" | "untold";
-  /** Does something depend on whether a term is a part of what names a record, though none tells? */
+  /** Does a verdict depend on whether the log has terms, though the trace does not say? */
   isInDoubt = false;
-  /** Did a recovery annul more than was written, as only a store does that gives no LSN again? */
+  /** Did a recovery annul more than was written? Only a store that never reuses LSNs does that. */
   annulMore = false;
   /** Do LSNs hold their term in the upper half, such as `3/2`? */
   areInLsns: boolean;
@@ -72,11 +71,11 @@ export class Terms {
   isVdlAnnounced = false;
   /** Does the leader write, was it elected before its first record, or did another take over? */
   leader: "writes" | "elected" | "replaced" = "writes";
-  /** The election before the record at hand, where no line tells of it. */
+  /** The unrecorded election before the current record. */
   election: EventOf<"recovery"> | undefined = undefined;
   /** The volume epoch of the leader, while only its records have told of its election. */
   inferredEpoch: number | undefined = undefined;
-  /** Do segments tell what they truncate? Where LSNs hold their term: has one done so? */
+  /** Are truncations recorded? Where LSNs hold their term: has one been seen? */
   tellTruncations = false;
   #leaderName: string | undefined = undefined;
   /** The volume epoch in which each leader was elected last. */
@@ -90,13 +89,12 @@ export class Terms {
   /** Segments that hold absent records, and did not replace them yet. */
   readonly #diverged = new Map<SegmentId, Lsn>();
 
-  /** The terms of a log of which this is told. */
   constructor(use: Terms["use"], areInLsns = false) {
     this.use = use;
     this.areInLsns = areInLsns;
   }
 
-  /** Is a term a part of what names a record? */
+  /** Does the log have terms? */
   get areUsed(): boolean {
     return this.use !== "untold";
   }
@@ -106,7 +104,7 @@ export class Terms {
     if (this.leader === "writes") this.leader = "replaced";
   }
 
-  /** Would an event that is wrong where no LSN is given again be right where terms name records? */
+  /** Would an event that is invalid without terms be valid with them? */
   explains({ kind }: TraceEvent): boolean {
     if (this.use !== "untold" || this.annulMore || kind === "recovery") return false;
     this.isInDoubt = true;
@@ -133,8 +131,8 @@ export class Terms {
   }
 
   /**
-   * The volume epoch in which a writer led that does not lead any more, where that is told, and it has
-   * followed nobody since.
+   * The volume epoch in which a deposed writer led, if known and if it has followed no leader
+   * since.
    */
   formerEpochOf(writer: string, isFormer: boolean): number | undefined {
     if (writer === this.#leaderName) return undefined;
@@ -153,7 +151,6 @@ export class Terms {
     return this.#names.get(lsn) ?? [];
   }
 
-  /** The absent record of this name. */
   absent(name: Lsn): AbsentRecord | undefined {
     return this.#absent.get(name);
   }
@@ -233,7 +230,9 @@ export class Terms {
     return true;
   }
 
-  /** A segment tells of a record of the present leader: absent ones at or above that LSN are gone. */
+  /**
+   * A segment reports a record of the current leader: its absent records from that LSN on are gone.
+   */
   replace(segment: SegmentId, name: Lsn): void {
     if (segment !== this.#leaderName) this.#epochs.delete(segment);
     const diverged = this.#diverged.get(segment);

@@ -63,8 +63,7 @@ export const recoveryLeavesWholeMtrs = defineInvariant({
         from < vdl ? "durable records are thrown away" : "part of a mini-transaction is left"
       }`;
     }
-    // Of what was written before anything was seen, nobody knows which records are CPLs; nor where
-    // none is marked as one.
+    // CPLs are unknown for records from before the trace, and if no record is marked as one.
     if (!log.knowsCpls && vdl > log.floor) return 0;
     const last = log.record(vdl) ?? (terms?.areUsed ? terms.absent(vdl)?.record : undefined);
     if (last?.cpl || vdl <= log.floor || log.mayPrecede(vdl)) return 1;
@@ -175,7 +174,7 @@ export const laterRecoveriesHonourEarlierOnes = defineInvariant({
   },
 });
 
-/** Whoever was told that something is durable has acted on it since. */
+/** Clients may have acted on anything that was reported as durable. */
 export const recoveryKeepsWhatWasExposed = defineInvariant({
   id: "recovery-keeps-what-was-exposed",
   code: "R7",

@@ -9,9 +9,9 @@ import { countWhile } from "../writer/log.ts";
 
 /** LSNs that a recovery annulled. */
 export interface AnnulledRange {
-  /** They are above this. */
+  /** Exclusive. */
   readonly from: Lsn;
-  /** The last of them. */
+  /** Inclusive. */
   readonly to: Lsn;
   /** The volume epoch of the recovery. */
   readonly vepoch: number;
@@ -31,7 +31,6 @@ export interface RecoveryFacts {
   readonly exposed: Lsn;
 }
 
-/** No recovery was seen. */
 export const NO_RECOVERY: RecoveryFacts = {
   annulled: [],
   vepoch: 0,
@@ -40,22 +39,17 @@ export const NO_RECOVERY: RecoveryFacts = {
   exposed: NO_LSN,
 };
 
-// What recoveries did: the LSNs that they annulled, and the VDL that history goes on from.
-
 /** The recoveries of a volume. An LSN that one of them annulled is dead for ever. */
 export class Recoveries {
   /** The annulled LSNs, lowest first; no LSN is in two of them. */
   readonly #annulled: AnnulledRange[];
-  /** Volume epoch of the last recovery; 0 where none was seen. */
   vepoch: number;
   /** What the last recovery left, of what is still in force; `NO_LSN` where none was seen. */
   vdl: Lsn;
-  /** Did a writer open the volume since? True where no recovery was seen. */
   isOpen: boolean;
   /** The highest VDL that somebody relied on before the last recovery. */
   exposed: Lsn;
 
-  /** The recoveries that these facts tell. */
   constructor({ annulled, vepoch, vdl, isOpen, exposed }: RecoveryFacts) {
     this.#annulled = [...annulled];
     this.vepoch = vepoch;
@@ -64,7 +58,7 @@ export class Recoveries {
     this.exposed = exposed;
   }
 
-  /** Was an LSN annulled? By which recovery, and with which others. */
+  /** The annulled range that contains the LSN, if any. */
   annulling(lsn: Lsn): AnnulledRange | undefined {
     if (lsn > this.end) return undefined;
     const found = this.#annulled[countWhile(this.#annulled, ({ to }) => to < lsn)];
@@ -94,7 +88,7 @@ export class Recoveries {
     this.#annul({ from, to, vepoch });
   }
 
-  /** What was annulled was not: another leader of the log may have it. */
+  /** Revokes the annulments: in a log with terms, another leader may have those records. */
   annulNothing(): void {
     this.#annulled.length = 0;
     this.isOpen = true;
@@ -106,7 +100,6 @@ export class Recoveries {
     if (this.exposed > to) this.exposed = to;
   }
 
-  /** They as plain facts. */
   facts(): RecoveryFacts {
     const { vepoch, vdl, isOpen, exposed } = this;
     return { annulled: [...this.#annulled], vepoch, vdl, isOpen, exposed };
@@ -130,7 +123,7 @@ export class Recoveries {
 
 // Names of epochs: a view keeps the highest one of each.
 
-/** What an epoch is the epoch of, and where it was installed if that is told. */
+/** The key of an epoch: its kind, and the node that installed it if known. */
 export function epochName(
   event: EventOf<"volume-epoch"> | EventOf<"membership-epoch"> | EventOf<"geometry-epoch">,
 ): string {

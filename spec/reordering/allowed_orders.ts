@@ -10,7 +10,6 @@ import { Causes } from "./causes.ts";
 
 /** A line: what happened, on which node, and when by the clock of that node. */
 export interface TimedLine {
-  /** What happened. */
   readonly event: TraceEvent;
   /** The node that recorded it. */
   readonly node: string;
@@ -22,11 +21,11 @@ export interface TimedLine {
 export class AllowedOrders<L extends TimedLine> {
   readonly #lines: readonly L[];
   readonly #error: number;
-  /** The places of the lines of each node; of each line: its node, and the one before it there. */
+  /** The line indices of each node; for each line, its node and its predecessor on that node. */
   readonly #nodes: readonly (readonly number[])[];
   readonly #nodeAt: Uint32Array;
   readonly #previous: Int32Array;
-  /** Between which times each line happened; all places by the later one. */
+  /** The time interval of each line; all indices, sorted by the end of their intervals. */
   readonly #from: Float64Array;
   readonly #to: Float64Array;
   readonly #byEnd: readonly number[];

@@ -12,7 +12,7 @@ interface WrittenRecord {
   readonly at: number;
 }
 
-/** The causes of some lines among themselves. Lines are named by their places. */
+/** The causal dependencies among some lines, which are identified by index. */
 export class Causes {
   readonly #lines: readonly { readonly event: TraceEvent }[];
   readonly #known: (readonly number[])[] = [];
@@ -21,7 +21,6 @@ export class Causes {
   /** By volume, in the order of LSNs; where an LSN was given again, its first write comes last. */
   readonly #writes: ReadonlyMap<string, readonly WrittenRecord[]>;
 
-  /** Looks for causes among these lines. */
   constructor(lines: readonly { readonly event: TraceEvent }[]) {
     this.#lines = lines;
     const writes = new Map<string, WrittenRecord[]>();
@@ -75,7 +74,7 @@ function highestLsnOf(event: TraceEvent): Lsn | undefined {
   return "scn" in event ? event.scn : undefined;
 }
 
-/** What an event causes, by a name. */
+/** The key under which later events find this one as their cause. */
 function nameAsCause(event: TraceEvent): string | undefined {
   const { volume = "" } = event;
   switch (event.kind) {
@@ -95,7 +94,7 @@ function nameAsCause(event: TraceEvent): string | undefined {
   }
 }
 
-/** What an event is caused by, by the same names. */
+/** The keys of the causes of an event. */
 function namesOfCauses(event: TraceEvent): readonly string[] {
   const { volume = "" } = event;
   switch (event.kind) {

@@ -12,7 +12,7 @@ import { LongTrace } from "./long_trace.ts";
 import type { Line, LineSink, MovableLine, OrderJudge } from "./order_judge.ts";
 import { WholeTrace } from "./whole_trace.ts";
 
-/** Up to so many lines a trace is kept in memory, where any line can be moved to any place. */
+/** A trace of up to this many lines is kept in memory, where any line can be moved to any place. */
 const LINES_KEPT = 100_000;
 
 const ORDERS_NOT_TRIED =
@@ -20,7 +20,7 @@ const ORDERS_NOT_TRIED =
 
 /** The lines of a trace, in an order in which they can be judged. */
 export interface LineOrders<L extends Line> {
-  /** To be asked of the lines that are let go, in their order. */
+  /** The invariants to check on the released lines, in their order. */
   readonly invariants: readonly Invariant[];
   /** Takes the next line. */
   take(line: L): void;
@@ -34,20 +34,19 @@ export interface LineOrders<L extends Line> {
 export function ordersOf<L extends Line>(
   first: TraceEvent | undefined,
   asked: readonly Invariant[],
-  letGo: LineSink<L>,
+  release: LineSink<L>,
 ): LineOrders<L> {
   return first?.kind === "trace" && first.clock === "wall"
-    ? new Linearizations(asked, first.error, letGo)
-    : { invariants: asked, take: letGo, end: () => {}, verdict: (verdict) => verdict };
+    ? new Linearizations(asked, first.error, release)
+    : { invariants: asked, take: release, end: () => {}, verdict: (verdict) => verdict };
 }
 
 /** A trace whose lines may have happened in other orders. */
 export class Linearizations<L extends Line> implements LineOrders<L> {
-  /** To be asked of the lines that are let go, in their order. */
   readonly invariants: readonly Invariant[];
   readonly #asked: readonly Invariant[];
   readonly #error: number;
-  readonly #letGo: LineSink<L>;
+  readonly #release: LineSink<L>;
   readonly #groups = new Set<string>();
   readonly #kept: number;
   #isInHeader = true;
@@ -57,36 +56,34 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
 
   /**
    * `error`: by how many microseconds the clocks of two nodes may differ; if undefined, by any.
-   * `letGo` judges the lines once the other orders have passed them. `kept` lines stay in memory.
+   * `release` judges the lines once the other orders have passed them. `kept` lines stay in memory.
    */
   constructor(
     asked: readonly Invariant[],
     error: bigint | undefined,
-    letGo: LineSink<L>,
+    release: LineSink<L>,
     kept = LINES_KEPT,
   ) {
     this.#kept = kept;
     this.#asked = asked;
     this.#error = error === undefined ? Infinity : Number(error);
-    this.#letGo = letGo;
-    this.#judge = new WholeTrace(asked, this.#error, letGo);
+    this.#release = release;
+    this.#judge = new WholeTrace(asked, this.#error, release);
     this.invariants = asked.map((invariant) => ({
       ...invariant,
       check: (view, event) => this.#judge.compare(invariant.code, invariant.check(view, event)),
     }));
   }
 
-  /** Takes the next line. */
   take(line: L): void {
     const movable = this.#movable(line);
     this.#judge.take(movable);
     if (this.#lines === undefined || this.#lines.push(movable) <= this.#kept) return;
-    this.#judge = new LongTrace(this.#asked, this.#error, this.#letGo);
+    this.#judge = new LongTrace(this.#asked, this.#error, this.#release);
     for (const line of this.#lines) this.#judge.take(line);
     this.#lines = undefined;
   }
 
-  /** No more lines come. */
   end(): void {
     this.#judge.end();
   }
@@ -111,7 +108,7 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
     return { of: line, event, node: recorderOf(event), time, isFixed: this.#isFixed(event) };
   }
 
-  /** Behind the header, a description that says who gave it, or when, is an event like any other. */
+  /** After the header, a description with `by` or `t` is an event like any other. */
   #isFixed(event: TraceEvent): boolean {
     if (event.kind === "end") return true;
     if (!HEADER_KINDS.has(event.kind)) return this.#isInHeader = false;

@@ -10,14 +10,14 @@ import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders } from "./allowed_orders.ts";
 import {
   disagreementAt,
-  kindest,
+  leastViolating,
   type Line,
   type LineSink,
   type MovableLine,
   type OrderJudge,
 } from "./order_judge.ts";
 
-/** So many lines are looked at around an event; up to the second number if the clocks ask for more. */
+/** The minimum and maximum size of the window of lines that can be reordered. */
 const [WINDOW, WIDEST_WINDOW] = [4096, 65_536];
 
 /** How many orders are judged besides the reported one. */
@@ -52,7 +52,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** The first line at which the orders disagree on an invariant. */
   readonly #doubts = new Map<string, number>();
   readonly #error: number;
-  readonly #letGo: LineSink<L>;
+  readonly #release: LineSink<L>;
   readonly #checkers: readonly TraceChecker[];
   readonly #orders: readonly SlidingOrder<L>[];
   /** In the order of the file; the latest time of them. */
@@ -61,20 +61,20 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** Lines in the reported order, which other orders have still to take. */
   #passed: OpenLine<L>[] = [];
   #turn = 0;
-  /** The latest time of the lines that were let go; undefined before the first. */
+  /** The latest time of the lines that were released; undefined before the first. */
   #judgedUpTo: number | undefined;
   /** The earliest time of a line that came too late to be tried before those. */
   #missedFrom = Infinity;
   /** The first two nodes, and the time of the last line that has one. */
   readonly #nodes = new Set<string>();
   #now: number | undefined;
-  /** The line that is judged; undefined where every order has the same ones before it. */
+  /** The line being judged; undefined if the same lines precede it in every order. */
   #judged: OpenLine<L> | undefined;
 
   /** Asks these invariants. `error`: by how many microseconds the clocks of two nodes may differ. */
-  constructor(asked: readonly Invariant[], error: number, letGo: LineSink<L>) {
+  constructor(asked: readonly Invariant[], error: number, release: LineSink<L>) {
     this.#error = error;
-    this.#letGo = letGo;
+    this.#release = release;
     const noting = asked.map((invariant) => this.#noting(invariant));
     this.#checkers = Array.from({ length: OTHER_ORDERS }, () => new TraceChecker(noting));
     this.#orders = [
@@ -95,7 +95,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
           if (which === 2) return lines.asWritten(isTaken);
           if (which < OTHER_ORDERS - 1) return lines.byNodes(this.#turn++, isTaken);
           return lines.canBeChosen && this.#open.some(isBroken)
-            ? lines.chosen(kindest<OpenLine<L>>(checker, isBroken), isTaken)
+            ? lines.chosen(leastViolating<OpenLine<L>>(checker, isBroken), isTaken)
             : lines.earliest(({ event }) => event.kind !== "commit-acked", isTaken);
         },
         take: (line) => {
@@ -107,7 +107,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     ];
   }
 
-  /** Takes the next line, and lets go those that the other orders have passed. */
+  /** Takes the next line, and releases those that the other orders have passed. */
   take(line: MovableLine<L>): void {
     const { isFixed, time } = line;
     if (!isFixed) this.#noteArrival(line);
@@ -143,7 +143,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     return `line ${found.line} breaks it, but lines too far from it to be tried there may have happened before it; ${remedy}`;
   }
 
-  /** No more lines come: lets go the last ones. */
+  /** No more lines come: releases the last ones. */
   end(): void {
     this.#settle();
   }
@@ -190,10 +190,10 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
 
   #release({ of, time = -Infinity, isFixed }: OpenLine<L>): void {
     if (!isFixed) this.#judgedUpTo = Math.max(this.#judgedUpTo ?? time, time);
-    this.#letGo(of);
+    this.#release(of);
   }
 
-  /** Lets go the older half, once it happened before the lines to come or a wider window is of no use. */
+  /** Releases the older half, once it precedes all future lines or a wider window is of no use. */
   #slide(): void {
     const older = this.#open.slice(0, this.#open.length / 2);
     const past = (this.#now ?? -Infinity) - 2 * this.#error;
@@ -220,7 +220,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     this.#close();
   }
 
-  /** Lets go the lines that every order has taken, in the reported order. */
+  /** Releases the lines that every order has taken, in the reported order. */
   #close(): void {
     const all = (2 << OTHER_ORDERS) - 1;
     const isOpen = ({ takenBy }: OpenLine<L>) => takenBy !== all;

@@ -13,24 +13,23 @@ export type Line = Pick<Located, "event" | "line">;
 
 /** A line of the trace, and where it may stand. */
 export interface MovableLine<L extends Line = Line> extends TimedLine {
-  /** The line itself. */
   readonly of: L;
-  /** It tells how to read the others, and keeps its place among them. */
+  /** True for a header line, which no order moves. */
   readonly isFixed: boolean;
 }
 
 /** Judges the next line, at once. */
 export type LineSink<L extends Line> = (line: L) => void;
 
-/** Judges a trace in other orders, ahead of whoever takes the lines that it lets go. */
+/** Judges a trace in other orders, and releases each line to the main checker afterwards. */
 export interface OrderJudge<L extends Line> {
-  /** Takes the next line, and lets go those that all other orders have passed. */
+  /** Takes the next line, and releases those that all other orders have passed. */
   take(line: MovableLine<L>): void;
-  /** No more lines come: lets go the last ones. */
+  /** No more lines come: releases the last ones. */
   end(): void;
-  /** What an invariant found at the line that was let go, in view of the other orders. */
+  /** What an invariant found at the line that was released, in view of the other orders. */
   compare(code: string, finding: Finding): Finding;
-  /** Why the verdict on the lines that were let go does not stand for all orders, if it does not. */
+  /** Why the verdict on the lines that were released does not stand for all orders, if it does not. */
   doubt(verdict: Verdict): string | undefined;
   /** Was every order tried? */
   readonly isExhaustive: boolean;
@@ -41,14 +40,17 @@ export function disagreementAt(line: number): string {
   return `line ${line} breaks it in some orders that the clocks allow`;
 }
 
-/** How many violations {@link kindest} may have argued at first, and how many more with each line. */
+/**
+ * Budget of violations that {@link leastViolating} may explain: at first, and for each further
+ * line.
+ */
 const [FIRST_CREDIT, CREDIT_PER_LINE] = [4096, 2];
 
 /**
  * Chooses the next line so that as few as possible break an invariant: one that another order broke
  * comes as soon as it is right, and one that is wrong waits as long as it can.
  */
-export function kindest<L extends MovableLine>(
+export function leastViolating<L extends MovableLine>(
   checker: TraceChecker,
   isBrokenElsewhere: (line: L) => boolean,
 ): (next: readonly L[]) => L {

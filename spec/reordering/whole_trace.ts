@@ -9,23 +9,23 @@ import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders } from "./allowed_orders.ts";
 import {
   disagreementAt,
-  kindest,
+  leastViolating,
   type Line,
   type LineSink,
   type MovableLine,
   type OrderJudge,
 } from "./order_judge.ts";
 
-/** So many lines are judged at most to try every order. */
+/** Budget of lines for trying every order. */
 const LINES_FOR_ALL_ORDERS = 5000;
 
-/** So many lines are judged in orders that are chosen, but no fewer orders than the second number. */
+/** Budget of lines for selected orders, and the minimum number of such orders. */
 const [LINES_FOR_CHOSEN_ORDERS, FEWEST_ORDERS] = [100_000, 5];
 
-/** So many lines that break an invariant are moved one by one, in search of a place where they do not. */
+/** Limit on the violating lines that are moved one by one, in search of a valid place. */
 const MOST_SUSPECTS = 8;
 
-/** Arguing a violation takes long: one pass over the trace argues about so many of one invariant. */
+/** Explaining a violation is slow: the approximate limit for one invariant in one pass. */
 const MOST_ARGUED = 256;
 
 type Order<L = MovableLine> = readonly L[];
@@ -45,7 +45,7 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   isExhaustive = true;
   readonly #asked: readonly Invariant[];
   readonly #error: number;
-  readonly #letGo: LineSink<L>;
+  readonly #release: LineSink<L>;
   readonly #lines: MovableLine<L>[] = [];
   #found: ReadonlyMap<string, Disagreement> = new Map();
   #settlement: Settlement | undefined;
@@ -53,18 +53,17 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   #judged = 0;
 
   /** Asks these invariants. `error`: by how many microseconds the clocks of two nodes may differ. */
-  constructor(asked: readonly Invariant[], error: number, letGo: LineSink<L>) {
+  constructor(asked: readonly Invariant[], error: number, release: LineSink<L>) {
     this.#asked = asked;
     this.#error = error;
-    this.#letGo = letGo;
+    this.#release = release;
   }
 
-  /** Keeps the line. */
   take(line: MovableLine<L>): void {
     this.#lines.push(line);
   }
 
-  /** Judges the trace, and lets go its lines. */
+  /** Judges the trace, and releases its lines. */
   end(): void {
     const parts = partsOf(this.#lines);
     const orders = new OrderSearch(parts, this.#error);
@@ -72,13 +71,14 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
     this.#found = orders.judge(this.#asked);
     const doubtful = this.#asked.filter(({ code }) => this.#found.get(code)?.isAgreed === false);
     this.#settlement = new Settlement(parts, doubtful);
-    // Where the order of the file accuses innocent lines, it would give a wrong reason for the guilty.
+    // If the file order blames lines that are valid elsewhere, it would misexplain the real
+    // violation.
     const misleads = [...this.#found.values()].some(({ line, always, isAgreed }) =>
       isAgreed && always.size > 0 && !always.has(line)
     );
     for (const { of } of misleads ? orders.copiesFirst() : orders.asWritten) {
       this.#judged = of.line;
-      this.#letGo(of);
+      this.#release(of);
     }
   }
 
@@ -178,13 +178,15 @@ class OrderSearch<L extends MovableLine> {
     return this.#allowed.flatMap((part) => part.earliest(isEarly));
   }
 
-  /** Of the lines that break an invariant in these orders, those from the first that is right nowhere. */
+  /**
+   * The lines that violate an invariant in these orders, from the first that is valid in no place.
+   */
   #confirmed(
     invariant: Invariant,
     broken: ReadonlySet<number>,
     orders: readonly Order<L>[],
   ): ReadonlySet<number> {
-    const kind = this.#kindest(invariant, broken);
+    const kind = this.#leastViolating(invariant, broken);
     const left = brokenIn(kind, [invariant], () => broken).get(invariant.code)!;
     const suspects = this.asWritten.filter(({ of }) => left.has(of.line));
     const first = suspects.slice(0, MOST_SUSPECTS).findIndex((line) =>
@@ -193,15 +195,15 @@ class OrderSearch<L extends MovableLine> {
     return new Set(first < 0 ? [] : suspects.slice(first).map(({ of }) => of.line));
   }
 
-  /** The order that {@link kindest} leads to or, where that takes too long, one with these lines late. */
-  #kindest(invariant: Invariant, broken: ReadonlySet<number>): Order<L> {
+  /** The order that {@link leastViolating} leads to or, where that takes too long, one with these lines late. */
+  #leastViolating(invariant: Invariant, broken: ReadonlySet<number>): Order<L> {
     const isBroken = ({ of }: MovableLine) => broken.has(of.line);
     if (this.#allowed.some((part) => !part.canBeChosen)) {
       return this.#earliest((line) => !isBroken(line));
     }
     const checker = new TraceChecker([invariant]);
     const order: L[] = [];
-    const choose = kindest<L>(checker, isBroken);
+    const choose = leastViolating<L>(checker, isBroken);
     let suspects = 0;
     for (const part of this.#allowed) {
       for (
@@ -291,7 +293,6 @@ class Settlement {
   readonly #found = new Map<number, ReadonlyMap<string, Disagreement>>();
   #differences: readonly number[] | undefined;
 
-  /** Of these invariants, on these lines. */
   constructor(parts: readonly (readonly MovableLine[])[], doubtful: readonly Invariant[]) {
     this.#parts = parts;
     this.#doubtful = doubtful;

@@ -12,7 +12,7 @@ import { lsnText } from "../lsn_text.ts";
 import type { View } from "../view.ts";
 import type { LogRecord } from "../writer/log.ts";
 
-/** A replica hears no segment: what is durable it knows from the writer alone. */
+/** A replica receives no acks: it learns what is durable from the writer alone. */
 export const replicaStaysBehindVdl = defineInvariant({
   id: "replica-stays-behind-vdl",
   code: "V1",
@@ -41,7 +41,7 @@ export const replicaStaysBehindVdl = defineInvariant({
   apply(view, { instance, lsn }) {
     const vdl = view.knownReplicaVdl(instance);
     if (vdl === undefined) {
-      // It was told none if the trace tells that, and shows the opening of the volume.
+      // It has no VDL yet if the trace records `replica-vdl` and shows it opening the volume.
       const { config, cluster } = view;
       if (!config.declares("replica-vdl") || !cluster.replicas.has(instance)) return 0;
       return violation("lsn")`
@@ -68,7 +68,7 @@ export const replicaStaysBehindVdl = defineInvariant({
   },
 });
 
-/** A page that is split on two pages must not be seen on one of them. */
+/** A reader must not see half of a page split. */
 export const replicaAppliesWholeMtrs = defineInvariant({
   id: "replica-applies-whole-mtrs",
   code: "V2",
@@ -218,7 +218,7 @@ function cachedPageLacksRecord(
     so: this one lacks LSN ${lsn}`;
 }
 
-/** Whoever reads on a replica sees the volume as it was on the writer at some moment. */
+/** A reader on a replica sees the volume as it was on the writer at some moment. */
 export const replicaViewIsAViewOfTheWriter = defineInvariant({
   id: "replica-view-is-a-view-of-the-writer",
   code: "V4",
@@ -313,7 +313,7 @@ export const replicasOnlyRead = defineInvariant({
     // Where crashes cannot be seen, earlier replicas may be gone.
     if (role !== "replica" || !seesPromotions(view) || !view.isVisible("crash")) return 0;
     const others = [...view.cluster.replicas].filter((other) => other !== instance).length;
-    // Only who takes the last place puts the limit to the test.
+    // Only the replica that reaches the limit counts as a check.
     if (others < MAX_REPLICAS) return others === MAX_REPLICAS - 1 ? 1 : 0;
     return violation("instance")`
       ${instance} opens the volume as replica number ${others + 1}

@@ -21,7 +21,6 @@ export interface ReplicaFacts {
   readonly isKnown: boolean;
 }
 
-/** A replica of which nothing was seen. */
 export const NO_REPLICA: ReplicaFacts = {
   applied: NO_LSN,
   noted: NO_LSN,
@@ -31,13 +30,9 @@ export const NO_REPLICA: ReplicaFacts = {
 };
 
 export class Replica {
-  /** The VDL that it was told last, as far as that was seen. */
   vdl: Lsn | undefined;
-  /** The highest record that it applied to its cache. */
   applied: Lsn;
-  /** It shows every commit with an SCN up to here. */
   noted: Lsn;
-  /** False if its cache may hold unknown pages, as when it was open before the trace began. */
   isKnown: boolean;
   readonly #singles: Set<Lsn>;
   readonly #pages: Map<string, Lsn>;
@@ -154,7 +149,9 @@ export class Replica {
     if (this.noted > from) this.noted = from;
   }
 
-  /** The volume was rewound, back or forth: which pages it has is not known, and VDL is told anew. */
+  /**
+   * After a backtrack its cached pages are unknown, and so is its VDL until the next announcement.
+   */
   rewind(to: Lsn): void {
     this.cut(to);
     this.#pages.clear();
@@ -177,10 +174,9 @@ export class Replica {
   }
 }
 
-/** The replicas of a volume. */
 export class Replicas {
   readonly #replicas: Map<string, Replica>;
-  /** Those that were there and are gone: what they have when they are back is not known. */
+  /** Replicas that went down: their caches are unknown when they return. */
   readonly #gone = new Set<string>();
 
   constructor(facts: Readonly<Record<string, ReplicaFacts>> = {}) {
@@ -204,7 +200,7 @@ export class Replicas {
   /**
    * A replica opened the volume.
    *
-   * @param tellsKept Would be told which pages outlived a crash?
+   * @param tellsKept Does the trace record which pages outlive a crash?
    */
   open(id: string, tellsKept: boolean): void {
     const isKnown = tellsKept || !this.#gone.has(id) && !this.#replicas.has(id);
@@ -217,12 +213,10 @@ export class Replicas {
     this.#gone.add(id);
   }
 
-  /** History was cut. */
   cut(from: Lsn): void {
     for (const replica of this.#replicas.values()) replica.cut(from);
   }
 
-  /** The volume was rewound. */
   rewind(to: Lsn): void {
     for (const replica of this.#replicas.values()) replica.rewind(to);
   }

@@ -107,7 +107,7 @@ function firstUnapplied(view: View, seg: SegmentId): Lsn | undefined {
   return applied.firstMissing(chain)?.lsn;
 }
 
-/** What no full segment has comes into no block. */
+/** Only full segments keep blocks, so a record on tail segments alone reaches no block. */
 export const blocksCanBeMadeFromFullSegments = defineInvariant({
   id: "blocks-can-be-made-from-full-segments",
   code: "G3",
@@ -169,7 +169,7 @@ function* recordsNewlyPassed({ log, points }: View, vdl: Lsn): Generator<LogReco
   }
 }
 
-/** Blocks do not tell what was left out of them, and cannot be taken back below their point. */
+/** Blocks do not show which records they lack, and cannot be rolled back below their point. */
 export const baselineIsWhatItsSourceHad = defineInvariant({
   id: "baseline-is-what-its-source-had",
   code: "G4",
@@ -246,7 +246,7 @@ function firstRecordAbove(
   return at !== undefined && at.lsn <= upto ? at : undefined;
 }
 
-/** A segment that hands on a damaged block makes two of it. */
+/** A repair from a damaged block spreads the damage. */
 export const damagedBlocksAreFoundAndNotUsed = defineInvariant({
   id: "damaged-blocks-are-found-and-not-used",
   code: "S1",

@@ -47,7 +47,7 @@ function checkReportedScl(
 ): Finding {
   const end = comparableChainEnd(view, seg, scl);
   if (end === undefined) return 0;
-  // A report that another node hears may be older than the loss of the disk that it tells of.
+  // A report that another node recorded may have been sent before the disk was lost.
   const mayBeOld = kind === "ack" || by !== seg;
   if (scl <= end || mayBeOld && view.segment(seg).lostRecords?.has(scl)) return 1;
   const missing = view.firstMissing(seg);
@@ -129,7 +129,7 @@ export const acknowledgedRecordIsDurable = defineInvariant({
   },
 });
 
-/** What a segment has from nowhere would count towards a write quorum like all it has. */
+/** A record of unknown origin would count towards a write quorum like any other. */
 export const copyStoresWhatReachedIt = defineInvariant({
   id: "copy-stores-what-reached-it",
   code: "L11",

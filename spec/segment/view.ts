@@ -21,7 +21,6 @@ export interface RecordSetFacts {
   readonly singles: readonly Lsn[];
 }
 
-/** No record at all. */
 export const NO_RECORDS: RecordSetFacts = { upto: NO_LSN, singles: [] };
 
 /** A growing set of records of one group: all up to an LSN, and single ones above it. */
@@ -42,7 +41,6 @@ export class RecordSet {
     this.#bare = bare;
   }
 
-  /** Is a record in the set? */
   has(lsn: Lsn): boolean {
     return lsn <= this.#upto || this.#singles.has(lsn);
   }
@@ -52,7 +50,6 @@ export class RecordSet {
     return this.#singles.size;
   }
 
-  /** Adds one record. */
   add(lsn: Lsn): void {
     if (lsn > this.#upto) this.#singles.add(lsn);
   }
@@ -142,7 +139,6 @@ export class RecordSet {
     for (const lsn of this.#singles) if (lsn <= this.#upto) this.#singles.delete(lsn);
   }
 
-  /** It as plain facts, in order. */
   facts(chain: GroupLog | undefined): RecordSetFacts {
     if (chain !== undefined) this.firstMissing(chain);
     this.tidy();
@@ -155,7 +151,7 @@ export class RecordSet {
   }
 }
 
-/** So many membership epochs are remembered that a segment has left. */
+/** Limit on the past membership epochs remembered for a segment. */
 const MAX_PAST_EPOCHS = 32;
 
 /**
@@ -168,7 +164,6 @@ export class EpochHistory {
   /** Epochs that it left with the records that it holds now. */
   #open: number[] = [];
 
-  /** The history that these facts tell. */
   constructor(facts: SegmentFacts) {
     this.#facts = facts;
   }
@@ -245,13 +240,12 @@ export interface KnownAnnulments {
 
 /** What a segment that began empty has of the records that were written before that. */
 interface Refill {
-  /** The last LSN that was given when it began. */
+  /** The last LSN that was allocated when it began. */
   readonly from: Lsn;
   /** The older records that it is known to have got since. */
   readonly records: RecordSet;
 }
 
-/** The facts about one segment. */
 export interface SegmentFacts {
   /**
    * What is durable on it: all up to its SCL at least. What it collected since counts: it is in its
@@ -280,7 +274,6 @@ export interface SegmentFacts {
   readonly damaged?: readonly PageId[] | undefined;
 }
 
-/** A segment of which nothing was seen. */
 export const UNSEEN_SEGMENT: SegmentFacts = {
   held: NO_RECORDS,
   scl: NO_LSN,
@@ -312,7 +305,6 @@ export class SegmentView {
   /** Records that a crash took from its memory, and that it did not receive again. Traces only. */
   lost: Set<Lsn> | undefined = undefined;
 
-  /** The segment that these facts describe. */
   constructor(facts: SegmentFacts = UNSEEN_SEGMENT) {
     this.#facts = facts;
   }
@@ -410,8 +402,8 @@ export class SegmentView {
   }
 
   /**
-   * Is a record on it by its own word alone? So it is where the segment began empty after the record
-   * was written, and no event shows that it got it since.
+   * Is its own report the only evidence that it holds a record? True if the segment began empty
+   * after the record was written, and no event shows that it got the record since.
    */
   merelyReports(lsn: Lsn): boolean {
     const refill = this.#refill;
@@ -446,7 +438,9 @@ export class SegmentView {
     this.lost?.delete(lsn);
   }
 
-  /** A record is durable on it. `isSent`: somebody is known to have sent it, as far as is told. */
+  /**
+   * A record is durable on it. `isSent`: the trace gives no reason to doubt that it was sent there.
+   */
   store(lsn: Lsn, isSent = true): void {
     this.held.add(lsn);
     if (isSent && this.#refill && lsn <= this.#refill.from) this.#refill.records.add(lsn);
@@ -488,7 +482,6 @@ export class SegmentView {
     this.held.raise(scl);
   }
 
-  /** It lost its disk. */
   loseDisk(): void {
     (this.lostRecords ??= RecordSet.bare()).absorb(this.held);
     this.held = RecordSet.bare();
@@ -511,12 +504,12 @@ export class SegmentView {
     }
   }
 
-  /** What it staged above a point is annulled: of what may be collected it has staged no more. */
+  /** Lowers the staged point, because the records above it are annulled. */
   unstage(above: Lsn, end: Lsn = above): void {
     if (this.staged > above) this.staged = end;
   }
 
-  /** Remembers what it has, for what a backtrack takes out of sight may come back. */
+  /** Saves its records before a backtrack, since a later one may go forward again. */
   setAside(): void {
     this.#sclAside ??= this.scl;
     for (const records of this.#recordSets()) records.setAside();
@@ -530,15 +523,15 @@ export class SegmentView {
     if (shown > this.scl) this.scl = shown;
   }
 
-  /** What is out of sight does not come back. */
+  /** Drops the records that were saved before a backtrack. */
   forgetAside(): void {
     this.#sclAside = undefined;
     for (const records of this.#recordSets()) records.forgetAside();
   }
 
   /**
-   * It learned that some LSNs are annulled, and drops the records that have one of them: it may have
-   * told of them before. `end` is the last record of its group that is left.
+   * Drops the records in an annulled range, which it may have reported already. `end` is the last
+   * record of its group that is left.
    */
   truncate({ from, to }: Annulment, dropped: readonly Lsn[], end: Lsn): void {
     if (dropped.length > 0) this.lostRecords ??= new RecordSet(NO_RECORDS);
@@ -551,7 +544,7 @@ export class SegmentView {
     }
   }
 
-  /** It was told that some LSNs are annulled: a later recovery tells all that is, once more. */
+  /** Notes an annulled range. A later recovery sends all ranges again. */
   learn(vepoch: number, range: Annulment): void {
     this.knownAnnulments = addAnnulment(this.knownAnnulments, vepoch, range);
   }

@@ -25,7 +25,7 @@ import { takenBack, termIn } from "../recovery/elections.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
 import type { CommitRecord } from "./view.ts";
 
-/** The rule by which a writer answers a commit without asking anybody. */
+/** The writer acknowledges a commit from its own state, without a round of consensus. */
 export const ackWaitsForVdl = defineInvariant({
   id: "ack-waits-for-vdl",
   code: "C1",
@@ -119,12 +119,14 @@ export const ackLeavesNoLowerRecordBehind = defineInvariant({
   },
 });
 
-/** One check, or none where it would lean on the mere word of segments that began empty. */
+/** One check, or none if durability rests on reports of segments that began empty. */
 function checksUnlessReported({ durability }: View, scn: Lsn): number {
   return durability.firstOnReports(scn) === undefined ? 1 : 0;
 }
 
-/** Other commits that passed do not make up for one that is durable by such a word alone. */
+/**
+ * One commit that rests on such reports makes the verdict `unjudged`, however many others passed.
+ */
 function whyOnlyReported({ commits, durability }: View): string | undefined {
   if (!durability.mayRestOnReports) return undefined;
   return durability.firstOnReports(commits.lastAcked?.scn ?? NO_LSN) &&
@@ -269,7 +271,10 @@ export const durableCommitIsAcknowledged = defineInvariant({
   },
 });
 
-/** Was a leader of an earlier term asked, or may lost disks have taken the record before they told? */
+/**
+ * Was the request sent to a leader of an earlier term, or may disks have been lost before their
+ * acks?
+ */
 function mayStayUnanswered(view: View, scn: Lsn): boolean {
   const { config, durability, log, points } = view;
   if (termIn(scn) < termIn(log.last?.lsn ?? scn)) return true;
@@ -282,12 +287,12 @@ function mayStayUnanswered(view: View, scn: Lsn): boolean {
 
 const KINDS_ENDING_A_WAIT = ["crash", "freeze", "partition", "commit-unknown"] as const;
 
-/** Who sees no faults cannot tell a client that waits from one that is gone. */
+/** Without fault events, a waiting client cannot be distinguished from a crashed one. */
 function canTellWhoWaits(view: View): boolean {
   return KINDS_ENDING_A_WAIT.some((kind) => view.isVisible(kind));
 }
 
-/** Up to here the writer can know what is durable: all, where enough segments are there to tell. */
+/** How far the writer can know what is durable: to the end, if enough segments are reachable. */
 function knowablePoint(view: View): Lsn {
   const { log, points } = view;
   if (areWriteQuorumsInReach(view)) return log.highest;
@@ -307,7 +312,7 @@ function waitsForRestOfMtr(view: View, scn: Lsn, point: Lsn): boolean {
   return at !== undefined && at.lsn > point;
 }
 
-/** Who is told that a transaction failed does it again, and then it is there twice. */
+/** A client retries a failed transaction: if the first attempt survives, it is applied twice. */
 export const failedCommitIsNeverSeen = defineInvariant({
   id: "failed-commit-is-never-seen",
   code: "C6",
@@ -403,7 +408,7 @@ function settledPointAfter(view: View, event: EventOf<"store" | "gossip" | "scl"
   return point;
 }
 
-/** The acknowledged commit with the highest SCN stands for those below it. */
+/** Checking the acknowledged commit with the highest SCN covers all those below it. */
 const ACKED_STAYS = checkNothingIsLost({
   upto: ({ commits }) => commits.lastAcked?.scn,
   fact({ commits }) {
@@ -414,7 +419,7 @@ const ACKED_STAYS = checkNothingIsLost({
     `the client of ${commits.lastAcked!.txn} was told that its commit is durable`,
 });
 
-/** Which losses a group must survive depends on how it stands: see `GroupConfig.lossOfAll`. */
+/** Which losses a group must survive depends on its placement: see `GroupConfig.lossOfAll`. */
 export const ackedCommitSurvives = defineInvariant({
   id: "acked-commit-survives",
   code: "D1",
@@ -422,7 +427,7 @@ export const ackedCommitSurvives = defineInvariant({
     "An acknowledged commit survives every loss that its groups must survive (an AZ and one " +
     "more segment, where AZs hold two), every recovery and every rollback.",
   source: "S17 §2.1, §4.2.2; S18 §1, §2.3",
-  // A recovery tells by itself what it annuls, and a record what it goes on from.
+  // A `recovery` names what it annuls and a `write` its predecessor, so either can show a loss.
   needs: [["commit-acked"], ["group", "recovery"], ["write", "store", "scl", "ack", "recovery"]],
   whyUnjudged: (view) =>
     view.areHoldersVisible()
@@ -500,7 +505,7 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
   return ackedAtRisk(txn, scn, lost);
 }
 
-/** Where writes cannot be seen, D1 can tell as often as C2 can. */
+/** Without `write` events, D1 can be checked exactly when C2 can. */
 function checkSurvivalByScls(view: View, txn: TxnId, scn: Lsn): Finding {
   const record = unseenRecord(view, scn);
   if (record === undefined || checkAckByScls(view, txn, scn) === 0) return 0;
@@ -558,7 +563,7 @@ function isInNoRecord({ log, terms }: View, lsn: Lsn): boolean {
   return isSeen && (terms?.areUsed || lsn > log.annulled) && log.record(lsn) === undefined;
 }
 
-/** The acknowledged commit with the highest SCN stands for those below it. */
+/** Checking the acknowledged commit with the highest SCN covers all those below it. */
 function checkRecoveryKeepsAcked(view: View, event: EventOf<"recovery">): Finding {
   const { from, to } = takenBack(view, event);
   const { lastAcked } = view.commits;

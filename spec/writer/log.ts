@@ -6,7 +6,7 @@
  */
 import { type Lsn, NO_LSN, type PgId, type RedoRecord, type TxnId } from "../../model/basics.ts";
 
-/** How many elements at the start of a list meet a condition that none behind them meets. */
+/** The length of the prefix that meets a condition, which no later element may meet. */
 export function countWhile<T>(list: readonly T[], meets: (element: T) => boolean): number {
   let [low, high] = [0, list.length];
   while (low < high) {
@@ -17,7 +17,6 @@ export function countWhile<T>(list: readonly T[], meets: (element: T) => boolean
   return low;
 }
 
-/** One record of the log. */
 export interface RecordFacts extends RedoRecord {
   /** The record before it of the same block, if its block is known. */
   readonly pprev?: Lsn;
@@ -27,7 +26,6 @@ export interface RecordFacts extends RedoRecord {
   readonly acked?: boolean;
 }
 
-/** The log of the volume. */
 export interface LogFacts {
   /** Its records, in the order of their LSNs. */
   readonly records: readonly RecordFacts[];
@@ -37,7 +35,6 @@ export interface LogFacts {
 
 /** One record, linked to the next of its group and of the volume. */
 export class LogRecord {
-  /** Its place in the log. */
   readonly lsn: Lsn;
   /** The group that owns its block. */
   readonly pg: PgId;
@@ -59,20 +56,19 @@ export class LogRecord {
   before: LogRecord | undefined = undefined;
   /** The record before it in the volume. */
   vbefore: LogRecord | undefined = undefined;
-  /** The record behind it in its group. */
+  /** The next record of its group. */
   next: LogRecord | undefined = undefined;
-  /** The record behind it in the volume. */
+  /** The next record of the volume. */
   vnext: LogRecord | undefined = undefined;
   /** Was it held by a write quorum at some time? A loss does not undo that. */
   wasDurable: boolean;
   /** Did a write quorum acknowledge it to the writer? */
   acked: boolean;
-  /** It is durable only by what segments report that began empty after it was written. */
+  /** Its write quorum rests on reports of segments that began empty after it was written. */
   restsOnReports = false;
   /** It was durable by quorum rules that have changed since, while a record below it was not. */
   isEarly = false;
 
-  /** Takes the facts of a record. */
   constructor(facts: RecordFacts, page = facts.page, pprev = facts.pprev, first = facts.lsn) {
     const { lsn, pg, prev, cpl, commits, txn = commits, wasDurable, acked } = facts;
     this.lsn = lsn;
@@ -89,14 +85,14 @@ export class LogRecord {
   }
 }
 
-/** The last record up to a point, from another one of its group on back. */
+/** The last record up to a point, searching backwards in the group. */
 export function lastUpto(from: LogRecord | undefined, upto: Lsn): LogRecord | undefined {
   let at = from;
   while (at !== undefined && at.lsn > upto) at = at.before;
   return at;
 }
 
-/** The last record up to a point, from another one of the volume on back. */
+/** The last record up to a point, searching backwards in the volume. */
 export function lastInVolumeUpto(from: LogRecord | undefined, upto: Lsn): LogRecord | undefined {
   let at = from;
   while (at !== undefined && at.lsn > upto) at = at.vbefore;
@@ -160,7 +156,7 @@ export class GroupLog {
   }
 }
 
-/** So many names of mini-transactions are remembered; a name that comes again later counts as new. */
+/** Limit on the MTR names that are remembered; an older name counts as new when it recurs. */
 export const MAX_MTR_NAMES = 1024;
 
 /**
@@ -177,7 +173,6 @@ export class MiniTransactions {
     return this.#begun.has(name);
   }
 
-  /** A record was written. */
   take(name: string | undefined, cpl: boolean): void {
     this.open = cpl ? undefined : name ?? this.open;
     if (name === undefined) return;
@@ -195,11 +190,9 @@ export class MiniTransactions {
   }
 }
 
-/** The log of a volume. */
 export class Log {
   /** The first record of the volume that is kept. */
   first: LogRecord | undefined = undefined;
-  /** The last record of the volume. */
   last: LogRecord | undefined = undefined;
   /** The highest LSN that was ever given to a record or annulled. */
   highest: Lsn = NO_LSN;
@@ -221,7 +214,6 @@ export class Log {
   /** LSN of the first record that was seen. */
   #opening: Lsn = NO_LSN;
 
-  /** The log with these records. */
   constructor({ records, annulled = NO_LSN }: LogFacts = { records: [] }) {
     for (const record of records) this.append(record);
     this.annulled = annulled;
@@ -233,7 +225,10 @@ export class Log {
     return this.#records.size;
   }
 
-  /** Is all seen that was ever written? Not where the first record has a back-link, or there is none. */
+  /**
+   * Does the trace show the log from its start? False if it is empty, or its first record has a
+   * back-link.
+   */
   get isWhole(): boolean {
     return this.isStarted && this.start === NO_LSN;
   }
@@ -257,7 +252,6 @@ export class Log {
     return this.#chains;
   }
 
-  /** The records of a group. */
   chain(pg: PgId): GroupLog | undefined {
     return this.#chains.get(pg);
   }
@@ -272,7 +266,6 @@ export class Log {
     return this.#blocks;
   }
 
-  /** The last record of a block. */
   lastOfBlock(page: string): Lsn | undefined {
     return this.#blocks.get(page);
   }
@@ -318,7 +311,7 @@ export class Log {
     this.#records.delete(record.lsn);
   }
 
-  /** Takes back the records above `from`, and tells them; no LSN up to `upto` is given again. */
+  /** Removes and returns the records above `from`; no LSN up to `upto` is reused. */
   annul(from: Lsn, upto: Lsn): LogRecord[] {
     const removed: LogRecord[] = [];
     for (let { last } = this; last !== undefined && last.lsn > from; last = this.last) {
@@ -333,14 +326,14 @@ export class Log {
     return removed.reverse();
   }
 
-  /** Of what was written before all that is kept, nobody knows which record is left as the last. */
+  /** After a cut below all kept records, the last remaining record is unknown. */
   #annulForgotten(from: Lsn): void {
     for (const [pg, { floor }] of this.#chains) if (floor > from) this.#chains.delete(pg);
     for (const [page, last] of this.#blocks) if (last > from) this.#blocks.delete(page);
     this.floor = this.start = from;
   }
 
-  /** Puts records back that were taken out of sight, behind those that are left. */
+  /** Appends the records that a backtrack had undone. */
   bringBack(records: readonly LogRecord[]): void {
     for (const record of records) {
       this.#link(record);
@@ -349,7 +342,7 @@ export class Log {
     }
   }
 
-  /** Forgets all: what lies at or below a point is as if nothing had been seen of it. */
+  /** Forgets all records, as if the trace began at this point. */
   startAt(point: Lsn, highest: Lsn): void {
     this.annul(NO_LSN, highest);
     this.#chains.clear();

@@ -55,7 +55,7 @@ export const lsnsIncrease = defineInvariant({
   },
 });
 
-/** An SCL cannot speak for a record that does not exist yet. */
+/** An SCL cannot cover a record that does not exist yet. */
 function coveredByEarlierScl(view: View, pg: PgId, lsn: Lsn): Violation | undefined {
   const seg = view.config.group(pg)?.segments.find((segment) => view.segment(segment).scl >= lsn);
   if (seg === undefined) return undefined;
@@ -125,7 +125,7 @@ export const linksNameThePredecessor = defineInvariant({
 }, {
   write(view, { lsn, pg, prev, vprev, pprev, page }) {
     const { log, terms } = view;
-    // A leader that was just elected may go on from an earlier record: D1 sees to what is lost.
+    // A newly elected leader may continue from an earlier record: D1 checks what is lost.
     if (terms?.election !== undefined) return 0;
     const lastOfBlock = page === undefined ? undefined : log.lastOfBlock(page);
     let met = 0;
@@ -238,7 +238,7 @@ export const pgclHasReachedAWriteQuorum = defineInvariant({
   },
 });
 
-/** VCL speaks for every group: it is neither the least PGCL nor the greatest. */
+/** VCL covers every group: it is neither the least PGCL nor the greatest. */
 export const vclLeavesNoRecordBehind = defineInvariant({
   id: "vcl-leaves-no-record-behind",
   code: "L4",
@@ -350,7 +350,7 @@ export const pointsNeverGoBack = defineInvariant({
 }, {
   scl(view, { seg, lsn }) {
     const { scl, mayReportLess } = view.segment(seg);
-    // A new leader may have had it drop what nobody relies on.
+    // A new leader may have made the segment truncate records that were never promised.
     if (
       lsn < scl && view.terms?.leader === "replaced" && !view.isVisible("truncate") &&
       lsn >= highestExposedVdl(view)

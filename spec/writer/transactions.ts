@@ -34,14 +34,11 @@ export class Transaction {
   readonly #changes: Map<Lsn, Omit<TransactionChange, "lsn">>;
   /** The changes of each page, as soon as one is taken back; the last ones only while they are left. */
   #byPage: Map<PageId | undefined, Lsn[]> | undefined;
-  /** LSN of its commit record. */
   commit: Lsn | undefined;
-  /** The end of its rollback. */
   over: Lsn | undefined;
   /** Did a recovery find it under way? */
   isOwed: boolean;
 
-  /** The transaction that these facts tell. */
   constructor({ changes, commit, over, owed }: TransactionFacts) {
     this.#changes = new Map(changes.map(({ lsn, ...change }) => [lsn, change]));
     this.commit = commit;
@@ -54,12 +51,10 @@ export class Transaction {
     return this.#changes.size === 0;
   }
 
-  /** One of its changes. */
   change(lsn: Lsn): Omit<TransactionChange, "lsn"> | undefined {
     return this.#changes.get(lsn);
   }
 
-  /** It changes something. */
   add(lsn: Lsn, page: PageId | undefined): void {
     this.#changes.set(lsn, page === undefined ? {} : { page });
     if (this.#byPage === undefined) return;
@@ -111,7 +106,6 @@ export class Transaction {
     if (this.over !== undefined && this.over > above) this.over = undefined;
   }
 
-  /** It as plain facts. */
   facts(): TransactionFacts {
     const { commit, over, isOwed } = this;
     return {
@@ -123,15 +117,13 @@ export class Transaction {
   }
 }
 
-/** The transactions of a volume. */
 export class Transactions {
   readonly #known: Map<TxnId, Transaction>;
-  /** Does any compensation record say what it takes back? A trace alone can tell. */
+  /** Does any compensation record name the record that it undoes? Traces only. */
   tellsUndo: boolean;
   /** Does any of their records say which page it changes? */
   tellsPages: boolean;
 
-  /** The transactions that these facts tell. */
   constructor(facts: Readonly<Record<TxnId, TransactionFacts>> = {}) {
     const known = Object.entries(facts);
     this.#known = new Map(known.map(([txn, facts]) => [txn, new Transaction(facts)]));
@@ -195,7 +187,6 @@ export class Transactions {
     }
   }
 
-  /** Nothing is known of any. */
   clear(): void {
     this.#known.clear();
   }
@@ -213,7 +204,6 @@ export class Transactions {
     }
   }
 
-  /** They as plain facts. */
   facts(): Readonly<Record<TxnId, TransactionFacts>> {
     return Object.fromEntries([...this.#known].map(([txn, one]) => [txn, one.facts()]));
   }

@@ -21,12 +21,10 @@ export interface PointFacts {
   readonly epochs: Readonly<Record<string, number>>;
 }
 
-/** None was announced. */
 export const NO_POINTS: PointFacts = { pgcl: {}, vcl: NO_LSN, vdl: NO_LSN, pgmrpl: {}, epochs: {} };
 
 /** The lowest read point of a group, and whose it is. */
 export interface ReadPoint {
-  /** The read point. */
   readonly lsn: Lsn;
   /** The instance that may read from here on, if it has not announced a read point yet. */
   readonly silent?: string;
@@ -34,9 +32,7 @@ export interface ReadPoint {
 
 /** The points of a volume as they were announced last; `NO_LSN` where none was. */
 export class Points {
-  /** Volume Complete LSN. */
   vcl: Lsn;
-  /** Volume Durable LSN. */
   vdl: Lsn;
   readonly #pgcl: Map<PgId, Lsn>;
   readonly #pgmrpl: Map<PgId, Map<string, Lsn>>;
@@ -45,7 +41,6 @@ export class Points {
   /** For each instance that opened the volume: the PGMRPL of each group at that time. */
   readonly #opened = new Map<string, ReadonlyMap<PgId, Lsn | undefined>>();
 
-  /** The points that these facts tell. */
   constructor({ vcl, vdl, pgcl, pgmrpl, epochs }: PointFacts = NO_POINTS) {
     this.vcl = vcl;
     this.vdl = vdl;
@@ -61,7 +56,6 @@ export class Points {
     return this.#pgcl.get(pg) ?? NO_LSN;
   }
 
-  /** A PGCL was announced. */
   setPgcl(pg: PgId, lsn: Lsn): void {
     this.#pgcl.set(pg, lsn);
   }
@@ -72,10 +66,10 @@ export class Points {
   }
 
   /**
-   * The lowest read point of a group that any instance may still use: the least that was announced
-   * by those that are not gone; `NO_LSN` as long as none was, and undefined where it is not known,
-   * since all are gone. An instance that opened the volume and announced none yet may read from
-   * where the others stood then, unless a point without a name speaks for all. Source: S18 §3.4.
+   * The PGMRPL of a group: the lowest read point that a live instance announced; `NO_LSN` if none
+   * was announced, undefined if all instances are gone. An instance that has announced none yet
+   * counts with the PGMRPL at the time it opened the volume, unless a PGMRPL without `instance`
+   * applies to all. Source: S18 §3.4.
    */
   pgmrpl(pg: PgId): ReadPoint | undefined {
     const announced = this.#pgmrpl.get(pg);
@@ -94,7 +88,9 @@ export class Points {
     return least;
   }
 
-  /** An instance asks for no page of a group as of a lower point: it, or one for all, has said so. */
+  /**
+   * The lowest read point that an instance may use: its own PGMRPL, or the one for all instances.
+   */
   lowestReadPointOf(pg: PgId, instance: string): Lsn {
     const announced = this.#pgmrpl.get(pg);
     return announced?.get(instance) ?? announced?.get("") ?? this.floorOf(pg, instance) ?? NO_LSN;
@@ -117,7 +113,6 @@ export class Points {
     for (const points of this.#pgmrpl.values()) points.delete(instance);
   }
 
-  /** A PGMRPL was announced. */
   setPgmrpl(pg: PgId, lsn: Lsn, instance = ""): void {
     const points = this.#pgmrpl.get(pg) ?? new Map<string, Lsn>();
     this.#pgmrpl.set(pg, points.set(instance, lsn));
@@ -128,12 +123,11 @@ export class Points {
     return this.#epochs.get(of) ?? 0;
   }
 
-  /** The same, or a higher one that went with a disk. */
+  /** The same, or a higher one that was lost with a disk. */
   highestEpoch(of: string): number {
     return Math.max(this.epoch(of), this.#lostEpochs.get(of) ?? 0);
   }
 
-  /** An epoch was announced. */
   setEpoch(of: string, epoch: number): void {
     this.#epochs.set(of, epoch);
   }
@@ -154,7 +148,7 @@ export class Points {
     this.#pgcl.clear();
   }
 
-  /** The same after a backtrack: who read above that reads no more. */
+  /** The same after a backtrack, which also ends all reads above that point. */
   rewind(vdl: Lsn): void {
     this.restart(vdl);
     for (const points of this.#pgmrpl.values()) {
@@ -168,7 +162,6 @@ export class Points {
     }
   }
 
-  /** They as plain facts. */
   facts(): PointFacts {
     return {
       pgcl: Object.fromEntries([...this.#pgcl].filter(([, lsn]) => lsn !== NO_LSN)),
@@ -185,7 +178,7 @@ export class Points {
 // Commits of clients. The names of answered transactions are kept, so that a second answer is noticed:
 // about 45 MB for a million commits.
 
-/** The names that were added last: so many at least, and twice as many at most. */
+/** A set of the most recent names: it keeps between one and two times its limit. */
 export class RecentNames {
   readonly #least: number;
   #recent = new Set<string>();
@@ -236,7 +229,6 @@ export interface OpenCommit {
   readonly abandoned?: true;
 }
 
-/** The commits of clients. */
 export interface CommitFacts {
   /** Those without an answer, by transaction. */
   readonly open: Readonly<Record<TxnId, OpenCommit>>;
@@ -250,18 +242,16 @@ export interface CommitFacts {
 
 /** A transaction with its commit record. */
 export interface CommitRecord {
-  /** The transaction. */
   readonly txn: TxnId;
   /** LSN of its commit record. */
   readonly scn: Lsn;
 }
 
-/** Of so many transactions that failed too early it is remembered which commit record they have. */
+/** Limit on the failed transactions whose commit records are remembered. */
 const MAX_EARLY_FAILURES = 64;
 
 /** The LSN of a commit record that has left the log. */
 export interface PastScn {
-  /** The LSN. */
   readonly scn: Lsn;
   /** True if a recovery or a backtrack took it back, false if it is old and was forgotten. */
   readonly isTakenBack: boolean;
@@ -269,12 +259,14 @@ export interface PastScn {
   readonly isLate?: true;
 }
 
-/** Of so many unanswered commits the SCN is remembered when their records have left the log. */
+/**
+ * Minimum number of unanswered commits whose SCN is remembered after their records have left the
+ * log.
+ */
 const MIN_PAST_SCNS = 4096;
 
 const NO_COMMITS: CommitFacts = { open: {}, acked: [], failed: [] };
 
-/** The commits of clients. */
 export class Commits {
   readonly #open: Map<TxnId, OpenCommit>;
   readonly #acked: RecentNames;
@@ -291,7 +283,6 @@ export class Commits {
   #owed: number;
   #lastAcked: CommitRecord | undefined;
 
-  /** The commits that these facts tell. */
   constructor({ open, acked, failed, lastAcked }: CommitFacts = NO_COMMITS) {
     this.#open = new Map(Object.entries(open));
     this.#acked = new RecentNames(acked);
@@ -310,7 +301,7 @@ export class Commits {
     return this.#acked.size;
   }
 
-  /** Number of those that the writer of now was asked for and whose SCN is known: it owed an answer. */
+  /** Number of acknowledged commits with a known SCN that the current writer had to answer. */
   get owedCount(): number {
     return this.#owed;
   }
@@ -390,7 +381,7 @@ export class Commits {
     }
   }
 
-  /** A client is gone that may have asked for any commit whose request names none. */
+  /** A client crashed: any request that names no client may have been its own. */
   abandonNameless(): void {
     for (const [txn, { client }] of this.#open) if (client === undefined) this.giveUp(txn);
   }
@@ -445,7 +436,6 @@ export class Commits {
     }
   }
 
-  /** They as plain facts. */
   facts(): CommitFacts {
     return {
       open: Object.fromEntries(this.#open),
