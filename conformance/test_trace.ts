@@ -67,6 +67,7 @@ function nameOf(source: string | URL): string {
   return isPath ? decodeURIComponent(source.pathname) : `${source}`;
 }
 
+/** Options for the steps of one judged trace. */
 export interface StepOptions extends TestTraceOptions {
   /** False: the trace is no file, and no command can judge it again. */
   readonly isFile?: boolean;

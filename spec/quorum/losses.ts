@@ -90,10 +90,7 @@ function findLost(view: View, event: LossEvent, upto: Lsn): LostRecord | undefin
   }
 }
 
-/**
- * A lost disk loses the records that no other member has, within the losses that the quorums
- * tolerate.
- */
+/** A lost disk loses the records that no other member has. */
 function lostWithDisk(
   view: View,
   node: SegmentId,

@@ -52,7 +52,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** The first line at which the orders disagree on an invariant. */
   readonly #doubts = new Map<string, number>();
   readonly #error: number;
-  readonly #release: LineSink<L>;
+  readonly #sink: LineSink<L>;
   readonly #checkers: readonly TraceChecker[];
   readonly #orders: readonly SlidingOrder<L>[];
   /** In the order of the file; the latest time of them. */
@@ -74,7 +74,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** Asks these invariants. `error`: by how many microseconds the clocks of two nodes may differ. */
   constructor(asked: readonly Invariant[], error: number, release: LineSink<L>) {
     this.#error = error;
-    this.#release = release;
+    this.#sink = release;
     const noting = asked.map((invariant) => this.#noting(invariant));
     this.#checkers = Array.from({ length: OTHER_ORDERS }, () => new TraceChecker(noting));
     this.#orders = [
@@ -190,7 +190,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
 
   #release({ of, time = -Infinity, isFixed }: OpenLine<L>): void {
     if (!isFixed) this.#judgedUpTo = Math.max(this.#judgedUpTo ?? time, time);
-    this.#release(of);
+    this.#sink(of);
   }
 
   /** Releases the older half, once it precedes all future lines or a wider window is of no use. */
