@@ -36,7 +36,7 @@ import {
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/view.ts";
-import { isFailingOver, mayBeWriter, type View } from "./view.ts";
+import { failoverChoice, isFailingOver, mayBeWriter, type View } from "./view.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
@@ -48,6 +48,7 @@ export function applyEvent(view: View, told: TraceEvent): void {
     (EFFECTS as EffectByKind)[event.kind]?.(view, event);
     if (event.volume !== undefined || KINDS_ABOUT_CLONES.has(event.kind)) updateClones(view, event);
   }
+  view.terms?.announced.take(event);
   view.named = undefined;
   view.occur(event.kind);
 }
@@ -173,6 +174,9 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
       view.commits.ackedAsync(txn);
     } else {
       const old = scn === undefined ? view.commits.forgottenScnOf(txn) : undefined;
+      if ((scn ?? old) === undefined && !view.commits.isAcked(txn)) {
+        view.commits.ackedWithoutScn ??= txn;
+      }
       view.commits.acked(txn, old === undefined || invalidRangeAt(view, old) ? scn : old);
     }
     if (view.mayHaveBranched) view.branches.end(txn);
@@ -211,6 +215,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     view.faults.starting.add(node);
     if (isSegment(view, node)) view.segment(node).crash();
     cluster.replicas.delete(node);
+    cluster.choices.delete(node);
   },
   restart(view, { node }) {
     view.faults.crashed.delete(node);
@@ -287,6 +292,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   open(view, event) {
     const { instances, cluster, commits, points, recoveries, faults } = view;
     const { instance, role } = event;
+    noteOpening(view, event);
     if (role === "replica") {
       noteReturn(view, [instance]);
       cluster.replicas.add(instance);
@@ -314,6 +320,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     instances.open({ instance, role: "writer" });
     closeFormerReadViews(view);
     cluster.takeOver(instance);
+    cluster.choices.clear();
     commits.abandon();
   },
   apply({ log, replicas }, { instance, lsn }) {
@@ -533,6 +540,18 @@ function noteStageForBackups(view: View, { seg, upto }: EventOf<"stage">): void 
 function noteReturn(view: View, instances: Iterable<string>): void {
   if (!isFailingOver(view)) return;
   for (const instance of instances) view.cluster.lateCandidates.add(instance);
+}
+
+/** A new writer may open the volume before its `promote` is recorded: it was chosen by then. */
+function noteOpening(view: View, { instance, role }: EventOf<"open">): void {
+  const { choices } = view.cluster;
+  if (role === "replica") choices.delete(instance);
+  else if (view.config.declares("promote") !== false) {
+    // Where no restart can be seen, the opening is the only sign of one.
+    if (!view.isVisible("restart")) view.faults.crashed.delete(instance);
+    choices.clear();
+    choices.set(instance, failoverChoice(view, instance));
+  }
 }
 
 /** Closes the read views of replaced writers: segments need not keep anything for them. */

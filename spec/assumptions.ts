@@ -1,10 +1,11 @@
 /**
- * Assumptions behind a verdict: that reports are true where no `store` is recorded, that clocks are
- * accurate, that records from before the trace are durable, that no flag was left out.
+ * Assumptions behind a verdict: that reports are true where no `store` is recorded, that records
+ * from before the trace are durable, that no flag was left out.
  *
  * @module
  */
-import type { Clock, TraceEvent } from "../traces/mod.ts";
+import { type Lsn, NO_LSN } from "../model/basics.ts";
+import type { TraceEvent } from "../traces/mod.ts";
 import type { Invariant } from "./invariant.ts";
 import { nameRecords } from "./recovery/elections.ts";
 import type { View } from "./view.ts";
@@ -30,21 +31,12 @@ function* assumptionsIn(view: View, { code, needs }: Invariant): Generator<strin
   }
 }
 
-const ORDER_OF_CLOCKS = "lines of different nodes stand in the order of their clocks";
-
 /** The assumptions of a verdict on the invariant, over all views of a trace. */
 export function assumptionsOf(
   invariant: Invariant,
   views: readonly View[],
-  clock: Clock | undefined,
 ): string[] {
-  // A check of a `group` line does not depend on the order of events.
-  const isOrdered = clock !== "wall" || invariant.on.every((kind) => kind === "group");
-  const assumptions = new Set(isOrdered ? [] : [ORDER_OF_CLOCKS]);
-  for (const view of views) {
-    for (const each of assumptionsIn(view, invariant)) assumptions.add(each);
-  }
-  return [...assumptions];
+  return [...new Set(views.flatMap((view) => [...assumptionsIn(view, invariant)]))];
 }
 
 /**
@@ -66,8 +58,19 @@ export function missingWord(
     return "this commit waits for no copy by design: then write `async`";
   }
   const isOfLeader = assumesNewLsns || code === "L7" ||
+    code === "R7" && event.kind === "recovery" && dropsOnlyRecoveredTail(view, event.vdl) ||
     code === "R2" && event.kind === "recovery" &&
       (event.from > event.vdl || view.terms?.absent(event.from));
   if (!isOfLeader || view.terms?.areUsed || view.config.lal !== undefined) return undefined;
   return "leaders are elected: then write `terms` in the first line";
+}
+
+/** Does a recovery drop only what the one before it kept, and nobody announced, acknowledged or read? */
+function dropsOnlyRecoveredTail(
+  { recoveries, terms, commits, lastSeen, points }: View,
+  vdl: Lsn,
+): boolean {
+  const announced = terms?.isVdlAnnounced ? points.vdl : NO_LSN;
+  const promised = [announced, recoveries.exposed, commits.lastAcked?.scn, lastSeen?.lsn];
+  return vdl < recoveries.vdl && promised.every((lsn = NO_LSN) => lsn <= vdl);
 }

@@ -474,3 +474,25 @@ describe("what asks too little is asked more:", () => {
     expect("holds 2", ",replica-vdl", opened, ...heard);
   });
 });
+
+describe("a failover whose `open` precedes its `promote`", () => {
+  const expect = expectVerdict(
+    "E2",
+    "open,promote,crash,restart",
+    ...["instance name=r0 tier=0", "instance name=r1 tier=1", "instance name=r2 tier=2"],
+    "open instance=w role=writer",
+    "open instance=r1 role=replica",
+    "open instance=r2 role=replica",
+    "crash node=w",
+  );
+  const failover = ["open instance=r1 role=writer", "promote instance=r1"];
+
+  it("chooses no replica that is down", () => {
+    expect("r1 is promoted while it is out of reach", "crash node=r1", ...failover);
+    expect("holds", "crash node=r1", "restart node=r1", ...failover);
+  });
+
+  it("may pass over a replica that came too late", () => {
+    expect("holds", "open instance=r0 role=replica", ...failover);
+  });
+});

@@ -9,7 +9,7 @@
 import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
-import { plainLsn } from "./recovery/terms.ts";
+import { plainLsn, type PointEvent } from "./recovery/terms.ts";
 import type { AnnulledRange } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/view.ts";
 import type { View } from "./view.ts";
@@ -30,6 +30,7 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
     case "rolled-back":
       return isFromFormerWriter(view, event) ||
         event.by !== undefined && view.cluster.replicas.has(event.by) ||
+        event.kind !== "rolled-back" && lagsBehind(view, event) ||
         invalidRangeOf(view, event) !== undefined;
     case "receive":
     case "store":
@@ -48,6 +49,13 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
     default:
       return false;
   }
+}
+
+/** In a log with terms, a follower or a new leader may not know yet how far the log is durable. */
+function lagsBehind(view: View, event: PointEvent): boolean {
+  if (!view.terms?.areUsed) return false;
+  const highest = event.kind === "pgcl" ? view.points.pgcl(event.pg) : view.points[event.kind];
+  return event.lsn < highest && !view.terms.announced.falls(event);
 }
 
 /**

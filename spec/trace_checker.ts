@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Clock, EventKind, TraceEvent } from "../traces/mod.ts";
+import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
 import { assumptionsOf, missingWord } from "./assumptions.ts";
 import type { Invariant, Needs, Violation } from "./invariant.ts";
@@ -64,7 +64,6 @@ export class TraceChecker {
   readonly #header: TraceEvent[] = [];
   readonly #shown = new Set<string>();
   #declared: Set<string> | undefined;
-  #clock: Clock | undefined;
   /** Does a verdict depend on whether the log has terms, though the trace does not say? */
   #isInDoubt = false;
   #byKind: ReadonlyMap<string, readonly InvariantResult[]>;
@@ -190,7 +189,6 @@ export class TraceChecker {
   }
 
   #takeHeader(event: TraceEvent): void {
-    if (event.kind === "trace") this.#clock = event.clock;
     if (event.volume === undefined) this.#header.push(event);
     if (event.kind !== "declares") return;
     this.#declared = new Set([...this.#declared ?? [], ...event.kinds]);
@@ -226,7 +224,7 @@ export class TraceChecker {
       const unjudged = this.#whyNotShown(lacks[0]!);
       return { invariant, checks: 0, violations: 0, verdict: "unjudged", unjudged, lacks };
     }
-    const leansOn = assumptionsOf(invariant, this.#allViews(), this.#clock);
+    const leansOn = assumptionsOf(invariant, this.#allViews());
     if (found !== undefined) return { invariant, ...counts, verdict: "violated", found, leansOn };
     if (invariant.assumesNewLsns && this.#isInDoubt) {
       return { invariant, ...counts, verdict: "unjudged", unjudged: TERMS_NOT_TOLD };

@@ -337,7 +337,7 @@ describe("a verdict says what it leans on that the trace does not show", () => {
     assertEquals(leansOn(exampleTrace(told, ...lines), "D1"), []);
   });
 
-  it("reports, clocks, and what came before", () => {
+  it("reports, and what came before", () => {
     const reports = "copies hold what they report with an SCL or an acknowledgement";
     const earlier = "what was written before the trace begins is on every copy";
     const byScls = exampleTrace("write,scl,commit-acked", THREE_COPIES, ...commit(5, "scl"));
@@ -348,8 +348,7 @@ describe("a verdict says what it leans on that the trace does not show", () => {
       earlier,
     ]);
     const byClocks = byScls.replace("clock=order", "clock=wall");
-    const clocks = "lines of different nodes stand in the order of their clocks";
-    assertEquals(leansOn(byClocks, "D1"), [clocks, reports, earlier]);
+    assertEquals(leansOn(byClocks, "D1"), [reports, earlier]);
     assertEquals(leansOn(byClocks, "Q1"), []);
   });
 

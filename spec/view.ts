@@ -11,6 +11,7 @@
 import { type Lsn, NO_LSN, type PageId, type PgId, type SegmentId } from "../model/basics.ts";
 import type { BacktrackOutcome } from "./backtrack/view.ts";
 import type { CloneFamilies } from "./clones/view.ts";
+import type { FailoverChoice } from "./cluster/view.ts";
 import { Durability, pgclByScls } from "./quorum/durability.ts";
 import type { AnsweredPage, SeenRecord } from "./reads/view.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
@@ -240,4 +241,14 @@ export function areWriteQuorumsInReach({ config, faults }: View): boolean {
   return config.groups.every((group) =>
     group.isWriteQuorum((segment) => !faults.isDown(segment, config.member(segment)?.az))
   );
+}
+
+/** The choice of a failover that promotes this instance now. */
+export function failoverChoice(view: View, instance: string): FailoverChoice {
+  const { replicas, lateCandidates } = view.cluster;
+  const ready = [...replicas].filter((name) =>
+    name !== instance && name !== view.instances.writer && !lateCandidates.has(name) &&
+    isServing(view, name)
+  );
+  return { isDown: isUnavailable(view, instance), ready };
 }

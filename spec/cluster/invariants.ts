@@ -14,7 +14,7 @@ import {
   type Violation,
   violation,
 } from "../invariant.ts";
-import { isServing, isUnavailable, type View } from "../view.ts";
+import { failoverChoice, isServing, isUnavailable, type View } from "../view.ts";
 import type { CustomEndpointFacts, FailoverAttributes } from "./view.ts";
 
 /** While a failover is under way, endpoints may still lead where they led before. */
@@ -134,13 +134,10 @@ export const failoverPicksTheFirstInLine = defineInvariant({
   `,
 }, {
   promote(view, { instance, asked = false }) {
-    const { replicas, lateCandidates, attributes } = view.cluster;
+    const { choices, attributes } = view.cluster;
     const chosen = attributes.get(instance);
-    const ready = [...replicas].filter((name) =>
-      name !== instance && name !== view.instances.writer && !lateCandidates.has(name) &&
-      isServing(view, name)
-    );
-    if (ready.length > 0 && isUnavailable(view, instance)) {
+    const { isDown, ready } = choices.get(instance) ?? failoverChoice(view, instance);
+    if (ready.length > 0 && isDown) {
       return violation("instance")`
         ${instance} is promoted while it is out of reach, and ${listNames(ready)} can serve
         given: ${instance} crashed or was cut off on an earlier line, and no line says that it is back

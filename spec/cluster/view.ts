@@ -16,6 +16,14 @@ export interface FailoverAttributes {
   readonly size?: number;
 }
 
+/** The cluster at the time when a failover chose an instance. */
+export interface FailoverChoice {
+  /** Was the chosen instance out of reach? */
+  readonly isDown: boolean;
+  /** The other replicas that had been ready since the failover began. */
+  readonly ready: readonly string[];
+}
+
 export interface EndpointFacts {
   /** The role of its targets. */
   readonly role: EventOf<"endpoint">["role"];
@@ -58,6 +66,8 @@ export class Cluster {
   readonly endpoints: Map<string, EndpointFacts>;
   /** The crashed instances to which each endpoint was pointed. Known from traces only. */
   readonly crashedTargets = new Map<string, ReadonlySet<string>>();
+  /** The choice as it stood when a writer opened the volume, until its `promote`. From traces only. */
+  readonly choices = new Map<string, FailoverChoice>();
   readonly lateCandidates: Set<string>;
   readonly custom: Map<string, CustomEndpointFacts>;
   readonly owners: Map<string, string>;

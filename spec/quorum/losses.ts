@@ -19,6 +19,7 @@ import {
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
 import { mayHold } from "./durability.ts";
+import { readSegments } from "./view.ts";
 
 /** A promise that every record up to a point survives. */
 export interface Reliance {
@@ -135,23 +136,30 @@ function lostByTruncation(
   return { record, what: `${seg} is told to annul`, why, field: "from" };
 }
 
-/** A recovery does not ask former members. */
+/** A recovery asks neither former members nor those that the read rule leaves out. */
 function lostByChange(
   view: View,
-  { pg, members }: EventOf<"group">,
+  event: EventOf<"group">,
   upto: Lsn,
 ): LostRecord | undefined {
+  const { pg, members } = event;
   const before = view.config.group(pg);
   if (before === undefined || !view.isHydrationVisible()) return undefined;
-  const now = members.map(({ segment }) => segment);
-  const gone = before.segments.filter((segment) => !now.includes(segment));
+  const now = readSegments(event);
+  const isMember = (seg: SegmentId) => members.some(({ segment }) => segment === seg);
+  const asked = readSegments(before);
+  const gone = before.segments.filter((seg) =>
+    !isMember(seg) || asked.includes(seg) && !now.includes(seg)
+  );
   if (gone.length === 0) return undefined;
   const record = firstOnNone(view, pg, now, upto);
   if (record === undefined || !gone.some((segment) => view.holds(segment, record.lsn))) {
     return undefined;
   }
   const why = `none of ${listNames(now)} has R, and no read quorum of them finds it`;
-  return { record, what: `Group ${pg} is left without`, why, field: "members" };
+  return gone.every(isMember)
+    ? { record, what: `The read quorums of group ${pg} are left without`, why, field: "read" }
+    : { record, what: `Group ${pg} is left without`, why, field: "members" };
 }
 
 /** A writer that links a record to an earlier one than the last goes on without those between. */
@@ -220,9 +228,11 @@ export function unseenRecord(view: View, lsn: Lsn): LogRecord | undefined {
 
 /** Why the records up to a point may be lost at the end of a trace, though no line is to blame. */
 export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | undefined {
-  const { config, log, terms } = view;
+  const { config, log } = view;
   if (upto === undefined) return undefined;
-  for (const { pg, segments } of config.groups) {
+  for (const group of config.groups) {
+    const { pg } = group;
+    const segments = readSegments(group);
     const chain = log.chain(pg);
     const lsn = chain?.endUpto(upto) ?? unseenRecord(view, upto)?.lsn;
     if (lsn === undefined || lsn <= (chain?.start ?? NO_LSN)) continue;
@@ -230,19 +240,31 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
       ? !segments.some((segment) => surelyHolds(view, segment, lsn))
       : segments.every((segment) => view.segment(segment).merelyReports(lsn));
     if (isInDoubt) {
-      return `no member of group ${pg} is shown to have all that clients rely on: those that came ` +
+      return `no read quorum of group ${pg} is shown to have all that clients rely on: members that came ` +
         "back empty or fell behind may have got it in a way that the trace does not show";
     }
-    // Figure 8 of the Raft paper: a majority is enough only for a record of the latest term.
-    const rival = terms?.areUsed && segments.find((segment) => {
-      const end = terms.divergedAt(segment);
-      return end !== undefined && end > (view.durablePoint() ?? end) && terms.forkOf(end) < lsn;
-    });
+    const rival = electableWithout(view, lsn, view.durablePoint());
     if (rival) {
       return `${rival} lacks what clients rely on, and has a later term by which it may be elected`;
     }
   }
   return undefined;
+}
+
+/**
+ * A member that lacks a record and may be elected all the same, because its log ends in a later term
+ * than the `durable` point: Figure 8 of the Raft paper.
+ */
+export function electableWithout(
+  { config, terms }: View,
+  lsn: Lsn,
+  durable: Lsn | undefined,
+): SegmentId | undefined {
+  if (!terms?.areUsed) return undefined;
+  return config.groups.flatMap(({ segments }) => segments).find((segment) => {
+    const end = terms.divergedAt(segment);
+    return end !== undefined && end > (durable ?? end) && terms.forkOf(end) < lsn;
+  });
 }
 
 /** Excludes reports of a segment that began empty, and an SCL that it has since lowered. */

@@ -267,3 +267,38 @@ describe("the word of a copy that came back empty", () => {
     }
   });
 });
+
+describe("a commit on members that the read rule does not name", () => {
+  const only = (seg: string) =>
+    `group pg=p0 members=a1@A,b1@B,c1@C write=1/{${seg}} read=1/{${seg}}`;
+
+  it("is lost by the change of the rule", () => {
+    judge(THREE_COPIES, "a1 b1", [
+      ["The read quorums of group p0 are left without LSN 1", only("c1")],
+      ["holds", only("a1")],
+      ["holds", "gossip seg=c1 from=a1 lsn=1", only("c1")],
+    ]);
+  });
+
+  it("is in doubt after a lost disk, until it is copied back", () => {
+    judge(THREE_COPIES, "a1 b1", [
+      ["unjudged", only("a1"), ...disks("a1")],
+      ["holds", only("a1"), ...disks("a1"), "gossip seg=a1 from=b1 lsn=1"],
+    ]);
+  });
+});
+
+describe("an acknowledgement with neither an SCN nor a commit record", () => {
+  it("leaves durability unjudged, whatever other commits show", () => {
+    const first = [
+      THREE_COPIES,
+      COMMIT,
+      ...forEachSegment("store", "a1 b1", "lsn=1"),
+      "commit-acked txn=t1",
+    ];
+    for (const code of ["C1", "C2", "D1"]) {
+      assertVerdict("unjudged", code, KINDS, ...first, "commit-acked txn=t2");
+      assertVerdict("holds", code, KINDS, ...first, "commit-acked txn=t2 async");
+    }
+  });
+});

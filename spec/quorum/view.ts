@@ -365,3 +365,12 @@ export class VolumeConfig {
     return this.#declared;
   }
 }
+
+/** The members that can count towards a read quorum. */
+export function readSegments({ members, read }: Group): SegmentId[] {
+  const counts = (rule: QuorumRule, member: Member): boolean =>
+    "count" in rule
+      ? isMetBy({ ...rule, count: 1 }, [member], (segment) => segment === member.segment)
+      : ("and" in rule ? rule.and : rule.or).some((part) => counts(part, member));
+  return members.filter((member) => counts(read, member)).map(({ segment }) => segment);
+}

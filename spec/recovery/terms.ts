@@ -52,6 +52,35 @@ const MAX_ABSENT_RECORDS = 2 ** 16;
 /** The same for the records of one LSN. */
 const MAX_ABSENT_OF_ONE_LSN = 64;
 
+/** An announcement of how far the log is durable. */
+export type PointEvent = EventOf<"pgcl" | "vcl" | "vdl">;
+
+/** The durable points of each node. Like the commit index of Raft, they are kept in memory only. */
+class AnnouncedPoints {
+  readonly #byNode = new Map<string | undefined, Map<string, Lsn>>();
+
+  /** Follows announcements, crashes and restarts. */
+  take(event: TraceEvent): void {
+    if (event.kind === "crash" || event.kind === "restart") this.#byNode.delete(event.node);
+    else if (event.kind === "pgcl" || event.kind === "vcl" || event.kind === "vdl") {
+      const points = this.#byNode.get(event.by) ?? new Map<string, Lsn>();
+      this.#byNode.set(event.by, points.set(pointName(event), event.lsn));
+    }
+  }
+
+  /** Did the same node announce a higher point before? */
+  falls(event: PointEvent): boolean {
+    return event.lsn < (this.#byNode.get(event.by)?.get(pointName(event)) ?? event.lsn);
+  }
+
+  /** Forgets all announcements. */
+  clear(): void {
+    this.#byNode.clear();
+  }
+}
+
+const pointName = (event: PointEvent) => event.kind === "pgcl" ? `pgcl ${event.pg}` : event.kind;
+
 /** The terms of a log, and the records that the present leader does not have. */
 export class Terms {
   /**
@@ -77,6 +106,8 @@ export class Terms {
   inferredEpoch: number | undefined = undefined;
   /** Are truncations recorded? Where LSNs hold their term: has one been seen? */
   tellTruncations = false;
+  /** The points that each node has announced under the present leader. */
+  readonly announced = new AnnouncedPoints();
   #leaderName: string | undefined = undefined;
   /** The volume epoch in which each leader was elected last. */
   readonly #epochs = new Map<string, number>();
@@ -101,6 +132,7 @@ export class Terms {
 
   /** Another writer opens the volume, or raises an epoch. */
   replaceLeader(): void {
+    this.announced.clear();
     if (this.leader === "writes") this.leader = "replaced";
   }
 
@@ -201,6 +233,7 @@ export class Terms {
   begin(vepoch: number, end: Lsn): AbsentRecord[] {
     const back = this.#pathTo(end);
     this.#leaderName = undefined;
+    this.announced.clear();
     const fork = plainLsn(back[0]?.before ?? end);
     while (this.#parts.length > 0 && this.#parts.at(-1)!.from >= fork) this.#parts.pop();
     for (const { record: { lsn }, before, holders } of back) {

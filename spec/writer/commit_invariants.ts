@@ -20,7 +20,12 @@ import {
 } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
 import { knownScl, type RecordAtRisk } from "../quorum/durability.ts";
-import { checkNothingIsLost, unseenRecord, whyPerhapsLost } from "../quorum/losses.ts";
+import {
+  checkNothingIsLost,
+  electableWithout,
+  unseenRecord,
+  whyPerhapsLost,
+} from "../quorum/losses.ts";
 import { takenBack, termIn } from "../recovery/elections.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
 import type { CommitRecord } from "./view.ts";
@@ -33,7 +38,7 @@ export const ackWaitsForVdl = defineInvariant({
     "A commit is acknowledged only once VDL has reached its SCN, the LSN of its commit record.",
   source: "S17 §4.2.2, S18 §2.3",
   needs: [["commit-acked"], ["vdl", "write"], ["vdl", "group"], ["vdl", "store", "scl", "ack"]],
-  whyInDoubt: whyOnlyReported,
+  whyInDoubt: whyUnproved,
   example: `
     declares kinds=write,vdl,commit-acked
     ${SIX_COPIES}
@@ -69,7 +74,7 @@ export const ackLeavesNoLowerRecordBehind = defineInvariant({
     "group and any transaction, have been durable on a write quorum.",
   source: "S17 §4.2.2, S18 §2.3, User Guide (Best practices with Aurora MySQL)",
   needs: [["group"], ["commit-acked"], ["write", "scl"], ["store", "scl", "ack"]],
-  whyInDoubt: whyOnlyReported,
+  whyInDoubt: whyUnproved,
   example: `
     declares kinds=write,store,commit-acked
     ${TWO_GROUPS}
@@ -125,9 +130,14 @@ function checksUnlessReported({ durability }: View, scn: Lsn): number {
 }
 
 /**
- * One commit that rests on such reports makes the verdict `unjudged`, however many others passed.
+ * One commit that has no SCN, or rests on such reports, makes the verdict `unjudged`, however many
+ * others passed.
  */
-function whyOnlyReported({ commits, durability }: View): string | undefined {
+function whyUnproved({ commits, durability }: View): string | undefined {
+  if (commits.ackedWithoutScn !== undefined) {
+    return `${commits.ackedWithoutScn} is acknowledged with neither an SCN nor a commit record: ` +
+      "write its `scn`, or `async` if it changed nothing";
+  }
   if (!durability.mayRestOnReports) return undefined;
   return durability.firstOnReports(commits.lastAcked?.scn ?? NO_LSN) &&
     "what was acknowledged is reported by segments that came back empty, and nothing shows how they got it";
@@ -321,6 +331,10 @@ export const failedCommitIsNeverSeen = defineInvariant({
     "record is not written, or is annulled before it is durable.",
   source: "S17 §4.2.2, S18 §2.3-2.4 (derived: what is durable outlives every recovery)",
   needs: [["commit-failed"], ["write", "commit-requested"], ["store", "scl", "ack", "vdl", "read"]],
+  whyInDoubt: ({ terms, commits }) =>
+    terms?.areUsed && commits.failedEarly.size > 0
+      ? "the leader has the record of a failed commit, and may yet make it durable"
+      : undefined,
   example: `
     ✓ declares kinds=write,vdl,commit-failed,recovery
     ✗ declares kinds=write,vdl,commit-failed
@@ -344,7 +358,9 @@ export const failedCommitIsNeverSeen = defineInvariant({
   },
   vdl: (view, { lsn }) => checkFailedEarly(view, () => lsn, `VDL ${lsn} passes`, "lsn"),
   read: (view, { at }) => checkFailedEarly(view, () => at, `a read at ${at} shows`, "at"),
-  recovery: (view, { vdl }) => checkFailedEarly(view, () => vdl, "the recovery keeps", "vdl"),
+  // The next leader may still drop what an elected one has.
+  recovery: (view, { vdl }) =>
+    view.terms?.areUsed ? 0 : checkFailedEarly(view, () => vdl, "the recovery keeps", "vdl"),
   store: checkStoredFailure,
   gossip: checkStoredFailure,
   scl: checkStoredFailure,
@@ -364,7 +380,14 @@ function seenThoughFailed(why: string, { txn, scn }: CommitRecord, field: string
 function settledPoint(view: View): Lsn {
   const isProved = view.config.size > 0 && view.areHoldersVisible();
   const proved = isProved ? view.durableCpl() ?? view.durablePoint() : undefined;
-  return maxLsn(view.points.vdl, proved ?? NO_LSN);
+  return maxLsn(view.points.vdl, safeFromElections(view, proved ?? NO_LSN));
+}
+
+/** The part of a durable log that every leader to come must have. */
+function safeFromElections(view: View, durable: Lsn, upto = durable): Lsn {
+  const rival = electableWithout(view, upto, durable);
+  if (rival === undefined) return upto;
+  return safeFromElections(view, durable, view.terms!.forkOf(view.terms!.divergedAt(rival)!));
 }
 
 /** Does an event settle a commit of which the client was told too early that it failed? */
@@ -405,7 +428,7 @@ function settledPointAfter(view: View, event: EventOf<"store" | "gossip" | "scl"
     if (!isDurable) break;
     if (at.cpl || !log.knowsCpls) point = lsn;
   }
-  return point;
+  return safeFromElections(view, point);
 }
 
 /** Checking the acknowledged commit with the highest SCN covers all those below it. */
@@ -433,7 +456,7 @@ export const ackedCommitSurvives = defineInvariant({
     view.areHoldersVisible()
       ? undefined
       : "the trace does not show store or scl or ack or recovery",
-  whyInDoubt: (view) => whyOnlyReported(view) ?? whyPerhapsLost(view, view.commits.lastAcked?.scn),
+  whyInDoubt: (view) => whyUnproved(view) ?? whyPerhapsLost(view, view.commits.lastAcked?.scn),
   example: `
     declares kinds=write,store,commit-acked
     ${SIX_COPIES}

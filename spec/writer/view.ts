@@ -277,6 +277,8 @@ export class Commits {
   readonly #givenUp = new RecentNames();
   /** Nodes that began transactions or asked for commits: clients, unless they are known to write. */
   readonly clients: Set<string> = new Set();
+  /** The first transaction that was acknowledged with neither an SCN nor a commit record. */
+  ackedWithoutScn: TxnId | undefined;
   #pastScns = new Map<TxnId, PastScn>();
   #olderScns = new Map<TxnId, PastScn>();
   readonly #failedEarly = new Map<TxnId, Lsn>();
