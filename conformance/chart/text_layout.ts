@@ -38,7 +38,7 @@ function isBold(role: TextRole): boolean {
 }
 
 const ROW_LIMIT = 330;
-const LABEL_LIMIT = 190;
+const LABEL_LIMIT = 160;
 const INDENT = 14;
 
 /** What stands in a state's box: its name, what its author says about it, and its rows. */
