@@ -246,7 +246,10 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     noteReturn(view, view.faults.partitioned);
     view.faults.partitioned.clear();
   },
-  "disk-loss": (view, { node }) => loseDisk(view, node),
+  "disk-loss"(view, { node }) {
+    loseDisk(view, node);
+    view.points.loseEpochs(node);
+  },
 
   // Epochs, recoveries and backtracks.
   "volume-epoch"(view, event) {
