@@ -27,10 +27,11 @@ import type { System } from "./system.ts";
 import { TransitionSystem, withPath } from "./transition_system.ts";
 
 /**
- * Explores a system to the end, to a broken property, or to a limit.
+ * Explores a system to the end, to a violated property, or to a limit.
  *
- * @throws {ModelError} for a model that cannot be explored honestly.
- * @throws {Error} where a counterexample does not happen again when XState alone plays it.
+ * @throws {ModelError} for a model that cannot be explored soundly.
+ *
+ * @throws {Error} if a counterexample cannot be replayed through XState alone.
  */
 export function explore(system: System, options: ExploreOptions = {}): Exploration {
   const properties = options.properties ?? noProperties;
@@ -44,9 +45,8 @@ export interface ExploreOptions {
   /** The properties to check. Default: none, states are only counted. */
   readonly properties?: Properties;
   /**
-   * Go on when a property is broken, and ask it no more from the next level on: the result then has
-   * a shortest counterexample of each property that can be broken. Default: the first ends the
-   * exploration.
+   * Continue after a violation, and drop that property from the next level on: the result then has
+   * a shortest counterexample for each property that can be violated. Default: stop at the first.
    */
   readonly allViolations?: boolean | undefined;
   /** Stop after this many states: the result then says that it is not complete. */
@@ -63,7 +63,7 @@ export interface Progress {
   readonly frontier: number;
   /** Steps tried so far. */
   readonly transitions: number;
-  /** Distance of the state at hand from the first one. */
+  /** Distance of the current state from the initial one. */
   readonly depth: number;
   /** Memory that the states take, with the paths back to them. Unit: bytes. */
   readonly bytes: number;
@@ -136,7 +136,6 @@ class BreadthFirstSearch {
     this.#vector = new Int32Array(model.width);
   }
 
-  /** Searches, and gives what was found. */
   run(): Exploration {
     this.#symmetryCheck?.start(this.#model.initial);
     this.#checker.start(this.#model.initial);
@@ -214,7 +213,6 @@ class BreadthFirstSearch {
 export class StateExpansion {
   /** States so far, interchangeable actors told apart. */
   statesWithoutSymmetry = 0;
-  /** Terminal states so far. */
   terminalStates = 0;
   readonly #model: TransitionSystem;
   readonly #checker: PropertyChecker;
@@ -238,12 +236,11 @@ export class StateExpansion {
     this.#ordered = new OrderedTransitions(model);
   }
 
-  /** Transitions so far. */
   get transitions(): number {
     return this.#successors.steps;
   }
 
-  /** Expands a state. Where a property breaks that ends the search, nothing is put in store. */
+  /** Expands a state. No successor is stored if a violation ends the search. */
   expand(at: number, vector: Int32Array): void {
     this.statesWithoutSymmetry += this.#store.orbitSize(at);
     this.#successors.find(at, vector);
@@ -298,7 +295,10 @@ function findingsOf(
   store: StateStore,
 ): SearchFindings {
   const { model, properties } = evaluator;
-  /** The path to an observation and the step that shows it: from a renamed state a renamed step. */
+  /**
+   * The path to an observation, and its last step, renamed to match the state that the path
+   * reaches.
+   */
   function decisiveStep(
     { at, moment }: FirstObservation,
     shows: (outcome: PropertyResults) => boolean,
@@ -314,10 +314,12 @@ function findingsOf(
       const outcome = evaluator.step(move, vector, after, isChecked);
       if (shows(outcome)) return { path: [...path, model.move(move).name], outcome, rank };
     }
-    throw new Error("A renamed state shows something else: are the renamed actors really alike?");
+    throw new Error(
+      "A renamed state shows something else: are the renamed actors really interchangeable?",
+    );
   }
 
-  // The first is the one that breaks in the first state, and there in the first step.
+  // Order by state, then by step.
   const found = [...broken].map(([property, observation]) => ({
     property,
     observation,

@@ -53,7 +53,7 @@ interface DecisionNode {
 /** The first test, which has the same value for every state. */
 const ROOT_TEST: Reading = { variable: 0, part: { of: () => 0 } };
 
-/** A variable with so few values is tested whole, not part by part. */
+/** A variable with at most this many values is tested whole, not part by part. */
 const MAX_VALUES_AT_ONCE = 16;
 
 /** Below this depth parts are tested: whole values would multiply the nodes. */
@@ -93,7 +93,6 @@ export class Successors {
     return this.#tree.size;
   }
 
-  /** Transitions so far. */
   get steps(): number {
     const { times } = this.#tree;
     return this.#nodes.reduce(

@@ -18,7 +18,7 @@ export class MessageSets {
   readonly #grown: number[][] = [[]];
   readonly #onNew: (id: number, message: Message, name: string) => void;
 
-  /** @param onNew Told of each message when it is met first, with its name. */
+  /** @param onNew Called with the name of each new message. */
   constructor(onNew: (id: number, message: Message, name: string) => void) {
     this.#onNew = onNew;
   }
@@ -94,7 +94,7 @@ function assertMessage(params: unknown): asserts params is Message {
   );
 }
 
-// Names of messages: they stand in paths, so they depend on the message alone.
+// Names of messages: they appear in paths, so they depend on the message alone.
 
 /**
  * The unique name of a message: receiver, type, and each field with its value, such as

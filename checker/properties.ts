@@ -48,8 +48,7 @@ export interface Properties {
   /** Names of the properties: what must be true of every step. */
   readonly always: readonly string[];
   /**
-   * Names of the witnesses: each must be seen at least once, or the properties may have held for
-   * nothing.
+   * Names of the witnesses: each must be seen at least once, or the properties may hold vacuously.
    */
   readonly sometimes: readonly string[];
   /** Checks a transition. Witnesses that are no longer sought may be skipped. */

@@ -1,7 +1,7 @@
 /**
- * A second player of paths, which shares nothing with the search: XState's own `initialTransition`
- * and `transition` on whole snapshots, nothing interned, nothing remembered, nothing merged. What
- * the search finds is told only when it happens here too.
+ * Replays paths independently of the search: XState's own `initialTransition` and `transition` on
+ * whole snapshots, with no interning, memoization or symmetry. A counterexample is reported only if
+ * it happens here, too.
  *
  * @module
  */
@@ -38,7 +38,7 @@ export interface ImpossibleStep {
   readonly step: number;
   /** Its name. */
   readonly name: string;
-  /** What stands against it, in a few words. */
+  /** Why it is not enabled, in a few words. */
   readonly why: string;
 }
 
@@ -50,9 +50,9 @@ export interface Replay {
   readonly transitions: readonly ReplayedTransition[];
   /** The step that cannot happen, if one cannot. */
   readonly impossible?: ImpossibleStep;
-  /** Names of the moves that can happen behind the last step. */
+  /** Names of the moves that are enabled after the last step. */
   possible(): string[];
-  /** Whether nothing but faults can change anything behind the last step. */
+  /** Whether only faults can change the last state. */
   isTerminal(): boolean;
 }
 
@@ -140,7 +140,7 @@ function errorText(error: unknown): string {
 
 type Actions = readonly { readonly type: string; readonly params: unknown }[];
 
-/** A state in which one actor is where a step led it, and what it said is sent. */
+/** The state after a step of one actor, with its messages sent. */
 function afterEntering(
   { locals, sent }: SnapshotState,
   from: string,
@@ -170,7 +170,7 @@ function* candidateMoves({ moves }: System, { sent }: SnapshotState): Generator<
   }
 }
 
-/** A step, or what stands against it. */
+/** A step, or the reason why it is not enabled. */
 function tryMove(
   system: System,
   before: SnapshotState,
@@ -243,7 +243,7 @@ function isEqual(one: unknown, other: unknown): boolean {
   return left.size === 0;
 }
 
-// A counterexample is told only when it happens a second time, without the search.
+// Confirming counterexamples.
 
 /**
  * Plays a counterexample again through XState alone, and asks the property of every step.
@@ -304,7 +304,7 @@ function resultsAlong(
   ];
 }
 
-// A path as one word: for a command line, a test, and the part of an address behind `#`.
+// A path as one word: for a command line, a test, or the fragment of a URL.
 
 /** A path and the system it leads through. */
 export interface Trail {
@@ -348,9 +348,9 @@ export function encodeTrail({ system, variant, path }: Trail): string {
 }
 
 /**
- * The trail that a text tells. Whatever stands before a `#` is passed over: a whole address will do.
+ * Parses a trail. Everything before a `#` is skipped, so a whole URL will do.
  *
- * @throws {URIError} for a text that is no trail.
+ * @throws {URIError} for a malformed trail.
  */
 export function decodeTrail(text: string): Trail {
   const parts = text.replace(/\s+/g, "").replace(/^[^#]*#/, "").split("/");

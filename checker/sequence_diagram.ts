@@ -1,5 +1,5 @@
 /**
- * A path as a sequence diagram: who told whom what, in which order, as Mermaid text.
+ * A path as a Mermaid sequence diagram.
  *
  * @module
  */
@@ -22,7 +22,7 @@ export interface Arrow {
   readonly from: string;
   /** Name of the participant it goes to. */
   readonly to: string;
-  /** What goes. */
+  /** Its label. */
   readonly text: string;
   /** An answer is dashed, a fault has a cross. Default: neither. */
   readonly kind?: "answer" | "fault";
@@ -173,7 +173,7 @@ export function numbered(step: number, [first, ...others]: readonly DiagramRow[]
   return first === undefined ? [] : [{ ...first, text: `${step} ${first.text}` }, ...others];
 }
 
-/** What is broken, over all participants that were told of. */
+/** A note with the violation, across all participants that have a row. */
 export function violationNote(
   participants: readonly Participant[],
   rows: readonly DiagramRow[],
@@ -258,7 +258,9 @@ function shortText(value: unknown): string {
   return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH - 1)}…` : text;
 }
 
-/** A value without the marks that a program needs: `a 1, b 2`, and of what is only true the name. */
+/**
+ * A value without quotes and braces, such as `a 1, b 2`; a field that is true shows as its name.
+ */
 function valueInWords(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(value);
   if (Array.isArray(value)) return `(${value.map(valueInWords).join(", ")})`;

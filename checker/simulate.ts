@@ -33,7 +33,7 @@ export interface SimulateOptions {
   readonly depth?: number;
   /** Steps of all walks together. Default: 100,000. */
   readonly steps?: number;
-  /** How often a move is taken compared with others that can happen. Default: all alike. */
+  /** The relative probability of a move among the enabled ones. Default: uniform. */
   readonly weight?: (move: Move) => number;
   /** Called periodically: false ends the simulation, as for a time limit. */
   readonly keepGoing?: () => boolean;
@@ -80,11 +80,12 @@ export interface Simulation extends SimulationProgress {
 }
 
 /**
- * Walks from the first state, again and again, taking one of the moves that can happen, up to a
- * broken property or a limit. A walk ends earlier where nothing can change any more.
+ * Takes random walks from the initial state, until a property is violated or a limit is reached. A
+ * walk ends early in a state that nothing can change.
  *
- * @throws {ModelError} for a model that cannot be explored honestly.
- * @throws {RangeError} for a seed or a weight that is none.
+ * @throws {ModelError} for a model that cannot be explored soundly.
+ *
+ * @throws {RangeError} for an invalid seed or weight.
  */
 export function simulate(system: System, options: SimulateOptions = {}): Simulation {
   const found = new RandomWalker(new TransitionSystem(system), options).run();
@@ -330,7 +331,7 @@ class WalkStatistics {
       const variable = this.#model.actors.indexOf(to);
       const machine = this.#model.machines[variable]!;
       const [local, eventId] = [locals[variable]!, machine.eventId(event)];
-      // Whoever does not take an answer misses it.
+      // A reply that its receiver does not accept is lost.
       if (machine.next(local, eventId) === REFUSED) continue;
       locals[variable] = machine.next(local, eventId);
       if (replyTo !== undefined) {
@@ -346,7 +347,7 @@ class WalkStatistics {
   }
 }
 
-// How large a state space is of which a part was seen.
+// Estimating the size of a state space from a sample.
 
 /**
  * How many states there are, estimated from below: if independent walks met some states only once
@@ -463,7 +464,7 @@ export class Random {
     return sum >>> 0;
   }
 
-  /** A number from 0 up to and without 1. */
+  /** A number in [0, 1). */
   fraction(): number {
     return this.next() / 2 ** 32;
   }

@@ -131,7 +131,7 @@ describe("a simulation", () => {
     assertEquals([ended, steps, told], ["told", 768, 768]);
   });
 
-  it("takes all moves that can happen alike often, or by their weights", () => {
+  it("takes all moves that can happen equally often, or by their weights", () => {
     const shares = (weight: number) => {
       const options = { depth: 1, steps: 10_000 };
       const weigh = ({ name }: Move) => name.startsWith("counter1") ? weight : 1;

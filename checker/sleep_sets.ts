@@ -18,7 +18,7 @@ import { doubled } from "./state_compression.ts";
 import type { StateStore } from "./state_store.ts";
 import type { TransitionSystem, TransitionTable } from "./transition_system.ts";
 
-/** Sleep sets take so many words at most, 256 MB: states that are found then have none. */
+/** Memory limit in words, 256 MB: states that are found beyond it get no sleep set. */
 const MAX_WORDS = 1 << 26;
 
 /** Sleep sets of the states that were found and not yet expanded, in the order of their numbers. */

@@ -13,7 +13,6 @@ const CHUNK_BITS = 16;
  * hashes at most 7 more. It grows in small steps, so that little of what is taken lies idle.
  */
 export class PairTable {
-  /** How many pairs are in the set. */
   size = 0;
   /** Chunks of equal size; the first one starts small and grows. */
   readonly #chunks: Int32Array<ArrayBuffer>[] = [new Int32Array(1 << 7)];
@@ -26,7 +25,7 @@ export class PairTable {
   /** How many pairs the table takes: three quarters of it. */
   #room = (1 << 7) * 3 / 4;
 
-  /** Bytes that are taken. */
+  /** Memory in use. */
   get bytes(): number {
     return (this.#chunks.length - 1) * CHUNK * 8 + this.#chunks[0]!.byteLength +
       this.#table.byteLength;
@@ -141,11 +140,11 @@ function hashPair(left: number, right: number): number {
 export interface StateCompression {
   /** The variables of a state vector that belong to the block. */
   readonly variables: readonly number[];
-  /** Bytes that are taken. */
+  /** Memory in use. */
   readonly bytes: number;
-  /** The number of what a state vector has in these variables. */
+  /** The id of the values that a state vector has in these variables. */
   intern(vector: Int32Array): number;
-  /** Writes what has a number into these variables of a state vector. */
+  /** Writes the values with this id into these variables of a state vector. */
   read(id: number, vector: Int32Array): void;
   /** The number of vector `id` with one variable set to another value. */
   with(id: number, variable: number, value: number): number;

@@ -29,7 +29,6 @@ export class ParentLinks {
   readonly #marks: number[] = [];
   #children = 1;
 
-  /** Bytes that are taken. */
   get bytes(): number {
     return this.#counts.length * CHUNK + this.#marks.length * 8 + this.#more.size * 32;
   }
@@ -100,7 +99,6 @@ export class StateStore {
     this.add(model.initial);
   }
 
-  /** How many states were found. */
   get size(): number {
     return this.#states.size;
   }
@@ -214,7 +212,7 @@ export class StateStore {
       if (this.indexOf(next) === orbit) return [move, next];
     }
     throw new ModelError(
-      `The way to state ${orbit} is lost: what is declared alike is not alike`,
+      `The way to state ${orbit} is lost: the declared symmetry does not hold`,
     );
   }
 }
@@ -227,13 +225,13 @@ export class StateEncoder {
   /** Local states of the other actors, and the messages sent. */
   readonly rest: StateCompression;
   /** Local states of interchangeable actors. */
-  readonly alike: StateCompression;
+  readonly symmetric: StateCompression;
   /** The pair that was made last. */
   left = 0;
   right = 0;
   /** The same before it was renamed. */
   #rest = 0;
-  #alike = 0;
+  #symmetric = 0;
   readonly #model: TransitionSystem;
   readonly #symmetry: CanonicalStates | undefined;
   /** Is a variable one of the rest? */
@@ -246,21 +244,19 @@ export class StateEncoder {
   constructor(model: TransitionSystem) {
     this.#model = model;
     this.#messages = model.width - 1;
-    const { rest, alike } = splitVariables(model);
+    const { rest, symmetric } = splitVariables(model);
     this.#isRest = Array.from({ length: model.width }, (_, variable) => rest.includes(variable));
     this.rest = compressionOf(rest);
-    this.alike = compressionOf(alike);
+    this.symmetric = compressionOf(symmetric);
     if ((model.system.symmetry ?? []).length > 0) {
-      this.#symmetry = new CanonicalStates(model, this.rest, this.alike);
+      this.#symmetry = new CanonicalStates(model, this.rest, this.symmetric);
     }
   }
 
-  /** Bytes that the halves of states take. */
   get bytes(): number {
-    return this.rest.bytes + this.alike.bytes;
+    return this.rest.bytes + this.symmetric.bytes;
   }
 
-  /** Order of the symmetry group. */
   get order(): number {
     return this.#symmetry?.order ?? 1;
   }
@@ -268,40 +264,40 @@ export class StateEncoder {
   /** Copies the state of a pair into `vector`. */
   read(left: number, right: number, vector: Int32Array): void {
     this.rest.read(left, vector);
-    this.alike.read(right, vector);
+    this.symmetric.read(right, vector);
   }
 
   /** Makes the pair of a state vector. */
   make(vector: Int32Array): void {
-    this.#put(this.rest.intern(vector), this.alike.intern(vector));
+    this.#put(this.rest.intern(vector), this.symmetric.intern(vector));
   }
 
   /**
    * Makes the pair of the state to which a transition leads.
    *
    * @param at Number of the state before.
-   * @param rest Its pair, and `alike`.
+   * @param rest Its pair, and `symmetric`.
    * @param vector The state itself.
    */
   after(
     at: number,
     rest: number,
-    alike: number,
+    symmetric: number,
     vector: Int32Array,
     { change, variables, values, sends }: VectorTransition,
   ): typeof ENCODED | typeof REPEATED | typeof UNCHANGED {
     if (this.#taken[change] === at + 1) return REPEATED;
-    let [left, right] = [rest, alike];
+    let [left, right] = [rest, symmetric];
     for (let i = 0; i < variables.length; i++) {
       const variable = variables[i]!;
       if (this.#isRest[variable]) left = this.rest.with(left, variable, values[i]!);
-      else right = this.alike.with(right, variable, values[i]!);
+      else right = this.symmetric.with(right, variable, values[i]!);
     }
     if (sends.length > 0) {
       const sent = this.#model.messageSets.withAll(vector[this.#messages]!, sends);
       left = this.rest.with(left, this.#messages, sent);
     }
-    if (left === rest && right === alike) return UNCHANGED;
+    if (left === rest && right === symmetric) return UNCHANGED;
     while (change >= this.#taken.length) this.#taken = doubled(this.#taken);
     this.#taken[change] = at + 1;
     this.#put(left, right);
@@ -309,23 +305,23 @@ export class StateEncoder {
   }
 
   /** How many states differ from that of a pair by a renaming only, itself included. */
-  renamings(rest: number, alike: number): number {
-    return this.#symmetry?.orbitSize(rest, alike) ?? 1;
+  renamings(rest: number, symmetric: number): number {
+    return this.#symmetry?.orbitSize(rest, symmetric) ?? 1;
   }
 
   /** The number of a change after the renaming that made the last pair canonical. -1: not known. */
   renamedChange(change: number): number {
     if (this.#symmetry === undefined) return change;
-    return this.#symmetry.renamedChange(this.#rest, this.#alike, change);
+    return this.#symmetry.renamedChange(this.#rest, this.#symmetric, change);
   }
 
-  #put(rest: number, alike: number): void {
+  #put(rest: number, symmetric: number): void {
     this.#rest = rest;
-    this.#alike = alike;
+    this.#symmetric = symmetric;
     this.left = this.#symmetry === undefined ? rest : this.#symmetry.canonicalRest(rest);
     this.right = this.#symmetry === undefined
-      ? alike
-      : this.#symmetry.canonicalSymmetric(rest, alike);
+      ? symmetric
+      : this.#symmetry.canonicalSymmetric(rest, symmetric);
   }
 }
 
@@ -335,7 +331,7 @@ export class StateEncoder {
  */
 function splitVariables(
   { system, actors, width }: TransitionSystem,
-): { rest: number[]; alike: number[] } {
+): { rest: number[]; symmetric: number[] } {
   const exchanged = new Set((system.symmetry ?? []).flatMap(Object.keys));
   const machines = Object.values(system.actors);
   const isShared = (machine: Machine) => machines.indexOf(machine) < machines.lastIndexOf(machine);
@@ -343,11 +339,11 @@ function splitVariables(
   const isAlike = (variable: number) =>
     variable < actors.length &&
     (exchanged.size > 0 ? exchanged.has(actors[variable]!) : isShared(machines[variable]!));
-  const [alike, rest] = [
+  const [symmetric, rest] = [
     variables.filter(isAlike),
     variables.filter((variable) => !isAlike(variable)),
   ];
-  if (rest.length > 1 || exchanged.size > 0) return { rest, alike };
+  if (rest.length > 1 || exchanged.size > 0) return { rest, symmetric };
   // All actors share a machine, but no symmetry is declared: any half will do.
-  return { rest: [...alike.splice(alike.length >> 1), ...rest], alike };
+  return { rest: [...symmetric.splice(symmetric.length >> 1), ...rest], symmetric };
 }

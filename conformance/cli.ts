@@ -28,14 +28,14 @@ export const commands: readonly Command[] = [
   },
   {
     name: "verify",
-    summary: "Explores the model, scope by scope, and asks every invariant of every step.",
+    summary: "Explores the model, scope by scope, and checks every invariant on every step.",
     usage: "[SCOPE...] [options]",
     example: "deno task verify tiny",
     load: () => import("./commands/verify.ts"),
   },
   {
     name: "simulate",
-    summary: "Walks through the model at random, and asks every invariant of every step.",
+    summary: "Walks through the model at random, and checks every invariant on every step.",
     usage: "[SCOPE...] [options]",
     example: "deno task simulate small --seconds 5",
     load: () => import("./commands/simulate.ts"),

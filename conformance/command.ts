@@ -61,7 +61,7 @@ export async function commandHelp(command: Command, style: Style): Promise<strin
 /** The help of the tool: its commands and exit codes. */
 export function overviewHelp(commands: readonly Command[], style: Style): string {
   return [
-    "Judges what a storage system showed of itself, against what its design promises.",
+    "Judges recorded runs of a storage system against the promises of its design.",
     "",
     `${style.strong("Usage")}    deno task COMMAND ...`,
     "",

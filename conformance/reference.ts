@@ -127,10 +127,11 @@ function livenessPage(): string {
       ).join("; ");
   return page(
     "Liveness",
-    "What must happen at last in every fair behaviour of the model. `deno task verify --liveness` " +
+    "What must eventually happen in every fair behaviour of the model. `deno task verify " +
+      "--liveness` " +
       "checks them.",
     table(
-      ["Code", "What happens at last", "Assumed", "Scopes", "Mutants it catches"],
+      ["Code", "What eventually happens", "Assumed", "Scopes", "Mutants it catches"],
       livenessRequirements.map(({ code, statement, assumes, scopes, catches }) => [
         code,
         statement,
@@ -246,7 +247,7 @@ function table(head: Row, rows: readonly Row[]): string {
 
 const DIAGRAM = /<!-- diagram (\S+) -->(?:(?!<!-- diagram )[^])*?<!-- \/diagram -->/g;
 
-/** The text with each diagram between `<!-- diagram SCOPE/MUTANT/MOVE,... -->` and its end drawn anew. */
+/** The text with each diagram between `<!-- diagram SCOPE/MUTANT/MOVE,... -->` and its end drawn again. */
 export function withCurrentDiagrams(text: string): string {
   return text.replace(DIAGRAM, (_, trail: string) => {
     const { system: scope, variant, path } = decodeTrail(trail);

@@ -604,7 +604,7 @@ function cacheReplicaRead(view: View, { instance, page, at, seg }: EventOf<"read
   const replica = instance === undefined ? undefined : view.replicas.find(instance);
   const level = replica?.level(page);
   if (level !== undefined && level >= at) return;
-  // Read from the cache; where evictions cannot be seen, the page may have been fetched anew.
+  // Read from the cache; where evictions cannot be seen, the page may have been fetched again.
   if (seg === undefined && level !== undefined && view.isVisible("cache")) return;
   replica?.arrive(page, at, view.log);
 }

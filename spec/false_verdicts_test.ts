@@ -49,7 +49,7 @@ describe("a commit whose writer is gone before it answers", () => {
     assertVerdict(expected, "C4", kinds, THREE_COPIES, ...lines, "end");
   const unanswered = /t1 was never acknowledged/;
 
-  it("is owed no answer, whatever tells that it is gone", () => {
+  it("needs no answer, whatever tells that it is gone", () => {
     const recovery = "recovery vepoch=2 responders=a1,b1 vcl=1 vdl=1 from=1 to=9";
     expect(unanswered, ...first!);
     for (const gone of ["crash node=w", "promote instance=r1", recovery]) {
@@ -61,7 +61,7 @@ describe("a commit whose writer is gone before it answers", () => {
     expect("unjudged", ...opened, "open instance=w2 role=writer");
   });
 
-  it("is owed none by a writer that does not answer to the end, and one by a writer that may", () => {
+  it("needs none from a writer that does not answer to the end, and one from a writer that may", () => {
     expect("unjudged", ...first!, "freeze node=w");
     expect(unanswered, ...first!, "freeze node=w", "thaw node=w");
     expect("unjudged", ...first!, "partition nodes=w");

@@ -25,7 +25,7 @@ export interface EventualGoal {
   readonly goal: (view: View) => boolean;
 }
 
-/** What must happen at last, in every behaviour that is fair. */
+/** What must eventually happen, in every behaviour that is fair. */
 export interface LivenessRequirement {
   /** Its name: the requirement in a few words, with hyphens. */
   readonly id: string;
@@ -40,7 +40,7 @@ export interface LivenessRequirement {
   /** Names of the mutants that it must catch, in their scopes. */
   readonly catches: readonly string[];
   /** Its goals in a system of these bounds. */
-  debts(bounds: Bounds): readonly EventualGoal[];
+  goals(bounds: Bounds): readonly EventualGoal[];
   /** What is assumed of the network and the nodes, in one sentence. */
   assumes(bounds: Bounds): string;
   /** The same for the search. */
@@ -122,22 +122,23 @@ function recordsBySegment(
 }
 
 /** A trace is held to the same promise at its `end`. */
-const durableCommitIsAcknowledgedAtLast: LivenessRequirement = {
+const durableCommitIsAcknowledgedEventually: LivenessRequirement = {
   id: "durable-commit-is-acknowledged-at-last",
   code: "C4",
   statement:
-    "A commit that was asked for is acknowledged at last once its mini-transaction and every lower " +
+    "A commit that was asked for is eventually acknowledged once its mini-transaction and every " +
+    "lower " +
     "record have reached a write quorum.",
   source: "S17 §4.2.2, S18 §2.3",
   scopes: ["tiny", "mtr", "full-tail", "outage", "background", "two-of-three-each", "replica-lag"],
   catches: ["strictly-below-vdl", "vcl-is-the-least-pgcl", "commit-waits-for-replicas"],
-  debts: ({ workload }) =>
+  goals: ({ workload }) =>
     committedTransactions(workload).map((txn) => ({
       of: `the acknowledgement of ${txn}`,
       from: (view) => isCommitDurable(view, txn),
       goal: (view) => view.commits.isAcked(txn),
     })),
-  assumes: () => "each acknowledgement of a copy arrives that can arrive at all times",
+  assumes: () => "acknowledgements arrive (weak fairness)",
   fairness: () => acksArriveFairly,
 };
 
@@ -160,16 +161,15 @@ const noClientWaitsForEver: LivenessRequirement = {
     "lal-record-by-record",
     "commit-waits-for-replicas",
   ],
-  debts: () => [{
+  goals: () => [{
     of: "an answer to every client",
     goal: (view) => view.commits.open.size === 0,
   }],
   assumes: (bounds) =>
     hasFaults(bounds)
-      ? "the writer allocates when it can, what is down comes back, each record arrives that can " +
-        "arrive again and again, and each acknowledgement that can arrive at all times"
-      : "the writer allocates when it can, and each record and each acknowledgement arrives that " +
-        "can arrive at all times",
+      ? "the writer allocates when it can, outages end, records arrive (strong fairness), and so " +
+        "do acknowledgements (weak fairness)"
+      : "the writer allocates when it can, and records and acknowledgements arrive (weak fairness)",
   fairness: (bounds) => [...writersAllocate(bounds), ...recordsArrive(bounds), ...acksArriveFairly],
 };
 
@@ -183,7 +183,7 @@ const endpointsFindTheirInstances: LivenessRequirement = {
   source: "User Guide (Connection management)",
   scopes: ["failover", "failover-choice", "failover-twice"],
   catches: ["endpoint-stays-with-the-old-writer", "readers-led-to-the-writer"],
-  debts: ({ cluster }) =>
+  goals: ({ cluster }) =>
     cluster === undefined ? [] : [
       {
         of: "an endpoint that finds the writer",
@@ -191,7 +191,7 @@ const endpointsFindTheirInstances: LivenessRequirement = {
       },
       { of: "an endpoint that finds readers", goal: (view) => doEndpointsLeadTo(view, "reader") },
     ],
-  assumes: () => "an endpoint that is to be moved is moved at last",
+  assumes: () => "an outdated endpoint is eventually updated",
   fairness: () => [weak("cluster.points.writer.endpoint"), weak("cluster.points.reader.endpoint")],
 };
 
@@ -214,7 +214,7 @@ const holeIsClosedByGossip: LivenessRequirement = {
   source: "S17 §3.3 (step 4), S18 §2.1, §2.2",
   scopes: ["tiny", "mtr", "full-tail", "outage", "background"],
   catches: ["gossip-with-one-peer"],
-  debts: (bounds) =>
+  goals: (bounds) =>
     recordsBySegment(bounds).map(({ segment, lsn, pg }) => ({
       of: `record ${lsn} on ${segment}`,
       from: (view) => isCoveredByPeerScl(view, segment, pg, lsn),
@@ -222,9 +222,9 @@ const holeIsClosedByGossip: LivenessRequirement = {
     })),
   assumes: (bounds) =>
     hasFaults(bounds)
-      ? "each record that a copy can learn from a peer again and again it learns, and what is down " +
-        "comes back; the writer may send it nothing"
-      : "each record that a copy can learn from a peer at all times it learns; the writer may send " +
+      ? "a copy fetches missing records from its peers (strong fairness), and outages end; the " +
+        "writer may send it nothing"
+      : "a copy fetches missing records from its peers (weak fairness); the writer may send " +
         "it nothing",
   fairness: gossipArrives,
 };
@@ -235,7 +235,7 @@ function isCoveredByPeerScl(view: View, segment: SegmentId, pg: PgId, lsn: Lsn):
 }
 
 /** A segment that lags for ever can serve no read, and its SCL is of no use to a recovery. */
-const copyIsCompleteAtLast: LivenessRequirement = {
+const copyIsCompleteEventually: LivenessRequirement = {
   id: "copy-is-complete-at-last",
   code: "L2",
   statement:
@@ -244,7 +244,7 @@ const copyIsCompleteAtLast: LivenessRequirement = {
   source: "S18 §2.3, S17 §3.3 (step 4), §4.2.1",
   scopes: ["tiny", "mtr", "full-tail", "outage", "recovery"],
   catches: ["scl-is-exclusive", "link-into-the-annulled"],
-  debts: (bounds) =>
+  goals: (bounds) =>
     segmentLocations(bounds).map(({ segment, pg }) => ({
       of: `the end of the log on ${segment}`,
       goal: (view) => view.segment(segment).scl === (view.log.chain(pg)?.end ?? NO_LSN),
@@ -253,9 +253,8 @@ const copyIsCompleteAtLast: LivenessRequirement = {
     "writers allocate when they can, " +
     (bounds.recovery === undefined ? "" : "a recovery takes each step that it can, ") +
     (hasFaults(bounds)
-      ? "what is down comes back, and each record arrives that can arrive again and again, from a " +
-        "writer or a peer"
-      : "and each record arrives that can arrive at all times, from a writer or a peer"),
+      ? "outages end, and records arrive from a writer or a peer (strong fairness)"
+      : "and records arrive from a writer or a peer (weak fairness)"),
   fairness: (bounds) => [
     ...writersAllocate(bounds),
     ...recordsArrive(bounds),
@@ -273,18 +272,18 @@ export const writesGoOnWhileMembersChange: LivenessRequirement = {
   code: "M6",
   statement:
     "A commit whose record is written before or while the members of its group change is " +
-    "acknowledged at last, whatever becomes of the change.",
+    "eventually acknowledged, whatever becomes of the change.",
   source: "S18 §4.1",
   scopes: ["replacement", "repair", "second-fault"],
   catches: ["members-never-learned"],
-  debts: ({ workload, membership }) =>
+  goals: ({ workload, membership }) =>
     membership === undefined ? [] : committedTransactions(workload).map((txn) => ({
       of: `the acknowledgement of ${txn}`,
       from: (view) => view.commits.scnOf(txn) !== undefined,
       goal: (view) => view.commits.isAcked(txn),
     })),
   assumes: () =>
-    "each record and each acknowledgement arrives that can arrive at all times, a transition that " +
+    "records and acknowledgements arrive (weak fairness), a transition that " +
     "was begun reaches each copy, and a writer that is refused asks who the members are",
   fairness: (
     bounds,
@@ -292,24 +291,24 @@ export const writesGoOnWhileMembersChange: LivenessRequirement = {
 };
 
 /** A reader blocks on its page, so a segment that never answers would stop it for good. */
-const pageIsReadAtLast: LivenessRequirement = {
+const pageIsReadEventually: LivenessRequirement = {
   id: "page-is-read-at-last",
   code: "P5",
   statement: "Once a read view is open, every page is eventually read through it.",
   source: "S17 §4.2.3, S18 §3.1",
   scopes: ["reads-twice", "reads", "reads-two-groups", "reads-background"],
   catches: ["scl-against-the-volume-point", "lowest-point-without-open-reads"],
-  debts: ({ reads }) =>
+  goals: ({ reads }) =>
     reads === undefined ? [] : [{
       of: "the pages of a read view",
       from: (view) => view.readViews.instances.length > 0,
       goal: (view) => view.readViews.instances.length === 0,
     }],
   assumes: (bounds) =>
-    "the instance reads, asks and closes its view if it can again and again, each record arrives, " +
+    "the instance reads, asks and closes its view when it can, each record arrives, " +
     (hasFaults(bounds)
-      ? "what is down comes back, and a copy that can answer again and again answers"
-      : "and a copy that can answer at all times answers"),
+      ? "outages end, and copies answer (strong fairness)"
+      : "and copies answer (weak fairness)"),
   fairness: (bounds) => [
     ...recordsArrive(bounds),
     ...gossipArrives(bounds),
@@ -325,38 +324,37 @@ const recoveryEnds: LivenessRequirement = {
   id: "recovery-ends",
   code: "R8",
   statement:
-    "A recovery that has raised the volume epoch, or another one after it, opens the volume at " +
-    "last, if at any time the copies that are up meet the read and the write rule of each group.",
+    "A recovery that has raised the volume epoch, or another one after it, eventually opens the " +
+    "volume, if at all times the copies that are up meet the read and the write rule of each " +
+    "group.",
   source: "S18 §2.4, S17 §4.3",
   scopes: ["recovery-outage", "recovery-twice"],
   catches: ["all-copies-asked"],
-  debts: ({ recovery }) =>
+  goals: ({ recovery }) =>
     recovery === undefined ? [] : [{
       of: "a volume that is open",
       from: (view) => view.points.epoch("volume") > view.recoveries.vepoch,
       goal: (view) => view.recoveries.vepoch > 0 && view.recoveries.isOpen,
     }],
   assumes: (bounds) =>
-    "a recovery takes each step that it can, and starts anew after a crash, of which there are " +
-    "so many and no more; " +
+    "a recovery takes each step that it can, and restarts after each of finitely many crashes; " +
     (hasFaults(bounds)
-      ? "each copy answers that can answer again and again; what is down need not come back"
-      : "each copy answers that can answer at all times"),
+      ? "copies answer (strong fairness); outages need not end"
+      : "copies answer (weak fairness)"),
   fairness: recoveryProgresses,
 };
 
 /** A trace is held to the same promise at its `end`. */
-const uncommittedChangesAreUndoneAtLast: LivenessRequirement = {
+const uncommittedChangesAreUndoneEventually: LivenessRequirement = {
   id: "uncommitted-changes-are-undone-at-last",
   code: "U1",
-  statement:
-    "Whatever a recovery finds of a transaction that did not commit is taken back at last.",
+  statement: "Every uncommitted transaction that a recovery finds is eventually rolled back.",
   source: "S17 §4.3, S18 §2.4",
   scopes: ["undo-alone"],
   catches: ["undo-skipped"],
-  debts: ({ recovery, workload }) =>
+  goals: ({ recovery, workload }) =>
     recovery === undefined || workload.flat().every(({ txn }) => txn === undefined) ? [] : [{
-      of: "the end of what was under way",
+      of: "the rollback of unfinished transactions",
       from: (view) => view.transactions.firstOwed() !== undefined,
       goal: (view) => view.transactions.firstOwed() === undefined,
     }],
@@ -366,12 +364,12 @@ const uncommittedChangesAreUndoneAtLast: LivenessRequirement = {
 
 export const livenessRequirements: readonly LivenessRequirement[] = [
   writesGoOnWhileMembersChange,
-  copyIsCompleteAtLast,
+  copyIsCompleteEventually,
   holeIsClosedByGossip,
-  durableCommitIsAcknowledgedAtLast,
+  durableCommitIsAcknowledgedEventually,
   noClientWaitsForEver,
   recoveryEnds,
-  uncommittedChangesAreUndoneAtLast,
-  pageIsReadAtLast,
+  uncommittedChangesAreUndoneEventually,
+  pageIsReadEventually,
   endpointsFindTheirInstances,
 ];

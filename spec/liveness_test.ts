@@ -10,10 +10,10 @@ import {
 } from "./liveness_properties.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
 import { observableStorage } from "./projection.ts";
-import { assertHappensAtLast, quickLivenessScopes, smallestOf } from "./testing/searches.ts";
+import { assertHappensEventually, quickLivenessScopes, smallestOf } from "./testing/searches.ts";
 import { checkLivenessOf, verifyLiveness } from "./verify.ts";
 
-/** The verdicts on all that a requirement owes in a scope. */
+/** The verdicts on the goals of a requirement in a scope. */
 function verdictsOn(requirement: LivenessRequirement, scope: string, mutantName?: string) {
   const mutant = [...mutants, ...livenessMutants].find(({ name }) => name === mutantName);
   assertEquals(mutant?.name, mutantName);
@@ -30,9 +30,9 @@ function requirementOf(code: string): LivenessRequirement {
   return livenessRequirements.find((requirement) => requirement.code === code)!;
 }
 
-describe("what must happen at last", () => {
+describe("what must eventually happen", () => {
   for (const scope of quickLivenessScopes) {
-    it(`happens in ${scope}`, () => assertHappensAtLast(scope));
+    it(`happens in ${scope}`, () => assertHappensEventually(scope));
   }
 
   for (const requirement of livenessRequirements) {
@@ -45,7 +45,7 @@ describe("what must happen at last", () => {
     });
   }
 
-  it("is told with each debt on its own", () => {
+  it("has a verdict for each goal", () => {
     assertEquals(verdictsOn(requirementOf("C4"), "tiny").map(({ property }) => property), [
       "the acknowledgement of T1",
       "the acknowledgement of T2",
@@ -66,7 +66,7 @@ describe("where a node takes every step apart, and may crash between", () => {
       [...new Set(liveness.verdicts.map(({ verdict }) => verdict))].join()
     );
 
-  it("what must happen at last does", () => {
+  it("the liveness requirements hold", () => {
     const asked = livenessRequirements.filter(({ scopes }) => scopes.includes("tiny"));
     assertEquals(asked.map(({ code }) => code), ["L2", "L12", "C4", "C5"]);
     assertEquals(verdicts(asked), ["holds", "holds", "holds", "holds"]);

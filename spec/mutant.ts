@@ -20,7 +20,7 @@ export interface Mutant {
   readonly scope: string;
   /** Code of the invariant, or of the liveness requirement, that must catch it. */
   readonly caughtBy: string;
-  /** True if no single state or transition is wrong: what must happen at last never does. */
+  /** True if no single state or transition is wrong: what must eventually happen never does. */
   readonly liveness?: true;
   /** The guard or action that is replaced, behind the name of its machine: `writer.advancePgcl`. */
   readonly rule: string;

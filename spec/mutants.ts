@@ -43,6 +43,6 @@ export const livenessMutants: readonly Mutant[] = all.filter(({ liveness }) => l
 
 /**
  * Steps of the shortest path, or of the lasso, that shows each mutant, by its name.
- * `deno task mutants --ledger spec/caught.json` records them anew.
+ * `deno task mutants --ledger spec/caught.json` records them again.
  */
 export const counterexampleLengths: Readonly<Record<string, number>> = recorded;

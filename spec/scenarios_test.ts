@@ -118,10 +118,10 @@ describe("a commit is told as failed", () => {
 
 describe("an answer", () => {
   judgeScenarios(`
-    is owed though another client crashed: C4 violated
+    is required though another client crashed: C4 violated
       begin txn=t by=c1; begin txn=u by=c2; ${WAITS}; crash node=c2; end
 
-    is owed though a copy learns the epoch late: C4 violated
+    is required though a copy learns the epoch late: C4 violated
       epoch a,b 2; ${WAITS}; epoch c 2; end
 
     is not missed where clients may be gone unseen: no violation, C4 unjudged
@@ -130,18 +130,18 @@ describe("an answer", () => {
     is not early if it waits for nobody by design: no violation, C1 unjudged, D1 unjudged
       commit 1 0 t; acked t 1 async; hold a 1
 
-    is not owed where the disks are lost: no violation: store scl
+    is not required where the disks are lost: no violation: store scl
       ${WAITS}; disk-loss node=a,b; end
 
-    is not owed by a member that led and crashed: no violation
+    is not required of a member that led and crashed: no violation
       sees commit-acked; commit-requested txn=t by=c1
       write lsn=1 pg=p prev=0 txn=t cpl commit by=a; hold a,b 1; crash node=a; end
 
-    is not owed by the leader of a later term: no violation
+    is not required of the leader of a later term: no violation
       sees commit-acked; commit-requested txn=t by=c1; commit 1/1 0 t; hold a,b 1/1
       crash node=a; record 2/2 1/1; hold b,c 2/2; end
 
-    is not owed by a writer that is fenced: no violation
+    is not required of a writer that is fenced: no violation
       ${WAITS}; epoch b,c 2; end
   `);
 });
@@ -318,7 +318,7 @@ describe("where a trace leaves kinds of lines out", () => {
     but none that were acknowledged: L8 violated: scl
       ${FORK}; hold a 40; acked u 40; epoch a,b,c 2; hold c 20
 
-    a discarded copy begins anew with its epochs: L8 holds
+    a discarded copy begins again with its epochs: L8 holds
       epoch a 2; discard seg=a; epoch a 1
   `);
 });
@@ -333,7 +333,7 @@ describe("an undo", () => {
     is not done twice: U1 violated
       ${undone}; record 5 4 page=x undoes=2; rolled-back txn=t
 
-    may be begun anew by the next writer: no violation, U1 holds
+    may be begun again by the next writer: no violation, U1 holds
       ${undone}; recover a,b 2 4 9; record 10 4 page=x undoes=2; record 11 10 page=x undoes=1; end
 
     spares what was acknowledged: D1 violated

@@ -80,7 +80,7 @@ export function systemOfScope(scope: string, mutant?: Mutant, symmetry = true): 
 
 // The recorded size of every scope: how far the invariants are proved. A test explores each scope again
 // and finds the same counts, but for the large ones: what is recorded of them was found by hand, at the
-// revision that stands beside it. `deno task verify [SCOPE] --ledger spec/ledger.json` records anew.
+// revision that stands beside it. `deno task verify [SCOPE] --ledger spec/ledger.json` records again.
 
 /** The exploration of one scope. */
 export interface RecordedRun {

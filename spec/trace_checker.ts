@@ -268,7 +268,7 @@ export class TraceChecker {
 }
 
 const TERMS_NOT_TOLD =
-  "it depends on whether a new leader may give LSNs again: if so, write `terms` in the `trace` " +
+  "it depends on whether a new leader may reuse LSNs: if so, write `terms` in the `trace` " +
   "line; if not, write a `lal` line";
 
 /** Header lines, which hold for the volumes that are named later, too. */

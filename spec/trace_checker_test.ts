@@ -311,7 +311,7 @@ describe("where no store can be seen", () => {
 });
 
 describe("C4", () => {
-  it("counts only the commits to which an answer was owed", () => {
+  it("counts only the commits to which an answer was required", () => {
     const kinds = "write,store,commit-requested,commit-acked,crash";
     const stored = [THREE_COPIES, WRITE, ...forEachSegment("store", "a1 b1", "lsn=1")];
     const asked = (...lines: readonly string[]) =>

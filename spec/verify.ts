@@ -193,7 +193,7 @@ export function verifyPath(
   return { replay: played, steps, violations: checker.violations, checks: checker.checks };
 }
 
-// Liveness of one scope: what must happen at last, judged over all fair behaviours.
+// Liveness of one scope: what must eventually happen, judged over all fair behaviours.
 
 export interface VerifyLivenessOptions extends LivenessBounds {
   /** A mutant to verify instead of the correct machines. */
@@ -207,7 +207,7 @@ export interface LivenessFinding {
   readonly requirement: LivenessRequirement;
   /** What is assumed in this scope, in one sentence. */
   readonly assumes: string;
-  /** The sizes of the search, the assumptions one by one, and the verdict on each debt. */
+  /** The sizes of the search, the assumptions one by one, and the verdict on each goal. */
   readonly liveness: LivenessResult;
 }
 
@@ -248,7 +248,7 @@ export function checkLivenessOf(
   const { bounds } = system;
   const check = livenessChecker(system, howFar);
   return requirements.flatMap((requirement) => {
-    const properties = requirement.debts(bounds).map((debt) => temporalProperty(system, debt));
+    const properties = requirement.goals(bounds).map((goal) => temporalProperty(system, goal));
     if (properties.length === 0) return [];
     const liveness = check({ properties, fairness: requirement.fairness(bounds) });
     return [{ requirement, assumes: requirement.assumes(bounds), liveness }];

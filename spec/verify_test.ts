@@ -46,7 +46,7 @@ describe("the ledger", () => {
   const choose3 = (n: number) => n * (n - 1) * (n - 2) / 6;
 
   it("three-commits is counted by hand", () => {
-    // Absent; created and empty. Then two alike copies make one of C(k + 1, 2) AZs, and three alike AZs.
+    // Absent; created and empty. Then two interchangeable copies make one of C(k + 1, 2) AZs, and three interchangeable AZs.
     const withRecords = [3, 9, 27].map((k) => choose3(choose2(k + 1) + 2));
     const { states, statesWithoutSymmetry } = recordedRuns.find(({ scope }) =>
       scope === "three-commits"
@@ -56,7 +56,7 @@ describe("the ledger", () => {
   });
 
   it("tiny is counted by hand", () => {
-    // Absent; created and empty. Then each of three copies, alike, is in one of k conditions, which
+    // Absent; created and empty. Then each of three copies, interchangeable, is in one of k conditions, which
     // gives C(k + 2, 3) states.
     const tiny = recordedSmallRuns.find(({ scope }) => scope === "tiny")!;
     assertEquals(tiny.states, 2 + choose3(3 + 2) + choose3(9 + 2));

@@ -123,7 +123,7 @@ const EPOCHS = {
 export const EVENTS = {
   // Header: what was recorded, and which events the recorder can see.
   trace: [
-    "The first line of a trace. With `clock=order`, no line stands before one that caused it.",
+    "The first line of a trace. With `clock=order`, no line precedes one that caused it.",
     {
       version: ["number", "Version of this vocabulary: 1."],
       clock: [["order", "wall", "logical"], "What the order of the lines is based on."],
@@ -135,7 +135,8 @@ export const EVENTS = {
       system: ["text?", "The recorded system and its version, in words."],
       terms: [
         "flag",
-        "A record is named by its term and LSN: a new leader may give LSNs again, and its election annuls nothing (Raft, timelines of PostgreSQL).",
+        "A record is named by its term and LSN: a new leader may reuse LSNs, and its election " +
+        "annuls nothing (Raft, timelines of PostgreSQL).",
       ],
     },
   ],
@@ -144,7 +145,7 @@ export const EVENTS = {
     { kinds: ["names", "The kinds. Those of the header need no mention."] },
   ],
   setting: [
-    "A setting of the recorded system, for whoever reads the trace.",
+    "A setting of the recorded system, for information only.",
     { name: ["name", "Its name."], value: ["text", "Its value."] },
   ],
   group: [
@@ -271,7 +272,7 @@ export const EVENTS = {
     { txn: TRANSACTION, why: ["text?", "What the client was told, in words."] },
   ],
   "commit-unknown": [
-    "A client cannot know what became of its commit: its connection or its patience ended first.",
+    "A client cannot know what became of its commit: it lost its connection or timed out.",
     { txn: TRANSACTION, why: ["text?", "What ended its wait, in words."] },
   ],
   "rolled-back": ["A transaction was rolled back: none of its changes is visible any more.", {
@@ -446,7 +447,7 @@ export const EVENTS = {
 
   // Volumes and their history.
   backtrack: [
-    "The volume was rewound, back or forth, to its state at `actual`, and is in use again.",
+    "The volume was rewound, back or forward, to its state at `actual`, and is in use again.",
     {
       target: ["lsn?", "The LSN that was asked for."],
       actual: ["lsn", "The LSN that was reached."],

@@ -55,7 +55,7 @@ const follower: AnyStateMachine = setup({
   },
 });
 
-/** So many people, who are all alike. */
+/** So many people, who are all interchangeable. */
 export function followers(count: number): System {
   const people = numberedNames("p", count);
   return {

@@ -44,7 +44,7 @@ function movesOf(self: string, first: string, second: string): Move[] {
   ];
 }
 
-/** Philosophers who all reach to the left first: alike up to a turn of the table. */
+/** Philosophers who all reach to the left first: interchangeable up to a turn of the table. */
 export function diningPhilosophers(count: number): System {
   const [all, forks] = [numberedNames("philosopher", count), numberedNames("fork", count)];
   const seats = all.map((self, i) => [self, forks[i]!, forks[(i + 1) % count]!] as const);

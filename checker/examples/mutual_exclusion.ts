@@ -230,7 +230,7 @@ const placeOf = (state: GlobalState, name: string): number =>
   Number(String(state.local(name).value).slice(2));
 
 /**
- * Mutual exclusion of processes that are all alike and toss coins where they collide; here a coin falls
+ * Mutual exclusion of processes that are all interchangeable and toss coins where they collide; here a coin falls
  * either way. Source: Pnueli and Zuck, "Verification of multiprocess probabilistic protocols",
  * Distributed Computing 1986; the case study "mutual" of PRISM, whose lines the table keeps.
  */

@@ -53,7 +53,7 @@ function movesOf(self: string, next: string): Move[] {
 
 /**
  * A token goes round a ring of stations; only its holder may be in the critical section. Stations are
- * alike up to a turn of the ring. The token is first put down at any one.
+ * interchangeable up to a turn of the ring. The token is first put down at any one.
  */
 export function tokenRing(size: number): System {
   const stations = numberedNames("station", size);

@@ -54,14 +54,17 @@ export interface LivenessResult {
 export interface LivenessVerdict {
   /** Name of the property. */
   readonly property: string;
-  /** Unjudged: nothing breaks it, but the exploration was cut short, or its goal is never owed. */
+  /** Unjudged: nothing breaks it, but the exploration was cut short, or its goal is never pending. */
   readonly verdict: "holds" | "violated" | "unjudged";
   /**
-   * In how many states the goal is owed: each of these had to lead to it. Where it must stay, in
-   * how many it is false: each of these had to be left for ever.
+   * The number of states in which the goal is pending: each had to lead to it. For a goal that must
+   * stay, those in which it is false: each had to be left for ever.
    */
   readonly pendingStates: number;
-  /** How many strongly connected components these states are; where the goal must stay, all are. */
+  /**
+   * The number of strongly connected components among these states; for a goal that must stay,
+   * among all.
+   */
   readonly components: number;
   /** A fair behaviour that never meets the goal, or that never keeps it. */
   readonly lasso?: Lasso;
@@ -146,19 +149,24 @@ function judgeProperty(
 ): JudgedProperty {
   const starts = from === "start" ? initialStateOnly(graph) : graph.statesWhere(from, name);
   const good = graph.statesWhere(goal, name);
-  // A goal that must stay is not met by being true: whoever goes round may pass it on the way.
-  const owed = new PendingStates(graph, paths, starts, stays ? new Uint8Array(graph.size) : good);
-  const cycles = fairCycles(graph, owed.states, constraints);
-  const missing = owed.states.filter((at) => good[at] === 0);
+  // A goal that must stay is not discharged by being true once: a cycle may pass through it.
+  const pending = new PendingStates(
+    graph,
+    paths,
+    starts,
+    stays ? new Uint8Array(graph.size) : good,
+  );
+  const cycles = fairCycles(graph, pending.states, constraints);
+  const missing = pending.states.filter((at) => good[at] === 0);
   const counted = { property: name, pendingStates: missing.length, components: cycles.components };
-  // All of a fair part can be gone round: the goal is missed for ever where any state misses it.
+  // A cycle can visit all states of a fair component, so one state without the goal is a violation.
   const nearest = missing.find((at) => cycles.isFair[at] === 1);
   if (nearest === undefined) {
     const isJudged = graph.complete && missing.length > 0;
     return { ...counted, verdict: isJudged ? "holds" : "unjudged" };
   }
   const nameOf = ({ move }: { readonly move: number }) => graph.moveName(move);
-  const stem = owed.pathTo(nearest).map(nameOf);
+  const stem = pending.pathTo(nearest).map(nameOf);
   const cycle = fairCycleFrom(graph, cycles, nearest, constraints).map(nameOf);
   return { ...counted, verdict: "violated", path: { stem, cycle } };
 }
@@ -176,24 +184,21 @@ function assertUniqueNames(properties: readonly LivenessProperty[]): void {
   if (twice !== undefined) throw new ModelError(`Two properties are named "${twice}"`);
 }
 
-// Where a goal is owed: the states between the moment it comes to be owed and the goal.
+// A goal is pending from the state that triggers it until it is reached.
 
 const NOT_PENDING = -2;
 const BECOMES_PENDING = -1;
 
-/**
- * The states in which a goal is owed, each with a shortest path on which it comes to be owed and is
- * not met.
- */
+/** The states in which a goal is pending, each with a shortest path that leaves it pending. */
 class PendingStates {
   /** These states, nearest first. */
   readonly states: Int32Array;
   readonly #graph: StateGraph;
   readonly #paths: ShortestPaths;
-  /** The state before each on the way while the goal is owed, or that it is where that starts. */
+  /** The predecessor of each state on such a path, or a mark where the goal is triggered. */
   readonly #before: Int32Array;
 
-  /** @param starts 1 for each state in which the goal comes to be owed, unless it is met there. */
+  /** @param starts 1 for each state that triggers the goal. */
   constructor(graph: StateGraph, paths: ShortestPaths, starts: Uint8Array, goal: Uint8Array) {
     this.#graph = graph;
     this.#paths = paths;
@@ -201,7 +206,7 @@ class PendingStates {
     this.states = this.#spread(starts, goal);
   }
 
-  /** A shortest path from the first state to one in which the goal is owed, still owing it. */
+  /** A shortest path from the initial state to this one that leaves the goal pending. */
   pathTo(state: number): GraphTransition[] {
     const states = [state];
     for (let at = this.#before[state]!; at >= 0; at = this.#before[at]!) states.push(at);

@@ -17,17 +17,16 @@ export interface FairCycles {
 }
 
 /**
- * Finds every state on a fair cycle within a set of states. Whoever goes round for ever stays in
- * one strongly connected component, and all of its states and steps can be gone round. So a
- * component is fair to an action that is taken in it. To an action that is not, it is fair if that
- * has weak fairness and is disabled in some state. With strong fairness the action must be disabled
- * in all: the states that enable it are dropped, and what is left is cut anew. A component that is
- * fair to all actions is a fair cycle, and any fair cycle is in one that is found so.
+ * Finds every state on a fair cycle within a set of states. An infinite behaviour ends up in one
+ * strongly connected component, and can visit all its states and transitions. So a component is
+ * fair to an action that is taken in it, and to a weakly fair one that is disabled in some state. A
+ * strongly fair action that is not taken must be disabled in all: the states that enable it are
+ * dropped, and the rest is decomposed again. Every fair cycle lies in a component found this way.
  *
- * Linear for weak fairness; each strong one may cut a component once more. Sources: Lichtenstein
- * and Pnueli, "Checking that finite state concurrent programs satisfy their linear specification",
- * POPL 1985; Emerson and Lei, "Modalities for model checking", Science of Computer Programming 8,
- * 1987.
+ * Linear for weak fairness; each strong constraint may split a component once more. Sources:
+ * Lichtenstein and Pnueli, "Checking that finite state concurrent programs satisfy their linear
+ * specification", POPL 1985; Emerson and Lei, "Modalities for model checking", Science of Computer
+ * Programming 8, 1987.
  */
 export function fairCycles(
   graph: StateGraph,
@@ -76,7 +75,7 @@ class FairnessJudge {
     this.#taken = new Uint8Array(constraints.length);
   }
 
-  /** Whether it is fair to go round a component, or in some part of it, or nowhere in it. */
+  /** Is the component fair, unfair, or to be split further? */
   judge(component: Int32Array, part: number): "fair" | "cut" | "unfair" {
     this.#enabled.fill(0);
     this.#counted.fill(-1);
@@ -91,7 +90,7 @@ class FairnessJudge {
     return this.#offended.some(({ strength }) => strength === "weak") ? "unfair" : "cut";
   }
 
-  /** Whether a state enables an action that the component judged last puts off. */
+  /** Does the state enable an action that the last judged component starves? */
   offends(at: number): boolean {
     const { offsets, moves } = this.#graph;
     for (let step = offsets[at]!; step < offsets[at + 1]!; step++) {
@@ -128,7 +127,6 @@ export type OnComponent = (states: Int32Array, part: number) => void;
 export class StronglyConnectedComponents {
   /** The part that each state is in. Each component found becomes a part of its own. 0: nowhere. */
   readonly part: Int32Array;
-  /** How many parts there were. */
   parts = 0;
   readonly #graph: StateGraph;
   /** When a state was met, from 1; and the earliest state on the stack that it is known to reach. */
@@ -198,7 +196,7 @@ export class StronglyConnectedComponents {
     if (met < this.#low[state]!) this.#low[state] = met;
   }
 
-  /** Whatever was met after the first state of a component, and is in none yet, is in this one. */
+  /** Pops a component: all states on the stack down to its root. */
   #take(first: number, onComponent: OnComponent): void {
     const part = ++this.parts;
     const top = this.#height;

@@ -21,14 +21,14 @@ import {
 } from "./temporal_properties.ts";
 
 /**
- * A fair cycle from a state back to it, within the fair states that belong together. No steps at
- * all: the behaviour stutters there for ever.
+ * A fair cycle from a state back to it, within its fair component. If it is empty, the behaviour
+ * stutters there for ever.
  *
- * It grows until it is fair: by the nearest step that takes an action which the cycle puts off, or
- * that leads to where it is disabled, and home again. What it has paid once it keeps, so it grows
- * at most once for each constraint. It is short, but need not be the shortest: to find that one is
- * NP-hard. Source: Clarke, Grumberg, McMillan and Zhao, "Efficient generation of counterexamples
- * and witnesses in symbolic model checking", DAC 1995.
+ * The cycle grows until it is fair: by a detour to the nearest step that takes or disables a
+ * starved action. A satisfied constraint stays satisfied, so there is at most one detour for each.
+ * The cycle need not be the shortest, which is NP-hard to find. Source: Clarke, Grumberg, McMillan
+ * and Zhao, "Efficient generation of counterexamples and witnesses in symbolic model checking", DAC
+ * 1995.
  */
 export function fairCycleFrom(
   graph: StateGraph,
@@ -129,8 +129,8 @@ class PathsWithinPart {
   }
 }
 
-// A second opinion on a lasso: it is played again, and asked what its definition says. Slow and
-// plain; nothing of the graph is used here.
+// An independent check of a lasso: it is replayed and tested against the definitions, without the
+// graph.
 
 /** Why a behaviour is fair to an action. */
 export interface FairBecause {
@@ -143,7 +143,9 @@ export interface FairBecause {
   readonly because: "taken" | "not always enabled" | "never enabled";
 }
 
-/** A fair behaviour that never meets, or keeps, a goal that it owes: a stem, and a cycle at its end. */
+/**
+ * A fair behaviour that never reaches, or never keeps, its goal: a stem, and a cycle at its end.
+ */
 export interface Lasso {
   /** Names of the moves that lead to the cycle. */
   readonly stem: readonly string[];
@@ -157,7 +159,7 @@ export interface Lasso {
  * Why a lasso is fair to each action that it meets.
  *
  * @throws {Error} that says what is wrong with it: it cannot be played, its cycle does not close,
- * it is not fair, or the goal is not owed, or met.
+ * it is not fair, or the goal is not pending, or met.
  */
 export function checkLasso(
   system: System,
@@ -181,22 +183,22 @@ export function checkLasso(
 }
 
 /**
- * Why the goal is not owed and missed for ever. On the cycle it may not be met at all; where it must
- * stay, it may not be true in all states of it.
+ * Why the lasso is no counterexample, if it is none. A pending goal must be false on the whole
+ * cycle; one that must stay, in some state of it.
  */
 function whyPropertyHolds(
   { name, from, goal, stays = false }: LivenessProperty,
   states: readonly GlobalState[],
   cycleAt: number,
 ): string | undefined {
-  const owed = states.findLastIndex((state, at) => from === "start" ? at === 0 : from(state));
-  if (owed < 0) return `The goal of "${name}" is never owed`;
+  const pending = states.findLastIndex((state, at) => from === "start" ? at === 0 : from(state));
+  if (pending < 0) return `The goal of "${name}" is never pending`;
   if (stays) {
     const isKept = states.slice(cycleAt).every((state) => goal(state));
     return isKept ? `The goal of "${name}" is kept: it is true all along the cycle` : undefined;
   }
   const met = states.findLastIndex((state) => goal(state));
-  return met < Math.min(owed, cycleAt) ? undefined : `The goal of "${name}" is met: step ${met}`;
+  return met < Math.min(pending, cycleAt) ? undefined : `The goal of "${name}" is met: step ${met}`;
 }
 
 function whyFair(

@@ -40,7 +40,7 @@ describe("checkLasso()", () => {
     assertEquals(checkLasso(system, property, [], { stem: ["thread2.gets"], cycle: [] }), []);
   });
 
-  it("confirms one whose goal is met, but before it is owed again", () => {
+  it("confirms one whose goal is met, but before it is pending again", () => {
     const again = leadsTo("again", is("thread1", "done"), is("thread1", "holding"));
     const path = { stem: ["thread1.gets", "thread1.releases"], cycle: [] };
     assertEquals(checkLasso(system, again, [], path), []);
@@ -109,12 +109,12 @@ describe("checkLasso()", () => {
       'The goal of "thread 1 stays out" is kept: it is true all along the cycle',
     ],
     [
-      "a goal that is not owed",
+      "a goal that is not pending",
       () => {
         const first = leadsTo("first", is("thread1", "holding"), is("thread2", "holding"));
         return checkLasso(system, first, [], { stem: [], cycle: round("thread2") });
       },
-      'The goal of "first" is never owed',
+      'The goal of "first" is never pending',
     ],
   ];
   for (const [what, run, why] of refused) {

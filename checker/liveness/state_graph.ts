@@ -20,7 +20,7 @@ import { TransitionSystem, withPath } from "../transition_system.ts";
 export interface StateGraph {
   /** States are numbered from 0, which is the first one. All can be reached from it. */
   readonly size: number;
-  /** States below this number have all their steps here. The others were found, not gone on from. */
+  /** States below this number are expanded. The others were found, and have no transitions here. */
   readonly expanded: number;
   /** Number of the first step from each state, and the number of all steps at the end. */
   readonly offsets: Int32Array;
@@ -30,7 +30,6 @@ export interface StateGraph {
   readonly moves: Int32Array;
 }
 
-/** One transition of a graph. */
 export interface GraphTransition {
   readonly from: number;
   readonly move: number;
@@ -109,7 +108,7 @@ export class ExploredStateGraph implements StateGraph {
     return this.#store.size;
   }
 
-  /** True if every reachable state was gone on from. */
+  /** True if every reachable state was expanded. */
   get complete(): boolean {
     return this.expanded === this.size;
   }
@@ -161,7 +160,7 @@ export class ExploredStateGraph implements StateGraph {
     return shortestPaths(this).to(at).map(({ move }) => this.moveName(move));
   }
 
-  /** States that were not gone on from have no steps. */
+  /** Unexpanded states have no transitions. */
   #close(): void {
     const offsets = new Int32Array(this.size + 1).fill(this.#steps);
     offsets.set(this.offsets.subarray(0, this.expanded + 1));
@@ -189,7 +188,6 @@ export interface ShortestPaths {
   to(state: number): GraphTransition[];
 }
 
-/** The shortest paths of a graph. */
 export function shortestPaths(graph: StateGraph): ShortestPaths {
   const { size, offsets, targets } = graph;
   const [order, distance] = [new Int32Array(size), new Int32Array(size)];

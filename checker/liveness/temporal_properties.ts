@@ -1,5 +1,5 @@
 /**
- * What must happen: properties of all behaviours of a system, each about a goal that is owed.
+ * Temporal properties, which say that a goal is eventually reached, and fairness assumptions.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import type { Move } from "../system.ts";
 export interface LivenessProperty {
   /** The property. */
   readonly name: string;
-  /** Where the goal comes to be owed: in the first state only, or in any state like this. */
+  /** What triggers the goal: the initial state only, or any state that meets this predicate. */
   readonly from: "start" | StatePredicate;
   /** What must be reached then, at once or later. */
   readonly goal: StatePredicate;
@@ -56,7 +56,7 @@ export type FairAction = string | readonly string[] | ((move: Move) => boolean);
 
 /** The assumption that an action is taken when it could be. */
 export interface Fairness {
-  /** Weak: if it can be taken at all times from some time on. Strong: if again and again. */
+  /** Weak: taken if it is continuously enabled. Strong: taken if it is enabled infinitely often. */
   readonly strength: "weak" | "strong";
   /** The moves it is about. */
   readonly action: FairAction;

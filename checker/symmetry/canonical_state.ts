@@ -16,7 +16,10 @@ interface CanonicalActors {
   readonly ways: number;
 }
 
-/** Renamings that make the rest of a state canonical, and what they make of the actors alike. */
+/**
+ * The renamings that make the rest of a state canonical, and their results on the interchangeable
+ * actors.
+ */
 interface BestRenamings {
   readonly renamings: readonly VectorRenaming[];
   readonly known: Map<number, CanonicalActors>;
@@ -28,12 +31,11 @@ interface BestRenamings {
  * States are compared by their content, not by the order in which they were found.
  */
 export class CanonicalStates {
-  /** How many renamings there are, the one that changes nothing included. */
   readonly order: number;
   readonly #model: TransitionSystem;
   readonly #group: RenamingGroup;
   readonly #rest: StateCompression;
-  readonly #alike: StateCompression;
+  readonly #symmetric: StateCompression;
   readonly #vector: Int32Array<ArrayBuffer>;
   readonly #least: Int32Array<ArrayBuffer>;
   /** The canonical rest, by number, plus one. 0: not asked yet. */
@@ -44,12 +46,12 @@ export class CanonicalStates {
   /** By renaming, the numbers of changes under other names. */
   readonly #changes = new Map<VectorRenaming, number[]>();
 
-  constructor(model: TransitionSystem, rest: StateCompression, alike: StateCompression) {
+  constructor(model: TransitionSystem, rest: StateCompression, symmetric: StateCompression) {
     this.#model = model;
     this.#group = new RenamingGroup(model);
     this.order = this.#group.all.length;
     this.#rest = rest;
-    this.#alike = alike;
+    this.#symmetric = symmetric;
     this.#vector = new Int32Array(model.width);
     this.#least = new Int32Array(model.width);
   }
@@ -63,30 +65,30 @@ export class CanonicalStates {
   /**
    * The canonical form of the interchangeable actors, by renamings that make the rest canonical.
    */
-  canonicalSymmetric(rest: number, alike: number): number {
-    return this.#canonicalActors(rest, alike).least;
+  canonicalSymmetric(rest: number, symmetric: number): number {
+    return this.#canonicalActors(rest, symmetric).least;
   }
 
   /** How many states differ from a state by a renaming only, itself included: its orbit. */
-  orbitSize(rest: number, alike: number): number {
+  orbitSize(rest: number, symmetric: number): number {
     this.canonicalRest(rest);
-    return this.order / this.#canonicalActors(rest, alike).ways;
+    return this.order / this.#canonicalActors(rest, symmetric).ways;
   }
 
   /**
    * The number of a change under the renaming that makes a state canonical: -1 for one that sends
    * messages.
    */
-  renamedChange(rest: number, alike: number, change: number): number {
-    const { by } = this.#canonicalActors(rest, alike);
+  renamedChange(rest: number, symmetric: number, change: number): number {
+    const { by } = this.#canonicalActors(rest, symmetric);
     let known = this.#changes.get(by);
     if (known === undefined) this.#changes.set(by, known = []);
     return known[change] ??= this.#renamedChange(change, by);
   }
 
-  #canonicalActors(rest: number, alike: number): CanonicalActors {
+  #canonicalActors(rest: number, symmetric: number): CanonicalActors {
     const best = this.#best[rest]!;
-    return best.known.get(alike) ?? this.#learnAlike(best, alike);
+    return best.known.get(symmetric) ?? this.#learnSymmetric(best, symmetric);
   }
 
   #renamedChange(change: number, by: VectorRenaming): number {
@@ -119,16 +121,18 @@ export class CanonicalStates {
     return least;
   }
 
-  #learnAlike({ renamings, known }: BestRenamings, alike: number): CanonicalActors {
-    this.#alike.read(alike, this.#vector);
-    const by = this.#leastBy(renamings, this.#alike.variables);
-    const least = this.#alike.intern(this.#least);
+  #learnSymmetric({ renamings, known }: BestRenamings, symmetric: number): CanonicalActors {
+    this.#symmetric.read(symmetric, this.#vector);
+    const by = this.#leastBy(renamings, this.#symmetric.variables);
+    const least = this.#symmetric.intern(this.#least);
     const found = { least, by: renamings[by[0]!]!, ways: by.length };
-    known.set(alike, found);
+    known.set(symmetric, found);
     return found;
   }
 
-  /** Finds the least of what renamings make of some variables, and which of them make it. */
+  /**
+   * Finds the least image of some variables under the renamings, and the renamings that yield it.
+   */
   #leastBy(renamings: readonly VectorRenaming[], variables: readonly number[]): number[] {
     const { values } = this.#group;
     const [vector, least] = [this.#vector, this.#least];

@@ -17,20 +17,20 @@ const talker = () =>
     on: { say: { actions: assign(({ event }) => ({ says: event["what"] })) } },
   });
 
-/** A talker for each name that is alike, and one witness that is not. */
-function talking(alike: readonly string[], symmetry: readonly Renaming[]): System {
+/** A talker for each name that is symmetric, and one witness that is not. */
+function talking(symmetric: readonly string[], symmetry: readonly Renaming[]): System {
   const one = talker();
   return {
     name: "talk",
-    actors: { ...Object.fromEntries(alike.map((name) => [name, one])), witness: talker() },
+    actors: { ...Object.fromEntries(symmetric.map((name) => [name, one])), witness: talker() },
     moves: [],
     symmetry,
   };
 }
 
 interface Said {
-  /** By each actor alike. */
-  readonly alike: readonly unknown[];
+  /** By each actor symmetric. */
+  readonly symmetric: readonly unknown[];
   /** By the witness. */
   readonly witness: unknown;
   readonly sent: readonly Message[];
@@ -39,16 +39,16 @@ interface Said {
 /** State vectors of a talk, and the least of their renamings. */
 class Talk {
   readonly model: TransitionSystem;
-  readonly #alike: readonly string[];
+  readonly #symmetric: readonly string[];
   readonly #rest;
   readonly #others;
   readonly #symmetry: CanonicalStates;
 
   constructor(system: System) {
     this.model = new TransitionSystem(system);
-    this.#alike = this.model.actors.slice(0, -1);
-    this.#others = compressionOf(this.#alike.map((_, variable) => variable));
-    this.#rest = compressionOf([this.#alike.length, this.#alike.length + 1]);
+    this.#symmetric = this.model.actors.slice(0, -1);
+    this.#others = compressionOf(this.#symmetric.map((_, variable) => variable));
+    this.#rest = compressionOf([this.#symmetric.length, this.#symmetric.length + 1]);
     this.#symmetry = new CanonicalStates(this.model, this.#rest, this.#others);
   }
 
@@ -69,9 +69,9 @@ class Talk {
     return this.#textOf(vector);
   }
 
-  #vector({ alike, witness, sent }: Said): Int32Array {
+  #vector({ symmetric, witness, sent }: Said): Int32Array {
     const { machines, messageSets } = this.model;
-    const states = [...alike, witness].map((what, variable) => {
+    const states = [...symmetric, witness].map((what, variable) => {
       const machine = machines[variable]!;
       return machine.next(machine.initial, machine.eventId({ type: "say", what }));
     });
@@ -90,11 +90,11 @@ class Talk {
 }
 
 /** A state in which everything has another name. */
-function renamedTalk(said: Said, alike: readonly string[], renaming: Renaming): Said {
-  const sayers = alike.map((name) => renaming[name] ?? name);
+function renamedTalk(said: Said, symmetric: readonly string[], renaming: Renaming): Said {
+  const sayers = symmetric.map((name) => renaming[name] ?? name);
   const { witness, sent } = renameValue(said, renaming) as Said;
   return {
-    alike: alike.map((name) => renameValue(said.alike[sayers.indexOf(name)], renaming)),
+    symmetric: symmetric.map((name) => renameValue(said.symmetric[sayers.indexOf(name)], renaming)),
     witness,
     sent,
   };
@@ -160,17 +160,17 @@ function sayings(all: readonly string[]): fc.Arbitrary<unknown> {
   );
 }
 
-function talks(alike: readonly string[], all: readonly string[]): fc.Arbitrary<Said> {
+function talks(symmetric: readonly string[], all: readonly string[]): fc.Arbitrary<Said> {
   const saying = sayings(all);
   const message = fc.record({
-    to: fc.constantFrom("witness", ...alike),
+    to: fc.constantFrom("witness", ...symmetric),
     event: fc.record({ type: fc.constant("say"), what: saying }),
   });
-  const count = alike.length;
-  const same = (what: unknown) => alike.map(() => what);
+  const count = symmetric.length;
+  const same = (what: unknown) => symmetric.map(() => what);
   return fc.record({
     // All may say the same, so that there is much to choose from.
-    alike: fc.oneof(
+    symmetric: fc.oneof(
       fc.array(saying, { minLength: count, maxLength: count }),
       fc.array(fc.boolean(), { minLength: count, maxLength: count }),
       saying.map(same),
@@ -181,21 +181,21 @@ function talks(alike: readonly string[], all: readonly string[]): fc.Arbitrary<S
 }
 
 describe("the canonical state", () => {
-  for (const [title, [alike, symmetry]] of Object.entries(groups)) {
-    const all = [...new Set([...alike, ...symmetry.flatMap(Object.keys)])];
+  for (const [title, [symmetric, symmetry]] of Object.entries(groups)) {
+    const all = [...new Set([...symmetric, ...symmetry.flatMap(Object.keys)])];
     const renamings = allRenamings(all, symmetry);
     it(`is the same for all renamings, and one of them: ${title}`, () => {
-      const talk = new Talk(talking(alike, symmetry));
+      const talk = new Talk(talking(symmetric, symmetry));
       assertEquals(talk.order, renamings.length);
       fc.assert(
-        fc.property(talks(alike, all), fc.nat(), (said, n) => {
+        fc.property(talks(symmetric, all), fc.nat(), (said, n) => {
           const least = talk.least(said);
           // Who has met nothing else finds the same one.
-          const fresh = new Talk(talking(alike, symmetry));
-          const other = renamedTalk(said, alike, renamings[n % renamings.length]!);
+          const fresh = new Talk(talking(symmetric, symmetry));
+          const other = renamedTalk(said, symmetric, renamings[n % renamings.length]!);
           assertEquals(fresh.least(other), least);
           const isLeast = (renaming: Renaming) =>
-            talk.text(renamedTalk(said, alike, renaming)) === least;
+            talk.text(renamedTalk(said, symmetric, renaming)) === least;
           if (n % 10 === 0) assert(renamings.some(isLeast));
         }),
         { seed: 6174, numRuns: 60 },

@@ -50,7 +50,7 @@ export class VectorRenaming {
   }
 }
 
-/** All renamings of a system, the one that changes nothing first. */
+/** All renamings of a system, the identity first. */
 export class RenamingGroup {
   readonly all: readonly VectorRenaming[];
   /** What the numbers in each variable stand for. */
@@ -58,7 +58,7 @@ export class RenamingGroup {
   readonly #names: readonly string[];
 
   /**
-   * @throws {ModelError} for a renaming that is no permutation, or exchanges what is not alike, and
+   * @throws {ModelError} for a renaming that is no permutation, or exchanges what is not interchangeable, and
    * for too many renamings.
    */
   constructor({ actors, machines, messageSets, system }: TransitionSystem) {
@@ -75,7 +75,7 @@ export class RenamingGroup {
       const other = actors.findIndex((_, point) => machines[point] !== machines[to[point]!]);
       if (other < 0) continue;
       throw new ModelError(
-        `"${names[other]}" and "${names[to[other]!]}" cannot be exchanged: they are not alike`,
+        `"${names[other]}" and "${names[to[other]!]}" are not interchangeable`,
       );
     }
     const replaced = new ReplacedNames(new Set(symmetry.flatMap(Object.keys)));
@@ -101,7 +101,7 @@ export class RenamingGroup {
   }
 }
 
-/** Stands among the names where the set of messages stands in a state vector. */
+/** The placeholder for the set of messages among the names of variables. */
 const MESSAGES = "\0messages";
 
 function assertPermutation(renaming: Renaming): void {
@@ -129,7 +129,7 @@ function generated(
       if (all.has(key)) continue;
       if (all.size === MAX_RENAMINGS) {
         throw new ModelError(
-          `The symmetry has more than ${MAX_RENAMINGS} renamings: declare fewer actors alike`,
+          `The symmetry has more than ${MAX_RENAMINGS} renamings: declare fewer actors interchangeable`,
         );
       }
       const both = (values: RenamableValues, id: number) =>

@@ -59,7 +59,7 @@ export class SymmetryCheck {
     }
   }
 
-  /** One of all renamings, another one each time. The one that changes nothing is none of them. */
+  /** The next renaming in turn, never the identity. */
   #renaming(): VectorRenaming {
     const { all } = this.#group;
     return all[1 + this.#looks++ % (all.length - 1)] ?? all[0]!;
@@ -296,7 +296,7 @@ export class SymmetryError extends ModelError {
     );
     const renamed = Object.entries(renaming).map(([from, to]) => `${from} is ${to}`);
     super(
-      `${what} tells apart what is declared alike. It ${one} in the state ` +
+      `${what} distinguishes actors that are declared interchangeable. It ${one} in the state ` +
         `{ ${stateText(model, vector, names)} }, and where ${renamed.join(", ")} it ${other}: ` +
         `{ ${stateText(model, image, names)} }`,
     );

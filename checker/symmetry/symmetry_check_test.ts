@@ -121,12 +121,16 @@ describe("renamings", () => {
 
   it("are refused where names become the same, or actors of other machines are exchanged", () => {
     assertThrows(() => declare({ counter1: "counter2" }), ModelError, "the same name");
-    assertThrows(() => declare({ counter1: "x", x: "counter1" }), ModelError, "they are not alike");
+    assertThrows(
+      () => declare({ counter1: "x", x: "counter1" }),
+      ModelError,
+      "are not interchangeable",
+    );
     const actors = { ...three.actors, counter2: machine({ on: { increment: {} } }) };
-    assertThrows(() => explore({ ...three, actors }), ModelError, "they are not alike");
+    assertThrows(() => explore({ ...three, actors }), ModelError, "are not interchangeable");
   });
 
-  it("of actors that are not alike are found out by the steps of their orbits", () => {
+  it("of actors that are not interchangeable are found out by the steps of their orbits", () => {
     const wrong = { ...tokenRing(4), symmetry: neighbourSwaps(numberedNames("station", 4)) };
     assertEquals(countOrbits(wrong).areAlike, false);
   });
@@ -141,7 +145,7 @@ function countersThat(may: (state: GlobalState, name: string) => boolean): Syste
   return { ...three, moves };
 }
 
-/** Three that are alike, and one that each of them visits and that turns one away. */
+/** Three that are interchangeable, and one that each of them visits and that turns one away. */
 function visits(unwelcome: string): System {
   const guests = numberedNames("n", 3);
   const visit = {
@@ -164,7 +168,7 @@ function visits(unwelcome: string): System {
 describe("what tells interchangeable actors apart is refused", () => {
   const refusal = (system: System, properties: Properties = stateProperties({})): string => {
     const { message, path } = assertThrows(() => explore(system, { properties }), ModelError);
-    assertStringIncludes(message, "tells apart what is declared alike");
+    assertStringIncludes(message, "distinguishes actors that are declared interchangeable");
     assertEquals(path, undefined);
     return message;
   };
@@ -181,7 +185,7 @@ describe("what tells interchangeable actors apart is refused", () => {
     const isNotFirst = (state: GlobalState) => aborted(state) !== "rm1";
     assertEquals(
       refusal(commit, stateProperties({ "rm1 is not the first to abort": isNotFirst })),
-      'Property "rm1 is not the first to abort" tells apart what is declared alike. It is broken by ' +
+      'Property "rm1 is not the first to abort" distinguishes actors that are declared interchangeable. It is broken by ' +
         'rm1.giveUp in the state { rm1 "working", rm2 "working", rm3 "working" }, and where ' +
         "rm1 is rm3, rm2 is rm1, rm3 is rm2 it holds once by rm3.giveUp: " +
         '{ rm1 "working", rm2 "working", rm3 "working" }',

@@ -59,7 +59,7 @@ export const options = {
   out: {
     type: "string",
     value: "FILE",
-    summary: "Writes to this file; .mmd, .svg and .json tell the format",
+    summary: "Writes to this file; .mmd, .svg and .json select the format",
   },
 } as const satisfies Options;
 

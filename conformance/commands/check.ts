@@ -49,7 +49,7 @@ import {
 import { hasHexLsns } from "../violation_context.ts";
 
 export const options = {
-  all: { type: "boolean", summary: "Lists every invariant, and argues every violation" },
+  all: { type: "boolean", summary: "Lists every invariant, and explains every violation" },
   json: {
     type: "boolean",
     summary: "Prints the report as one JSON document",
@@ -58,7 +58,8 @@ export const options = {
   merge: {
     type: "boolean",
     summary:
-      "Judges the traces as one: each is the log of one node. The default where they show that they are",
+      "Judges the traces as one: each is the log of one node. The default if they look like logs " +
+      "of one run",
   },
   separate: { type: "boolean", summary: "Judges each trace on its own, whatever it looks like" },
   only: { type: "list", value: "CODE,...", summary: "Judges only these invariants, by code or id" },

@@ -30,7 +30,7 @@ export const options = {
     type: "number",
     value: "N",
     ...{ from: 0, to: 1_000_000_000 },
-    summary: "What the choices of members follow from; default 1",
+    summary: "Seed for the choice of members; default 1",
   },
   etcd: { type: "string", value: "PROGRAM", summary: "The etcd to run; default: the one on PATH" },
   json: { type: "boolean", summary: "Prints the summary as one JSON object" },
@@ -43,7 +43,9 @@ export const options = {
 export async function run(args: string[], io: Io): Promise<number> {
   const { values, positionals } = readArguments(args, options);
   if (positionals.length > 0) {
-    throw new UsageError(`${positionals[0]} is no option; did you mean --out ${positionals[0]}?`);
+    throw new UsageError(
+      `${positionals[0]} is not an option; did you mean --out ${positionals[0]}?`,
+    );
   }
   const { out = "recordings/etcd.trace", json, members = "3" } = values;
   if (members !== "3" && members !== "5") {

@@ -52,13 +52,13 @@ export const options = {
     type: "number",
     value: "N",
     ...{ from: 2, to: 40 },
-    summary: "Clients side by side; default 8",
+    summary: "Concurrent clients; default 8",
   },
   seed: {
     type: "number",
     value: "N",
     ...{ from: 0, to: 1_000_000_000 },
-    summary: "What the clients' choices follow from; default 1",
+    summary: "Seed of the workload; default 1",
   },
   bindir: { type: "string", value: "DIR", summary: "Where PostgreSQL's programs are" },
   json: { type: "boolean", summary: "Prints the summary as one JSON object" },
@@ -71,7 +71,9 @@ export const options = {
 export async function run(args: string[], io: Io): Promise<number> {
   const { values, positionals } = readArguments(args, options);
   if (positionals.length > 0) {
-    throw new UsageError(`${positionals[0]} is no option; did you mean --out ${positionals[0]}?`);
+    throw new UsageError(
+      `${positionals[0]} is not an option; did you mean --out ${positionals[0]}?`,
+    );
   }
   const { out = "recordings/postgresql.trace", json, ...settings } = values;
   return await recordToFile(

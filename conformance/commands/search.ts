@@ -157,7 +157,7 @@ function replacedRule({ rule, scope: made }: Mutant, scope: string): string {
 function searchSizes({ exploration }: TimedVerification): string {
   const { states, statesWithoutSymmetry, symmetry, complete, transitions, depth, terminalStates } =
     exploration;
-  const renamings = `up to ${formatCount(symmetry)} renamings of alike copies`;
+  const renamings = `up to ${formatCount(symmetry)} renamings of copies`;
   // The count without symmetry is known only after a complete search.
   const counted = symmetry === 1
     ? `${formatCount(states)},`

@@ -47,9 +47,9 @@ import { chartRows, checkRows } from "./search.ts";
 
 export const options = {
   seed: { type: "number", value: "N", from: 0, summary: "Same seed, same walks; default 1" },
-  steps: { type: "number", value: "N", summary: "Ends after so many steps; default 100,000" },
-  seconds: { type: "number", value: "N", summary: "Ends after so many seconds in each scope" },
-  depth: { type: "number", value: "N", summary: "Ends a walk after so many steps; default 200" },
+  steps: { type: "number", value: "N", summary: "Ends after N steps; default 100,000" },
+  seconds: { type: "number", value: "N", summary: "Ends after N seconds in each scope" },
+  depth: { type: "number", value: "N", summary: "Ends a walk after N steps; default 200" },
   mutant: {
     type: "string",
     value: "NAME",

@@ -1,5 +1,5 @@
 /**
- * `verify`: explores the model, scope by scope, and asks every invariant of every step.
+ * `verify`: explores the model, scope by scope, and checks every invariant on every step.
  *
  * @module
  */
@@ -54,7 +54,7 @@ export const options = {
   "max-states": {
     type: "number",
     value: "N",
-    summary: "Stops after so many states, with exit code 2",
+    summary: "Stops after N states, with exit code 2",
   },
   all: {
     type: "boolean",

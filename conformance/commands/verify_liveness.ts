@@ -1,5 +1,5 @@
 /**
- * `verify --liveness`: what must happen at last, in every fair behaviour of a scope.
+ * `verify --liveness`: what must eventually happen, in every fair behaviour of a scope.
  *
  * @module
  */
@@ -38,7 +38,7 @@ export interface LivenessSearch {
   readonly json?: boolean | undefined;
 }
 
-/** Judges what must happen at last, and gives the exit code. */
+/** Judges what must eventually happen, and gives the exit code. */
 export function runLiveness(search: LivenessSearch, io: Io): ExitCode {
   const { mutant, json = false } = search;
   const requirements = livenessInvariantsNamed(search.only);
@@ -58,8 +58,8 @@ export function runLiveness(search: LivenessSearch, io: Io): ExitCode {
 function livenessExitCode(runs: readonly TimedLiveness[]): ExitCode {
   const findings = runs.flatMap((run) => run.findings.map((finding) => ({ ...finding, run })));
   if (findings.some((finding) => livenessVerdict(finding) === "violated")) return EXIT.violated;
-  const isTold = findings.every(({ liveness, run }) => liveness.complete && !run.mutant);
-  return isTold ? EXIT.holds : EXIT.unjudged;
+  const isConclusive = findings.every(({ liveness, run }) => liveness.complete && !run.mutant);
+  return isConclusive ? EXIT.holds : EXIT.unjudged;
 }
 
 /** A search in which no goal was ever pending proves nothing. */
@@ -72,10 +72,8 @@ function requireChecks(
   if (findings.some(({ liveness }) => !liveness.complete)) return;
   const others = [...new Set(requirements.flatMap(({ scopes }) => scopes))];
   throw new UsageError(
-    `nothing in ${runs.map(({ scope }) => scope).join(", ")} comes to be owed that ` +
-      `${requirements.map(({ code }) => code).join(", ")} could ask for; it does in ${
-        others.join(", ")
-      }`,
+    `nothing in ${runs.map(({ scope }) => scope).join(", ")} triggers a goal that ` +
+      `${requirements.map(({ code }) => code).join(", ")} could ask for; try ${others.join(", ")}`,
   );
 }
 
@@ -135,7 +133,7 @@ function hasChecks({ liveness }: LivenessFinding): boolean {
 function livenessText(run: TimedLiveness, page: Page): string {
   const { size, findings, seconds } = run;
   const sizes = findings.slice(0, 1).map(({ liveness: { states, transitions } }) =>
-    `${formatCount(states)}, ${countOf(transitions, "step")}; alike copies are told apart`
+    `${formatCount(states)}, ${countOf(transitions, "step")}; no symmetry reduction`
   );
   return [
     ...scopeTitle(run, page),
@@ -156,7 +154,7 @@ function livenessRows(finding: LivenessFinding, page: Page): string[] {
   const word = verdictWord(livenessVerdict(finding), page.style);
   const detail = hasChecks(finding)
     ? countOf(checksOf(liveness.verdicts), "check")
-    : "nothing is owed in this scope";
+    : "no goal is pending in this scope";
   return [
     `  ${word}  ${code.padEnd(3)}  ${id}  ${page.style.faint(detail)}`,
     ...wrap(`if ${assumes}`, page.width - 17).map((line) => `${" ".repeat(17)}${line}`),
@@ -169,8 +167,8 @@ function lassoLines(
   { requirement, liveness }: LivenessFinding,
   page: Page,
 ): string[] {
-  const unpaid = liveness.verdicts.filter(({ lasso }) => lasso !== undefined);
-  const [first, ...others] = unpaid;
+  const missed = liveness.verdicts.filter(({ lasso }) => lasso !== undefined);
+  const [first, ...others] = missed;
   if (first?.lasso === undefined) return [];
   const { stem, cycle, fair } = first.lasso;
   const also = others.length > 0 ? `, and ${others.length} more` : "";
@@ -181,7 +179,7 @@ function lassoLines(
     ...wrap(requirement.statement, page.width - 2).map((line) => `  ${line}`),
     `  ${style.faint(`Source: ${requirement.source}`)}`,
     "",
-    ...labelled("Owed", `${first.property}, and never paid${also}`, page),
+    ...labelled("Goal", `${first.property} is missed${also}`, page),
     ...labelled("Stem", `${countOf(stem.length, "step")}: ${stem.join(" ")}`, page),
     ...labelled(
       "Cycle",
@@ -217,9 +215,9 @@ function livenessConclusion(
   if (findings.some(({ liveness }) => !liveness.complete)) {
     return [unsure("Stopped at the limit: not every state was reached.")];
   }
-  if (mutant) return [unsure("Not caught: what must happen at last does.")];
-  if (!findings.some(hasChecks)) return [unsure("Nothing is owed within these bounds.")];
-  return [good("What must happen at last does, in every fair behaviour within these bounds.")];
+  if (mutant) return [unsure("Not caught: every liveness requirement holds.")];
+  if (!findings.some(hasChecks)) return [unsure("No goal is pending within these bounds.")];
+  return [good("No liveness requirement is violated in any fair behaviour within these bounds.")];
 }
 
 function checksOf(verdicts: readonly LivenessVerdict[]): number {
@@ -242,7 +240,7 @@ function livenessToJson(run: TimedLiveness): unknown {
         verdict: livenessVerdict(finding),
         assumes,
         ...sizes,
-        debts: verdicts.map(({ property: of, lasso, ...verdict }) => ({
+        goals: verdicts.map(({ property: of, lasso, ...verdict }) => ({
           of,
           ...verdict,
           ...lasso && {

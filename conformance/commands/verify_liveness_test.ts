@@ -12,9 +12,9 @@ describe("verify --liveness", () => {
   it("tells bounds, states, checks, and what it assumes for each verdict", async () => {
     const { code, out, err } = await said("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
-    assertMatch(out, /States +758, 6,464 steps; alike copies are told apart/);
-    assertMatch(out, /holds +L12 +hole-is-closed-by-gossip +1,176 checks if each record/);
-    assertMatch(out, /holds +C4 +durable-commit-is-acknowledged-at-last +715 checks if each/);
+    assertMatch(out, /States +758, 6,464 steps; no symmetry reduction/);
+    assertMatch(out, /holds +L12 +hole-is-closed-by-gossip +1,176 checks if a copy fetches/);
+    assertMatch(out, /holds +C4 +durable-commit-is-acknowledged-at-last +715 checks if acknowledgements/);
     assertStringIncludes(out, "in every fair behaviour within these bounds.\n");
   });
 
@@ -38,7 +38,7 @@ describe("verify --liveness", () => {
     const { code, out } = await said("verify", "--liveness", "--mutant", "strictly-below-vdl");
     assertEquals(code, 1);
     assertMatch(out, /VIOLATED {2}C4 {2}durable-commit-is-acknowledged-at-last\n/);
-    assertMatch(out, /Owed +the acknowledgement of T1, and never paid, and 1 more\n/);
+    assertMatch(out, /Goal +the acknowledgement of T1 is missed, and 1 more\n/);
     assertMatch(out, /Stem +6 steps: volume.creates writer.allocates .* b1.acks.1\n/);
     assertMatch(out, /Cycle +none: all stays as it is, for ever\n/);
     assertMatch(out, /Fair +never enabled on the cycle: weak fairness of a1.acks.1, .* more\n/);
@@ -50,9 +50,9 @@ describe("verify --liveness", () => {
     const args = ["--mutant", "gossip-with-one-peer", "--only", "hole-is-closed-by-gossip"];
     const { code, out } = await said("verify", "--liveness", ...args, "--json");
     assertEquals(code, 1);
-    const [{ scope, mutant, liveness: [{ code: requirement, verdict, debts }] }] = JSON.parse(out);
+    const [{ scope, mutant, liveness: [{ code: requirement, verdict, goals }] }] = JSON.parse(out);
     assertEquals([scope, mutant, requirement, verdict], ["tiny", args[1], "L12", "violated"]);
-    const { of, lasso } = debts.find((debt: { lasso?: object }) => debt.lasso);
+    const { of, lasso } = goals.find((goal: { lasso?: object }) => goal.lasso);
     assertEquals([of, lasso.cycle, lasso.fair.length], ["record 1 on a1", [], 12]);
     assertStringIncludes(lasso.replay, `deno task verify --replay tiny/${args[1]}/volume.creates,`);
   });
@@ -64,7 +64,7 @@ describe("verify --liveness", () => {
     const args = ["--liveness", "--only", "L12", "--mutant", "strictly-below-vdl"];
     const harmless = await said("verify", ...args);
     assertEquals(harmless.code, 2);
-    assertStringIncludes(harmless.out, "Not caught: what must happen at last does.");
+    assertStringIncludes(harmless.out, "Not caught: every liveness requirement holds.");
   });
 
   it("is asked for where a requirement about steps does not catch its mutant", async () => {
@@ -76,21 +76,21 @@ describe("verify --liveness", () => {
     );
   });
 
-  it("proves nothing where nothing comes to be owed", async () => {
+  it("proves nothing where no goal is ever pending", async () => {
     const { code, out, err } = await said("verify", "long-mtr", "--liveness");
     assertEquals(code, 3);
-    assertMatch(out, /unjudged +C4 .* nothing is owed in this scope/);
+    assertMatch(out, /unjudged +C4 .* no goal is pending in this scope/);
     assertStringIncludes(
       err,
-      "nothing in long-mtr comes to be owed that M6, L2, L12, C4, C5, R8, U1, P5, E1 could ask",
+      "nothing in long-mtr triggers a goal that M6, L2, L12, C4, C5, R8, U1, P5, E1 could ask",
     );
   });
 
   it("says so where no requirement of liveness is made for what a scope does", async () => {
     const { code, out, err } = await said("verify", "failover-alone", "--liveness");
     assertEquals(code, 3);
-    assertStringIncludes(out, "Nothing is owed within these bounds.");
-    assertStringIncludes(err, "nothing in failover-alone comes to be owed that");
+    assertStringIncludes(out, "No goal is pending within these bounds.");
+    assertStringIncludes(err, "nothing in failover-alone triggers a goal that");
   });
 
   for (

@@ -40,7 +40,7 @@ describe("verify", () => {
     assertStringIncludes(out, "Every state within these bounds was reached");
   });
 
-  it("tells alike copies apart with --no-symmetry, and finds the same", async () => {
+  it("counts more states with --no-symmetry, and finds the same", async () => {
     const [apart, alike] = await Promise.all(
       [["--no-symmetry"], []].map((args) => runCli("verify", "tiny", "--json", ...args)),
     ).then((told) => told.map(({ out }) => JSON.parse(out)[0]));

@@ -84,7 +84,7 @@ export class Standby implements AsyncDisposable {
   async kill(): Promise<void> {
     this.disconnect();
     await this.#server?.[Symbol.asyncDispose]();
-    // What it holds is looked at anew when it is back.
+    // What it holds is looked at again when it is back.
     this.#held = this.#recording.base;
   }
 

@@ -55,9 +55,9 @@ export function explain(
 export function orderBasis(clock: Clock = "order"): string {
   switch (clock) {
     case "order":
-      return "as recorded: no line stands before one that caused it";
+      return "as recorded: no line precedes one that caused it";
     case "logical":
-      return "of a logical clock: no line stands before one that caused it";
+      return "of a logical clock: no line precedes one that caused it";
     case "wall":
       return "of wall clocks, which differ: broken in every order that they allow and that was tried";
   }

@@ -61,7 +61,7 @@ describe("explain", () => {
       "            VDL is 1",
       "  Then      a recovery may cut the volume above 1, and the commit record of t1",
       "              with it: a contradiction",
-      "  Order     as recorded: no line stands before one that caused it",
+      "  Order     as recorded: no line precedes one that caused it",
       "  Again     deno task check a.trace --only C1",
       "  Shrink    deno task check a.trace --only C1 --shrink",
     ]);

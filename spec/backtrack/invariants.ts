@@ -17,8 +17,8 @@ import type { BacktrackOutcome } from "./view.ts";
 export const backtrackEndsAtThePointAskedFor = defineInvariant({
   id: "backtrack-ends-at-the-point-asked-for",
   code: "B1",
-  statement: "A backtrack ends at a CPL with no nearer point to the requested one at which no " +
-    "transaction was open, and reads show exactly the records up to there.",
+  statement:
+    "A backtrack ends at a CPL, with no point free of open transactions between that and its target, and reads show exactly the records up to there.",
   source: "User Guide (Backtracking an Aurora DB cluster); that the target counts is derived",
   needs: [["write"], ["backtrack"]],
   seesLateEvents: true,
@@ -164,7 +164,7 @@ function checkWindow({ branches }: View, event: EventOf<"rewindable">): Finding 
 
 /**
  * A transaction that goes on would commit what it read in a history that is gone. If its name is used
- * again, it begins anew. What is left of it in the volume is undone: see U1.
+ * again, it is a new one. What is left of it in the volume is undone: see U1.
  */
 export const backtrackCutsEverybodyOff = defineInvariant({
   id: "backtrack-cuts-everybody-off",
@@ -198,7 +198,7 @@ function checkNotCutOff(
   if (!branches.isCutOff(txn)) return 1;
   return violation("txn")`
     ${txn} commits with SCN ${scn}, though it began before the backtrack to LSN ${lastBacktrack.to}
-    given: ${txn} began before the last backtrack, and did not begin anew
+    given: ${txn} began before the last backtrack, and did not begin again
     given: SCN ${scn} was allocated after it
     so: the client of ${txn} was cut off, and what ${txn} had done was dropped
     so: nobody is left who could commit it`;

@@ -138,7 +138,7 @@ describe("B3, who was connected", () => {
   const expect = expectVerdict("B3", KINDS);
   const commit = "write lsn=2 pg=p0 prev=0 txn=t1 cpl commit";
 
-  it("is cut off, and may begin anew by the same name", () => {
+  it("is cut off, and may begin again by the same name", () => {
     expect("t1 commits with SCN 2, though it began", "begin txn=t1", back(0), commit);
     expect("holds 1", "begin txn=t1", back(0), "begin txn=t1", commit);
     expect("unjudged", "begin txn=t1", commit, back(0));
@@ -169,7 +169,7 @@ describe("a commit that a backtrack undid, and whose client hears late that it w
     );
   const crash = "recovery vepoch=2 responders=a1,b1 vcl=1 vdl=1 from=1 to=12";
 
-  it("is not owed any more", () => {
+  it("is not required any more", () => {
     expect("unjudged", "C1", back(1), acked);
     expect("unjudged", "D1", back(1), acked, crash);
     expect("holds 2", "R7", back(1), acked, crash);
@@ -203,7 +203,7 @@ describe("B4, LSNs after a backtrack", () => {
   });
 });
 
-describe("B5, forth again", () => {
+describe("B5, forward again", () => {
   const expect = expectVerdict("B5", KINDS, THREE_COMMITS);
 
   it("shows what was undone, as far as it goes", () => {

@@ -139,7 +139,7 @@ export class Branches {
     );
   }
 
-  /** Was a transaction cut off by a backtrack, and did it not begin anew? */
+  /** Was a transaction cut off by a backtrack, and did it not begin again? */
   isCutOff(txn: TxnId): boolean {
     return this.#cutOff.has(txn);
   }

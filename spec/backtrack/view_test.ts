@@ -48,7 +48,7 @@ function violated(...lines: readonly string[]): string[] {
 }
 
 describe("nobody is blamed", () => {
-  it("for a backtrack, what follows on the branch, and what is forth again", () => {
+  it("for a backtrack, what follows on the branch, and what is forward again", () => {
     assertEquals(violated(...FIVE, back(2), ...written(6, 2, "x"), ...written(7, 6, "y")), []);
     assertEquals(violated(...FIVE, back(2), back(4), ...written(6, 4, "x")), []);
     assertEquals(violated(...FIVE, back(2), back(5), ...written(6, 5, "y")), []);
@@ -58,7 +58,7 @@ describe("nobody is blamed", () => {
     );
   });
 
-  it("for points that fall with VDL, or that copies and replicas tell anew", () => {
+  it("for points that fall with VDL, or that copies and replicas tell again", () => {
     const points = ["pgcl pg=p0 lsn=2", "vcl lsn=2", "vdl lsn=2", "pgmrpl pg=p0 lsn=2 instance=w"];
     assertEquals(
       violated(...FIVE, back(2), ...points, ...forEachSegment("scl", "a1 b1", "lsn=2")),
@@ -78,7 +78,7 @@ describe("nobody is blamed", () => {
     );
   });
 
-  it("for what a replica that lagged has fetched anew", () => {
+  it("for what a replica that lagged has fetched again", () => {
     const [first, rest] = [FIVE.slice(0, FIVE.length * 2 / 5), FIVE.slice(FIVE.length * 2 / 5)];
     const cached = [
       ...["open instance=r1 role=replica", ...first, "replica-vdl instance=r1 lsn=2"],
@@ -94,7 +94,7 @@ describe("nobody is blamed", () => {
     assertEquals(violated(...cached, ...rest, back(2), back(5), anew[0]!, ...next), []);
   });
 
-  it("for what is forth again and was forgotten", () => {
+  it("for what is forward again and was forgotten", () => {
     const reads = ["read page=y at=4 lsn=4", "read page=x at=4 lsn=3"];
     const lines = [...FIVE, back(2), back(4), ...reads, ...written(6, 4, "y"), ...reads];
     const { violations, view } = judged(lines, new View(undefined, { every: 1 }));
@@ -131,7 +131,7 @@ describe("nobody is blamed", () => {
 describe("a view that goes back and forth", () => {
   const seen = (...lines: readonly string[]) => judged(lines).view;
 
-  it("is at last what it was, but for who was connected, where it has been, and what caches know", () => {
+  it("ends up as what it was, but for who was connected, where it has been, and what caches know", () => {
     const views = [seen(...FIVE), seen(...FIVE, back(2), back(0), back(3), back(5))];
     const [was, is] = views.map((view) => {
       const { branches: _, copies, log, acks, points } = dumpView(view) as Record<string, unknown>;
@@ -140,7 +140,7 @@ describe("a view that goes back and forth", () => {
     assertEquals(is, was);
   });
 
-  it("cannot go forth again once something was written", () => {
+  it("cannot go forward again once something was written", () => {
     const { branches, log } = seen(...FIVE, back(2), ...written(6, 2, "x"));
     assertEquals(branches.undone, undefined);
     assertEquals(branches.discardedAt(5n), { from: 2n, to: 5n });

@@ -97,7 +97,7 @@ describe("T1 and T4, what is read in a restored volume", () => {
     to("holds 1", "read page=y at=3 lsn=3 volume=r1");
   });
 
-  it("is not judged once its LSNs begin anew", () => {
+  it("is not judged once its LSNs begin again", () => {
     const anew = "write lsn=1 pg=p0 prev=0 page=y cpl volume=r1";
     to("holds 1", anew, "read page=y at=2 lsn=1 volume=r1");
     to("holds 1", "read page=y at=1 lsn=1 volume=r1");

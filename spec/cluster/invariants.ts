@@ -108,8 +108,8 @@ export const failoverPicksTheFirstInLine = defineInvariant({
   id: "failover-picks-the-first-in-line",
   code: "E2",
   statement:
-    "A failover promotes, of the replicas that have been ready since it began, one of the lowest " +
-    "promotion tier, and of those one of the largest, and none that is out of reach.",
+    "A failover promotes a reachable replica, and prefers the lowest promotion tier and then the " +
+    "largest size among those that have been ready since it began.",
   source: "User Guide (High availability)",
   needs: [["open"], ["promote"], ["crash", "freeze", "partition", "az-down"]],
   example: `

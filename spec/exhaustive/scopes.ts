@@ -5,7 +5,7 @@ import { unexercised } from "../../model/basics.ts";
 import { livenessRequirements } from "../liveness_properties.ts";
 import { smallScopes, systemOfScope } from "../scopes.ts";
 import {
-  assertHappensAtLast,
+  assertHappensEventually,
   assertScopeHolds,
   quickLivenessScopes,
   quickScopes,
@@ -40,8 +40,8 @@ describe("every invariant holds in every state of", () => {
   });
 });
 
-describe("what must happen at last, happens in", () => {
+describe("the liveness requirements hold in", () => {
   for (const scope of new Set(livenessRequirements.flatMap(({ scopes }) => scopes))) {
-    if (!quickLivenessScopes.has(scope)) it(scope, () => assertHappensAtLast(scope));
+    if (!quickLivenessScopes.has(scope)) it(scope, () => assertHappensEventually(scope));
   }
 });

@@ -135,7 +135,7 @@ export const onlyUnboundClustersAreStopped = defineInvariant({
   code: "E8",
   statement:
     "A cluster is stopped only while it is available, and never while it is part of a global " +
-    "database, replicates, or is one of Serverless v1.",
+    "database, replicates, or runs on Serverless v1.",
   source: "User Guide (Stopping and starting an Aurora DB cluster: limitations)",
   needs: [["admin"], ["cluster", "cluster-status"]],
   example: `

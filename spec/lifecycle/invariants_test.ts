@@ -164,7 +164,7 @@ describe("the status of a cluster", () => {
     expect("starting after it was inaccessible", `${key}-recoverable`, key, "starting");
   });
 
-  it("does not begin anew, and does not come back", () => {
+  it("does not begin again, and does not come back", () => {
     expect("is creating after it was available", "available", "creating");
     expect("is migrating after it was creating", "creating", "migrating");
     expect("migration-failed after it was available", "available", "migration-failed");

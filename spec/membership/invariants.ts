@@ -93,8 +93,8 @@ export const jointWritesReachEveryMembership = defineInvariant({
   id: "joint-writes-reach-every-membership",
   code: "M2",
   statement:
-    "While a change of members is under way, each write quorum is one for every membership that " +
-    "may stand in the end.",
+    "While a change of members is under way, each write quorum is a write quorum of every " +
+    "membership that the change may end in.",
   source: "S18 §4.1, Figure 5",
   needs: [["group"]],
   example: `

@@ -19,7 +19,7 @@ import { viewAfter } from "../testing/verdicts.ts";
 import { View } from "../view.ts";
 import type { GroupConfig } from "./view.ts";
 
-/** The same facts as a view keeps, computed anew from the whole trace each time. */
+/** The same facts as a view keeps, computed again from the whole trace each time. */
 class Plain {
   readonly #log: RedoRecord[] = [];
   readonly #had = new Map<SegmentId, Set<Lsn>>();

@@ -576,7 +576,7 @@ describe("a commit", () => {
   const LOST = ["commit-requested txn=t2", writeLine(2, 1, "txn=t2 cpl commit")];
   const stored = (lsn: number) => forEachSegment("store", "a1 b1", `lsn=${lsn}`);
 
-  it("that nobody was told of may be left by a recovery, or not: no answer is owed", () => {
+  it("that nobody was told of may be left by a recovery, or not: no answer is required", () => {
     const lines = [...ASKED, ...stored(1), ...LOST, RECOVERED_UP_TO_1];
     assertVerdict("unjudged", "C4", kinds, THREE_COPIES, ...lines, "end");
     assertVerdict("unjudged", "D1", kinds, THREE_COPIES, ...lines, "end");

@@ -178,8 +178,8 @@ export const laterRecoveriesHonourEarlierOnes = defineInvariant({
 export const recoveryKeepsWhatWasExposed = defineInvariant({
   id: "recovery-keeps-what-was-exposed",
   code: "R7",
-  statement:
-    "A recovery hears a read quorum of every group, and keeps all that was announced, acknowledged or " +
+  statement: "A recovery gets answers from a read quorum of every group, and keeps all that was " +
+    "announced, acknowledged or " +
     "read before; what a client has read is lost in no other way either.",
   source: "S18 §2.4, S17 §4.3 (the comparison is derived)",
   needs: [["recovery", "read"], ["group", "vdl", "commit-acked", "read"]],
@@ -248,7 +248,7 @@ export const openedVolumeIsDurable = defineInvariant({
   code: "D2",
   statement:
     "Before a writer opens the volume after a recovery, each record up to the recovered VDL has " +
-    "been durable on a write quorum: written back, where fewer segments had it.",
+    "been durable on a write quorum, if need be by being written back.",
   source: "S18 §2.4, S17 §2.1, §4.3 (that it comes before the opening is derived)",
   needs: [["open", "promote"], ["recovery"], ["group"], ["write"], ["store"]],
   assumesNewLsns: true,

@@ -111,7 +111,7 @@ describe("a page in the cache of a replica", () => {
     read("page 7 in the cache of r1 lacks LSN 1 when LSN 3", fetched(7), ...later);
   });
 
-  it("is fetched anew after it was dropped, whether that is told or not", () => {
+  it("is fetched again after it was dropped, whether that is told or not", () => {
     const dropped = "cache instance=r1 page=7 lsn=0 result=dropped";
     read("which it does not have", fetched(7), dropped, applied(1));
     read("holds", fetched(7), dropped, fetched(7, 2), found(7, 2));

@@ -16,8 +16,8 @@ export const collectionStaysBelowPgmrpl = defineInvariant({
   id: "collection-stays-below-pgmrpl",
   code: "G1",
   statement:
-    "A segment collects its log no further than every instance has read (the PGMRPL of its " +
-    "group), and no further than the volume can be rewound.",
+    "A segment garbage-collects its log no further than the lowest read point of any instance " +
+    "(the PGMRPL of its group), and no further than the volume can be rewound.",
   source: "S17 §4.2.3, S18 §3.4 (that backtracks count is derived)",
   needs: [["group"], ["collect"], ["pgmrpl", "rewindable"]],
   example: `

@@ -215,7 +215,7 @@ export class EpochHistory {
   }
 }
 
-/** Adds a range to the annulments that a segment knows. A later epoch starts the list anew. */
+/** Adds a range to the annulments that a segment knows. A later epoch starts the list again. */
 function addAnnulment(
   known: KnownAnnulments | undefined,
   vepoch: number,

@@ -52,7 +52,7 @@ class RandomStore {
   readonly #held = new Map<SegmentId, Set<Lsn>>();
   readonly #bare = new Set<SegmentId>();
   readonly #applied = new Map<SegmentId, Lsn>();
-  readonly #owed: { readonly seg: SegmentId; readonly record: RedoRecord }[] = [];
+  readonly #inFlight: { readonly seg: SegmentId; readonly record: RedoRecord }[] = [];
   readonly #waiting: { readonly txn: string; readonly scn: Lsn }[] = [];
   readonly #points = new Map<string, Lsn>();
   #vcl = 0n;
@@ -80,7 +80,7 @@ class RandomStore {
   *step(wrongEvery: number, losses: number): Generator<TraceEvent> {
     if (wrongEvery > 0 && this.#below(wrongEvery) === 0) yield this.#wrongEvent();
     if (losses > 0 && this.#below(losses) === 0) yield this.#loseDisk();
-    if (this.#owed.length < 30 || this.#below(8) === 0) yield* this.#write();
+    if (this.#inFlight.length < 30 || this.#below(8) === 0) yield* this.#write();
     else yield* this.#deliver();
   }
 
@@ -91,7 +91,7 @@ class RandomStore {
     const cpl = this.#below(3) > 0;
     this.#log.push({ lsn, pg, prev, cpl });
     for (const seg of GROUPS[pg]!) {
-      if (seg !== this.#lagging) this.#owed.push({ seg, record: this.#log.at(-1)! });
+      if (seg !== this.#lagging) this.#inFlight.push({ seg, record: this.#log.at(-1)! });
     }
     if (!cpl) {
       yield { kind: "write", lsn, pg, prev };
@@ -105,8 +105,8 @@ class RandomStore {
 
   /** A record arrives, mostly an old one, and the writer hears of it. */
   *#deliver(): Generator<TraceEvent> {
-    const at = Math.min(this.#below(30), this.#below(30), this.#owed.length - 1);
-    const { seg, record } = this.#owed.splice(at, 1)[0]!;
+    const at = Math.min(this.#below(30), this.#below(30), this.#inFlight.length - 1);
+    const { seg, record } = this.#inFlight.splice(at, 1)[0]!;
     const held = this.#heldBy(seg);
     held.add(record.lsn);
     const { lsn } = record;

@@ -162,7 +162,7 @@ export function assertRefutedByNoShorterPath(
 }
 
 /** Judges the requirements of liveness that are made for a scope over all its fair behaviours. */
-export function assertHappensAtLast(scope: string): void {
+export function assertHappensEventually(scope: string): void {
   const requirements = livenessRequirements.filter(({ scopes }) => scopes.includes(scope));
   for (const { requirement, liveness } of verifyLiveness(scope, { requirements }).findings) {
     const found = new Set(liveness.verdicts.map(({ verdict }) => verdict));

@@ -277,7 +277,7 @@ export const durableCommitIsAcknowledged = defineInvariant({
         so: nothing that ${txn} could wait for is still to come
         so: its client waits for ever`;
     }
-    return view.commits.owedCount;
+    return view.commits.requiredAckCount;
   },
 });
 

@@ -230,7 +230,7 @@ describe("a commit without an answer at the end", () => {
     assertVerdict(expected, "C4", kinds, THREE_COPIES, ...lines, "end");
   const ask = "commit-requested txn=t1";
 
-  it("is owed one only if it was asked for and everything it waits for is durable", () => {
+  it("needs one only if it was asked for and everything it waits for is durable", () => {
     const stored = forEachSegment("store", "a1 b1", "lsn=1");
     expect("t1 was never acknowledged", ask, COMMIT, ...stored);
     expect("unjudged", COMMIT, ...stored);

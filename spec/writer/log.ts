@@ -183,7 +183,7 @@ export class MiniTransactions {
     }
   }
 
-  /** A recovery or a backtrack took records back: a writer may start its names anew. */
+  /** A recovery or a backtrack took records back: a writer may start its names again. */
   restart(): void {
     this.open = undefined;
     this.#begun.clear();

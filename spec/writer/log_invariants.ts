@@ -331,9 +331,9 @@ export const pointsNeverGoBack = defineInvariant({
   id: "points-never-go-back",
   code: "L8",
   statement:
-    "SCL, PGCL, VCL, VDL, PGMRPL and epochs never fall, except by a recovery, a backtrack, the " +
-    "loss of a disk, or an SCL where a segment starts again; nor does an instance that opens the " +
-    "volume bring PGMRPL down.",
+    "SCL, PGCL, VCL, VDL, PGMRPL and epochs never fall, except after a recovery, a backtrack, " +
+    "the loss of a disk or, for an SCL, a restart of its segment; an instance that opens the " +
+    "volume does not lower PGMRPL either.",
   source: "S18 §6, §2.4; S17 §4.1",
   needs: [[
     ...["scl", "pgcl", "vcl", "vdl", "pgmrpl"] as const,

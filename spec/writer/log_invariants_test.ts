@@ -91,7 +91,7 @@ describe("an SCL", () => {
     expect("holds 1", ...lag, "crash node=a1", "end");
   });
 
-  it("starts anew after a lost disk, but for reports that were under way", () => {
+  it("starts again after a lost disk, but for reports that were under way", () => {
     const lost = ["store seg=a1 lsn=1", "disk-loss node=a1"];
     expect("holds 1", ...lost, "ack seg=a1 lsn=1 scl=1");
     expect("does not hold LSN 1", ...lost, "scl seg=a1 lsn=2");

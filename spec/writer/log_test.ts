@@ -74,7 +74,7 @@ describe("the mini-transactions of a log", () => {
     assertEquals([mtrs.has("m0"), mtrs.has("m1")], [false, true]);
   });
 
-  it("start anew after a recovery", () => {
+  it("start again after a recovery", () => {
     const mtrs = new MiniTransactions();
     mtrs.take("m1", false);
     mtrs.restart();

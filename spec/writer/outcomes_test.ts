@@ -87,7 +87,7 @@ describe("a commit whose outcome no client can know", () => {
   const kinds = "write,scl,commit-requested,commit-acked,commit-failed,commit-unknown";
   const durable = [ask(1), commit(1), ...scl("a1 b1", 1)];
   judge("C4", kinds, [
-    ["is owed no answer", "unjudged", ...durable, "commit-unknown txn=t1", "end"],
+    ["needs no answer", "unjudged", ...durable, "commit-unknown txn=t1", "end"],
     ["leaves the others waiting", "t1 was never acknowledged", ...durable, "end"],
     [
       "leaves others waiting that were asked for at the same time",

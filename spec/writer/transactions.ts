@@ -37,13 +37,13 @@ export class Transaction {
   commit: Lsn | undefined;
   over: Lsn | undefined;
   /** Did a recovery find it under way? */
-  isOwed: boolean;
+  needsRollback: boolean;
 
   constructor({ changes, commit, over, owed }: TransactionFacts) {
     this.#changes = new Map(changes.map(({ lsn, ...change }) => [lsn, change]));
     this.commit = commit;
     this.over = over;
-    this.isOwed = owed ?? false;
+    this.needsRollback = owed ?? false;
   }
 
   /** Is nothing left of it in the log? */
@@ -107,12 +107,12 @@ export class Transaction {
   }
 
   facts(): TransactionFacts {
-    const { commit, over, isOwed } = this;
+    const { commit, over, needsRollback } = this;
     return {
       changes: [...this.#changes].map(([lsn, change]) => ({ lsn, ...change })),
       ...commit !== undefined && { commit },
       ...over !== undefined && { over },
-      ...isOwed && { owed: true as const },
+      ...needsRollback && { owed: true as const },
     };
   }
 }
@@ -143,7 +143,7 @@ export class Transactions {
   /** The first that a recovery found under way and that was not rolled back since. */
   firstOwed(): [TxnId, Transaction] | undefined {
     for (const [txn, one] of this.#known) {
-      if (one.isOwed && one.first(this.tellsPages) !== undefined) return [txn, one];
+      if (one.needsRollback && one.first(this.tellsPages) !== undefined) return [txn, one];
     }
     return undefined;
   }
@@ -172,7 +172,7 @@ export class Transactions {
     const known = this.#known.get(txn);
     if (known === undefined) return;
     known.over = upto;
-    known.isOwed = false;
+    known.needsRollback = false;
   }
 
   /** Takes back what lies above a point. What a recovery leaves without an end is to be undone. */
@@ -182,7 +182,7 @@ export class Transactions {
       if (one.isEmpty) this.#known.delete(txn);
       else if (left === "owed") {
         const isEnded = one.commit !== undefined || one.over !== undefined;
-        one.isOwed = !isEnded && one.firstLeft(this.tellsPages) !== undefined;
+        one.needsRollback = !isEnded && one.firstLeft(this.tellsPages) !== undefined;
       }
     }
   }
@@ -193,7 +193,7 @@ export class Transactions {
 
   /** The writer is gone: the next recovery finds what is left to do. */
   abandon(): void {
-    for (const one of this.#known.values()) one.isOwed = false;
+    for (const one of this.#known.values()) one.needsRollback = false;
   }
 
   /** Forgets those that end at or below a point; where no rollback is told, those that begin there. */

@@ -14,9 +14,9 @@ export const uncommittedChangesAreUndone = defineInvariant({
   id: "uncommitted-changes-are-undone",
   code: "U1",
   statement:
-    "Only transactions that did not commit are rolled back, each with all of its changes, on each " +
-    "page the last one first, and once nothing is in flight so is every one that a recovery or a " +
-    "backtrack found unfinished.",
+    "Only transactions that did not commit are rolled back, completely and in reverse order on " +
+    "each page; once nothing is in flight, every transaction that a recovery or a backtrack " +
+    "found unfinished has been rolled back.",
   source: "S17 §4.3, S18 §2.4",
   needs: [["write"]],
   whyUnjudged: (view) =>
@@ -44,7 +44,7 @@ export const uncommittedChangesAreUndone = defineInvariant({
     if (known.commit !== undefined) {
       return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known.commit);
     }
-    // A new writer may begin a rollback anew.
+    // A new writer may begin a rollback again.
     const undone = known.change(undoes)?.undone;
     if (undone !== undefined && undone > view.log.annulled) {
       return violation("undoes")`
@@ -106,10 +106,10 @@ function undoneAfterCommit(txn: TxnId, what: string, scn: Lsn): Violation {
 /** Is every transaction rolled back that the last recovery or backtrack found unfinished? */
 function checkAllUndone(view: View): Finding {
   const { transactions, recoveries, lastBacktrack } = view;
-  const owed = transactions.firstOwed();
-  if (owed === undefined || !recoveries.isOpen) return 0;
+  const pending = transactions.firstOwed();
+  if (pending === undefined || !recoveries.isOpen) return 0;
   if (isWriterGone(view) || !areWriteQuorumsInReach(view)) return 0;
-  const [txn, unfinished] = owed;
+  const [txn, unfinished] = pending;
   const { tellsPages } = transactions;
   const change = unfinished.firstLeft(tellsPages) ?? unfinished.first(tellsPages);
   const [when, point] = lastBacktrack === undefined

@@ -282,14 +282,14 @@ export class Commits {
   #pastScns = new Map<TxnId, PastScn>();
   #olderScns = new Map<TxnId, PastScn>();
   readonly #failedEarly = new Map<TxnId, Lsn>();
-  #owed: number;
+  #requiredAcks: number;
   #lastAcked: CommitRecord | undefined;
 
   constructor({ open, acked, failed, lastAcked }: CommitFacts = NO_COMMITS) {
     this.#open = new Map(Object.entries(open));
     this.#acked = new RecentNames(acked);
     this.#failed = new RecentNames(failed);
-    this.#owed = acked.length;
+    this.#requiredAcks = acked.length;
     this.#lastAcked = lastAcked;
   }
 
@@ -304,8 +304,8 @@ export class Commits {
   }
 
   /** Number of acknowledged commits with a known SCN that the current writer had to answer. */
-  get owedCount(): number {
-    return this.#owed;
+  get requiredAckCount(): number {
+    return this.#requiredAcks;
   }
 
   /** The one with the highest SCN of those that were acknowledged and must still be there. */
@@ -377,7 +377,7 @@ export class Commits {
 
   /** The writer that was asked for them is gone, or one client: nobody is left to answer or to hear. */
   abandon(client?: string): void {
-    if (client === undefined) this.#owed = 0;
+    if (client === undefined) this.#requiredAcks = 0;
     for (const [txn, commit] of this.#open) {
       if (client === undefined || commit.client === client) this.giveUp(txn);
     }
@@ -396,7 +396,7 @@ export class Commits {
 
   /** Its client was told that it is durable. */
   acked(txn: TxnId, scn: Lsn | undefined = this.scnOf(txn)): void {
-    if (scn !== undefined && this.isRequested(txn)) this.#owed++;
+    if (scn !== undefined && this.isRequested(txn)) this.#requiredAcks++;
     this.#open.delete(txn);
     this.#acked.add(txn);
     if (scn !== undefined && scn > (this.#lastAcked?.scn ?? NO_LSN)) this.#lastAcked = { txn, scn };
