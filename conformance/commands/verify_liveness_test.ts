@@ -14,8 +14,11 @@ describe("verify --liveness", () => {
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /States +758, 6,464 steps; no symmetry reduction/);
     assertMatch(out, /holds +L12 +hole-is-closed-by-gossip +1,176 checks if a copy fetches/);
-    assertMatch(out, /holds +C4 +durable-commit-is-acknowledged-at-last +715 checks if acknowledgements/);
-    assertStringIncludes(out, "in every fair behaviour within these bounds.\n");
+    assertMatch(
+      out,
+      /holds +C4 +durable-commit-is-acknowledged-at-last +715 checks if acknowledgements/,
+    );
+    assertStringIncludes(out, "in any fair behaviour within these bounds.\n");
   });
 
   it("judges all scopes that its requirements are made for, if none is named", async () => {
