@@ -48,7 +48,7 @@ export {
   type LivenessResult,
   type LivenessVerdict,
 } from "./liveness/check_liveness.ts";
-export type { FairBecause, Lasso } from "./liveness/lasso.ts";
+export type { FairBecause, Lasso } from "./liveness/fair_cycles.ts";
 export type { LivenessBounds, LivenessProgress } from "./liveness/state_graph.ts";
 export {
   alwaysEventually,

@@ -18,7 +18,7 @@ import {
 import type { ObservableSystem } from "../spec/mod.ts";
 import { traceOfPath } from "../spec/verification.ts";
 import { print, printJson, printRule, type TraceEvent } from "../traces/mod.ts";
-import { tryOutput, writeOutput } from "./output.ts";
+import { tryOutput, writeOutput } from "./files.ts";
 import type { Io } from "./terminal.ts";
 
 /** A path, and what it shows. */

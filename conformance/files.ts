@@ -1,10 +1,9 @@
 /**
- * The traces that a command line names, in folders or from standard input.
+ * The files of a command: the traces that it reads, and the outputs that it writes.
  *
  * @module
  */
 import { reasonOf, UsageError } from "./command.ts";
-import { isStandardOutput } from "./output.ts";
 import type { FileReport } from "./report.ts";
 import { type Io, printable } from "./terminal.ts";
 
@@ -89,4 +88,139 @@ export async function readable<T>(path: string, reading: Promise<T>): Promise<T>
 export function reportWritten(files: readonly string[], io: Io): void {
   const named = files.filter((file) => !isStandardOutput(file));
   if (named.length > 0) io.err(`Wrote ${printable(named.join(", "))}\n`);
+}
+
+// The files that a command writes. Each is written to a temporary file and renamed when complete,
+// and never replaces a file of another kind.
+
+/** How each kind of file begins, as only a command of ours writes it. */
+const BEGINNINGS = {
+  trace: /^(\s|#[^\n]*\n)*(trace version=|\{"kind":"trace","version":)/,
+  diagram: /^---\ntitle: "scope .*\n---\nsequenceDiagram\n/,
+  "state chart":
+    /^(---\ntitle: .*\n---\nstateDiagram-v2\n|<svg [^>]*: state chart"|\{\s*"name": .*\s*"root": \{\s*"id":)/,
+  "JUnit report": /^<\?xml[^>]*>\s*<testsuites name="redoubt"/,
+  "ledger of scopes": /^\[\s*\{\s*"scope": .*\s*"bounds":/,
+  "ledger of mutants": /^\{\n( {2}"[\w-]+": \d+,\n)* {2}"ack-at-three": \d/,
+} as const;
+
+/** What a command can write. */
+export type OutputKind = keyof typeof BEGINNINGS;
+
+/** Do these words name standard output? */
+export function isStandardOutput(path: string | undefined): boolean {
+  return path === "-" || path === "/dev/stdout" || path === "/dev/fd/1";
+}
+
+/**
+ * Where a command reports that writes these files: on standard error if one of them is standard
+ * output, so that a program can read that.
+ */
+export function reportingBeside(files: readonly (string | undefined)[], io: Io): Io {
+  return files.some(isStandardOutput) ? { file: io.out, ...io, out: io.err, color: false } : io;
+}
+
+/** Throws, before the work begins, the {@link UsageError} that {@link writeOutput} would end it with. */
+export async function tryOutput(path: string, kind: OutputKind): Promise<void> {
+  if (isStandardOutput(path)) return;
+  await writable(path, async () => {
+    await using _ = await replacementOf(path, kind);
+  });
+}
+
+/**
+ * Writes a file, compressed if its name ends in `.gz`.
+ *
+ * @throws {UsageError} if it cannot be written, or is there and of another kind.
+ */
+export async function writeOutput(
+  path: string,
+  kind: OutputKind,
+  text: string | Iterable<string>,
+  io: Io,
+): Promise<void> {
+  const pieces = typeof text === "string" ? [text] : text;
+  if (isStandardOutput(path)) {
+    for (const piece of pieces) (io.file ?? io.out)(piece);
+    return;
+  }
+  await writable(path, async () => {
+    await using replacement = await replacementOf(path, kind);
+    const bytes = ReadableStream.from(pieces).pipeThrough(new TextEncoderStream());
+    const stored = path.endsWith(".gz") ? bytes.pipeThrough(new CompressionStream("gzip")) : bytes;
+    await Deno.writeFile(replacement?.path ?? path, stored);
+    await replacement?.moveIntoPlace();
+  });
+}
+
+/** A new file that is removed again unless it was moved. */
+interface Replacement extends AsyncDisposable {
+  readonly path: string;
+  readonly moveIntoPlace: () => Promise<void>;
+}
+
+/** An empty file beside the old one; none for a pipe or a device, which is written to as it is. */
+async function replacementOf(name: string, kind: OutputKind): Promise<Replacement | undefined> {
+  const old = await Deno.stat(name).catch((error) => {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  });
+  if (old?.isDirectory || name.endsWith("/")) throw new Error("it is a folder");
+  if (old && !old.isFile) return undefined;
+  const mode = (old?.mode ?? 0o666) & 0o777;
+  if ((mode & 0o222) === 0) throw new Error("it is read-only");
+  if (old && old.size > 0 && !BEGINNINGS[kind].test(await beginningOf(name))) {
+    throw new UsageError(
+      `${printable(name)} is there, and is no ${kind}: it stays as it is; ` +
+        "name another file, or move it away",
+    );
+  }
+  const target = await behindLinks(name);
+  await Deno.mkdir(folderOf(target), { recursive: true });
+  const path = `${folderOf(target)}${crypto.randomUUID()}.part`;
+  const file = await Deno.open(path, { write: true, createNew: true, mode });
+  return {
+    path,
+    async moveIntoPlace() {
+      await file.sync(); // some file systems tell only now that they are full
+      await Deno.rename(path, target);
+    },
+    async [Symbol.asyncDispose]() {
+      file.close();
+      await Deno.remove(path).catch(() => {}); // it was moved
+    },
+  };
+}
+
+const folderOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1) || "./";
+
+/** Resolves symbolic links, even dangling ones, so that a link is not replaced. */
+async function behindLinks(path: string): Promise<string> {
+  const next = await Deno.readLink(path).catch(() => undefined);
+  if (next === undefined) return path;
+  return await behindLinks(next.startsWith("/") ? next : folderOf(path) + next);
+}
+
+/** The first kilobytes of a file, unpacked if its name ends in `.gz`. */
+export async function beginningOf(path: string): Promise<string> {
+  using file = await Deno.open(path);
+  const bytes = new Uint8Array(16_384);
+  const stored = bytes.subarray(0, await file.read(bytes) ?? 0);
+  if (!path.endsWith(".gz")) return new TextDecoder().decode(stored);
+  const { gunzipSync, constants } = await import("node:zlib");
+  try {
+    return new TextDecoder().decode(gunzipSync(stored, { finishFlush: constants.Z_SYNC_FLUSH }));
+  } catch {
+    throw new Error("its name ends in .gz, but it holds no gzip data");
+  }
+}
+
+/** Throws a {@link UsageError} that says in plain words why a writing failed. */
+async function writable(path: string, writing: () => Promise<void>): Promise<void> {
+  if (path === "") throw new UsageError("the name of a file to write is empty");
+  try {
+    await writing();
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    throw new UsageError(`cannot write ${printable(path)}: ${reasonOf(error)}`);
+  }
 }

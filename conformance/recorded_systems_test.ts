@@ -1,6 +1,7 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
 import { checkTrace } from "./judge.ts";
-import { runCli } from "./testing/commands.ts";
+import { inTempFolder, runCli } from "./testing/commands.ts";
 
 /** The table of `docs/recorded_systems.md`: a run is a trace, or a folder of logs below its mapping. */
 
@@ -63,3 +64,98 @@ async function verdictOf(trace: string): Promise<string> {
     ? `violated: ${violated.map(({ code }) => code).join(", ")}`
     : invariants.find(({ code }) => code === "D1")!.verdict;
 }
+
+/** Logs of real servers in `docs/examples/`, as they were recorded and with faults planted. */
+
+const EXAMPLES = new URL("../docs/examples/", import.meta.url);
+
+/** What is changed in a file before it is judged. */
+type Edit = readonly [file: RegExp, pattern: RegExp, by: string];
+
+/** The report on logs that lie in a folder with their mapping. */
+async function judge(folder: string, logs: readonly string[], edits: readonly Edit[] = []) {
+  let report = "";
+  await inTempFolder(async (temp) => {
+    const paths: string[] = [];
+    for (const name of ["mapping.sql", ...logs]) {
+      const text = await Deno.readTextFile(new URL(`${folder}/${name}`, EXAMPLES));
+      paths.push(`${temp}/${name.replace("/", "_")}`);
+      await Deno.writeTextFile(paths.at(-1)!, edited(name, text, edits));
+    }
+    const trace = `${temp}/x.trace`;
+    const { code, err } = await runCli("import", ...paths, "--out", trace);
+    assertEquals(code, 0, err);
+    report = (await runCli("check", trace)).out;
+  });
+  return report;
+}
+
+function edited(name: string, text: string, edits: readonly Edit[]): string {
+  let now = text;
+  for (const [file, pattern, by] of edits) if (file.test(name)) now = now.replace(pattern, by);
+  return now;
+}
+
+const HOLDS = "No invariant is violated.";
+
+describe("Redis", () => {
+  const stale = ["orders.csv", "first/redis3.txt"];
+  const furthest = ["orders.csv", "second/redis2.txt", "second/redis3.txt"];
+
+  it("loses what it has confirmed where a replica is promoted that is behind", async () => {
+    assertStringIncludes(await judge("redis", stale), "the SCN of order:8, which was acknowledged");
+    assertStringIncludes(await judge("redis", furthest), HOLDS);
+  });
+
+  it("loses nothing with any replica where WAIT asks for all of them", async () => {
+    const waitForTwo: Edit[] = [
+      [/mapping/, /AS 1;/, "AS 2;"],
+      [/orders/, /(order:[1-5],(\d+)),.*/g, "$1,2,$2,$2"],
+    ];
+    assertStringIncludes(await judge("redis", stale, waitForTwo), HOLDS);
+  });
+
+  it("is found out when it confirms an order that no replica has", async () => {
+    const early: Edit = [/orders/, /(order:7,\d+,1),\d+/, "$1,461"];
+    assertStringIncludes(
+      await judge("redis", furthest, [early]),
+      "order:7 is acknowledged with SCN 534, but the loss of redis1 takes",
+    );
+  });
+
+  it("is found out when the new primary lacks an order", async () => {
+    const behind: Edit = [/redis2/, /second_repl_offset:\d+/, "second_repl_offset:600"];
+    assertStringIncludes(
+      await judge("redis", furthest, [behind]),
+      "the SCN of order:8, which was acknowledged",
+    );
+  });
+});
+
+describe("ZooKeeper", () => {
+  const logsOf = (run: string) =>
+    ["zk1.txt", "zk2.txt", "zk3.txt", "client.csv"].map((name) => `${run}/${name}`);
+  const judgeElection = (...edits: readonly Edit[]) =>
+    judge("zookeeper_ensemble", logsOf("election"), edits);
+  const order5 = /.* zxid 0x200000003 .*\n/;
+
+  it("loses nothing with its leader, and an order with a disk", async () => {
+    assertStringIncludes(await judgeElection(), HOLDS);
+    assertStringIncludes(
+      await judge("zookeeper_ensemble", logsOf("lost_disk")),
+      "/order7 is acknowledged with SCN 2/7, but the loss of zk2 takes",
+    );
+  });
+
+  it("is found out when it answers an order that one server has", async () => {
+    assertStringIncludes(
+      await judgeElection([/zk[12]/, order5, ""]),
+      "/order5 is acknowledged with SCN 2/3, but the loss of zk3 takes",
+    );
+  });
+
+  it("is found out when an order is in no log after an election", async () => {
+    const order3 = /.* zxid 0x100000004 .*\n/;
+    assertStringIncludes(await judgeElection([/zk/, order3, ""]), "/order3 is acknowledged with");
+  });
+});

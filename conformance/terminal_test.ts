@@ -68,7 +68,7 @@ const root = new URL("..", import.meta.url).pathname.replace(/\/$/, "");
 const names = async (...paths: string[]) =>
   (await findTraces(paths, capturedIo().io)).map(({ name }) => name);
 
-Deno.test("sources walks folders in sorted order and takes traces only", async () => {
+Deno.test("findTraces walks folders in sorted order and takes traces only", async () => {
   const found = await names(`${root}/conformance/testdata/folder`);
   assertEquals(
     found.map((name) => name.slice(`${root}/conformance/testdata/folder/`.length)),
@@ -76,23 +76,23 @@ Deno.test("sources walks folders in sorted order and takes traces only", async (
   );
 });
 
-Deno.test("sources takes a file of any name, and each only once", async () => {
+Deno.test("findTraces takes a file of any name, and each only once", async () => {
   const readme = `${root}/conformance/testdata/folder/README.md`;
   assertEquals(await names(readme, readme), [readme]);
 });
 
-Deno.test("sources refuses a path that does not exist and a folder without traces", async () => {
+Deno.test("findTraces refuses a path that does not exist and a folder without traces", async () => {
   await assertRejects(() => names("no/such.trace"), UsageError, "there is no file no/such.trace");
   await assertRejects(() => names(`${root}/.ci/std-assert`), UsageError, "holds no trace");
 });
 
-Deno.test("sources reads standard input for -", async () => {
+Deno.test("findTraces reads standard input for -", async () => {
   const [source] = await findTraces(["-"], capturedIo({ stdin: "end\n" }).io);
   assertEquals(source!.name, "standard input");
   assertEquals(await new Response(await source!.open()).text(), "end\n");
 });
 
-Deno.test("sources names the link in a folder that leads nowhere", async () => {
+Deno.test("findTraces names the link in a folder that leads nowhere", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await Deno.symlink(`${folder}/gone`, `${folder}/a.trace`);
@@ -102,7 +102,7 @@ Deno.test("sources names the link in a folder that leads nowhere", async () => {
   }
 });
 
-Deno.test("thousands separates every three digits, and nothing else", () => {
+Deno.test("formatCount separates every three digits, and nothing else", () => {
   assertEquals(
     [0, 7, 999, 1000, 12345, 123456, 1234567].map(formatCount),
     ["0", "7", "999", "1,000", "12,345", "123,456", "1,234,567"],
@@ -110,7 +110,7 @@ Deno.test("thousands separates every three digits, and nothing else", () => {
   assertEquals(formatCount(2n ** 64n - 1n), "18,446,744,073,709,551,615");
 });
 
-Deno.test("counted says one thing or many things", () => {
+Deno.test("countOf says one thing or many things", () => {
   assertEquals(
     [countOf(1, "event"), countOf(0, "event"), countOf(1200, "event")],
     ["1 event", "0 events", "1,200 events"],

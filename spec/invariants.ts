@@ -13,18 +13,16 @@ import * as lifecycle from "./lifecycle/invariants.ts";
 import * as membership from "./membership/invariants.ts";
 import * as quorum from "./quorum/invariants.ts";
 import * as reads from "./reads/invariants.ts";
-import * as fencing from "./recovery/fencing_invariants.ts";
-import * as truncation from "./recovery/truncation_invariants.ts";
+import * as recovery from "./recovery/invariants.ts";
 import * as replica from "./replica/invariants.ts";
-import * as blocks from "./segment/block_invariants.ts";
-import * as records from "./segment/record_invariants.ts";
+import * as segment from "./segment/invariants.ts";
 import * as commits from "./writer/commit_invariants.ts";
 import * as log from "./writer/log_invariants.ts";
 import * as undo from "./writer/undo_invariants.ts";
 
 const defined = [
-  ...[quorum, membership, growth, log, records, commits, undo, fencing, truncation, reads],
-  ...[blocks, replica, cluster, lifecycle, backup, clones, backtrack],
+  ...[quorum, membership, growth, log, segment, commits, undo, recovery, reads],
+  ...[replica, cluster, lifecycle, backup, clones, backtrack],
 ].flatMap((file) => Object.values<Invariant>(file));
 
 /** Quorums, members, growth, log and points, commits, recovery, pages, replicas, clusters, backups. */

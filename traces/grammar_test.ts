@@ -6,8 +6,8 @@ import { TraceError } from "./error.ts";
 import { allFieldsOf, type Field, KINDS, ownFieldsOf, TAIL } from "./events.ts";
 import { grammar, grammarSource, readWithGrammar } from "./grammar.ts";
 import { jsonGrammar, jsonGrammarSource } from "./json.ts";
+import { scanLine, UNSURE } from "./parse.ts";
 import { print } from "./print.ts";
-import { scanLine, UNSURE } from "./scanner.ts";
 import { anyEvent, damaged, eventOfKind, SEED } from "./testing/generators.ts";
 import { FORMER_KINDS } from "./vocabulary.ts";
 

@@ -6,8 +6,7 @@
  */
 
 export type { CountedCopies, Lsn, QuorumRule, SegmentId } from "../model/basics.ts";
-export { NodeClocks, recorderOf } from "./clocks.ts";
-export { Declared } from "./declared.ts";
+export { Declared, NodeClocks, recorderOf } from "./consistency.ts";
 export { nearest, TraceError } from "./error.ts";
 export {
   allFieldsOf,

@@ -6,8 +6,13 @@
  */
 import { ModelError } from "../model_error.ts";
 import type { System } from "../system.ts";
-import { fairCycles } from "./fair_cycles.ts";
-import { checkLasso, type FairBecause, fairCycleFrom, type Lasso } from "./lasso.ts";
+import {
+  checkLasso,
+  type FairBecause,
+  fairCycleFrom,
+  fairCycles,
+  type Lasso,
+} from "./fair_cycles.ts";
 import {
   ExploredStateGraph,
   type GraphTransition,

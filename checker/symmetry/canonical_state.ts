@@ -4,9 +4,10 @@
  *
  * @module
  */
+import { ModelError } from "../model_error.ts";
 import { doubled, type StateCompression } from "../state_compression.ts";
+import type { Renaming } from "../system.ts";
 import type { TransitionSystem } from "../transition_system.ts";
-import { RenamingGroup, type VectorRenaming } from "./renaming.ts";
 
 /** The canonical form of the interchangeable actors of a state. */
 interface CanonicalActors {
@@ -158,5 +159,172 @@ export class CanonicalStates {
       by.push(n);
     }
     return by;
+  }
+}
+
+// The renamings of a system: all that those declared generate, applied to state vectors. Actors
+// change places, and wherever a state or a message holds the name of an actor it is replaced.
+
+/** Where each point goes. A point is a variable of the state vector, or a mere name behind them. */
+type Permutation = readonly number[];
+
+/** Most renamings of a system: all orders of 7 actors are 5,040, and each is tried on states. */
+const MAX_RENAMINGS = 10_000;
+
+/** What the numbers in a variable stand for: local states, or sets of messages. */
+export interface RenamableValues {
+  renamed(id: number, rename: (value: unknown) => unknown): number;
+  /** All of it, as one text: equal texts, equal numbers. */
+  keyOf(id: number): string;
+}
+
+/** One renaming. It remembers what it makes of each number in a state vector. */
+export class VectorRenaming {
+  /** Where each variable goes. */
+  readonly to: Permutation;
+  /** From which variable the value of each comes. */
+  readonly from: Permutation;
+  readonly #learn: (values: RenamableValues, id: number) => number;
+  /** By what the numbers stand for: the renamed numbers plus one. 0: not asked yet. */
+  readonly #known = new Map<RenamableValues, Int32Array<ArrayBuffer>>();
+
+  constructor(to: Permutation, learn: (values: RenamableValues, id: number) => number) {
+    this.to = to;
+    this.from = to.map((_, point) => to.indexOf(point));
+    this.#learn = learn;
+  }
+
+  /** The number of the renamed value. */
+  renamed(values: RenamableValues, id: number): number {
+    let known = this.#known.get(values);
+    if (known === undefined) this.#known.set(values, known = new Int32Array(64));
+    if (id < known.length && known[id]! > 0) return known[id]! - 1;
+    const other = this.#learn(values, id);
+    while (id >= known.length) this.#known.set(values, known = doubled(known));
+    known[id] = other + 1;
+    return other;
+  }
+}
+
+/** All renamings of a system, the identity first. */
+export class RenamingGroup {
+  readonly all: readonly VectorRenaming[];
+  /** What the numbers in each variable stand for. */
+  readonly values: readonly RenamableValues[];
+  readonly #names: readonly string[];
+
+  /**
+   * @throws {ModelError} for a renaming that is no permutation, or exchanges what is not interchangeable, and
+   * for too many renamings.
+   */
+  constructor({ actors, machines, messageSets, system }: TransitionSystem) {
+    const { symmetry = [] } = system;
+    for (const renaming of symmetry) assertPermutation(renaming);
+    this.values = [...machines, messageSets];
+    const others = new Set(symmetry.flatMap(Object.keys)).difference(new Set(actors));
+    const names = this.#names = [...actors, MESSAGES, ...others];
+    const points = new Map(names.map((name, point) => [name, point]));
+    const generators = symmetry.map((renaming) =>
+      names.map((name) => points.get(renaming[name] ?? name)!)
+    );
+    for (const to of generators) {
+      const other = actors.findIndex((_, point) => machines[point] !== machines[to[point]!]);
+      if (other < 0) continue;
+      throw new ModelError(
+        `"${names[other]}" and "${names[to[other]!]}" are not interchangeable`,
+      );
+    }
+    const replaced = new ReplacedNames(new Set(symmetry.flatMap(Object.keys)));
+    this.all = generated(names.map((_, point) => point), generators, (to) => {
+      const rename = (name: string) => names[to[points.get(name)!]!]!;
+      return (values, id) => values.renamed(id, (value) => replaced.renamed(value, rename));
+    });
+  }
+
+  /** The state vector under other names. */
+  renamed(vector: Int32Array, by: VectorRenaming): Int32Array {
+    return vector.map((_, variable) =>
+      by.renamed(this.values[variable]!, vector[by.from[variable]!]!)
+    );
+  }
+
+  /** What a renaming makes of the names that it changes. */
+  changedNames({ to }: VectorRenaming): Renaming {
+    const names = this.#names;
+    return Object.fromEntries(
+      names.flatMap((name, point) => to[point] === point ? [] : [[name, names[to[point]!]!]]),
+    );
+  }
+}
+
+/** The placeholder for the set of messages among the names of variables. */
+const MESSAGES = "\0messages";
+
+function assertPermutation(renaming: Renaming): void {
+  const [before, after] = [Object.keys(renaming), Object.values(renaming)];
+  if (new Set([...before, ...after]).size > new Set(after).size) {
+    throw new ModelError("A renaming gives two actors the same name");
+  }
+}
+
+/**
+ * The group that some permutations generate. Only generators rename values themselves: every other
+ * element is the composition of two known ones.
+ */
+function generated(
+  identity: Permutation,
+  generators: readonly Permutation[],
+  learn: (to: Permutation) => (values: RenamableValues, id: number) => number,
+): VectorRenaming[] {
+  const all = new Map([[identity.join(), new VectorRenaming(identity, (_, id) => id)]]);
+  const next = generators.map((to) => new VectorRenaming(to, learn(to)));
+  for (const one of all.values()) {
+    for (const other of next) {
+      const to = one.to.map((point) => other.to[point]!);
+      const key = to.join();
+      if (all.has(key)) continue;
+      if (all.size === MAX_RENAMINGS) {
+        throw new ModelError(
+          `The symmetry has more than ${MAX_RENAMINGS} renamings: declare fewer actors interchangeable`,
+        );
+      }
+      const both = (values: RenamableValues, id: number) =>
+        other.renamed(values, one.renamed(values, id));
+      all.set(key, new VectorRenaming(to, both));
+    }
+  }
+  return [...all.values()];
+}
+
+/** Replaces names in plain values. Values are frozen, so that those without names are remembered. */
+class ReplacedNames {
+  readonly #names: ReadonlySet<string>;
+  readonly #known = new WeakMap<object, boolean>();
+
+  constructor(names: ReadonlySet<string>) {
+    this.#names = names;
+  }
+
+  /** The value with other names, or the same object where there are none in it. */
+  renamed(value: unknown, rename: (name: string) => string): unknown {
+    if (!this.#isIn(value)) return value;
+    if (typeof value === "string") return rename(value);
+    if (Array.isArray(value)) return value.map((item) => this.renamed(item, rename));
+    return Object.fromEntries(
+      Object.entries(value as object).map((field) =>
+        field.map((part) => this.renamed(part, rename))
+      ),
+    );
+  }
+
+  #isIn(value: unknown): boolean {
+    if (typeof value === "string") return this.#names.has(value);
+    if (typeof value !== "object" || value === null) return false;
+    let known = this.#known.get(value);
+    if (known === undefined) {
+      const parts = Array.isArray(value) ? value : Object.entries(value).flat();
+      this.#known.set(value, known = parts.some((part) => this.#isIn(part)));
+    }
+    return known;
   }
 }

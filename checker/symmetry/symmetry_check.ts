@@ -10,7 +10,7 @@ import type { IsPropertyChecked, Properties, PropertyResults } from "../properti
 import { PropertyEvaluator } from "../property_checker.ts";
 import type { Renaming } from "../system.ts";
 import type { TransitionSystem } from "../transition_system.ts";
-import { RenamingGroup, type VectorRenaming } from "./renaming.ts";
+import { RenamingGroup, type VectorRenaming } from "./canonical_state.ts";
 
 /** The largest gaps between two samples. */
 const MAX_GAP = { steps: 512, states: 8192 };

@@ -43,8 +43,7 @@ import {
   unknownName,
   UsageError,
 } from "../command.ts";
-import { reportWritten } from "../files.ts";
-import { isStandardOutput, writeOutput } from "../output.ts";
+import { isStandardOutput, reportWritten, writeOutput } from "../files.ts";
 import type { Io } from "../terminal.ts";
 
 const FORMATS = ["mermaid", "svg", "json"] as const;

@@ -19,11 +19,16 @@ import {
   readArguments,
   UsageError,
 } from "../command.ts";
-import { findTraces, type InputTrace, reportWritten } from "../files.ts";
-import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
+import {
+  findTraces,
+  type InputTrace,
+  reportingBeside,
+  reportWritten,
+  tryOutput,
+  writeOutput,
+} from "../files.ts";
 import { judgeBatches, selectInvariants } from "../judge.ts";
-import { mergedTrace } from "../merge.ts";
-import { areLogsOfOneRun } from "../node_logs.ts";
+import { areLogsOfOneRun, mergedTrace } from "../merge.ts";
 import { type FileReport, type Report, reportOf } from "../report.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import {

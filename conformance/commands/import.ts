@@ -4,11 +4,10 @@
  * @module
  */
 import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../command.ts";
-import { readable, reportWritten } from "../files.ts";
+import { readable, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { openLogs } from "../import/logs.ts";
 import { traceOf } from "../import/mapping.ts";
 import { suggestedMapping } from "../import/suggestion.ts";
-import { tryOutput, writeOutput } from "../output.ts";
 import type { Io } from "../terminal.ts";
 
 export const options = {

@@ -19,8 +19,7 @@ import {
   readArguments,
   UsageError,
 } from "../command.ts";
-import { reportWritten } from "../files.ts";
-import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { countOf, type Io, styleFor } from "../terminal.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";

@@ -6,7 +6,7 @@
  */
 import type { TraceEvent } from "../../traces/mod.ts";
 import { EXIT } from "../command.ts";
-import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
+import { reportingBeside, tryOutput, writeOutput } from "../files.ts";
 import { countPhases, type PhaseCounts, type PhaseEnd, textChunks } from "../recording/phases.ts";
 import { Interrupted, RecordingError } from "../recording/processes.ts";
 import { countOf, type Io } from "../terminal.ts";

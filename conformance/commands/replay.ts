@@ -16,9 +16,8 @@ import {
 import { print, toJson } from "../../traces/mod.ts";
 import { EXIT, type ExitCode, suggestion, UsageError } from "../command.ts";
 import { type ExportedPath, exportPath, isDiagram } from "../export_formats.ts";
-import { reportWritten } from "../files.ts";
+import { isStandardOutput, reportWritten } from "../files.ts";
 import { checkTrace } from "../judge.ts";
-import { isStandardOutput } from "../output.ts";
 import type { FileReport } from "../report.ts";
 import { countOf, type Io, type Page, pageFor, wrap } from "../terminal.ts";
 import { scopeTitle, type ScopeVariant, variantName } from "./scopes.ts";

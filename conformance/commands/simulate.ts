@@ -21,8 +21,7 @@ import {
   UsageError,
 } from "../command.ts";
 import { tryExports } from "../export_formats.ts";
-import { reportWritten } from "../files.ts";
-import { reportingBeside } from "../output.ts";
+import { reportingBeside, reportWritten } from "../files.ts";
 import { fileText, isSummedUp, type TextOptions, verdictLines } from "../reports/text.ts";
 import {
   countOf,

@@ -24,8 +24,7 @@ import {
   UsageError,
 } from "../command.ts";
 import { tryExports } from "../export_formats.ts";
-import { reportWritten } from "../files.ts";
-import { reportingBeside, tryOutput, writeOutput } from "../output.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { fileText, isSummedUp } from "../reports/text.ts";
 import { countOf, type Io, pageFor } from "../terminal.ts";

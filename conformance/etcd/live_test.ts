@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Interrupted } from "../recording/processes.ts";
+import { emptyTempFolder, leftovers } from "../testing/commands.ts";
 import { checkEtcdRecording } from "../testing/etcd_recordings.ts";
-import { emptyTempFolder, leftovers } from "../testing/leftovers.ts";
 import { record } from "./recording.ts";
 
 /** Needs etcd: `deno task test:etcd`. The how-to records three members, and a forced new cluster. */

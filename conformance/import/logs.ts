@@ -6,8 +6,7 @@
  */
 import type { DuckDBConnection, JS } from "@duckdb/node-api";
 import { UsageError } from "../command.ts";
-import { readable, STDIN_NAMES } from "../files.ts";
-import { beginningOf } from "../output.ts";
+import { beginningOf, readable, STDIN_NAMES } from "../files.ts";
 
 /** A database that holds the logs, in a folder of its own. */
 export interface LogDatabase extends AsyncDisposable {

@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import type { Lsn } from "../../model/basics.ts";
 import { hexOf, lsnOf, type TraceEvent } from "../../traces/mod.ts";
-import { emptyTempFolder, leftovers } from "../testing/leftovers.ts";
+import { seededRandom } from "../random.ts";
+import { Interrupted, RecordingError, Timeouts } from "../recording/processes.ts";
+import { emptyTempFolder, leftovers } from "../testing/commands.ts";
 import { checkRecording } from "../testing/recordings.ts";
 import { connect, type Session } from "./connections.ts";
-import { Interrupted, RecordingError, Timeouts } from "../recording/processes.ts";
 import { beginRecording, record } from "./recording.ts";
 import {
   countWaitingCommits,
@@ -21,7 +22,6 @@ import { readSetup, type SetupOptions } from "./setup.ts";
 import { Standby } from "./standby.ts";
 import { segmentName, segmentStart, startAfter, type WalLayout, type WalRecord } from "./wal.ts";
 import { askForCommit } from "./workload.ts";
-import { seededRandom } from "../random.ts";
 
 /**
  * Records a live PostgreSQL and judges what was recorded. Needs PostgreSQL, so the other tests run

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertNotEquals, assertRejects, assertThrows } from "@std/assert";
 import { parse, type TraceEvent } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
+import { seededRandom } from "../random.ts";
 import { inTempFolder } from "../testing/commands.ts";
 import {
   acksBeforeQuorum,
@@ -10,11 +11,10 @@ import {
   withEarlyAck,
 } from "../testing/recordings.ts";
 import { recorderSettings } from "./recording.ts";
-import { statusReader } from "./relay.ts";
-import { readSetup, type SetupOptions } from "./setup.ts";
-import { statusMessage } from "./wal.ts";
 import { findBinaries } from "./server.ts";
-import { seededRandom } from "../random.ts";
+import { readSetup, type SetupOptions } from "./setup.ts";
+import { statusReader } from "./standby.ts";
+import { statusMessage } from "./wal.ts";
 
 const FILE = new URL("../../traces/postgresql/quorum_commit_4_of_6.trace", import.meta.url);
 

@@ -1,7 +1,11 @@
-import { assertEquals, assertNotEquals } from "@std/assert";
+import { assertEquals, assertGreater, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import fc from "fast-check";
+import { randomWalk } from "../../checker/mod.ts";
 import { mutants } from "../mutants.ts";
-import { scopes } from "../scopes.ts";
+import { scopes, systemOfScope } from "../scopes.ts";
+import { assertEventsTellEachStep, quicklyRefined, scopesUpTo } from "../testing/searches.ts";
+import { viewsAfterStep } from "../testing/view_dump.ts";
 import { simulateScope } from "../verify.ts";
 
 /** Recoveries, replicas and new members take many steps to go wrong. */
@@ -32,6 +36,33 @@ describe("random walks", () => {
     it(`find the mutant ${mutant.name}`, () => {
       const { simulation } = simulateScope(mutant.scope, { mutant, steps: stepsIn(mutant.scope) });
       assertNotEquals(simulation.violation, undefined);
+    });
+  }
+});
+
+const searched = scopesUpTo(100_000).filter((scope) => !quicklyRefined.includes(scope));
+
+describe("the events of a step tell all that it changes", () => {
+  for (const scope of searched) {
+    it(`on every step of ${scope}`, () => assertEventsTellEachStep(scope));
+  }
+
+  for (const scope of Object.keys(scopes).filter((scope) => !scopesUpTo(100_000).includes(scope))) {
+    it(`on random walks of ${scope}`, () => {
+      const system = systemOfScope(scope);
+      let steps = 0;
+      const choices = fc.array(fc.nat(), { minLength: 40, maxLength: 40 });
+      fc.assert(
+        fc.property(choices, (choices) => {
+          for (const transition of randomWalk(system, choices)) {
+            const { applied, projected } = viewsAfterStep(system, transition);
+            assertEquals(applied, projected, transition.move.name);
+            steps++;
+          }
+        }),
+        { seed: 20171, numRuns: 30 },
+      );
+      assertGreater(steps, 500);
     });
   }
 });

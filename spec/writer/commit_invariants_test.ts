@@ -1,6 +1,8 @@
 import { describe, it } from "@std/testing/bdd";
+import { assertEquals } from "@std/assert";
 import { SIX_COPIES, THREE_COPIES, TWO_GROUPS } from "../example_traces.ts";
 import { assertVerdict, expectVerdict, forEachSegment, type Verdict } from "../testing/verdicts.ts";
+import { RecentNames } from "./view.ts";
 
 const COMMIT = "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit";
 
@@ -347,4 +349,15 @@ describe("what committed", () => {
     expect("unjudged", "D1", ...acked, after);
     undone("holds 1", ...acked, after);
   });
+});
+
+Deno.test("beyond a limit, the names of the oldest answered transactions are forgotten", () => {
+  const names = new RecentNames(["t1", "t2"], 2);
+  assertEquals([...names], ["t1", "t2"]);
+  names.add("t3");
+  names.add("t1");
+  assertEquals([...names], ["t1", "t2", "t3"]);
+  names.add("t4");
+  names.add("t5");
+  assertEquals([names.has("t2"), names.has("t3"), names.size], [false, true, 3]);
 });

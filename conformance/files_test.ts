@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "./command.ts";
-import { type OutputKind, tryOutput, writeOutput } from "./output.ts";
+import { type OutputKind, tryOutput, writeOutput } from "./files.ts";
 import { capturedIo } from "./terminal.ts";
 import { inTempFolder, runCli } from "./testing/commands.ts";
 
