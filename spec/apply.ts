@@ -246,10 +246,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     noteReturn(view, view.faults.partitioned);
     view.faults.partitioned.clear();
   },
-  "disk-loss"(view, { node }) {
-    loseDisk(view, node);
-    view.points.loseEpochs(node);
-  },
+  "disk-loss": (view, { node }) => loseDisk(view, node),
 
   // Epochs, recoveries and backtracks.
   "volume-epoch"(view, event) {
@@ -433,7 +430,7 @@ function isSegment({ config, segments }: View, node: string): boolean {
 function mayBeClient(view: View, node: string): boolean {
   const { cluster, instances } = view;
   return !isSegment(view, node) && !cluster.replicas.has(node) && !cluster.attributes.has(node) &&
-    !instances.isFormer(node);
+    !instances.isFormer(node) && !instances.candidates.has(node);
 }
 
 function recover(view: View, event: EventOf<"recovery">): void {

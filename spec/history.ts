@@ -207,6 +207,7 @@ export function loseDisk(view: View, segment: SegmentId): void {
   view.terms?.follow(segment);
   view.reportedScls.loseDisk(segment);
   view.segment(segment).loseDisk();
+  view.points.loseEpochs(segment);
   beginEmpty(view, segment);
 }
 

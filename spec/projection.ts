@@ -137,7 +137,8 @@ function projectStorage(system: StorageSystem, state: GlobalState): ViewSource {
         return { writer, former: writer === first ? [] : [first], vepoch: after.epoch };
       }
       const isOpen = bounds.recovery && !state.part("writer", isClosed);
-      return isOpen ? { writer: first, former: [], vepoch: FIRST_EPOCH } : NO_INSTANCE;
+      if (!isOpen) return NO_INSTANCE;
+      return { writer: first, former: [], vepoch: FIRST_EPOCH, candidates: ["newWriter"] };
     },
     cluster: () =>
       bounds.replicas && !bounds.cluster

@@ -133,6 +133,8 @@ export interface InstanceFacts {
   readonly former: readonly string[];
   /** The volume epoch with which a writer opened the volume last; 0 where none was told. */
   readonly vepoch: number;
+  /** The instances that are known to recover the volume, be it in vain. */
+  readonly candidates?: readonly string[];
 }
 
 export const NO_INSTANCE: InstanceFacts = { former: [], vepoch: 0 };
@@ -146,8 +148,11 @@ export class Instances {
   readonly #replicas = new Set<string>();
   /** The instances that raised a volume epoch whose recovery has not finished. */
   readonly #raised = new Map<number, string>();
+  /** The instances that ever raised one. */
+  readonly candidates: Set<string>;
 
-  constructor({ writer, former, vepoch }: InstanceFacts = NO_INSTANCE) {
+  constructor({ writer, former, vepoch, candidates }: InstanceFacts = NO_INSTANCE) {
+    this.candidates = new Set(candidates);
     this.#writer = writer;
     this.vepoch = vepoch;
     this.#former = new Set(former);
@@ -176,6 +181,7 @@ export class Instances {
   /** An instance raised the volume epoch, so as to open the volume. */
   raise(instance: string, vepoch: number): void {
     this.#raised.set(vepoch, instance);
+    this.candidates.add(instance);
   }
 
   /**

@@ -10,8 +10,8 @@ import { simulateScope } from "../verify.ts";
 
 /** Recoveries, replicas and new members take many steps to go wrong. */
 const stepsIn = (scope: string) =>
-  /^(hydration|recovery-background)$/.test(scope)
-    ? 400_000
+  /^(hydration|recovery-background|failover-replica)$/.test(scope)
+    ? 1_000_000
     : /^(recovery|replica|reads-a|failover-r|az-)/.test(scope)
     ? 100_000
     : 20_000;

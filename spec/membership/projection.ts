@@ -110,7 +110,9 @@ function membershipEpochOn(state: GlobalState, who: SegmentId | "writer"): Epoch
 const pgclPart = ({ context }: { readonly context: WriterContext }) => context.pgcl;
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
 const groupEpochPart = ({ context }: MembershipState): Epoch => context.epoch;
-const memberEpochPart = ({ context }: LocalState): Epoch => context.membership;
+/** The epoch of a discarded segment went with its disk. */
+const memberEpochPart = (state: LocalState): Epoch =>
+  state.matches("retired") ? FIRST_EPOCH : state.context.membership;
 
 // What a step of a change of members shows.
 
