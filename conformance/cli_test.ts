@@ -125,7 +125,7 @@ describe("the command line as a process", () => {
       for (
         const [file, why] of [
           ["", "the name of a trace is empty"],
-          [`${folder}/a`, "its links go round in a circle"],
+          [`${folder}/a`, "its symbolic links form a loop"],
           [`${folder}/deep.jsonl`, "nested less"],
           ["no\x1b[31m file", "there is no file no\u241b[31m file"],
         ] as const

@@ -77,7 +77,7 @@ export async function readable<T>(path: string, reading: Promise<T>): Promise<T>
     const name = printable(path);
     if (path === "") throw new UsageError("the name of a file is empty");
     if (error instanceof Deno.errors.FilesystemLoop) {
-      throw new UsageError(`${name} leads to no file: its links go round in a circle`);
+      throw new UsageError(`${name} leads to no file: its symbolic links form a loop`);
     }
     if (error instanceof Deno.errors.NotFound) throw new UsageError(`there is no file ${name}`);
     throw new UsageError(`cannot read ${name}: ${reasonOf(error)}`);

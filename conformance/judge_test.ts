@@ -164,16 +164,16 @@ Deno.test("every invariant is asked about in the traces that are shipped with it
 const codes = (choice: Parameters<typeof selectInvariants>[0]) =>
   selectInvariants(choice).map(({ code }) => code);
 
-Deno.test("select takes codes and ids in any case, and keeps the order of the catalogue", () => {
+Deno.test("selectInvariants takes codes and ids in any case, and keeps the order of the catalogue", () => {
   assertEquals(codes({ only: ["c2", "ack-waits-for-vdl", "L1"] }), ["L1", "C1", "C2"]);
 });
 
-Deno.test("select leaves out what it is told to", () => {
+Deno.test("selectInvariants leaves out what it is told to", () => {
   assertEquals(codes({ only: ["C1", "C2"], except: ["C2"] }), ["C1"]);
   assertEquals(codes({ except: ["Q1"] }).length, invariants.length - 1);
 });
 
-Deno.test("select refuses an invariant that does not exist, in either list, and an empty choice", () => {
+Deno.test("selectInvariants refuses an invariant that does not exist, in either list, and an empty choice", () => {
   assertThrows(() => codes({ only: ["C99"] }), UsageError, "there is no invariant C99");
   const near = "did you mean vcl-leaves-no-record-behind?";
   assertThrows(() => codes({ except: ["vcl-leaves-no-recrd-behind"] }), UsageError, near);

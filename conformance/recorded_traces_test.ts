@@ -48,7 +48,7 @@ const STORIES: Readonly<Record<string, readonly string[]>> = {
 };
 
 describe("traces/conforming", () => {
-  it("holds the stories that are told of here", async () => {
+  it("has exactly the traces that are listed here", async () => {
     const found = await Array.fromAsync(Deno.readDir(conformingFolder), ({ name }) => name);
     assertEquals(found.sort(), Object.keys(STORIES).map((name) => `${name}.trace`));
   });

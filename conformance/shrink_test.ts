@@ -58,7 +58,7 @@ const SEED = 19990;
 const when = (fails: (items: readonly number[]) => boolean): StillFails<number> => (items) =>
   fails(items) ? items : undefined;
 
-describe("minimal", () => {
+describe("minimize", () => {
   it("finds exactly the items that a failure needs, wherever they stand", () => {
     const items = fc.uniqueArray(fc.nat(200), { maxLength: 60 });
     fc.assert(

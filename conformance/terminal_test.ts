@@ -152,7 +152,7 @@ describe("the line of a search", () => {
     assertEquals([left(0.05), left(2), left(0.0001)], ["23 h", "912 h", "3 min"]);
   });
 
-  it("is silent where nobody looks", () => {
+  it("is silent without a terminal", () => {
     const { io, written } = capturedIo();
     const { show, done } = searchProgress(io, "small");
     show({ ...progress, levels: [1] });

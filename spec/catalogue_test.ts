@@ -4,12 +4,11 @@ import { isKind, KINDS, locate, type Located, type TraceEvent } from "../traces/
 import type { Invariant } from "./invariant.ts";
 import { inOrder, invariants } from "./invariants.ts";
 import { unbreakable } from "./testing/one_line_changes.ts";
-import { TraceChecker } from "./trace_checker.ts";
+import { checkLines } from "./testing/verdicts.ts";
 
 /** The verdict on one invariant, and on which line each invariant was violated first. */
 function judge(code: string, events: readonly Located[]) {
-  const checker = new TraceChecker(invariants);
-  for (const { event, line } of events) checker.take(event, line);
+  const checker = checkLines(events, invariants);
   const lines = new Map(checker.violations.map(({ invariant, line }) => [invariant.code, line]));
   return { ...checker.finish().find(({ invariant }) => invariant.code === code)!, lines };
 }

@@ -25,7 +25,7 @@ describe("a change of members while acknowledgements are under way", () => {
     expect("holds 1", ...stored(ON), ...acked(ON), CHANGED);
   });
 
-  it("lets the copies of then tell of a record that was durable before it", () => {
+  it("lets former members acknowledge a record that was durable before it", () => {
     expect("holds 1", ...stored(ON), ...acked("a1 a2"), CHANGED, ...acked("b1 c2"));
   });
 
@@ -233,7 +233,7 @@ describe("what was not seen, or was right when it was asked for, breaks nothing:
 
 const FINAL = "group pg=p0 members=a1@A,a2@A,b1@B,b2@B,c1@C,c3@C write=4/all read=3/all";
 
-describe("what once passed is refused:", () => {
+describe("these are violations:", () => {
   it("an acknowledgement with the SCN of another record", () => {
     const lines = [
       SIX_COPIES,
@@ -416,7 +416,7 @@ describe("what is not compared is not counted:", () => {
   });
 });
 
-describe("what asks too little is asked more:", () => {
+describe("the invariants also require that", () => {
   const READER = "endpoint name=ro role=reader";
 
   it("the endpoint of the readers leads to readers", () => {

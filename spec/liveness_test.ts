@@ -96,7 +96,7 @@ describe("where copies are down again and again", () => {
   const isReturn = (action: unknown) =>
     typeof action === "function" && action({ label: { action: "restart" } });
 
-  it("weak fairness is not enough of what a copy must be up for", () => {
+  it("weak fairness is not enough for steps that need a running copy", () => {
     const cycles = ["L12", "C4", "C5"].map((code) =>
       firstOn(weakly(requirementOf(code)), "outage").lasso?.cycle
     );

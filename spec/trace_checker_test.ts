@@ -69,7 +69,7 @@ describe("a recording that shows flush reports and no single store", () => {
   });
 });
 
-describe("a judging", () => {
+describe("a TraceChecker", () => {
   it("leaves an invariant unjudged whose events never came", () => {
     const verdicts = checkText(exampleTrace("write,store,commit-acked", SIX_COPIES)).finish();
     assertEquals(on(verdicts, "C2").unjudged, "the trace has no commit-acked or write");

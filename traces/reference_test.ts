@@ -81,7 +81,7 @@ function isRead(json: unknown): boolean {
   }
 }
 
-Deno.test("the schema takes what is written, and of spoiled objects what the reader takes", () => {
+Deno.test("the schema takes what is written, and agrees with the reader on damaged objects", () => {
   const taken = fc.property(anyEvent, (event) => fits(whole, JSON.parse(printJson(event))));
   fc.assert(taken, { seed: SEED, numRuns: 200 });
   const counts = { read: 0, refused: 0 };

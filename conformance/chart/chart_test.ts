@@ -112,7 +112,7 @@ describe("chartOf", () => {
   });
 });
 
-describe("toJson", () => {
+describe("chartToJson", () => {
   it("gives the whole chart back, with a bigint as text", () => {
     const machine = setup({}).createMachine({ id: "one", meta: { lsn: 2n ** 63n } });
     const { root, name } = JSON.parse(chartToJson(chartOf(machine)));

@@ -118,7 +118,7 @@ const drawn = { ...modelMachines, copier, awkward };
 
 const WIDE = new Set(["lifecycle", "instance"]);
 
-describe("layOut", () => {
+describe("layoutChart", () => {
   for (const [name, machine] of Object.entries(drawn)) {
     it(`keeps the texts of ${name} apart`, async () => {
       assertEquals(faults(await layoutChart(chartOf(machine))), []);

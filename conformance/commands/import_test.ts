@@ -344,7 +344,7 @@ describe("a mapping", () => {
   });
 });
 
-describe("import of what nobody expected", () => {
+describe("import of unusual input", () => {
   const vdl = (columns: string) =>
     `${HEADER}-- vdl\nSELECT row, ${columns} FROM log -- no semicolon`;
 
@@ -355,7 +355,7 @@ describe("import of what nobody expected", () => {
     assertStringIncludes(out, "vdl lsn=1 t=2000000 x-ok=true\n");
   });
 
-  it("names the row at which SQL fails, or whose time is none", async () => {
+  it("names the row at which SQL fails, or whose time is invalid", async () => {
     for (const columns of ["n::INT AS lsn", "1 AS lsn, n AS t"]) {
       const { err } = await imported(vdl(columns), { "a.csv": "n,m\n1,1\n2,1\nx,1\n4,1\n" });
       assertStringIncludes(err, "error: a.csv, row 3, ");

@@ -49,7 +49,7 @@ Deno.test("commits that wait for nobody are not said to stall", () => {
   assertEquals(recordingSummaryText(summarizeRecording(events, RUN)).match(/.*stalled/), null);
 });
 
-Deno.test("a phase without an acknowledgement is called what it is", () => {
+Deno.test("a phase without an acknowledgement says so", () => {
   assertEquals(
     phaseLine({ name: "az-plus-one-frozen", acked: 0, waiting: 8 }),
     "az-plus-one-frozen      0 commits, 8 waiting, none acknowledged\n",

@@ -257,7 +257,7 @@ describe("help", () => {
 });
 
 describe("mutants", () => {
-  it("hunts only those that are named, and refuses other names", async () => {
+  it("explores only those that are named, and refuses other names", async () => {
     assertStringIncludes((await runCli("mutants", "lal-ignored")).out, "1 mutant, all caught");
     const { code, err } = await runCli("mutants", "lal-ignore");
     assertEquals(code, 3);

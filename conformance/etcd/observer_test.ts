@@ -33,7 +33,7 @@ for (const holders of [0, 1, 2]) {
   });
 }
 
-Deno.test("what is read at once is told in an order in which it can have happened", () => {
+Deno.test("entries that are read at once are emitted in causal order", () => {
   const observer = observe(
     [vote(3, 1n), entry(3, 2)],
     [entry(2, 2, "k"), vote(3, 3n), entry(3, 2)],

@@ -26,7 +26,7 @@ Deno.test("a frozen child is ended by force", async () => {
   assertThrows(() => child.signal("SIGCONT"), TypeError, "terminated");
 });
 
-Deno.test("a child that ends by itself is a failure, with its last words", async () => {
+Deno.test("a child that ends by itself is a failure, with its standard error", async () => {
   const timeouts = new Timeouts();
   const child = shell("echo 'disk full' >&2; exit 3", timeouts);
   await child.ended;
@@ -37,7 +37,7 @@ Deno.test("a child that ends by itself is a failure, with its last words", async
   );
 });
 
-Deno.test("a child that was interrupted means that the user has had enough", async () => {
+Deno.test("a child that was interrupted counts as an interrupt by the user", async () => {
   const timeouts = new Timeouts();
   const child = shell("exec sleep 60", timeouts);
   child.signal("SIGTERM");
@@ -70,7 +70,7 @@ Deno.test("a failure elsewhere ends a wait, and the first failure is the one tol
   await assertRejects(() => wait, RecordingError, "node a1 ended");
 });
 
-Deno.test("a wait ends when the user has had enough", async () => {
+Deno.test("a wait ends when the user interrupts it", async () => {
   const stop = new AbortController();
   const wait = new Timeouts(stop.signal).until("nothing", () => false);
   stop.abort();

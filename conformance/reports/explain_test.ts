@@ -102,7 +102,7 @@ const marked = (text: string, field?: string) => {
   return text.slice(start, start + length);
 };
 
-describe("spanOf", () => {
+describe("fieldRange", () => {
   const line = 'commit-acked txn="t 1" scn=3  # scn=4';
 
   it("marks a field with its value", () => {
@@ -163,7 +163,7 @@ describe("excerpt", () => {
   });
 });
 
-describe("visible", () => {
+describe("printable", () => {
   it("lets no control character of a file through", () => {
     assertEquals(printable("a\x1b[31m\tb\u202e"), "a\u241b[31m b\ufffd");
   });

@@ -20,7 +20,7 @@ describe("B1, where a backtrack leads", () => {
     expect("holds 1", "backtrack actual=1 time=30");
   });
 
-  it("is one or the other neighbour of what is no such point", () => {
+  it("is either neighbour of a target with an open transaction", () => {
     const more = [
       "write lsn=6 pg=p0 prev=3 txn=t4 cpl",
       "write lsn=8 pg=p0 prev=6 txn=t4 cpl commit",
@@ -71,7 +71,7 @@ describe("B1, where a backtrack leads", () => {
     expect("holds 3", back(1), more, read("x", 4, 1), read("z", 4, 4));
   });
 
-  it("is not judged by reads of who does not know of it, nor as of what was undone", () => {
+  it("is not judged by reads of an instance that does not know of it, nor as of what was undone", () => {
     const fenced = ["recovery vepoch=2 responders=a1,b1 vcl=3 vdl=3 from=3 to=13", back(2)];
     expect("LSN 3, which was undone", ...fenced, "read page=x at=2 lsn=3");
     expect("holds 1", ...fenced, "read page=x at=2 lsn=3 vepoch=1");
@@ -134,7 +134,7 @@ describe("B2, the window", () => {
   });
 });
 
-describe("B3, who was connected", () => {
+describe("B3, an open transaction", () => {
   const expect = expectVerdict("B3", KINDS);
   const commit = "write lsn=2 pg=p0 prev=0 txn=t1 cpl commit";
 

@@ -47,8 +47,8 @@ function violated(...lines: readonly string[]): string[] {
     .map(({ invariant, found }) => `${invariant.code}: ${found!.violation.why}`);
 }
 
-describe("nobody is blamed", () => {
-  it("for a backtrack, what follows on the branch, and what is forward again", () => {
+describe("no violation is reported", () => {
+  it("for a backtrack, what follows on the branch, and a backtrack forward", () => {
     assertEquals(violated(...FIVE, back(2), ...written(6, 2, "x"), ...written(7, 6, "y")), []);
     assertEquals(violated(...FIVE, back(2), back(4), ...written(6, 4, "x")), []);
     assertEquals(violated(...FIVE, back(2), back(5), ...written(6, 5, "y")), []);
@@ -94,7 +94,7 @@ describe("nobody is blamed", () => {
     assertEquals(violated(...cached, ...rest, back(2), back(5), anew[0]!, ...next), []);
   });
 
-  it("for what is forward again and was forgotten", () => {
+  it("for forgotten records that a forward backtrack restores", () => {
     const reads = ["read page=y at=4 lsn=4", "read page=x at=4 lsn=3"];
     const lines = [...FIVE, back(2), back(4), ...reads, ...written(6, 4, "y"), ...reads];
     const { violations, view } = judged(lines, new View(undefined, { every: 1 }));
@@ -147,7 +147,7 @@ describe("a view that goes back and forth", () => {
     assertEquals([...log.records()].map(({ lsn }) => lsn), [1n, 2n, 6n]);
   });
 
-  it("knows of each branch that was left only what still lies off the way", () => {
+  it("knows of each branch that was left only the LSNs that are still unreachable", () => {
     const lines = [back(3), ...written(6, 3, "x"), back(2), ...written(7, 2, "y")];
     const { branches } = seen(...FIVE, ...lines);
     assertEquals(branches.facts().discarded, [{ from: 2n, to: 6n }]);

@@ -14,6 +14,7 @@ import { locate, type Located, print, type TraceEvent } from "../../traces/mod.t
 import { exampleTrace } from "../example_traces.ts";
 import { invariants } from "../invariants.ts";
 import { examples } from "../testing/runs.ts";
+import { checkLines } from "../testing/verdicts.ts";
 import { TraceChecker } from "../trace_checker.ts";
 import { traceOfPath } from "../verify.ts";
 import { observableClones } from "./projection.ts";
@@ -278,11 +279,7 @@ function told(choices: readonly number[], { bug, unseen = [], late = 0 }: Record
   return locate(exampleTrace(kinds.join(), limit, ...seen.map((event) => print(event))));
 }
 
-function judged(events: readonly Located[]): TraceChecker {
-  const checker = new TraceChecker(asked);
-  for (const { event, line } of events) checker.take(event, line);
-  return checker;
-}
+const judged = (events: readonly Located[]) => checkLines(events, asked);
 
 /** The invariants that break, each with its reason. */
 function broken(events: readonly Located[]): string[] {

@@ -138,7 +138,7 @@ describe("K3", () => {
     expect("holds 1", ...gone, "free physical=A", "end");
   });
 
-  it("counts a shared page once, and what is not free yet or is free alike", () => {
+  it("counts a shared page once, and an unreferenced page once or not at all", () => {
     const charged = (expected: Verdict, pages: number) =>
       expect(expected, moved, `usage of=v2 pages=${pages}`);
     charged("charged for 1 physical pages, but has 2", 1);

@@ -16,7 +16,7 @@ describe("the endpoint of the writer", () => {
     assertVerdict(expected, "E1", KINDS, ...lines, "end");
   const to = (name: string) => `endpoint name=cluster role=writer instances=${name}`;
 
-  it("leads to who opened the volume last, whenever it was moved", () => {
+  it("leads to the instance that opened the volume last, whenever it was moved", () => {
     expect("holds 1", writes("w"), to("w"));
     expect("holds 1", writes("w"), to("w"), to("r1"), "promote instance=r1");
     expect("leads to w, but w2 writes", writes("w"), to("w"), writes("w2"));
@@ -58,7 +58,7 @@ describe("the endpoint of the readers", () => {
     expect("though r1 can read", ...inAz, to("w"), "az-up az=B");
   });
 
-  it("may lead anywhere where nobody tells who is gone", () => {
+  it("may lead anywhere where crashes are not recorded", () => {
     assertVerdict("unjudged", "E1", "open,endpoint", writes("w"), reads("r1"), to("w"), "end");
   });
 
@@ -74,7 +74,7 @@ describe("the endpoint of the readers", () => {
   });
 });
 
-describe("who is promoted", () => {
+describe("the promoted replica", () => {
   const shape = (name: string, tier: number, size?: number) =>
     `instance name=${name} tier=${tier}${size === undefined ? "" : ` size=${size}`}`;
   const expect = expectVerdict("E2", KINDS, writes("w"));
@@ -91,7 +91,7 @@ describe("who is promoted", () => {
     expect(/r3, of tier 1 and size 4, .* size 16, is/, ...down, "promote instance=r3");
   });
 
-  it("is any of those that are alike", () => {
+  it("is any of those of equal tier and size", () => {
     const alike = [shape("r1", 1, 2), shape("r2", 1, 2), reads("r1"), reads("r2")];
     for (const name of ["r1", "r2"]) {
       expect("holds 1", ...alike, `promote instance=${name}`);
@@ -100,7 +100,7 @@ describe("who is promoted", () => {
     expect("holds 1", ...noSize, "promote instance=r1");
   });
 
-  it("goes by the tiers of now", () => {
+  it("is chosen by the current tiers", () => {
     const changed = [...three, shape("r3", 0, 16)];
     expect("r3, of tier 0 and size 16, is passed", ...changed, "promote instance=r1");
     expect("holds 2", ...changed, "crash node=w", "promote instance=r3");
@@ -155,7 +155,7 @@ describe("who is promoted", () => {
     expect("holds 2", ...twice, "promote instance=r1");
   });
 
-  it("may be anybody, if somebody asked for it or nobody says what it is", () => {
+  it("may be any, if it was requested or its attributes are unknown", () => {
     expect("unjudged", ...three, "promote instance=r3 asked");
     expect("unjudged", ...three, "promote instance=r9");
     expect("unjudged", shape("r1", 0), shape("r2", 1), "promote instance=r2");
@@ -185,7 +185,7 @@ describe("a page that stays in a cache", () => {
     expect("r2 keeps page p2", ...taken, kept(2, "r2"));
   });
 
-  it("may hold anything before, or with a writer that may not know that it is none", () => {
+  it("may hold anything before, or with a writer that may not know that it was replaced", () => {
     expect("unjudged", kept(2), cut);
     expect("unjudged", cut, kept(2));
     expect("w keeps page p2", cut, writes("w", 2), kept(2));
@@ -252,13 +252,13 @@ describe("a custom endpoint", () => {
     expect("does not lead to w, which it is for", made("any"), to("r1,r2"));
   });
 
-  it("is for whom it was made last", () => {
+  it("follows its latest definition", () => {
     const lists = [made("reader", " excluded=r1"), made("reader", " members=r1")];
     expect("holds 1", ...lists, to("r1"));
     expect("leads to r1, which is excluded", ...lists.toReversed(), to("r1"));
   });
 
-  it("is not judged where nobody says whom it is for, or who writes", () => {
+  it("is not judged where its definition or the writer is unknown", () => {
     expect("unjudged", to("r1"));
     assertVerdict(
       "unjudged",

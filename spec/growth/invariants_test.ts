@@ -12,7 +12,7 @@ const expect = (expected: Verdict, code: string, ...lines: readonly string[]) =>
 const EPOCH = (gepoch: number, rest = "") => `geometry-epoch gepoch=${gepoch} ${rest}`;
 
 describe("a group that is added", () => {
-  it("is written to when it stands", () => {
+  it("is written to once it is part of the geometry", () => {
     expect("holds 2", "N1", EPOCH(1), P1, FIRST, EPOCH(2), P2, SECOND);
     expect("group p2, which the volume", "N1", EPOCH(1), P1, FIRST, SECOND, EPOCH(2), P2);
     expect("group p2, which the volume", "N1", EPOCH(1), P1, FIRST, EPOCH(2), SECOND, P2);

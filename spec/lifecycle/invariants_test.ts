@@ -29,7 +29,7 @@ describe("a cluster that is stopped", () => {
 
   const at = (days: number, by = "m") => ` by=${by} t=${BigInt(days * 24 * 3600) * 1_000_000n}`;
 
-  it("is started after seven days, by the clock of whoever looks", () => {
+  it("is started after seven days, by the clock of the recorder", () => {
     expect("holds 1", is("stopped", at(1)), is("stopped", at(8)));
     expect("more than seven days", is("stopped", at(1)), is("stopped", at(8.01)));
     expect("unjudged", is("stopped", at(1)), is("stopped", at(9, "n")));

@@ -69,7 +69,7 @@ export const membershipEpochsFollowEachOther = defineInvariant({
       Group ${pg} changes in membership epoch ${epoch}, which others have already
       given: the line of ${pg} before this one stands in membership epoch ${epoch}, too
       given: this line tells other members or rules
-      so: two that both keep to membership epoch ${epoch} count by different rules
+      so: two nodes in membership epoch ${epoch} count by different rules
       so: no segment can refuse the one that has not heard of the change`;
   },
 });

@@ -10,7 +10,7 @@ import { assertVerdict, expectVerdict, forEachSegment, type Verdict } from "../t
 const RECORD = "write lsn=1 pg=p0 prev=0 cpl";
 const EPOCH = (mepoch: number, rest = "") => `membership-epoch pg=p0 mepoch=${mepoch} ${rest}`;
 
-describe("a read while two memberships stand", () => {
+describe("a read during a joint membership", () => {
   const [OLD, NEW] = ["{a1,a2,b1,b2,c1,c2}", "{a1,a2,b1,b2,c1,c3}"];
   const both = "group pg=p0 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C,c3@C " +
     `write=4/${OLD}&4/${NEW} read=3/${OLD}|3/${NEW}`;
@@ -38,7 +38,7 @@ describe("a read while two memberships stand", () => {
   });
 });
 
-describe("a record that a recovery annuls which is not over yet", () => {
+describe("a record that an unfinished recovery annuls", () => {
   const limbo = expectVerdict(
     "M3",
     "write,store,truncate,disk-loss,recovery",
@@ -50,7 +50,7 @@ describe("a record that a recovery annuls which is not over yet", () => {
   const recovers = (vepoch: number) =>
     `recovery vepoch=${vepoch} responders=a1,c1 vcl=0 vdl=0 from=0 to=20`;
 
-  it("need not be with who stands alone", () => {
+  it("need not be in the final membership", () => {
     limbo("holds 2", annuls, JOINT_MEMBERSHIP, AFTER_REPLACEMENT);
     limbo("may miss LSN 1", "disk-loss node=a1", JOINT_MEMBERSHIP, AFTER_REPLACEMENT);
   });
@@ -64,7 +64,7 @@ describe("a record that a recovery annuls which is not over yet", () => {
 describe("a membership epoch", () => {
   const expect = expectVerdict("M1", "membership-epoch,store");
 
-  it("may begin anywhere, and be skipped by who learns of it", () => {
+  it("may begin anywhere, and be skipped by a node that learns of it", () => {
     expect("unjudged", EPOCH(7), THREE_COPIES);
     const learned = [EPOCH(9, "seg=a1"), EPOCH(9, "instance=w1"), EPOCH(9, "seg=b1")];
     expect("holds 2", EPOCH(7), THREE_COPIES, EPOCH(8), JOINT_MEMBERSHIP, ...learned);
@@ -101,14 +101,14 @@ describe("a membership epoch", () => {
 });
 
 describe("a joint write", () => {
-  it("is asked of no group in which one membership stands", () => {
+  it("is not required with a single membership", () => {
     for (const header of [SIX_COPIES, AFTER_REPLACEMENT]) {
       assertVerdict("unjudged", "M2", "group", header);
     }
   });
 });
 
-describe("who is replaced", () => {
+describe("a replaced member", () => {
   const KINDS = "write,store,ack,pgcl,membership-epoch,discard";
   const changed = [
     EPOCH(1),
@@ -121,7 +121,7 @@ describe("who is replaced", () => {
     JOINT_MEMBERSHIP,
   ];
 
-  it("counts in its own epoch, though its word comes late", () => {
+  it("counts in its own epoch, though its ack comes late", () => {
     const late = ["ack seg=c1 lsn=1 scl=1 mepoch=1", "pgcl pg=p0 lsn=1"];
     for (const code of ["M5", "Q3", "L3"]) {
       assertVerdict(/^holds/, code, KINDS, ...changed, ...late);
@@ -246,7 +246,7 @@ describe("a record that was durable before one below it", () => {
       AFTER_REPLACEMENT,
     );
 
-  it("was not acknowledged by the rules of then: a newcomer may be without it", () => {
+  it("was not acknowledged under the old rules: a newcomer may be without it", () => {
     for (const epochs of [false, true]) changes("holds 2", epochs);
     for (const epochs of [false, true]) {
       changes("holds 2", epochs, "pgcl pg=p0 lsn=1");

@@ -126,7 +126,7 @@ describe("the placement of members", () => {
     assertVerdict("a1 is a member of group p0 and of group p9", "Q4", "group", SIX_COPIES, shared);
   });
 
-  it("is asked of each membership while two of them stand", () => {
+  it("is asked of each membership during a change", () => {
     assertVerdict("holds 6", "Q4", "group", JOINT);
     assertVerdict("holds 3 members", "Q4", "group", JOINT.replace(/write=\S+/, "write=5/all"));
   });
@@ -351,7 +351,7 @@ describe("a PGCL", () => {
   });
 });
 
-describe("who is left after a loss is told in words that fit", () => {
+describe("the survivors of a loss are named grammatically", () => {
   // Who can see the loss of an AZ knows AZs, even if there is one only.
   const said = (code: string, line: string) =>
     verdictOn(code, "group,az-down", line).found!.violation;

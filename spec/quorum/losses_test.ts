@@ -202,7 +202,7 @@ describe("what a client has read", () => {
   });
 });
 
-describe("the word of a copy that came back empty", () => {
+describe("the report of a copy that came back empty", () => {
   const kinds = "write,scl,ack,store,gossip,baseline,commit-acked,disk-loss".split(",");
   const SECOND = "write lsn=2 pg=p0 prev=1 cpl";
 

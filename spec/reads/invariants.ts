@@ -264,7 +264,7 @@ function checkReadPoint(view: View, event: EventOf<"read">): Finding {
       ${what}, above VDL ${vdl}
       given: VDL is ${vdl}
       so: what lies above ${vdl} may have holes, and a recovery may annul it
-      so: a page as of ${at} may show what will never have been`;
+      so: a page as of ${at} may show changes that a recovery annuls`;
   }
   // Where no record is a CPL, mini-transactions cannot be seen.
   const isInside = view.log.knowsCpls && view.log.record(at)?.cpl === false;

@@ -18,7 +18,7 @@ describe("a page that is read", () => {
     expect("LSN 2, which is no record of it", ...WRITES, "read page=7 at=2 lsn=2");
   });
 
-  it("is no newer than the read point where a copy answers; a cache takes back what is", () => {
+  it("is no newer than the read point where a copy answers; a cache undoes what is newer", () => {
     expect("LSN 3, above read point 2", ...WRITES, "read page=7 at=2 seg=a1 lsn=3");
     expect("unjudged", ...WRITES, "read page=7 at=2 instance=w lsn=3");
   });
@@ -71,7 +71,7 @@ describe("a page that is dropped", () => {
     expect("unjudged", ...WRITES, drop.replace("dropped", "kept"));
   });
 
-  it("is not judged where VDL is not known, or of who was the writer", () => {
+  it("is not judged where VDL is not known, or of a former writer", () => {
     expect("unjudged", "write lsn=9 pg=p0 prev=8 page=7 cpl", drop);
     const opened = [
       "open instance=w role=writer vepoch=1",
@@ -205,7 +205,7 @@ describe("a damaged block", () => {
     expect("a1 finds page 7 in order", scrub("a1", "bad"), scrub("a1", "ok"));
   });
 
-  it("answers no read until it is repaired, or its disk is another", () => {
+  it("answers no read until it is repaired, or its disk is replaced", () => {
     const read = "read page=7 at=1 seg=a1";
     expect("a1 answers with page 7, which is damaged", "damage seg=a1 page=7", read);
     const repaired = scrub("a1", "repaired");

@@ -111,7 +111,7 @@ describe("the election of a leader", () => {
   });
 });
 
-describe("an LSN that a new leader gives again", () => {
+describe("an LSN that a new leader reuses", () => {
   const told = (more: string) => violatedBy("terms", lines(`${TIMELINES}\n${more}`));
   const acked = "commit-acked txn=t3 scn=40";
 
@@ -135,7 +135,7 @@ describe("an LSN that a new leader gives again", () => {
     assertEquals(told("write lsn=15 pg=1 prev=40 cpl"), "L1");
   });
 
-  it("may be lost with nobody's commit, and with no other", () => {
+  it("may replace a commit only if that was not acknowledged", () => {
     const third = (from: number) =>
       `b@3 c@3
       recovery vepoch=3 responders=b,c vcl=${from} vdl=${from} from=${from} to=40
@@ -193,7 +193,7 @@ describe("a leader that nobody follows any more", () => {
   });
 });
 
-describe("an election that no line tells of", () => {
+describe("an unrecorded election", () => {
   const KINDS = "write,scl,promote,commit-acked";
   const log = (one: string, two: string) =>
     `${THREE.replace("KINDS", KINDS)}
@@ -214,7 +214,7 @@ describe("an election that no line tells of", () => {
     assertEquals(told("write lsn=2/3 pg=1 prev=2/1 cpl"), "L7");
   });
 
-  it("shows where another writer gives an LSN again", () => {
+  it("shows where another writer reuses an LSN", () => {
     const told = (header: string, more: string) =>
       violatedBy(header, lines(`${log("20", "40")}\n${more}`));
     const next = `write lsn=40 pg=1 prev=20 txn=z cpl commit

@@ -11,7 +11,7 @@ import {
   type QuorumShape,
 } from "../testing/crash_histories.ts";
 import { examples } from "../testing/runs.ts";
-import { TraceChecker } from "../trace_checker.ts";
+import { checkLines } from "../testing/verdicts.ts";
 import { View } from "../view.ts";
 
 /** Invariants asked of histories with crashes, recoveries and writers that do not know that they are gone. */
@@ -53,8 +53,7 @@ function told(
 
 /** The invariants that break first, all on one line. */
 function broken(events: readonly Located[], view = new View()): string[] {
-  const checker = new TraceChecker(invariants, view);
-  for (const { event, line } of events) checker.take(event, line);
+  const checker = checkLines(events, invariants, view);
   const { violations } = checker;
   return violations.filter(({ line }) => line === violations[0]!.line)
     .map(({ invariant }) => invariant.code);

@@ -135,7 +135,7 @@ export const newLsnsLieAboveAnnulledOnes = defineInvariant({
       : violation("lsn")`
         LSN ${lsn} is allocated, but the LSNs up to ${end} are annulled
         given: the last LSN that a recovery annulled is ${end}
-        so: whoever knows of that recovery takes LSN ${lsn} for a record of the writer before it
+        so: a node that knows of that recovery takes LSN ${lsn} for a record of the writer before it
         so: it is one of the writer after it`;
   },
 });

@@ -232,7 +232,7 @@ describe("an annulled record", () => {
     expect("does not hold LSN 1", "L2", stored, "scl seg=c2 lsn=12");
   });
 
-  it("is acknowledged to no writer but one that another took the place of", () => {
+  it("is acknowledged to no writer but a replaced one", () => {
     const expect = (expected: Verdict, line: string) =>
       assertVerdict(expected, "R1", KINDS, SIX_COPIES, ...LOG, ...OPENED, line);
     expect(annulled, "ack seg=c2 lsn=2 scl=0");
@@ -382,7 +382,7 @@ describe("what a recovery annuls", () => {
     expect("unjudged", recovered(2), OPENED_BY_W2);
   });
 
-  it("is not asked of a replica, nor of one who was too late", () => {
+  it("is not asked of a replica, nor of a writer that was too late", () => {
     const late = "open instance=w1 role=writer vepoch=1";
     const replica = "open instance=r1 role=replica";
     expect("unjudged", RAISED, recovered(2), late, replica);
@@ -490,7 +490,7 @@ describe("points after a recovery", () => {
     expect("VDL 12 is above VCL 1", "write,store,vcl,vdl,recovery");
   });
 
-  it("may be told late by a writer that another took the place of", () => {
+  it("may be told late by a replaced writer", () => {
     const opened = [
       "open instance=w1 role=writer",
       RECOVERED_UP_TO_1,

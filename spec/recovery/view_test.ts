@@ -104,7 +104,7 @@ describe("what is seen after a recovery", () => {
   });
 });
 
-describe("a writer that another took the place of", () => {
+describe("a replaced writer", () => {
   const open = (instance: string, vepoch?: number) =>
     ({ instance, role: "writer", ...vepoch && { vepoch } }) as const;
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { locate } from "../../traces/mod.ts";
+import { locate, type Located } from "../../traces/mod.ts";
 import { applyEvent } from "../apply.ts";
 import { exampleTrace } from "../example_traces.ts";
 import { invariants } from "../invariants.ts";
@@ -17,10 +17,19 @@ export function viewAfter(trace: string, view: View = new View()): View {
   return view;
 }
 
-/** Checks invariants on a whole trace. */
+/** Checks invariants on the text of a trace. */
 export function checkText(trace: string, asked = invariants, view?: View): TraceChecker {
+  return checkLines(locate(trace), asked, view);
+}
+
+/** Checks invariants on lines that are parsed already. */
+export function checkLines(
+  lines: readonly Located[],
+  asked = invariants,
+  view?: View,
+): TraceChecker {
   const checker = new TraceChecker(asked, view);
-  for (const { event, line } of locate(trace)) checker.take(event, line);
+  for (const { event, line } of lines) checker.take(event, line);
   return checker;
 }
 

@@ -372,8 +372,8 @@ function seenThoughFailed(why: string, { txn, scn }: CommitRecord, field: string
     ${why}
     given: LSN ${scn} is the commit record of ${txn}, and no recovery annulled it
     given: the client of ${txn} was told that it did not commit
-    so: what is durable stays, and who reads from now on sees what ${txn} did
-    so: its client was told that this would never be`;
+    so: what is durable stays, and every later reader sees what ${txn} did
+    so: its client was told that it failed`;
 }
 
 /** Up to here commits stay: VDL, or what the segments have proved of it. */

@@ -278,7 +278,7 @@ describe("what a recovery finds under way", () => {
     undone("never rolled back", CHANGE, commit, recovered(1), opened("w2"), "end");
   });
 
-  it("is nobody's yet before a writer opens the volume, or once that writer has crashed", () => {
+  it("needs no rollback before a writer opens the volume, or once that writer has crashed", () => {
     undone("unjudged", CHANGE, recovered(1), "end");
     undone("unjudged", CHANGE, recovered(1), opened("w2"), "crash node=w2", "end");
     const again = [recovered(1, 3), opened("w3", 3), "end"];
@@ -299,7 +299,7 @@ describe("what a recovery finds under way", () => {
     undone("unjudged", CHANGE, "backtrack actual=0", back, "end");
   });
 
-  it("is not told by a writer that another has taken the place of", () => {
+  it("is not told by a replaced writer", () => {
     const found = [opened("w1", 1), CHANGE, recovered(1), opened("w2")];
     undone("never rolled back", ...found, "rolled-back txn=t1 by=w1", "end");
   });

@@ -161,14 +161,14 @@ function wrongBackLink(lsn: Lsn, field: string, of: string, link: Lsn, last: Lsn
       LSN ${lsn} links back to LSN ${link}, but ${truth}
       given: the last record of ${of} before LSN ${lsn} is LSN ${last}
       given: the link ${field} of LSN ${lsn} names LSN ${link}
-      so: who holds LSN ${link} and LSN ${lsn} takes them for neighbours, and misses nothing
+      so: a segment that holds LSN ${link} and LSN ${lsn} takes them for neighbours, and misses nothing
       so: LSN ${last} may be missing between them`;
   }
   return violation(field)`
     LSN ${lsn} links back to LSN ${link}, but ${truth}
     given: the last record of ${of} before LSN ${lsn}: ${isFirst ? "none" : `LSN ${last}`}
     given: the link ${field} of LSN ${lsn} names LSN ${link}
-    so: who holds all of ${of} waits for LSN ${link}, which is not in it
+    so: a segment that holds all of ${of} waits for LSN ${link}, which is not in it
     so: the chain is whole, and looks broken`;
 }
 

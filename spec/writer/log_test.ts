@@ -96,7 +96,7 @@ function logOf(lsns: readonly number[], start = 0): Log {
 const ascending = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 12 })
   .map((lsns) => lsns.toSorted((one, other) => one - other));
 
-describe("an extent", () => {
+describe("a RecordSet", () => {
   it("ends where the unbroken chain of what was put in ends (property)", () => {
     const puts = fc.array(fc.record({ at: fc.nat(11), raise: fc.nat(9).map((n) => n === 0) }));
     fc.assert(
