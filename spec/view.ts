@@ -42,7 +42,7 @@ export class View extends ViewParts {
   mayHaveLostSeen = false;
   /** Did a record say what it undoes, though no `rolled-back` is shown? */
   followsUndo = false;
-  /** The node that recorded the last `write`, if that is told. */
+  /** The node that recorded the last `write`, if that is recorded. */
   lastWriteBy: string | undefined;
   /** The highest volume epoch that was raised, installed or told with a truncation. */
   highestEpoch = 1;
@@ -134,7 +134,7 @@ export class View extends ViewParts {
   /**
    * The highest LSN up to which every record of the volume was ever held by a write quorum: what
    * VCL may be. Without sight of the writes, what the SCLs of a write quorum have reached, where
-   * there is one group only; undefined where it cannot be told.
+   * there is one group only; undefined where it cannot be determined.
    */
   durablePoint(): Lsn | undefined {
     if (this.isVisible("write")) return this.durability.volumePoint();

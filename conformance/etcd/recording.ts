@@ -29,7 +29,7 @@ export interface EtcdOptions {
 
 /**
  * Starts a private cluster, runs the phases, reads back what was acknowledged, and gives the trace.
- * Every process and file that it made is gone when it is back, whatever happened.
+ * Every process and file that it made is gone when it returns, whatever happened.
  *
  * @throws {UsageError} where there is no etcd.
  * @throws {Interrupted} where `signal` ended it.
@@ -216,7 +216,7 @@ class Clients implements AsyncDisposable {
     await this.#context.timeouts.until(`${count} writes`, isDone, 60 + count);
   }
 
-  /** Back when each has its last answer, or has given up. */
+  /** Returns when each has its last answer, or has given up. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isStopped = true;
     await this.#ended;

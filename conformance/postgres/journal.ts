@@ -10,7 +10,7 @@ import { type EventOf, parseLine, print, type TraceEvent } from "../../traces/mo
 import type { ServerContext } from "./server.ts";
 import type { Timeline, WalLayout, WalRecord } from "./wal.ts";
 
-/** Notes an event, with who noted it and when. Back only when the line is in the file. */
+/** Notes an event, with who noted it and when. Returns only when the line is in the file. */
 export type LogEvent = (event: TraceEvent, by?: string) => void;
 
 /** What every part of one recording shares. */

@@ -57,7 +57,7 @@ export interface RecordOptions extends SetupOptions {
 
 /**
  * Starts a private PostgreSQL and six storage nodes, runs the phases, and gives the whole trace.
- * Every process and file that it made is gone when it is back, whatever happened.
+ * Every process and file that it made is gone when it returns, whatever happened.
  *
  * @throws {UsageError} where there is no PostgreSQL, or the options are wrong.
  * @throws {Interrupted} where `signal` ended it.
@@ -260,7 +260,7 @@ const LAGGING = "c2";
 const QUIET_SECONDS = 0.5;
 
 /**
- * Runs all phases. Back when every commit is answered and every node holds the whole log; gives who
+ * Runs all phases. Returns when every commit is answered and every node holds the whole log; gives who
  * is the primary then, and the end of its log.
  */
 async function runPhases(cast: Participants): Promise<{ last: Primary; end: Lsn }> {

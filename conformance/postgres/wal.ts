@@ -186,7 +186,7 @@ export class WalStore {
     }
   }
 
-  /** Back when all that was written is on disk. */
+  /** Returns when all that was written is on disk. */
   sync(): void {
     this.#file.syncDataSync();
   }

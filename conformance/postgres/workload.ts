@@ -51,7 +51,7 @@ export class Workload {
     this.#loops = sessions.map((session, index) => this.#loop(primary, session, index));
   }
 
-  /** Lets the first `count` clients rest after their transaction; back when they do. */
+  /** Lets the first `count` clients rest after their transaction; returns when they do. */
   async pause(count: number): Promise<void> {
     for (let index = 0; index < count; index++) this.#paused.add(index);
     await this.#options.timeouts.until("clients to pause", () => this.#idle.size === count);
@@ -62,7 +62,7 @@ export class Workload {
     this.#paused.clear();
   }
 
-  /** Lets every client finish its transaction; back when all have. */
+  /** Lets every client finish its transaction; returns when all have. */
   async stop(): Promise<void> {
     this.#stopping = true;
     let ended = false;
@@ -70,7 +70,7 @@ export class Workload {
     await this.#options.timeouts.until("clients to finish", () => ended);
   }
 
-  /** Crashes the primary in the middle of the clients' work; back when all have noticed. */
+  /** Crashes the primary in the middle of the clients' work; returns when all have noticed. */
   async crash(primary: Primary): Promise<void> {
     this.#expectsCrash = true;
     await primary[Symbol.asyncDispose]();

@@ -200,7 +200,7 @@ function isFromSnapshot({ volumes }: View, { volume }: EventOf<"read">): boolean
   return volume !== undefined && volumes.restored(volume)?.snapshot !== undefined;
 }
 
-/** Does a mini-transaction end there, as far as can be told? */
+/** Does a mini-transaction end there, as far as can be determined? */
 function checkEndsAtCpl({ backups, log }: View, at: Lsn, what: string): Finding {
   if (!log.knowsCpls || at <= backups.start || log.mayPrecede(at)) return 0;
   return backups.isCpl(at) === false ? noCpl(`${what} ends at LSN ${at}`, at, "at") : 1;

@@ -34,7 +34,7 @@ export interface PageVersionFacts {
 /** What a page of a volume points at. */
 export interface PagePointer {
   readonly physical: PhysicalId;
-  /** The last record that is applied to it, if that was told. */
+  /** The last record that is applied to it, if that was recorded. */
   readonly lsn?: Lsn;
 }
 
@@ -90,14 +90,14 @@ export class PageVersions {
     this.#kept = this.#kept.filter((lsn) => lsn <= above);
   }
 
-  /** Is this one of them? Undefined where that cannot be told any more. */
+  /** Is this one of them? Undefined where that cannot be determined any more. */
   has(lsn: Lsn): boolean | undefined {
     if (this.#kept.includes(lsn)) return true;
     const [first] = this.#kept;
     return this.#older && (first === undefined || lsn < first) ? undefined : false;
   }
 
-  /** The last one at or below a point: `none`, or `forgotten` where it cannot be told any more. */
+  /** The last one at or below a point: `none`, or `forgotten` where it cannot be determined any more. */
   lastAt(at: Lsn): Lsn | "none" | "forgotten" {
     return this.#kept.findLast((lsn) => lsn <= at) ?? (this.#older ? "forgotten" : "none");
   }
@@ -259,7 +259,7 @@ export class ClonedVolume {
     return this.#written.get(page)?.has(lsn) === true;
   }
 
-  /** Is this a record of this page as the volume has it? Undefined where that cannot be told. */
+  /** Is this a record of this page as the volume has it? Undefined where that cannot be determined. */
   has(page: PageId, lsn: Lsn): boolean | undefined {
     if (lsn === NO_LSN) return undefined;
     if (this.#above === undefined || this.#isBlind) return undefined;

@@ -131,7 +131,7 @@ export interface InstanceFacts {
   readonly writer?: string;
   /** The instances that did before it, and may not know that they are no writers any more. */
   readonly former: readonly string[];
-  /** The volume epoch with which a writer opened the volume last; 0 where none was told. */
+  /** The volume epoch with which a writer opened the volume last; 0 where none was recorded. */
   readonly vepoch: number;
   /** The instances that are known to recover the volume, be it in vain. */
   readonly candidates?: readonly string[];
@@ -142,7 +142,7 @@ export const NO_INSTANCE: InstanceFacts = { former: [], vepoch: 0 };
 /** The instances of a volume. */
 export class Instances {
   #writer: string | undefined;
-  /** The volume epoch with which a writer opened the volume last; 0 where none was told. */
+  /** The volume epoch with which a writer opened the volume last; 0 where none was recorded. */
   vepoch: number;
   readonly #former: Set<string>;
   readonly #replicas = new Set<string>();

@@ -7,7 +7,7 @@ import type { PageId, PgId } from "../../model/basics.ts";
 
 /** What is known of the geometry of a volume, beside its groups. */
 export interface GeometryFacts {
-  /** The geometry epoch in which the last group was added; 0 where none was told. */
+  /** The geometry epoch in which the last group was added; 0 where none was recorded. */
   readonly since: number;
   /** The group in which each page was written, where geometry epochs can be seen. */
   readonly pages: Readonly<Record<PageId, PgId>>;

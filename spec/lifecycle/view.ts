@@ -21,7 +21,7 @@ export interface StoppedSince {
 
 export interface LifecycleFacts {
   readonly status?: EventOf<"cluster-status">["status"];
-  /** Since when it is stopped, where a time was told. */
+  /** Since when it is stopped, where a time was recorded. */
   readonly stopped?: StoppedSince;
   /** True once a `cluster` event has told its protection and blockers. */
   readonly areBlockersKnown: boolean;

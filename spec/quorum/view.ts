@@ -19,7 +19,7 @@ import {
 
 /** What a group was in a membership epoch. */
 export interface PastMembership {
-  /** The epoch; 0 where none was told. */
+  /** The epoch; 0 where none was recorded. */
   readonly mepoch: number;
   readonly group: Group;
 }
@@ -98,7 +98,7 @@ export interface ConfigFacts {
   readonly past?: Readonly<Record<PgId, readonly PastMembership[]>>;
   /** LSN Allocation Limit, if known. Unit: LSNs (records or bytes, whichever the writer counts). */
   readonly lal?: Lsn;
-  /** How many groups there may be, if that was told. */
+  /** How many groups there may be, if that was recorded. */
   readonly sizeLimit?: number;
   /** The kinds that can be seen, if that was declared. */
   readonly declared?: readonly string[];
@@ -225,7 +225,7 @@ const knownGroupConfigs = new WeakMap<Group, GroupConfig>();
 export class VolumeConfig {
   /** LSN Allocation Limit, if known. Unit: LSNs (records or bytes, whichever the writer counts). */
   lal: Lsn | undefined;
-  /** How many groups there may be, if that was told. */
+  /** How many groups there may be, if that was recorded. */
   sizeLimit: number | undefined;
   #declared: Set<string> | undefined;
   readonly #groups = new Map<PgId, GroupConfig>();

@@ -76,7 +76,7 @@ function noteRecovery(view: View, event: EventOf<"recovery">): void {
     const next = termIn(event.to + 1n);
     view.terms!.firstTerm = annulsWholeTerms && next < event.vepoch ? next : undefined;
   }
-  // The leader may have written before its election is told.
+  // The leader may have written before its election is recorded.
   const last = plainLsn(view.log.last?.lsn ?? NO_LSN);
   const hasWritten = annulsWholeTerms && last > event.to && termIn(last) === BigInt(event.vepoch);
   if (hasWritten && event.vepoch > view.recoveries.vepoch) view.terms!.inferredEpoch = event.vepoch;

@@ -18,7 +18,7 @@ import { Linearizations, ordersOf } from "./linearizations.ts";
 const verdictText = ({ found, unjudged }: Verdict) => found?.violation.why ?? unjudged ?? "holds";
 const CLOCKS = /^line \d+ breaks it in some orders that the clocks allow/;
 
-/** The verdicts on a trace; `kept` of its lines stay in memory, if that is told. */
+/** The verdicts on a trace; `kept` of its lines stay in memory, if that is recorded. */
 function verdictsOn(trace: string, asked = invariants, kept?: number): Verdict[] {
   const lines = locate(trace);
   const first = lines[0]!.event;
@@ -131,7 +131,7 @@ describe("a short trace that was merged by wall clocks", () => {
   });
 });
 
-/** What clocks decide: the lines, and the verdict for each error that is told. */
+/** What clocks decide: the lines, and the verdict for each error that is recorded. */
 const [WRITTEN, STORED] = [
   "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit by=w t=110",
   "store seg=a1 lsn=1 by=a1 t=120",

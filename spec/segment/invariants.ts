@@ -104,7 +104,7 @@ function checkFinalScls(view: View): Finding {
   return met;
 }
 
-/** The end of the chain that a segment holds, if it can be told and compared with an SCL. */
+/** The end of the chain that a segment holds, if it can be determined and compared with an SCL. */
 function comparableChainEnd(view: View, seg: SegmentId, scl: Lsn): Lsn | undefined {
   if (view.config.groupOf(seg) === undefined) return undefined;
   const chain = view.chainOf(seg);
@@ -470,7 +470,7 @@ function isSourceLogKnown(view: View, { from, upto }: EventOf<"baseline">): bool
   return lowest !== undefined && lowest.lsn <= upto && view.held(from).isKnown(chain!);
 }
 
-/** The first record up to the point that the source never held, as far as can be told. */
+/** The first record up to the point that the source never held, as far as can be determined. */
 function firstMissingOnSource(
   view: View,
   { from, upto }: EventOf<"baseline">,
@@ -545,7 +545,7 @@ export const damagedBlocksAreFoundAndNotUsed = defineInvariant({
   },
 });
 
-/** Can a segment have the blocks of another? Where no group is told, any can. */
+/** Can a segment have the blocks of another? Where no group is recorded, any can. */
 function isFullPeer({ config }: View, seg: SegmentId, from: SegmentId): boolean {
   const home = config.groupOf(from);
   if (home === undefined || seg === from) return seg !== from;

@@ -79,7 +79,7 @@ export class Transaction {
   }
 
   /**
-   * The first of its changes that nothing takes back. Where pages are told, each change names one:
+   * The first of its changes that nothing takes back. Where pages are recorded, each change names one:
    * other records may be of its beginning or its end.
    */
   firstLeft(tellsPages: boolean): Lsn | undefined {
@@ -196,7 +196,7 @@ export class Transactions {
     for (const one of this.#known.values()) one.needsRollback = false;
   }
 
-  /** Forgets those that end at or below a point; where no rollback is told, those that begin there. */
+  /** Forgets those that end at or below a point; where no rollback is recorded, those that begin there. */
   forget(upto: Lsn, areRollbacksTold: boolean): void {
     for (const [txn, one] of this.#known) {
       const end = areRollbacksTold ? one.commit ?? one.over : one.first(false);

@@ -74,7 +74,7 @@ export const uncommittedChangesAreUndone = defineInvariant({
 });
 
 /**
- * Transactions may be undone side by side, and so may the pages of one. Where no page is told, all
+ * Transactions may be undone side by side, and so may the pages of one. Where no page is recorded, all
  * that a transaction changes may be in one.
  */
 function checkUndoGoesBackwards(
