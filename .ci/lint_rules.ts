@@ -113,14 +113,20 @@ const IMPURE_MEMBERS: ReadonlySet<string> = new Set([
   "process.uptime",
 ]);
 
+/** What refuses impure machines has to name these globals. */
+const WATCHES_IMPURITY = /^checker\/actors\/impurity(_test)?\.ts$/;
+
 /** Pure packages use no impure global. A test may use `Deno`, to register itself. */
 const purity: Deno.lint.Rule = {
   create(context) {
     const path = pathOf(context.filename);
-    if (!PURE_PACKAGES.includes(packageOf(path))) return {};
+    if (!PURE_PACKAGES.includes(packageOf(path)) || WATCHES_IMPURITY.test(path)) return {};
     return {
       Identifier(node) {
         if (!IMPURE_GLOBALS.has(node.name) || isPropertyName(node)) return;
+        if (node.parent.type === "BinaryExpression" && node.parent.operator === "instanceof") {
+          return;
+        }
         if (node.name === "Deno" && isTest(path)) return;
         context.report({ node, message: `${packageOf(path)}/ does without ${node.name}` });
       },
@@ -265,6 +271,7 @@ const MACHINE_MAKERS: ReadonlySet<string> = new Set([
 /** Who takes steps, and why. */
 const TAKES_STEPS: Readonly<Record<string, string>> = {
   "checker/machine_transitions.ts": "asks, for whoever explores",
+  "checker/actors/actor_system.ts": "runs the actors of a user's machine",
   "checker/replay.ts": "plays what was found again, so it must not lean on the one above",
 };
 

@@ -35,18 +35,25 @@ export function chartCoverageOf(
   return [...new Set(machines)].map((machine) => {
     const actors = names.filter((_, variable) => machines[variable] === machine);
     const others = machines.filter((other) => other !== machine);
-    const chart = unexercisedChart(system.actors[actors[0]!]!);
-    for (const mark of marks(machine)) {
-      if ("state" in mark) chart.states.set(mark.state, true);
-      else chart.transitions.set(mark.transition, true);
-    }
     const isAlone = others.every(({ id }) => id !== machine.id);
     const whose = actors.join(", ");
-    return toChartCoverage(
-      isAlone || whose === machine.id ? machine.id : `${machine.id} of ${whose}`,
-      chart,
-    );
+    const name = isAlone || whose === machine.id ? machine.id : `${machine.id} of ${whose}`;
+    return coverageOfMarks(system.actors[actors[0]!]!, name, marks(machine));
   });
+}
+
+/** The coverage of one chart, given what was entered and taken. */
+export function coverageOfMarks(
+  machine: Machine,
+  name: string,
+  marks: Iterable<CoverageMark>,
+): ChartCoverage {
+  const chart = unexercisedChart(machine);
+  for (const mark of marks) {
+    if ("state" in mark) chart.states.set(mark.state, true);
+    else chart.transitions.set(mark.transition, true);
+  }
+  return toChartCoverage(name, chart);
 }
 
 /** The parts of a chart, and whether each was exercised. */

@@ -395,7 +395,7 @@ function assertModelEvent({ type }: AnyEventObject): void {
 }
 
 /** Whether a transition could be for an event: by its name, as `*`, or as `prefix.*`. */
-function matchesEventType(eventType: string, { type }: AnyEventObject): boolean {
+export function matchesEventType(eventType: string, { type }: AnyEventObject): boolean {
   if (eventType === type || eventType === "*") return true;
   return eventType.endsWith(".*") && `${type}.`.startsWith(eventType.slice(0, -1));
 }
@@ -447,17 +447,28 @@ function transitionsOf(node: AnyStateNode): AnyTransitionDefinition[] {
 
 function transitionName({ source, eventType, guard, target }: AnyTransitionDefinition): string {
   const condition = typeof guard === "string" ? guard : (guard as { type?: unknown })?.type;
-  const event = [eventName(eventType), ...typeof condition === "string" ? [`[${condition}]`] : []];
+  const event = [
+    eventName(eventType, source),
+    ...typeof condition === "string" ? [`[${condition}]`] : [],
+  ];
   const targets = (target ?? [source]).map(stateName);
   return `${stateName(source)} --${event.join(" ")}--> ${targets.join(", ")}`;
 }
 
-function eventName(eventType: string): string {
+/** XState's own events are named as a chart has them: `done`, `after(500)`, `load.error`. */
+function eventName(eventType: string, source: AnyStateNode): string {
   if (eventType === "") return "always";
-  return eventType.startsWith("xstate.done.state.") ? "done" : eventType;
+  if (eventType.startsWith("xstate.done.state.")) return "done";
+  const delayed = source.after.find((one) => one.eventType === eventType);
+  if (delayed) return `after(${delayed.delay})`;
+  const [, outcome, id] = /^xstate\.(done|error|snapshot)\.(?:actor\.)?(.*)$/.exec(eventType) ?? [];
+  if (outcome === undefined) return eventType;
+  const { src } = source.invoke.find((_, index) => id === `${index}.${source.id}`) ?? { src: id };
+  return `${src}`.startsWith("xstate.") ? outcome : `${src}.${outcome}`;
 }
 
-function stateName(node: AnyStateNode): string {
+/** The path of a state, or the id of the machine. */
+export function stateName(node: AnyStateNode): string {
   return node.path.length > 0 ? node.path.join(".") : node.id;
 }
 

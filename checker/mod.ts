@@ -33,6 +33,30 @@
  * @module
  */
 
+export { watchImpureFunctions } from "./actors/impurity.ts";
+export {
+  type HiddenMove,
+  type LogReport,
+  type RefusedEvent,
+  replayLog,
+} from "./actors/replay_log.ts";
+export {
+  type Conditions,
+  type Environment,
+  type Outcomes,
+  type Specification,
+  specificationFields,
+} from "./actors/specification.ts";
+export type { ActorDescription, LoggedEvent } from "./actors/state_space.ts";
+export { isMachine, isSystem, type StateOf } from "./actors/subject.ts";
+export {
+  type Ending,
+  type MachineReport,
+  type PropertyVerdict,
+  type Run,
+  verifyMachine,
+  type VerifyMachineOptions,
+} from "./actors/verify_machine.ts";
 export {
   type Exploration,
   explore,

@@ -152,34 +152,48 @@ function judgeProperty(
   { name, from, goal, stays = false }: LivenessProperty,
   constraints: readonly FairnessConstraint[],
 ): JudgedProperty {
-  const starts = from === "start" ? initialStateOnly(graph) : graph.statesWhere(from, name);
-  const good = graph.statesWhere(goal, name);
-  // A goal that must stay is not discharged by being true once: a cycle may pass through it.
-  const pending = new PendingStates(
-    graph,
-    paths,
-    starts,
-    stays ? new Uint8Array(graph.size) : good,
-  );
-  const cycles = fairCycles(graph, pending.states, constraints);
-  const missing = pending.states.filter((at) => good[at] === 0);
-  const counted = { property: name, pendingStates: missing.length, components: cycles.components };
-  // A cycle can visit all states of a fair component, so one state without the goal is a violation.
-  const nearest = missing.find((at) => cycles.isFair[at] === 1);
-  if (nearest === undefined) {
-    const isJudged = graph.complete && missing.length > 0;
-    return { ...counted, verdict: isJudged ? "holds" : "unjudged" };
+  const { lasso, pending, components } = fairLasso(graph, paths, {
+    ...from !== "start" && { starts: graph.statesWhere(from, name) },
+    goal: graph.statesWhere(goal, name),
+    stays,
+  }, constraints);
+  const counted = { property: name, pendingStates: pending.length, components };
+  if (lasso === undefined) {
+    return { ...counted, verdict: graph.complete && pending.length > 0 ? "holds" : "unjudged" };
   }
-  const nameOf = ({ move }: { readonly move: number }) => graph.moveName(move);
-  const stem = pending.pathTo(nearest).map(nameOf);
-  const cycle = fairCycleFrom(graph, cycles, nearest, constraints).map(nameOf);
-  return { ...counted, verdict: "violated", path: { stem, cycle } };
+  const nameOf = ({ move }: GraphTransition) => graph.moveName(move);
+  const path = { stem: lasso.stem.map(nameOf), cycle: lasso.cycle.map(nameOf) };
+  return { ...counted, verdict: "violated", path };
 }
 
-function initialStateOnly({ size }: ExploredStateGraph): Uint8Array {
-  const flags = new Uint8Array(size);
-  flags[0] = 1;
-  return flags;
+/** A liveness property as a flag for each state. Without `starts`: from the first state. */
+interface GoalStates {
+  readonly starts?: Uint8Array;
+  readonly goal: Uint8Array;
+  readonly stays?: boolean;
+}
+
+/** The states in which a goal is pending, and a fair behaviour that never leaves them. */
+export function fairLasso(
+  graph: StateGraph,
+  paths: ShortestPaths,
+  { starts = Uint8Array.of(1), goal, stays }: GoalStates,
+  constraints: readonly FairnessConstraint[],
+): {
+  pending: Int32Array;
+  components: number;
+  lasso?: Record<"stem" | "cycle", GraphTransition[]>;
+} {
+  // A goal that must stay is not met by being true: a cycle may pass through it.
+  const region = new PendingStates(graph, paths, starts, stays ? new Uint8Array(graph.size) : goal);
+  const cycles = fairCycles(graph, region.states, constraints);
+  const pending = region.states.filter((at) => goal[at] === 0);
+  // A cycle can visit all of a fair component, so one state without the goal is enough.
+  const nearest = pending.find((at) => cycles.isFair[at] === 1);
+  const { components } = cycles;
+  if (nearest === undefined) return { pending, components };
+  const cycle = fairCycleFrom(graph, cycles, nearest, constraints);
+  return { pending, components, lasso: { stem: region.pathTo(nearest), cycle } };
 }
 
 function assertUniqueNames(properties: readonly LivenessProperty[]): void {

@@ -51,6 +51,42 @@ export function transitionsFrom(graph: StateGraph, from: number): GraphTransitio
   return Array.from({ length: end - start }, (_, i) => graphTransition(graph, from, start + i));
 }
 
+/** A graph that grows state by state, in the order of their numbers. */
+export class GraphBuilder implements StateGraph {
+  size = 1;
+  expanded = 0;
+  offsets = new Int32Array(1 << 11);
+  targets = new Int32Array(1 << 12);
+  moves = new Int32Array(1 << 12);
+  #steps = 0;
+
+  /** Adds a transition from the first state that is not expanded. */
+  add(move: number, to: number): void {
+    if (to === this.expanded) return;
+    if (to >= this.size) this.size = to + 1;
+    if (this.#steps === this.targets.length) {
+      this.targets = doubled(this.targets);
+      this.moves = doubled(this.moves);
+    }
+    this.targets[this.#steps] = to;
+    this.moves[this.#steps++] = move;
+  }
+
+  /** That state has no more transitions. */
+  endState(): void {
+    if (++this.expanded === this.offsets.length) this.offsets = doubled(this.offsets);
+    this.offsets[this.expanded] = this.#steps;
+  }
+
+  /** Makes the graph ready to be read: states that were not expanded have no transitions. */
+  close(): this {
+    const offsets = new Int32Array(this.size + 1).fill(this.#steps);
+    offsets.set(this.offsets.subarray(0, this.expanded + 1));
+    this.offsets = offsets;
+    return this;
+  }
+}
+
 // The graph of a system, by exploring it: the only place here that knows how states are stored.
 
 /** How far the exploration is that a check of liveness starts with. */
@@ -76,24 +112,20 @@ const PROGRESS_EVERY = 4096;
 /**
  * The graph of a system, breadth-first. A declared symmetry is not used: see `checkLiveness`.
  */
-export class ExploredStateGraph implements StateGraph {
-  expanded = 0;
-  offsets = new Int32Array(1 << 11);
-  targets = new Int32Array(1 << 12);
-  moves = new Int32Array(1 << 12);
+export class ExploredStateGraph extends GraphBuilder {
   /** Transitions, including those that change nothing: as `explore` counts them. */
   transitions = 0;
   readonly #model: TransitionSystem;
   readonly #store: StateStore;
   readonly #vector: Int32Array;
-  #steps = 0;
 
   constructor(system: System, { maxStates = Infinity, onProgress }: LivenessBounds) {
+    super();
     this.#model = new TransitionSystem({ ...system, symmetry: [] });
     this.#store = new StateStore(this.#model);
     this.#vector = new Int32Array(this.#model.width);
     const after = new Int32Array(this.#model.width);
-    for (; this.expanded < this.size && this.size <= maxStates; this.expanded++) {
+    while (this.expanded < this.size && this.size <= maxStates) {
       if (this.expanded % PROGRESS_EVERY === 0) onProgress?.(this.#progress());
       try {
         this.#expand(this.expanded, after);
@@ -101,11 +133,7 @@ export class ExploredStateGraph implements StateGraph {
         throw withPath(error, this.#model, this.#vector, this.#pathTo(this.expanded));
       }
     }
-    this.#close();
-  }
-
-  get size(): number {
-    return this.#store.size;
+    this.close();
   }
 
   /** True if every reachable state was expanded. */
@@ -139,32 +167,14 @@ export class ExploredStateGraph implements StateGraph {
     for (let move = 0; move < this.#model.moves; move++) {
       if (!this.#model.step(this.#vector, move, after)) continue;
       this.transitions++;
-      const to = this.#store.add(after);
-      if (to !== at) this.#addStep(move, to);
+      this.add(move, this.#store.add(after));
     }
-    if (at + 1 === this.offsets.length) this.offsets = doubled(this.offsets);
-    this.offsets[at + 1] = this.#steps;
-  }
-
-  #addStep(move: number, to: number): void {
-    if (this.#steps === this.targets.length) {
-      this.targets = doubled(this.targets);
-      this.moves = doubled(this.moves);
-    }
-    this.targets[this.#steps] = to;
-    this.moves[this.#steps++] = move;
+    this.endState();
   }
 
   #pathTo(at: number): string[] {
-    this.#close();
+    this.close();
     return shortestPaths(this).to(at).map(({ move }) => this.moveName(move));
-  }
-
-  /** Unexpanded states have no transitions. */
-  #close(): void {
-    const offsets = new Int32Array(this.size + 1).fill(this.#steps);
-    offsets.set(this.offsets.subarray(0, this.expanded + 1));
-    this.offsets = offsets;
   }
 
   #progress(): LivenessProgress {

@@ -131,7 +131,8 @@ function moveMatcher(action: FairAction): (move: Move) => boolean {
   return ({ name }) => patterns.some((pattern) => pattern.test(name));
 }
 
-function patternOf(name: string): RegExp {
+/** A name in which `*` stands for any characters. */
+export function patternOf(name: string): RegExp {
   const parts = name.split("*").map((part) => part.replace(/[\\^$.|?+()[\]{}]/g, "\\$&"));
   return new RegExp(`^${parts.join(".*")}$`, "s");
 }

@@ -1,0 +1,103 @@
+/**
+ * Notices a rule that reads the clock or draws at random. Comparing results would find it by luck
+ * only, so the functions themselves are replaced while a search runs.
+ *
+ * @module
+ */
+
+/** Told of each call: gives what the caller gets. */
+export type ImpurityListener = (sentence: string, real: () => unknown) => unknown;
+
+const CLOCK = "reads the clock";
+const RANDOM = "draws at random";
+const LATER = "acts outside of XState";
+
+const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
+  "Date.now": CLOCK,
+  "Date": CLOCK,
+  "performance.now": CLOCK,
+  "process.hrtime.bigint": CLOCK,
+  "process.hrtime": CLOCK,
+  "process.uptime": CLOCK,
+  "Temporal.Now.instant": CLOCK,
+  "Temporal.Now.plainDateISO": CLOCK,
+  "Temporal.Now.plainDateTimeISO": CLOCK,
+  "Temporal.Now.plainTimeISO": CLOCK,
+  "Temporal.Now.zonedDateTimeISO": CLOCK,
+  "Math.random": RANDOM,
+  "crypto.getRandomValues": RANDOM,
+  "crypto.randomUUID": RANDOM,
+  "setTimeout": LATER,
+  "setInterval": LATER,
+  "queueMicrotask": LATER,
+};
+
+// deno-lint-ignore no-explicit-any -- whatever the runtime has
+type Global = any;
+
+let listener: ImpurityListener | undefined;
+
+/** The replacement of each function, and of each replacement itself. */
+const replacements = new WeakMap<object, object>();
+
+/**
+ * Replaces the functions, and gives the way to undo that. Outside of rules they work as ever. A
+ * module that is loaded meanwhile is noticed even through an alias: `const now = Date.now`.
+ */
+export function watchImpureFunctions(): () => void {
+  const undo = Object.entries(IMPURE_FUNCTIONS).flatMap(([path, verb]) => {
+    const names = path.split(".");
+    const name = names.pop()!;
+    const owner = names.reduce((object: Global, field) => object?.[field], globalThis);
+    const real = owner?.[name];
+    if (typeof real !== "function" || replacements.get(real) === real) return [];
+    const own = Object.getOwnPropertyDescriptor(owner, name);
+    const value = replacementOf(real, path, verb);
+    Object.defineProperty(owner, name, { value, configurable: true, writable: true });
+    return [() => own ? Object.defineProperty(owner, name, own) : delete owner[name]];
+  });
+  return () => undo.forEach((restore) => restore());
+}
+
+function replacementOf(real: Global, path: string, verb: string): object {
+  const heard = (call: () => Global): Global =>
+    listener ? listener(`${verb} (${path})`, verb === LATER ? () => undefined : call) : call();
+  const replacement: Global = new Proxy(real, {
+    apply: (_, self, args) => heard(() => Reflect.apply(real, self, args)),
+    construct(_, args, kind) {
+      const make = () => Reflect.construct(real, args, kind);
+      return args.length === 0 ? heard(make) : make();
+    },
+  });
+  replacements.set(real, replacement).set(replacement, replacement);
+  return replacement;
+}
+
+/** The replacement of a function that is used as a rule itself: `assign({ at: Date.now })`. */
+export function watchedFunction<F extends object>(rule: F): F {
+  return (replacements.get(rule) ?? rule) as F;
+}
+
+/** Runs code of the user's, and tells of each impure function that it calls. */
+export function listening<T>(heard: ImpurityListener, run: () => T): T {
+  const outer = listener;
+  listener = heard;
+  try {
+    return run();
+  } finally {
+    listener = outer;
+  }
+}
+
+/** Runs a rule as if at another time and with other luck, to see which of its results change. */
+export function underOtherLuck<T>(luck: "low" | "high", run: () => T): T {
+  let calls = 0;
+  return listening((sentence, real) => {
+    const value = real();
+    // A loop that draws until it finds a free number must end.
+    if (calls++ > 100) return value;
+    if (sentence.includes("Math.random")) return luck === "low" ? 0 : 0.999;
+    const time = luck === "low" ? 0 : 9_876_543_219_876;
+    return value instanceof Date ? new Date(time) : typeof value === "number" ? time : value;
+  }, run);
+}

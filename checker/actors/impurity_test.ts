@@ -1,0 +1,56 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { assign, enqueueActions } from "xstate";
+import { type LooseConfig, machineOf, refusalOf } from "../testing/user_machines.ts";
+import { watchImpureFunctions } from "./impurity.ts";
+import { verifyMachine } from "./verify_machine.ts";
+
+const going = (go: LooseConfig) => machineOf({ states: { a: { on: { go } } } });
+
+describe("a rule is refused, whatever its luck, that", () => {
+  let next = 0;
+  const restore = watchImpureFunctions();
+  const { now } = Date;
+  restore();
+  const rules: Record<string, [LooseConfig, string]> = {
+    "reads the year": [
+      { actions: assign(() => ({ n: 1, year: new Date().getFullYear() })) },
+      'Machine "m", state "a": the assign of a --go--> a reads the clock (Date) for context.year.',
+    ],
+    "is the clock itself": [{ actions: assign({ at: Date.now }) }, "(Date.now) for context.at"],
+    "has the clock by another name": [
+      { guard: () => now() > 0, target: "a" },
+      "the guard of a --go--> a reads",
+    ],
+    "draws, and nearly always the same": [
+      { guard: () => Math.random() < 1e-9, target: "a" },
+      "draws at random",
+    ],
+    "makes an id": [
+      { actions: assign({ n: 1, id: () => crypto.randomUUID() }) },
+      "for context.id.",
+    ],
+    "only enqueues": [
+      { actions: enqueueActions(() => void performance.now()) },
+      "the enqueueActions of",
+    ],
+    "counts outside": [{ actions: assign({ id: () => next++ }) }, "two results for context.id"],
+  };
+  for (const [name, [go, text]] of Object.entries(rules)) {
+    it(name, () => assertStringIncludes(refusalOf(going(go)), text));
+  }
+});
+
+describe("the clock", () => {
+  it("is not read by a given date, nor by an action that is not run", () => {
+    const actions = [assign({ at: () => new Date(5) }), { type: "log", params: () => Date.now() }];
+    assertEquals(verifyMachine(going({ actions })).states, 2);
+  });
+
+  it("is the real one again after a refusal", () => {
+    const functions = () => [Date, Date.now, Math.random, performance.now, setTimeout];
+    const before = functions();
+    refusalOf(going({ actions: assign({ at: Date.now }) }));
+    assertEquals(functions(), before);
+  });
+});

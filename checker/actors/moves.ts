@@ -1,0 +1,218 @@
+/**
+ * What can happen to a user's actors: an event from outside, the outcome of a promise, a delay that
+ * runs out.
+ *
+ * @module
+ */
+import type { AnyStateNode } from "xstate";
+import { patternOf } from "../liveness/temporal_properties.ts";
+import { matchesEventType, stateName } from "../machine_transitions.ts";
+import { asModelError } from "../model_error.ts";
+import type { Event } from "../system.ts";
+import {
+  type Actor,
+  type ActorSystem,
+  isRunning,
+  SETTLE,
+  type WaitingEvent,
+} from "./actor_system.ts";
+import { areOutcomes, type Outcomes } from "./specification.ts";
+import { UNKNOWN, withUnknownPayload } from "./unknown.ts";
+import { displayed } from "./value_text.ts";
+
+/** One thing that can happen in a state. */
+export interface ActorMove {
+  /** Such as `go`, `child.step`, `load.done(1)` or `waiting.after(1000)`. */
+  readonly name: string;
+  /** What moves share that differ by a value or an outcome only. */
+  readonly action: string;
+  /** True for a delay that runs out. */
+  readonly isTimer?: boolean;
+  /** True for an event from outside: it is a move only where an actor takes it. */
+  readonly isExternal: boolean;
+  /** Its name without values, and XState's type of its event: a log may have either. */
+  readonly types: readonly string[];
+  /** True if it brings the unknown value. */
+  readonly isUnknown?: boolean;
+  /** Lets it happen, with the values of a line of a log if there is one. */
+  happen(logged?: Event): void;
+}
+
+/** The moves of the present state, with unique names. */
+export function movesOf(system: ActorSystem): ActorMove[] {
+  if (!isRunning(system.root)) return [];
+  // XState tells a parent of the end of its child before anything else can happen.
+  const end = system.waiting.find(({ delay }) => delay === undefined);
+  if (end) return [waitingMove(system, end)];
+  const moves = [
+    ...system.actors.filter(isRunning).flatMap((actor) => actorMoves(system, actor)),
+    ...system.waiting.filter((one) => isDue(one, system.waiting)).map((one) =>
+      waitingMove(system, one)
+    ),
+  ];
+  const counts = new Map<string, number>();
+  return moves.map((move) => {
+    const nth = (counts.get(move.name) ?? 0) + 1;
+    counts.set(move.name, nth);
+    return nth === 1 ? move : { ...move, name: `${move.name}#${nth}` };
+  });
+}
+
+function actorMoves(system: ActorSystem, actor: Actor): ActorMove[] {
+  const { kind } = system.facts.get(actor)!;
+  if (kind === "reducer") return [];
+  if (kind !== "machine") return outcomeMoves(system, actor);
+  const { events = [] } = system.environment;
+  const nodes: AnyStateNode[] = actor.getSnapshot()._nodes.toSorted(
+    (one: AnyStateNode, other: AnyStateNode) => one.order - other.order,
+  );
+  const handled = nodes.flatMap(({ transitions }) => [...transitions.keys()]);
+  // An event without a transition still makes XState try `always` again.
+  const isAnyHeard = nodes.some(({ always }) => always);
+  const others = [...events.map(({ type }) => type), ...actor.logic.events].filter((type) =>
+    isAnyHeard || handled.some((pattern) => matchesEventType(pattern, { type }))
+  );
+  return [...new Set([...handled, ...others])].flatMap((type) => {
+    if (isInternal(system, actor, type)) return [];
+    const offered = type === ROUTE
+      ? routesOf(actor)
+      : events.filter((event) => event.type === type);
+    if (offered.length > 0) return offered.map((event) => externalMove(system, actor, event));
+    return [{ ...externalMove(system, actor, withUnknownPayload(type)), isUnknown: true }];
+  });
+}
+
+const ROUTE = "xstate.route";
+
+function routesOf({ logic }: Actor): Event[] {
+  const nodes: AnyStateNode[] = [...logic.idMap.values()];
+  return nodes.filter(({ config }) => config.route).map(({ id }) => ({
+    type: ROUTE,
+    to: `#${id}`,
+  }));
+}
+
+/** Whether an event never comes to an actor from outside. */
+export function isInternal(system: ActorSystem, actor: Actor, type: string): boolean {
+  const { internal = [], outcomes = {} } = system.environment;
+  const names = [type, qualified(system, actor, type)];
+  return type.startsWith("xstate.") && type !== ROUTE ||
+    internal.some((pattern) => names.some((name) => patternOf(pattern).test(name))) ||
+    Object.values(outcomes).some((one) =>
+      (one as Outcomes).sends?.some((event) => event.type === type)
+    );
+}
+
+/** The move in which an actor is sent an event from outside. */
+export function externalMove(system: ActorSystem, actor: Actor, event: Event): ActorMove {
+  return {
+    name: qualified(system, actor, eventText(event)),
+    action: qualified(system, actor, event.type),
+    isExternal: true,
+    types: [],
+    happen: () => system.send(actor, event),
+  };
+}
+
+/** An event as it stands in the name of a move: `add({item: "tea"})`. */
+export function eventText({ type, ...payload }: Event): string {
+  return Object.keys(payload).length === 0 ? type : `${type}(${displayed(payload)})`;
+}
+
+function qualified(system: ActorSystem, actor: Actor, text: string): string {
+  const { name } = system.facts.get(actor)!;
+  return name === "" ? text : `${name}.${text}`;
+}
+
+/** For each outcome: the status and the field of the snapshot, and the event that the parent gets. */
+const OUTCOMES = {
+  next: ["active", "context", "xstate.snapshot"],
+  done: ["done", "output", "xstate.done.actor"],
+  error: ["error", "error", "xstate.error.actor"],
+} as const;
+
+function outcomeMoves(system: ActorSystem, actor: Actor): ActorMove[] {
+  const outcomes = outcomesOf(system, actor);
+  const settling = (["next", "done", "error"] as const).flatMap((outcome) => {
+    const [status, field, type] = OUTCOMES[outcome];
+    const name = qualified(system, actor, outcome);
+    return (outcomes[outcome] ?? []).map((value): ActorMove => ({
+      name: value === UNKNOWN || value === undefined ? name : `${name}(${displayed(value)})`,
+      action: qualified(system, actor, outcome === "next" ? outcome : "ends"),
+      isExternal: false,
+      isUnknown: value === UNKNOWN,
+      types: [name, `${type}.${actor.id}`],
+      happen(logged) {
+        const values = (logged?.snapshot ?? logged ?? {}) as Record<string, unknown>;
+        const fields = { status, [field]: Object.hasOwn(values, field) ? values[field] : value };
+        system.send(actor, { type: SETTLE, fields });
+      },
+    }));
+  });
+  const sending = (outcomes.sends ?? []).map((event): ActorMove => ({
+    name: qualified(system, actor, `sends.${eventText(event)}`),
+    action: qualified(system, actor, `sends.${event.type}`),
+    isExternal: false,
+    types: [event.type],
+    happen: (logged = event) => system.send(actor._parent, logged),
+  }));
+  return [...sending, ...settling];
+}
+
+/** Any promise may fail. Other actors are taken to fail only where their parent expects it. */
+function outcomesOf(system: ActorSystem, actor: Actor): Outcomes {
+  const { kind, offer } = system.facts.get(actor)!;
+  const isErrorExpected = actor._parent.logic.events?.includes(`xstate.error.actor.${actor.id}`);
+  const offered = offer === undefined ? {} : system.environment.outcomes![offer]!;
+  return {
+    next: kind === "observable" ? [UNKNOWN] : [],
+    done: kind === "promise" ? [UNKNOWN] : kind === "callback" ? [] : [undefined],
+    error: kind === "promise" || isErrorExpected ? [UNKNOWN] : [],
+    ...typeof offered !== "function"
+      ? offered
+      : asModelError(() => `outcomes.${offer} fails`, () => {
+        const outcomes = offered(actor.getSnapshot().input);
+        if (areOutcomes(outcomes)) return outcomes;
+        throw new TypeError("it must return lists of values, such as { done: [1, 2], error: [] }");
+      }),
+  };
+}
+
+/** The state whose `after` started a timer, and the delay as it is written there. */
+function afterOf(
+  { source, event }: WaitingEvent,
+): { node: AnyStateNode; delay: unknown } | undefined {
+  for (const node of source.getSnapshot()._nodes as AnyStateNode[]) {
+    const transition = node.after.find(({ eventType }) => eventType === event.type);
+    if (transition) return { node, delay: transition.delay };
+  }
+}
+
+/** How many timers run out before one: those of the same state began at the same time. */
+export function timersBefore(timer: WaitingEvent, all: readonly WaitingEvent[]): number {
+  const shorter = all.filter(({ source, delay }) =>
+    source === timer.source && delay! < timer.delay!
+  );
+  const node = shorter.length > 0 ? afterOf(timer)?.node : undefined;
+  return node ? shorter.filter((other) => afterOf(other)?.node === node).length : 0;
+}
+
+function isDue(timer: WaitingEvent, all: readonly WaitingEvent[]): boolean {
+  return timersBefore(timer, all) === 0;
+}
+
+function waitingMove(system: ActorSystem, one: WaitingEvent): ActorMove {
+  const after = afterOf(one);
+  const timer = after
+    ? `${stateName(after.node)}.after(${after.delay})`
+    : `delayed(${one.event.type})`;
+  const name = qualified(system, one.source, one.delay === undefined ? "done" : timer);
+  return {
+    name,
+    action: name,
+    isTimer: one.delay !== undefined,
+    isExternal: false,
+    types: [name, one.event.type],
+    happen: () => system.release(one),
+  };
+}

@@ -1,0 +1,369 @@
+/**
+ * A copy of a user's machine that reports what it does: the states it enters, the transitions it
+ * takes, and the rule at work. XState still decides all of that.
+ *
+ * @module
+ */
+import { and, type AnyStateMachine, type AnyStateNode } from "xstate";
+import { type CoverageMark, stateName, visitChart } from "../machine_transitions.ts";
+import { ModelError } from "../model_error.ts";
+import { underOtherLuck, watchedFunction } from "./impurity.ts";
+import type { Environment } from "./specification.ts";
+import type { Context, TrackedContext } from "./tracked_context.ts";
+import { holdsUnknown, UNKNOWN, unknownUses, watched, watchedIfUnknown } from "./unknown.ts";
+import { displayed } from "./value_text.ts";
+
+/** A guard or an action in any of its forms, or a part of XState that has no public type. */
+// deno-lint-ignore no-explicit-any
+export type Untyped = any;
+
+/** Where a rule stands. */
+export interface Place {
+  readonly machine: string;
+  readonly state?: string;
+  /** Such as `action "add" of idle --go--> busy`. */
+  readonly rule: string;
+}
+
+/** Rules in one step beyond which it is taken to go round in circles. */
+const MAX_RULES = 10_000;
+
+/** The first calls of each rule are made twice: one that counts in a variable outside shows it. */
+const REPEATED_CALLS = 16;
+
+/** What is seen of one step. */
+export class StepRecord {
+  /** The rule at work. */
+  place: Place;
+  /** Why the machine cannot be explored. Kept here, because XState catches what a rule throws. */
+  refusal: ModelError | undefined;
+  /** The first impure call, such as `reads the clock (Date.now)`. */
+  impurity: { readonly sentence: string; readonly place: Place } | undefined;
+  /** Whether any actor had a transition for its event. */
+  isTaken = false;
+  /** The types of the events that actors were sent. */
+  readonly delivered: string[] = [];
+  /** How many actors were made. */
+  spawned = 0;
+  /** The answer that was assumed of each guard that read the unknown value. */
+  readonly guesses = new Map<string, boolean>();
+  /** The guards that were false. */
+  readonly refusedBy: string[] = [];
+  /** The rule that last assigned each field. */
+  readonly writers = new Map<string, Place>();
+  /** The last action that was run. */
+  lastAction: Place | undefined;
+  /** Whether the unknown value was assigned. */
+  assignsUnknown = false;
+  #rules = 0;
+
+  /** @param answers The first guesses; later ones are true. */
+  constructor(
+    machine: string,
+    readonly answers: readonly boolean[] = [],
+    readonly tracked?: TrackedContext,
+  ) {
+    this.place = { machine, rule: "its context" };
+  }
+
+  enter(place: Place): void {
+    if (this.refusal) throw this.refusal;
+    this.place = place;
+    if (++this.#rules <= MAX_RULES) return;
+    const advice = this.guesses.size > 0 ? ", with a guard on an unknown value: offer values" : "";
+    this.refuse(`is part of a step that never ends${advice}`);
+  }
+
+  refuse(what: string, { machine, state, rule }: Place = this.place): never {
+    const where = state === undefined || state === machine ? "" : `, state "${state}"`;
+    throw this.refusal ??= new ModelError(`Machine "${machine}"${where}: ${rule} ${what}`);
+  }
+
+  /** Refuses the machine if an impure function was called. */
+  assertPure(fields: readonly string[] = []): void {
+    if (this.impurity === undefined) return;
+    const { sentence, place } = this.impurity;
+    this.refuse(`${sentence}${forFields(fields)}. ${PURITY_ADVICE}`, place);
+  }
+
+  guess(guard: string): boolean {
+    if (!this.guesses.has(guard)) this.guesses.set(guard, this.answers[this.guesses.size] ?? true);
+    return this.guesses.get(guard)!;
+  }
+}
+
+const PURITY_ADVICE = "Let an event bring the value, or replace the rule with machine.provide()";
+
+function forFields(fields: readonly string[]): string {
+  return fields.length === 0 ? "" : ` for ${fields.map((field) => `context.${field}`).join(", ")}`;
+}
+
+/** What an observed machine reports to. */
+export interface Observer {
+  readonly environment: Environment;
+  /** The step at hand; none while a property asks `can`. */
+  readonly record: StepRecord | undefined;
+  /** The custom actions that were not run. */
+  readonly skippedActions: Set<string>;
+}
+
+/** Source text by which a custom action shows that it is more than a side effect. */
+const AFFECTS_ACTORS =
+  /\.send\(|\bcontext(\.\w+|\[.*?\])+(\s*([-+*/]?=(?!=)|\+\+|--)|\.(push|add|set|delete|splice|pop|shift)\()/;
+
+/** One machine of the user's, and its copy. */
+export class ObservedMachine {
+  readonly copy: AnyStateMachine;
+  /** What was entered and taken so far. */
+  readonly marks = new Set<CoverageMark>();
+  readonly #observer: Observer;
+
+  constructor(readonly original: AnyStateMachine, readonly name: string, observer: Observer) {
+    this.#observer = observer;
+    const { actions, guards, delays } = original.implementations;
+    // By `provide`, so that the copy is run by the user's own version of XState.
+    this.copy = original.provide({
+      actions: mapValues(actions, (action) => this.#builtIn(action)),
+      guards: mapValues(guards, (guard, name) => this.#guard(guard, name)),
+      delays: mapValues(delays, knownDelay),
+    });
+    const { config, root } = this.copy;
+    if (typeof config.context === "function") {
+      this.copy.config = { ...config, context: this.#assigner(config.context) };
+    }
+    if (Object.keys(root.states).length > 0) this.#observeState(stateName(root), root);
+    visitChart(this.copy, {
+      state: (state, node) => this.#observeState(state, node, { state }),
+      transition: (transition, definition) => this.#observeTransition(transition, definition),
+    });
+  }
+
+  get #record(): StepRecord {
+    return this.#observer.record!;
+  }
+
+  #place(state: string, rule: string): Place {
+    return { machine: this.name, rule, ...state !== this.copy.id && { state } };
+  }
+
+  #observeState(state: string, node: AnyStateNode, mark?: CoverageMark): void {
+    const rest = node.type === "final" ? "its output" : "the input of an invoked actor";
+    const isSeen = (then: () => void) => builtIn(() => void then());
+    node.entry = [
+      ...this.#actions(node.entry, state, "on entry"),
+      isSeen(() => {
+        if (mark) this.marks.add(mark);
+        this.#record.enter(this.#place(state, rest));
+      }),
+    ];
+    node.exit = this.#actions(node.exit, state, "on exit");
+    Object.assign(node.initial, {
+      actions: this.#actions(node.initial.actions, state, "on entry"),
+    });
+  }
+
+  #observeTransition(transition: string, definition: Untyped): void {
+    const { source, guard, actions, target } = definition;
+    const [state, mark] = [stateName(source), { transition }];
+    definition.actions = [
+      builtIn(() => void this.marks.add(mark)),
+      ...this.#actions(actions, state, `of ${transition}`),
+    ];
+    if (guard === undefined) return;
+    const place = this.#place(state, `the guard of ${transition}`);
+    const name = target ? `guard to ${target.map(stateName).join(", ")}` : `guard in ${state}`;
+    const enter = () => (this.#observer.record?.enter(place), true);
+    definition.guard = and([enter, this.#guard(guard, name)]);
+  }
+
+  /** Each action behind one that says where it stands. */
+  #actions(actions: readonly Untyped[], state: string, where: string): Untyped[] {
+    return actions.map((action) => {
+      const name = nameOf(action);
+      const kind = action.resolve ? action.type.replace("xstate.", "") : "action";
+      const place = this.#place(state, `${name ? `action "${name}"` : `the ${kind}`} ${where}`);
+      const prepared = this.#builtIn(action);
+      return builtIn(() => {
+        this.#record.enter(place);
+        if (!this.#isRun(action)) return undefined;
+        this.#record.lastAction = place;
+        return [prepared];
+      });
+    });
+  }
+
+  /** Custom actions are side effects, such as a mail that is sent: they run only if asked to. */
+  #isRun(action: Untyped): boolean {
+    const name = nameOf(action);
+    const code: Untyped = name ? this.original.implementations.actions[name] : action;
+    if (code?.resolve) return code.type !== "xstate.log";
+    const { environment: { runActions }, skippedActions } = this.#observer;
+    if (code && (runActions === true || runActions && runActions.includes(name!))) return true;
+    if (runActions === undefined && AFFECTS_ACTORS.test(`${code}`)) {
+      this.#record.refuse(
+        "seems to send an event or to change the context, and custom actions are not run. " +
+          `Say whether to run it: runActions = ${name ? `["${name}"]` : "true"}, or false`,
+      );
+    }
+    skippedActions.add(name ?? "inline functions");
+    return false;
+  }
+
+  #builtIn(action: Untyped): Untyped {
+    if (!action?.resolve) return action;
+    if (action.type === "xstate.assign") return this.#assign(action);
+    if (action.type !== "xstate.enqueueActions") {
+      return changed(action, { delay: knownDelay(action.delay) });
+    }
+    const resolve = (...args: unknown[]) => {
+      const [snapshot, params, actions] = action.resolve(...args);
+      const run = actions.filter((one: Untyped) => this.#isRun(one));
+      return [snapshot, params, run.map((one: Untyped) => this.#builtIn(one))];
+    };
+    return changed(action, { resolve });
+  }
+
+  #assign(action: Untyped): Untyped {
+    const assigner = this.#assigner(action.assignment);
+    const resolve = (scope: unknown, before: Untyped, args: unknown, params: unknown) => {
+      const { tracked } = this.#record;
+      let assigned: Context = {};
+      const assignment = (...args: unknown[]) => {
+        assigned = assigner(...args);
+        if (tracked) tracked.isCopying = true;
+        return assigned;
+      };
+      const result = action.resolve(scope, before, args, params, { assignment });
+      if (tracked) tracked.isCopying = false;
+      tracked?.carryOver(before.context, assigned, result[0].context);
+      return result;
+    };
+    return changed(action, { resolve });
+  }
+
+  /** An assignment as one function, which refuses what is not a function of its arguments. */
+  #assigner(assignment: Untyped): (...args: Untyped[]) => Context {
+    let calls = 0;
+    return (...args) => {
+      const record = this.#record;
+      const effects = () => record.spawned + record.delivered.length;
+      const [before, place] = [effects(), record.place];
+      const run = () => assignedBy(assignment, args);
+      record.assertPure();
+      const assigned = run();
+      record.place = place;
+      const isRepeatable = effects() === before;
+      if (record.impurity) {
+        const fields = isRepeatable ? fieldsThatDependOnLuck(run) : [];
+        record.assertPure(fields.length > 0 ? fields : Object.keys(assigned));
+      }
+      const unstable = isRepeatable && calls++ < REPEATED_CALLS ? differing(assigned, run()) : [];
+      if (unstable.length > 0) record.refuse(unstableText(unstable));
+      record.assignsUnknown ||= holdsUnknown(assigned);
+      for (const field in assigned) record.writers.set(field, place);
+      return assigned;
+    };
+  }
+
+  readonly #guardNames = new Map<string, unknown[]>();
+
+  /** A guard that reads the unknown value has both answers: each is a move of its own. */
+  #guard(guard: Untyped, label: string): Untyped {
+    if (typeof guard !== "function") {
+      if (nameOf(guard)! in this.original.implementations.guards) return guard;
+      return () => this.#record.refuse(`needs "${nameOf(guard)}": add it with machine.provide()`);
+    }
+    if (guard.check) {
+      return changed(guard, {
+        guards: guard.guards?.map((one: Untyped) => this.#guard(one, label)),
+      });
+    }
+    const namesakes = [...this.#guardNames.get(label) ?? [], guard];
+    this.#guardNames.set(label, namesakes);
+    const name = namesakes.length === 1 ? label : `${label} (${namesakes.length})`;
+    let calls = 0;
+    return ({ context, event }: Untyped, params: unknown) => {
+      const { record } = this.#observer;
+      const seen = unknownUses.seen;
+      const args = { context: watched(context), event: watched(event) };
+      const ask = () => Boolean(watchedFunction(guard)(args, watchedIfUnknown(params)));
+      const answer = ask();
+      if (record === undefined) return answer;
+      record.assertPure();
+      if (unknownUses.seen > seen) {
+        return record.guess(params === undefined ? name : `${name}(${displayed(params)})`);
+      }
+      if (calls++ < REPEATED_CALLS && ask() !== answer) record.refuse(unstableText([]));
+      if (!answer) record.refusedBy.push(name);
+      return answer;
+    };
+  }
+}
+
+function unstableText(fields: readonly string[]): string {
+  return `gives two results${
+    forFields(fields)
+  } when asked twice: it draws at random, counts in a ` +
+    `variable outside, or changes its arguments in place. ${PURITY_ADVICE}`;
+}
+
+/** The fields that an assignment sets. What is computed from the unknown value is unknown. */
+function assignedBy(assignment: Untyped, args: Untyped[]): Context {
+  if (typeof assignment !== "function") {
+    return mapValues(assignment, (rule) => {
+      if (typeof rule !== "function") return rule;
+      const converted = unknownUses.converted;
+      const value = watchedFunction(rule)(...args);
+      return unknownUses.converted > converted ? blurred(value) : value;
+    });
+  }
+  const converted = unknownUses.converted;
+  const assigned = { ...assignment(...args) };
+  if (unknownUses.converted === converted) return assigned;
+  return mapValues(
+    assigned,
+    (value, field) => value === args[0].context?.[field] ? value : blurred(value),
+  );
+}
+
+/** Actors are never forgotten: they go on running. */
+function blurred(value: unknown): unknown {
+  return displayed(value).includes("Actor") ? value : UNKNOWN;
+}
+
+function fieldsThatDependOnLuck(run: () => Context): string[] {
+  return differing(underOtherLuck("low", run), underOtherLuck("high", run));
+}
+
+function differing(one: Context, other: Context): string[] {
+  return Object.keys({ ...one, ...other }).filter((field) =>
+    one[field] !== other[field] && displayed(one[field]) !== displayed(other[field])
+  );
+}
+
+/** XState takes a delay that is no number for none at all. NaN is ordered with no other delay. */
+function knownDelay(delay: Untyped): Untyped {
+  if (typeof delay !== "function") return delay;
+  return (...args: unknown[]) => {
+    const length = delay(...args);
+    return holdsUnknown(length) ? NaN : length;
+  };
+}
+
+/** An action that XState runs at once, in its turn; the actions that it gives follow. */
+function builtIn(run: () => Untyped[] | undefined): Untyped {
+  return changed({}, { resolve: (_: unknown, snapshot: unknown) => [snapshot, undefined, run()] });
+}
+
+/** XState's own actions and guards are functions with fields. */
+function changed(rule: object, fields: object): Untyped {
+  return Object.assign(() => {}, rule, fields);
+}
+
+function nameOf(rule: Untyped): string | undefined {
+  return typeof rule === "function" ? undefined : rule.type ?? rule;
+}
+
+function mapValues(record: object, map: (value: Untyped, name: string) => unknown): Untyped {
+  return Object.fromEntries(Object.entries(record).map(([name, one]) => [name, map(one, name)]));
+}

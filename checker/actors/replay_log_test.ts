@@ -1,0 +1,97 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { assign, fromPromise, sendParent, sendTo } from "xstate";
+import { counters } from "../examples/counters.ts";
+import type { Event } from "../system.ts";
+import { counter, machineOf, mustNotRun } from "../testing/user_machines.ts";
+import type { Untyped } from "./observed_machine.ts";
+import { replayLog } from "./replay_log.ts";
+
+const logOf = (...events: (string | Event)[]) =>
+  events.map((event) => ({ event: typeof event === "string" ? { type: event } : event }));
+
+const shop = machineOf({
+  states: {
+    cart: { on: { pay: "paying" } },
+    paying: {
+      invoke: {
+        id: "charge",
+        src: fromPromise(mustNotRun),
+        onDone: [{ guard: "isPaid", target: "paid" }, "cart"],
+        onError: "cart",
+      },
+    },
+    paid: { on: { ship: "shipped" } },
+    shipped: { type: "final" },
+  },
+}).provide({ guards: { isPaid: ({ event }: Untyped) => event.output.ok } });
+
+describe("a log", () => {
+  it("is explained by the hidden moves that a later event needs", () => {
+    const { verdict, hidden } = replayLog(shop, logOf("pay", "pay", "ship"));
+    assertEquals([verdict, hidden], ["holds", [{ move: "charge.done [not isPaid]", before: 1 }, {
+      move: "charge.done [isPaid]",
+      before: 2,
+    }]]);
+  });
+
+  it("is held to the output that it shows", () => {
+    const log = (ok: boolean) =>
+      logOf("pay", { type: "xstate.done.actor.charge", output: { ok } }, "ship");
+    assertEquals(replayLog(shop, log(true)).verdict, "holds");
+    const { index, possible, missing } = replayLog(shop, log(false)).refused!;
+    assertEquals([index, possible, missing], [2, ["pay"], ["pay", "charge.done [isPaid]"]]);
+  });
+
+  it("is told what stands in the way: a guard, another state, the end", () => {
+    const obstacles = [
+      replayLog(counter(1), logOf("up", "up")),
+      replayLog(shop, [{ event: { type: "pay" }, state: "paid" }]),
+      replayLog(shop, logOf("pay", "ship", "ship")),
+    ].map(({ refused }) => refused?.obstacle);
+    assertEquals(obstacles, [
+      "it is refused by isBelowLimit",
+      "it leads to paying, not to paid",
+      "the machine has ended",
+    ]);
+  });
+
+  it("may show what actors send each other, once", () => {
+    const src = machineOf({ id: "echo", on: { ping: { actions: sendParent({ type: "pong" }) } } });
+    const machine = machineOf({
+      invoke: { id: "echo", src },
+      on: { go: { actions: sendTo("echo", { type: "ping" }) } },
+    });
+    const { refused } = replayLog(machine, logOf("go", "go", "ping", "pong", "pong"), {
+      internal: ["p*"],
+    });
+    assertEquals(refused?.index, 4);
+  });
+
+  it("gets many hidden moves, and is unjudged where they have no end", () => {
+    const tick = {
+      target: "a",
+      reenter: true,
+      actions: assign({ n: ({ context }) => context.n + 1 }),
+    };
+    const machine = machineOf({
+      context: { n: 0 },
+      states: {
+        a: {
+          after: { 1: tick },
+          on: { at: { guard: ({ context, event }) => context.n === event.n, target: "b" } },
+        },
+        b: {},
+      },
+    });
+    assertEquals(replayLog(machine, logOf({ type: "at", n: 30 })).hidden.length, 30);
+    assertEquals(replayLog(machine, logOf({ type: "at", n: -1 })).verdict, "unjudged");
+  });
+
+  it("of a system names its moves", () => {
+    const system = counters(2, 1);
+    const [first, second] = system.moves.map(({ name }) => name);
+    const { index, possible } = replayLog(system, logOf(first!, first!)).refused!;
+    assertEquals([index, possible], [1, [second]]);
+  });
+});

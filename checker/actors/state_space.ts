@@ -1,0 +1,84 @@
+/**
+ * The states of a user's machine or system, numbered as they are found: what a search and the
+ * replay of a log need to know of either.
+ *
+ * @module
+ */
+import type { ChartCoverage } from "../coverage.ts";
+import type { Event } from "../system.ts";
+
+/** One actor in one state, for people. */
+export interface ActorDescription {
+  /** Its name; empty for the machine itself. */
+  readonly actor: string;
+  /** Its innermost active states, such as `bold.on, italic.off`. */
+  readonly state: string;
+  /** The text of each field of its context. */
+  readonly context: Readonly<Record<string, string>>;
+}
+
+/** One line of a log. */
+export interface LoggedEvent {
+  /** The event; or the name of a move as its `type`. */
+  readonly event: Event;
+  /** The actor that got it. Default: the machine itself, else any actor that takes it. */
+  readonly actor?: string;
+  /** The state that the machine was in afterwards, as `matches` takes it. */
+  readonly state?: string | object;
+}
+
+/** A transition that explains a line of a log. */
+export interface LoggedStep {
+  readonly move: string;
+  readonly to: number;
+  /** The types of the events that actors sent each other meanwhile: a log may have these, too. */
+  readonly echoes: readonly string[];
+}
+
+/** States by their numbers; 0 is the first. `State` is what properties read. */
+export interface StateSpace<State> {
+  readonly name: string;
+  /** How many states were found. */
+  readonly size: number;
+  /** The names of the moves that were found, by number. */
+  readonly moves: readonly string[];
+  /** True once so much was computed that the states probably have no end. */
+  readonly isOverBudget: boolean;
+  /** Finds the transitions of a state. */
+  expand(at: number, visit: (move: number, to: number) => void): void;
+  /** A state as properties read it: valid until the next call of any method. */
+  view(at: number): State;
+  status(at: number): "active" | "done" | "error";
+  describe(at: number): ActorDescription[];
+  /** The state after a path, without anything that was remembered; undefined if it is impossible. */
+  play(path: readonly string[]): State | undefined;
+  charts(): ChartCoverage[];
+  /** What the results so far lean on, a sentence each. */
+  assumptions(): string[];
+  /** What has the most values, if anything is to blame for many states. */
+  growth(): string | undefined;
+  /** True for a move that need never happen, such as a fault. */
+  isOptional(move: number): boolean;
+  /** The name of a move without the values that it brings. */
+  actionOf(move: number): string;
+  /** The types of the events that actors sent each other at the start. */
+  readonly firstEchoes: readonly string[];
+  /** Whether a state is the `state` of a line. */
+  isIn(at: number, line: LoggedEvent): boolean;
+  /** The transitions of a state that the event of a line of a log stands for. */
+  follow(at: number, line: LoggedEvent): LoggedStep[];
+  /** The transitions of a state that a log may leave out. */
+  hidden(at: number): LoggedStep[];
+  /** Why a state does not allow a line, if more can be said than that. */
+  obstacle(at: number, line: LoggedEvent): string | undefined;
+}
+
+/** The innermost states of an XState value. */
+export function stateText(value: string | object): string {
+  const paths = (value: string | object): string[] =>
+    typeof value === "string" ? [value] : Object.entries(value).flatMap(([name, inner]) => {
+      const below = paths(inner);
+      return below.length === 0 ? [name] : below.map((path) => `${name}.${path}`);
+    });
+  return paths(value).join(", ");
+}

@@ -1,0 +1,54 @@
+/**
+ * What a user hands to the checker: a machine, or a system of machines.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import { ModelError } from "../model_error.ts";
+import type { GlobalState, Machine, System } from "../system.ts";
+import { watchImpureFunctions } from "./impurity.ts";
+import { MachineSpace } from "./machine_space.ts";
+import { assertSpecification, type Environment } from "./specification.ts";
+import type { StateSpace } from "./state_space.ts";
+import { SystemSpace } from "./system_space.ts";
+
+/** What properties read: the XState snapshot of a machine, or the global state of a system. */
+export type StateOf<Subject> = Subject extends
+  { getInitialSnapshot(...args: never[]): infer Snapshot } ? Snapshot : GlobalState;
+
+/** Whether a value is a machine of XState 5, of whichever copy of the library. */
+export function isMachine(value: unknown): value is Machine {
+  const { provide, getInitialSnapshot, root } = (value ?? {}) as Partial<AnyStateMachine>;
+  return typeof provide === "function" && typeof getInitialSnapshot === "function" && !!root;
+}
+
+/** Whether a value is a {@link System}. */
+export function isSystem(value: unknown): value is System {
+  const { actors, moves } = (value ?? {}) as Partial<System>;
+  return Array.isArray(moves) && !!actors && Object.values(actors).every(isMachine);
+}
+
+/** Lends the state space of a subject, while clocks and random numbers are watched. */
+export function withStateSpace<T>(
+  subject: Machine | System,
+  environment: Environment,
+  name: string | undefined,
+  use: (space: StateSpace<unknown>) => T,
+): T {
+  assertSpecification(environment);
+  if (isSystem(subject)) {
+    const field = (["input", "events", "internal", "outcomes", "runActions", "ordered"] as const)
+      .find((field) => environment[field] !== undefined);
+    if (field) throw new ModelError(`A system takes no "${field}": its moves say what can happen`);
+  } else if (!isMachine(subject)) {
+    throw new ModelError("Expected a machine of XState 5, or a system with actors and moves");
+  }
+  const restore = watchImpureFunctions();
+  try {
+    if (isSystem(subject)) return use(new SystemSpace(subject));
+    const machine = subject as AnyStateMachine;
+    return use(new MachineSpace(machine, machine.config.id ?? name ?? "machine", environment));
+  } finally {
+    restore();
+  }
+}

@@ -1,0 +1,152 @@
+/**
+ * The state space of a system of several machines and the moves that connect them.
+ *
+ * @module
+ */
+import { type ChartCoverage, chartCoverageOf } from "../coverage.ts";
+import { replay } from "../replay.ts";
+import { StateStore } from "../state_store.ts";
+import type { Delivery, GlobalState, System } from "../system.ts";
+import { TransitionSystem } from "../transition_system.ts";
+import {
+  type ActorDescription,
+  type LoggedEvent,
+  type LoggedStep,
+  type StateSpace,
+  stateText,
+} from "./state_space.ts";
+import { displayed, textOf } from "./value_text.ts";
+
+/** The states of a system. A declared symmetry is not used. */
+export class SystemSpace implements StateSpace<GlobalState> {
+  readonly name: string;
+  readonly firstEchoes = [];
+  readonly #model: TransitionSystem;
+  readonly #store: StateStore;
+  readonly #moves: string[] = [];
+
+  constructor(system: System) {
+    this.name = system.name;
+    this.#model = new TransitionSystem({ ...system, symmetry: [] });
+    this.#store = new StateStore(this.#model);
+  }
+
+  get size(): number {
+    return this.#store.size;
+  }
+
+  get moves(): readonly string[] {
+    const moves = this.#moves;
+    while (moves.length < this.#model.moves) moves.push(this.#model.move(moves.length).name);
+    return moves;
+  }
+
+  get isOverBudget(): boolean {
+    return this.size > 2_000_000 || this.#model.machines.some(({ states }) => states > 200_000);
+  }
+
+  expand(at: number, visit: (move: number, to: number) => void): void {
+    const before = this.#vector(at);
+    const after = before.slice();
+    for (let move = 0; move < this.#model.moves; move++) {
+      if (this.#model.step(before, move, after)) visit(move, this.#store.add(after));
+    }
+  }
+
+  view(at: number): GlobalState {
+    return this.#model.globalState(this.#vector(at));
+  }
+
+  status(at: number): "active" | "done" {
+    const state = this.view(at);
+    return this.#model.actors.every((one) => state.local(one).status === "done")
+      ? "done"
+      : "active";
+  }
+
+  describe(at: number): ActorDescription[] {
+    const state = this.view(at);
+    return this.#model.actors.map((actor) => {
+      const { value, context } = state.local(actor);
+      const fields = Object.entries(context).map(([name, one]) => [name, displayed(one)]);
+      return { actor, state: stateText(value), context: Object.fromEntries(fields) };
+    });
+  }
+
+  play(path: readonly string[]): GlobalState | undefined {
+    const played = replay(this.#model.system, path);
+    return played.impossible ? undefined : played.transitions.at(-1)?.after ?? this.view(0);
+  }
+
+  charts(): ChartCoverage[] {
+    return chartCoverageOf(this.#model);
+  }
+
+  assumptions(): string[] {
+    return [];
+  }
+
+  growth(): string {
+    const sizes = this.#model.machines.map(({ states }) => states);
+    return `the state of ${this.#model.actors[sizes.indexOf(Math.max(...sizes))]}`;
+  }
+
+  isOptional(move: number): boolean {
+    return this.#model.move(move).fault === true;
+  }
+
+  actionOf(move: number): string {
+    return this.moves[move]!;
+  }
+
+  isIn(at: number, { actor, state }: LoggedEvent): boolean {
+    const actors = this.#model.actors.filter((one) => one === (actor ?? one));
+    return actors.some((one) => this.view(at).local(one).matches(state!));
+  }
+
+  follow(at: number, { event, actor }: LoggedEvent): LoggedStep[] {
+    const isLogged = (one: Delivery) =>
+      (actor ?? one.to) === one.to &&
+      Object.keys(one.event).every((field) =>
+        !(field in event) || textOf(event[field]) === textOf(one.event[field])
+      );
+    return this.#steps(
+      at,
+      (move) =>
+        this.moves[move] === event.type ||
+        this.#model.deliveries(this.#vector(at), move).some(isLogged),
+    );
+  }
+
+  /** Faults, and the deliveries of messages. */
+  hidden(at: number): LoggedStep[] {
+    return this.#steps(
+      at,
+      (move) => move >= this.#model.system.moves.length || this.isOptional(move),
+    );
+  }
+
+  obstacle(at: number, { state, ...line }: LoggedEvent): string | undefined {
+    return state && this.follow(at, line).length > 0
+      ? `it does not lead to ${stateText(state)}`
+      : undefined;
+  }
+
+  #steps(at: number, isWanted: (move: number) => boolean): LoggedStep[] {
+    const steps: LoggedStep[] = [];
+    this.expand(at, (move, to) => {
+      if (!isWanted(move)) return;
+      const echoes = this.#model.deliveries(this.#vector(at), move).slice(1).map(({ event }) =>
+        event.type
+      );
+      steps.push({ move: this.moves[move]!, to, echoes });
+    });
+    return steps;
+  }
+
+  #vector(at: number): Int32Array {
+    const vector = new Int32Array(this.#model.width);
+    this.#store.read(at, vector);
+    return vector;
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * Which scalar fields of a context a step reads and writes. A step is the same in all states that
+ * agree on what it reads, so XState is asked once for all of them.
+ *
+ * @module
+ */
+
+/** The extended state of a machine. */
+export type Context = Record<string, unknown>;
+
+/** The context of one step. Scalar fields are getters until they are written. */
+export class TrackedContext {
+  /** The fields that were read before they were written, in that order. */
+  readonly reads = new Set<string>();
+  /** True while XState copies the context in `assign`: that reads nothing. */
+  isCopying = false;
+  /** The context that the step starts with. */
+  readonly context: Context = {};
+  readonly #getters = new Map<string, PropertyDescriptor>();
+
+  /** @param tracked The scalar fields. */
+  constructor(values: Context, tracked: readonly string[]) {
+    for (const [field, value] of Object.entries(values)) {
+      if (!tracked.includes(field)) this.context[field] = value;
+      else Object.defineProperty(this.context, field, this.#getter(field, value));
+    }
+  }
+
+  /** Whether a field of some context still is what it was when the step started. */
+  isUntouched(context: Context, field: string): boolean {
+    const get = this.#getters.get(field)?.get;
+    return get !== undefined && Object.getOwnPropertyDescriptor(context, field)?.get === get;
+  }
+
+  /** Goes on tracking in the copy that an `assign` of some fields made. */
+  carryOver(before: Context, assigned: Context, after: Context): void {
+    for (const [field, getter] of this.#getters) {
+      if (Object.hasOwn(assigned, field) || !this.isUntouched(before, field)) continue;
+      Object.defineProperty(after, field, getter);
+    }
+  }
+
+  #getter(field: string, value: unknown): PropertyDescriptor {
+    const getter = {
+      enumerable: true,
+      configurable: true,
+      get: () => {
+        if (!this.isCopying) this.reads.add(field);
+        return value;
+      },
+      set(value: unknown) {
+        Object.defineProperty(this, field, { value, writable: true });
+      },
+    };
+    this.#getters.set(field, getter);
+    return getter;
+  }
+}

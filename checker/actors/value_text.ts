@@ -1,0 +1,92 @@
+/**
+ * The data of a user's machine as text: equal texts, equal values. People read it, too.
+ *
+ * @module
+ */
+import { isPlain, UNKNOWN } from "./unknown.ts";
+
+/** A value that has more to it than can be seen: a function, a socket. */
+export class IncomparableError extends Error {
+  /** The fields that lead to it, the outermost first. */
+  readonly fields: string[] = [];
+}
+
+/** How a text is written. */
+export interface TextOptions {
+  /** Keeps the order within objects, maps and sets. */
+  readonly ordered?: boolean | undefined;
+  /** The text of a value that is no data, such as an actor; undefined if it has none. */
+  readonly other?: (value: unknown) => string | undefined;
+  /** Told of each map or set whose order was changed. */
+  readonly onSorted?: () => void;
+}
+
+/**
+ * Writes all of a value.
+ *
+ * @throws {IncomparableError} for a function, a symbol, or an instance of a class other than `Map`,
+ * `Set`, `Date`, `RegExp`, `URL`, `Error` and typed arrays.
+ */
+export function textOf(value: unknown, options: TextOptions = {}, above: unknown[] = []): string {
+  if (value === UNKNOWN) return "unknown";
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "bigint") return `${value}n`;
+  if (isScalar(value)) return Object.is(value, -0) ? "-0" : String(value);
+  if (above.includes(value)) return `cycle(${above.indexOf(value)})`;
+  above.push(value);
+  const text = objectText(value, options, above) ?? options.other?.(value);
+  above.pop();
+  if (text === undefined) throw new IncomparableError(`a ${kindOf(value)}`);
+  return text;
+}
+
+/** The text of any value, for people only: what cannot be compared is named by its kind. */
+export function displayed(value: unknown): string {
+  return textOf(value, { ordered: true, other: kindOf });
+}
+
+/** A value without parts or identity. */
+export function isScalar(value: unknown): boolean {
+  const type = typeof value;
+  return value === null || value === UNKNOWN ||
+    type !== "object" && type !== "function" && type !== "symbol";
+}
+
+function kindOf(value: unknown): string {
+  return typeof value === "object" && value?.constructor?.name || typeof value;
+}
+
+function objectText(value: unknown, options: TextOptions, above: unknown[]): string | undefined {
+  const part = (item: unknown, field: string | number) => {
+    try {
+      return textOf(item, options, above);
+    } catch (error) {
+      if (error instanceof IncomparableError) error.fields.unshift(`${field}`);
+      throw error;
+    }
+  };
+  if (Array.isArray(value)) return `[${value.map(part).join(", ")}]`;
+  if (isPlain(value)) {
+    Object.getOwnPropertySymbols(value).forEach((symbol) => part(symbol, symbol.toString()));
+    const fields = Object.entries(value).map(([name, item]) =>
+      `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${part(item, name)}`
+    );
+    return `{${(options.ordered ? fields : fields.sort()).join(", ")}}`;
+  }
+  if (value instanceof Map || value instanceof Set) {
+    const items = [...value].map(part);
+    const inOrder = options.ordered ? items : items.toSorted();
+    if (inOrder.some((item, i) => item !== items[i])) options.onSorted?.();
+    return `${kindOf(value)}(${inOrder.join(", ")})`;
+  }
+  if (value instanceof Date) return `Date(${value.toJSON()})`;
+  if (value instanceof RegExp) return `RegExp(${value}, ${value.lastIndex})`;
+  if (value instanceof URL) return `URL(${part(value.href, "href")})`;
+  if (ArrayBuffer.isView(value) && "length" in value) {
+    return `${kindOf(value)}(${Array.from(value as Uint8Array)})`;
+  }
+  if (!(value instanceof Error)) return undefined;
+  const { message, cause } = value;
+  const fields = { ...value, message, ...cause !== undefined && { cause } };
+  return `${kindOf(value)}(${textOf(fields, options, above)})`;
+}

@@ -1,0 +1,331 @@
+/**
+ * Explores a user's machine, and tells what is wrong with it: violated properties, dead ends,
+ * errors that nothing handles, and the parts of its charts that are never used.
+ *
+ * @module
+ */
+import type { ChartCoverage } from "../coverage.ts";
+import { fairLasso } from "../liveness/check_liveness.ts";
+import {
+  GraphBuilder,
+  type LivenessProgress,
+  type ShortestPaths,
+  shortestPaths,
+} from "../liveness/state_graph.ts";
+import {
+  assertHasMoves,
+  constraintsOf,
+  type FairnessConstraint,
+  strong,
+} from "../liveness/temporal_properties.ts";
+import { asModelError, ModelError } from "../model_error.ts";
+import type { Machine, System } from "../system.ts";
+import { listening } from "./impurity.ts";
+import type { Specification } from "./specification.ts";
+import type { ActorDescription, StateSpace } from "./state_space.ts";
+import { type StateOf, withStateSpace } from "./subject.ts";
+import { unknownUses } from "./unknown.ts";
+
+/** A {@link Specification}, and how the search is run. */
+export interface VerifyMachineOptions<State> extends Specification<State> {
+  /** The name of a machine that has no `id`. */
+  readonly name?: string | undefined;
+  /** Stops after this many states. Default: once the states seem to have no end. */
+  readonly maxStates?: number | undefined;
+  /** Called periodically during the search. */
+  readonly onProgress?: (progress: LivenessProgress) => void;
+}
+
+/** A run from the first state. */
+export interface Run {
+  /** The names of its moves. */
+  readonly path: readonly string[];
+  /** Its states: the first one, and one after each move. */
+  readonly states: readonly (readonly ActorDescription[])[];
+  /** For a run without end: the moves from this index on repeat for ever. None: it stays there. */
+  readonly cycleFrom?: number;
+}
+
+/** What was found of one property. */
+export interface PropertyVerdict {
+  /** How it was meant. */
+  readonly kind: "always" | "sometimes" | "eventually";
+  /** Its name. */
+  readonly name: string;
+  /** Unjudged: nothing speaks against it, but not all was seen. */
+  readonly verdict: "holds" | "violated" | "unjudged";
+  /** Why it is unjudged. */
+  readonly reason?: string;
+  /** A shortest counterexample; for `sometimes` a shortest example. */
+  readonly run?: Run;
+}
+
+/** States in which nothing can change any more, and whose charts are in the same states. */
+export interface Ending {
+  /** How many there are. */
+  readonly states: number;
+  /** A shortest run to one of them. */
+  readonly run: Run;
+}
+
+/** What {@link verifyMachine} found. */
+export interface MachineReport {
+  /** The name of the machine. */
+  readonly machine: string;
+  /** The worst of the properties; unjudged also where the search did not end. */
+  readonly verdict: "holds" | "violated" | "unjudged";
+  /** True if every reachable state within the bounds was explored. */
+  readonly complete: boolean;
+  /** What has the most values, where the search did not end. */
+  readonly growing?: string;
+  /** How many states were found within the bounds. */
+  readonly states: number;
+  /** How many transitions, those that change nothing included. */
+  readonly transitions: number;
+  /** The number of moves to the furthest state. */
+  readonly depth: number;
+  /** Each property, in the order `always`, `sometimes`, `eventually`. */
+  readonly properties: readonly PropertyVerdict[];
+  /** Where the machine is stuck without being done. */
+  readonly deadEnds: readonly Ending[];
+  /** Where the error of an actor ends the machine, because no `onError` takes it. */
+  readonly unhandledErrors: readonly Ending[];
+  /** The states and transitions that were used and those that were not, chart by chart. */
+  readonly charts: readonly ChartCoverage[];
+  /** What all this leans on, a sentence each. */
+  readonly assumptions: readonly string[];
+}
+
+/**
+ * Explores every state that a machine and its actors can reach, and checks its properties.
+ *
+ * Promises, callbacks, observables and custom actions are not run: their outcomes are moves.
+ *
+ * @throws {ModelError} for a machine that cannot be explored honestly, with the place and a path.
+ */
+export function verifyMachine<Subject extends Machine | System>(
+  machine: Subject,
+  options: VerifyMachineOptions<StateOf<Subject>> = {},
+): MachineReport {
+  const { name, maxStates, onProgress, ...specification } = options;
+  return withStateSpace(machine, specification, name, (space) => {
+    const search = new Search(space, specification as Specification<unknown>);
+    search.run(maxStates, onProgress);
+    return search.report();
+  });
+}
+
+type Condition = (state: unknown) => boolean;
+
+/** What a condition is in a state. It is undecided where it reads the unknown value. */
+const [FALSE, TRUE, UNDECIDED] = [0, 1, 2];
+
+const PROGRESS_EVERY = 1024;
+
+class Search {
+  readonly #graph = new GraphBuilder();
+  /** The states that `within` leaves out: they have no transitions. */
+  readonly #outside = new Set<number>();
+  #transitions = 0;
+  #paths!: ShortestPaths;
+
+  constructor(
+    readonly space: StateSpace<unknown>,
+    readonly specification: Specification<unknown>,
+  ) {}
+
+  get #isComplete(): boolean {
+    return this.#graph.expanded === this.#graph.size;
+  }
+
+  run(maxStates: number | undefined, onProgress?: (progress: LivenessProgress) => void): void {
+    const { space, specification: { within } } = this;
+    const graph = this.#graph;
+    const visit = (move: number, to: number) => {
+      this.#transitions++;
+      graph.add(move, to);
+    };
+    let bounded = 0;
+    for (let at = 0; at < space.size; at++) {
+      for (; within && bounded < space.size; bounded++) {
+        if (this.#ask("within", within, bounded) === FALSE) this.#outside.add(bounded);
+      }
+      if (this.#outside.has(0)) throw new ModelError('"within" is false in the first state');
+      const states = space.size - this.#outside.size;
+      if (maxStates === undefined ? space.isOverBudget : states > maxStates) break;
+      if (at % PROGRESS_EVERY === 0) {
+        onProgress?.({ states, frontier: space.size - at, transitions: this.#transitions });
+      }
+      try {
+        if (!this.#outside.has(at)) space.expand(at, visit);
+      } catch (error) {
+        throw this.#withPath(error, at);
+      }
+      graph.endState();
+    }
+    this.#paths = shortestPaths(graph.close());
+  }
+
+  report(): MachineReport {
+    const { space, specification } = this;
+    const properties = (["always", "sometimes", "eventually"] as const).flatMap((kind) =>
+      Object.entries(specification[kind] ?? {}).map(([name, condition]) => ({
+        kind,
+        name,
+        ...this.#judge(kind, `${kind} "${name}"`, condition),
+      }))
+    );
+    const has = (verdict: string) => properties.some((one) => one.verdict === verdict);
+    const growing = this.#isComplete ? undefined : space.growth();
+    return {
+      machine: space.name,
+      verdict: has("violated")
+        ? "violated"
+        : has("unjudged") || !this.#isComplete
+        ? "unjudged"
+        : "holds",
+      complete: this.#isComplete,
+      ...growing && { growing },
+      states: space.size - this.#outside.size,
+      transitions: this.#transitions,
+      depth: this.#paths.distance.findLast((_, at) => !this.#outside.has(at))!,
+      properties,
+      deadEnds: this.#endings("active"),
+      unhandledErrors: this.#endings("error"),
+      charts: space.charts(),
+      assumptions: [
+        ...this.#outside.size > 0 ? ['no run goes on beyond "within"'] : [],
+        ...space.assumptions(),
+      ],
+    };
+  }
+
+  /** As in TLC, the first state beyond the bounds is judged, too: it can be reached. */
+  #judge(
+    kind: PropertyVerdict["kind"],
+    what: string,
+    condition: Condition,
+  ): Omit<PropertyVerdict, "kind" | "name"> {
+    const answers = new Uint8Array(this.space.size);
+    const decisive = { always: FALSE, sometimes: TRUE, eventually: undefined }[kind];
+    for (let at = 0; at < answers.length; at++) {
+      answers[at] = this.#ask(what, condition, at);
+      if (answers[at] !== decisive) continue;
+      const run = this.#runOf(this.#paths.to(at));
+      this.#confirm(run, (state) => Number(Boolean(condition(state))) === decisive);
+      return { verdict: kind === "always" ? "violated" : "holds", run };
+    }
+    let doubts = Array.from(answers.keys());
+    if (kind === "eventually") {
+      const goal = answers.map((answer, at) => Number(answer !== FALSE || this.#outside.has(at)));
+      const { lasso, pending } = fairLasso(this.#graph, this.#paths, { goal }, this.#fairness());
+      if (lasso) {
+        const run = {
+          ...this.#runOf([...lasso.stem, ...lasso.cycle]),
+          cycleFrom: lasso.stem.length,
+        };
+        this.#confirm(run, (state) => !condition(state));
+        return { verdict: "violated", run };
+      }
+      const { offsets, targets } = this.#graph;
+      const next = [...pending].flatMap((
+        at,
+      ) => [...targets.subarray(offsets[at], offsets[at + 1])]);
+      doubts = [0, ...next].filter((at) => answers[at] !== TRUE);
+    }
+    const reason = doubts.some((at) => at >= this.#graph.expanded)
+      ? "the search did not end"
+      : doubts.some((at) => answers[at] === UNDECIDED)
+      ? 'it reads an unknown value: offer values in "events" or "outcomes"'
+      : kind !== "always" && doubts.some((at) => this.#outside.has(at))
+      ? 'it may become true beyond "within"'
+      : undefined;
+    return reason
+      ? { verdict: "unjudged", reason }
+      : { verdict: kind === "sometimes" ? "violated" : "holds" };
+  }
+
+  #ask(what: string, condition: Condition, at: number): number {
+    const state = this.space.view(at);
+    const seen = unknownUses.seen;
+    try {
+      const answer: unknown = asModelError(() => `${what} fails`, () =>
+        listening((sentence) => {
+          throw new Error(`it ${sentence}`);
+        }, () => condition(state)));
+      if (unknownUses.seen > seen) return UNDECIDED;
+      if (typeof answer === "boolean") return Number(answer);
+      throw new ModelError(
+        `${what} must return true or false, not ${answer === null ? answer : typeof answer}`,
+      );
+    } catch (error) {
+      throw this.#withPath(error, at);
+    }
+  }
+
+  /** Nothing is assumed of the values that a move brings, nor of guesses: only that it happens. */
+  #fairness(): FairnessConstraint[] {
+    const moves = this.space.moves.map((name) => ({ name, plan: () => undefined }));
+    const strongly = (this.specification.fair ?? []).map((name) =>
+      strong([name, `${name}(*`, `${name} [*`])
+    );
+    if (this.#isComplete) strongly.forEach((one) => assertHasMoves(one, moves));
+    const actions = Map.groupBy(
+      [...moves.keys()].filter((move) => !this.space.isOptional(move)),
+      (move) => this.space.actionOf(move),
+    );
+    return [
+      ...[...actions].map(([name, moves]) => ({
+        strength: "weak" as const,
+        name,
+        moves: new Set(moves),
+      })),
+      ...strongly.flatMap((one) => constraintsOf(one, moves)),
+    ];
+  }
+
+  #endings(status: "active" | "error"): Ending[] {
+    const { offsets, moves, expanded } = this.#graph;
+    const groups = new Map<string, { states: number; run: Run }>();
+    for (let at = 0; at < expanded; at++) {
+      let step = offsets[at]!;
+      while (step < offsets[at + 1]! && this.space.isOptional(moves[step]!)) step++;
+      if (step < offsets[at + 1]! || this.#outside.has(at) || this.space.status(at) !== status) {
+        continue;
+      }
+      const key = this.space.describe(at).map(({ actor, state }) => `${actor} ${state}`).join();
+      if (!groups.has(key)) groups.set(key, { states: 0, run: this.#runOf(this.#paths.to(at)) });
+      groups.get(key)!.states++;
+    }
+    return [...groups.values()];
+  }
+
+  #runOf(steps: readonly { readonly move: number; readonly to: number }[]): Run {
+    return {
+      path: steps.map(({ move }) => this.space.moves[move]!),
+      states: [0, ...steps.map(({ to }) => to)].map((at) => this.space.describe(at)),
+    };
+  }
+
+  /** Plays a run again from the start, so that it does not rest on states that were merged. */
+  #confirm({ path }: Run, isAsFound: Condition): void {
+    const state = this.space.play(path);
+    if (state !== undefined && isAsFound(state)) return;
+    throw new ModelError(
+      `Machine "${this.space.name}" behaves otherwise when it is run again (${
+        path.join(", ")
+      }): a ` +
+        "rule reads a variable outside, the identity of an object, or the order within a Map, a " +
+        'Set or an object (then set "ordered")',
+      { path },
+    );
+  }
+
+  #withPath(error: unknown, at: number): unknown {
+    if (!(error instanceof ModelError)) return error;
+    const steps = shortestPaths(this.#graph.close()).to(at);
+    const path = [...steps.map(({ move }) => this.space.moves[move]!), ...error.path ?? []];
+    const where = path.length === 0 ? "in the first state" : `on the path ${path.join(", ")}`;
+    return new ModelError(`${error.message} (${where})`, { cause: error.cause, path });
+  }
+}

@@ -1,0 +1,399 @@
+import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import {
+  type AnyMachineSnapshot,
+  assign,
+  cancel,
+  emit,
+  enqueueActions,
+  fromCallback,
+  fromObservable,
+  fromTransition,
+  not,
+  raise,
+  sendParent,
+  sendTo,
+  stateIn,
+  stopChild,
+} from "xstate";
+import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
+import { ModelError } from "../model_error.ts";
+import { counter, loader, machineOf, mustNotRun, refusalOf } from "../testing/user_machines.ts";
+import type { Untyped } from "./observed_machine.ts";
+import { type MachineReport, verifyMachine } from "./verify_machine.ts";
+
+const deadEnds = ({ deadEnds }: MachineReport) => deadEnds.map(({ run }) => run.path.join(" "));
+const verdicts = ({ properties }: MachineReport) => properties.map(({ verdict }) => verdict);
+const unreached = ({ charts }: MachineReport) => charts.flatMap(({ unreached }) => unreached);
+const assumed = ({ assumptions }: MachineReport) => assumptions.join("\n");
+
+describe("a promise", () => {
+  it("ends either way, and is not run", () => {
+    const report = verifyMachine(loader());
+    assertEquals([report.states, report.transitions, deadEnds(report)], [3, 3, ["go load.done"]]);
+  });
+
+  it("brings each value that is offered, by its input if need be", () => {
+    const machine = loader({
+      input: 7,
+      onDone: { target: "ready", actions: assign({ got: ({ event }) => event.output }) },
+    });
+    const report = verifyMachine(machine, {
+      outcomes: { load: (input) => ({ done: [1, input], error: [] }) },
+      always: { small: ({ context }) => context.got !== 7 },
+    });
+    assertEquals(report.properties[0]!.run!.path, ["go", "load.done(7)"]);
+    assertEquals(report.charts[0]!.never, ["loading --load.error--> idle"]);
+  });
+
+  it("ends the machine where nothing handles its error", () => {
+    const { unhandledErrors } = verifyMachine(loader({ onError: undefined }));
+    assertEquals(unhandledErrors.map(({ run }) => run.path), [["go", "load.error"]]);
+  });
+});
+
+describe("the unknown value", () => {
+  it("takes a guard both ways, and the same way within a step", () => {
+    const machine = loader({
+      onDone: [{ guard: "isOk", target: "ready" }, { guard: not("isOk"), target: "idle" }],
+    })
+      .provide({ guards: { isOk: ({ event }: Untyped) => event.output.status === "ok" } });
+    const report = verifyMachine(machine);
+    assertEquals([deadEnds(report), report.charts[0]!.never], [["go load.done [isOk]"], []]);
+    assertStringIncludes(assumed(report), "go both ways: isOk");
+  });
+
+  it("leaves a property that reads it unjudged, but not one that reads the field beside it", () => {
+    const machine = machineOf({
+      context: { form: { step: 1, name: "" } },
+      on: { type: { actions: assign({ form: ({ event }) => ({ step: 2, name: event.text }) }) } },
+    });
+    const report = verifyMachine(machine, {
+      always: {
+        name: ({ context }) => context.form.name !== "root",
+        step: ({ context }) => context.form.step < 3,
+      },
+    });
+    assertEquals(verdicts(report), ["unjudged", "holds"]);
+    assertStringIncludes(assumed(report), "the data of type");
+  });
+
+  it("makes unknown what is computed from it", () => {
+    const actions = assign({ sum: ({ context, event }) => context.sum + event.by });
+    assertEquals(
+      verifyMachine(machineOf({ context: { sum: 0 }, on: { add: { actions } } })).states,
+      2,
+    );
+  });
+});
+
+describe("a delay", () => {
+  it("may run out before an event or not, but never before a shorter one of its state", () => {
+    const report = verifyMachine(machineOf({
+      states: {
+        waiting: { after: { 10: "late", 20: "later" }, on: { go: "early" } },
+        late: {},
+        later: {},
+        early: {},
+      },
+    }));
+    assertEquals([deadEnds(report), unreached(report)], [["go", "waiting.after(10)"], ["later"]]);
+  });
+
+  it("outlives its state unless it is cancelled", () => {
+    const reached = (actions: Untyped) =>
+      verifyMachine(
+        machineOf({
+          states: {
+            a: {
+              entry: raise({ type: "ring" }, { delay: 5, id: "bell" }),
+              always: { target: "b", actions },
+            },
+            b: { on: { ring: "c" } },
+            c: {},
+          },
+        }),
+        { internal: ["ring"] },
+      );
+    assertEquals(deadEnds(reached([])), ["delayed(ring)"]);
+    assertEquals(unreached(reached([cancel("bell")])), ["c"]);
+  });
+});
+
+describe("a child", () => {
+  const echo = machineOf({ id: "echo", on: { ping: { actions: sendParent({ type: "pong" }) } } });
+
+  it("ends in a move of its own, with its output, before anything else can happen", () => {
+    const src = machineOf({
+      id: "child",
+      states: { one: { on: { step: "two" } }, two: { type: "final" } },
+      output: 5,
+    });
+    const report = verifyMachine(machineOf({
+      states: {
+        working: {
+          invoke: { src, onDone: { guard: ({ event }) => event.output === 5, target: "end" } },
+          on: { poke: {} },
+        },
+        end: {},
+      },
+    }));
+    assertEquals([report.states, report.transitions, deadEnds(report)], [3, 3, [
+      "child.step child.done",
+    ]]);
+  });
+
+  it("answers within the step, found by its systemId", () => {
+    const machine = machineOf({
+      invoke: { src: echo, systemId: "far" },
+      states: {
+        idle: { on: { go: "asking" } },
+        asking: {
+          entry: sendTo(({ system }) => system.get("far"), { type: "ping" }),
+          on: { pong: "answered" },
+        },
+        answered: {},
+      },
+    });
+    assertEquals(deadEnds(verifyMachine(machine, { internal: ["echo.*", "pong"] })), ["go"]);
+    assertStringIncludes(assumed(verifyMachine(machine)), "from outside, too: ping");
+  });
+
+  it("is spawned and stopped again and again in two states", () => {
+    const report = verifyMachine(
+      machineOf({
+        context: { ref: null },
+        states: {
+          off: { on: { go: "on" } },
+          on: {
+            entry: assign({ ref: ({ spawn }) => spawn(echo) }),
+            exit: [stopChild(({ context }) => context.ref), assign({ ref: null })],
+            on: { pong: "off" },
+          },
+        },
+      }),
+      { internal: ["pong"] },
+    );
+    assertEquals([report.states, report.complete, deadEnds(report)], [2, true, []]);
+  });
+
+  it("may throw to a parent that handles it", () => {
+    const src = machineOf({ id: "child", on: { fail: { actions: assign(mustNotRun) } } });
+    const machine = machineOf({ states: { a: { invoke: { src, onError: "b" } }, b: {} } });
+    assertEquals(deadEnds(verifyMachine(machine)), ["child.fail"]);
+  });
+
+  it("sends what is offered if it is a callback, and only while it lives", () => {
+    const report = verifyMachine(
+      machineOf({
+        states: {
+          a: { invoke: { id: "clock", src: fromCallback(mustNotRun) }, on: { tick: "b" } },
+          b: { on: { tick: "c" } },
+          c: {},
+        },
+      }),
+      { outcomes: { clock: { sends: [{ type: "tick" }] } } },
+    );
+    assertEquals([deadEnds(report), unreached(report)], [["clock.sends.tick"], ["c"]]);
+  });
+
+  it("shows its snapshots if it is an observable or a reducer", () => {
+    const watching = (src: Untyped) =>
+      machineOf({
+        states: {
+          a: {
+            invoke: {
+              id: "n",
+              src,
+              onDone: "ended",
+              onSnapshot: { guard: ({ event }) => event.snapshot.context === 2, target: "two" },
+            },
+            on: { more: { actions: sendTo("n", { type: "more" }) } },
+          },
+          two: {},
+          ended: {},
+        },
+      });
+    const outcomes = { n: { next: [1, 2] } };
+    assertEquals(deadEnds(verifyMachine(watching(fromObservable(mustNotRun)), { outcomes })), [
+      "n.next(2)",
+      "n.done",
+    ]);
+    assertEquals(deadEnds(verifyMachine(watching(fromTransition((n) => n + 1, 0)))), ["more more"]);
+  });
+});
+
+describe("a state", () => {
+  it("includes what a history remembers", () => {
+    const report = verifyMachine(machineOf({
+      states: {
+        off: { on: { power: "on.last" } },
+        on: {
+          initial: "x",
+          on: { power: "off" },
+          states: { x: { on: { go: "y" } }, y: {}, last: { type: "history" } },
+        },
+      },
+    }));
+    // Nothing remembered: off, x, y. With x: off, x, y. With y: off, y.
+    assertEquals(report.states, 8);
+  });
+
+  it("has sets whose order counts only if it is said to", () => {
+    const actions = assign({
+      seen: ({ context, event }) => new Set([...context.seen, event.type]),
+    });
+    const machine = machineOf({
+      context: { seen: new Set(), by: new Map([[1, /a/]]) },
+      on: { a: { actions }, b: { actions }, c: { actions } },
+    });
+    assertEquals(
+      [verifyMachine(machine).states, verifyMachine(machine, { ordered: true }).states],
+      [8, 16],
+    );
+    assertStringIncludes(assumed(verifyMachine(machine)), "order within");
+  });
+
+  it("includes the order in which regions try their `always`", () => {
+    const region = (name: string) => ({
+      initial: "out",
+      states: {
+        out: { on: { [name]: "in" } },
+        in: { always: { guard: "isOpen", target: `#m.${name}Wins` } },
+      },
+    });
+    const machine = machineOf({
+      context: { isOpen: false },
+      states: {
+        race: {
+          type: "parallel",
+          states: { a: region("a"), b: region("b") },
+          on: {
+            open: {
+              guard: stateIn({ race: { a: "in", b: "in" } }),
+              actions: assign({ isOpen: true }),
+            },
+          },
+        },
+        aWins: {},
+        bWins: {},
+      },
+    }).provide({ guards: { isOpen: ({ context }: Untyped) => context.isOpen } });
+    assertEquals(deadEnds(verifyMachine(machine)), ["a b open", "b a open"]);
+  });
+});
+
+describe("a custom action", () => {
+  it("is not run, though it is enqueued", () => {
+    const actions = enqueueActions(({ enqueue }) => {
+      enqueue(mustNotRun);
+      enqueue(emit({ type: "told" }));
+      enqueue.assign({ n: 1 });
+    });
+    const report = verifyMachine(
+      machineOf({ entry: "mail", on: { go: { actions } } }).provide({
+        actions: { mail: mustNotRun },
+      }),
+    );
+    assertEquals(report.states, 2);
+    assertStringIncludes(assumed(report), "mail, inline functions");
+  });
+
+  it("that sends is run or left out only when the user says which", () => {
+    const machine = machineOf({ states: { a: { entry: "push", on: { go: "b" } }, b: {} } })
+      .provide({ actions: { push: ({ self }) => self.send({ type: "go" }) } });
+    assertStringIncludes(refusalOf(machine), 'runActions = ["push"]');
+    assertEquals(verifyMachine(machine, { runActions: ["push"] }).states, 1);
+    assertEquals(verifyMachine(machine, { runActions: false }).states, 2);
+  });
+});
+
+describe("a property", () => {
+  it("has a shortest run", () => {
+    const report = verifyMachine(counter(3), {
+      always: { low: ({ context }) => context.n < 2, bounded: ({ context }) => context.n <= 3 },
+      sometimes: { full: ({ context }) => context.n === 3, over: ({ context }) => context.n > 3 },
+    });
+    assertEquals(verdicts(report), ["violated", "holds", "holds", "violated"]);
+    assertEquals(report.properties.map(({ run }) => run?.path.length), [
+      2,
+      undefined,
+      3,
+      undefined,
+    ]);
+  });
+
+  it("does not come true where a promise fails for ever, unless its success is fair", () => {
+    const eventually = { ready: (state: AnyMachineSnapshot) => state.matches("ready") };
+    const { path, cycleFrom } = verifyMachine(loader(), { eventually }).properties[0]!.run!;
+    assertEquals([path, cycleFrom], [["go", "load.error"], 0]);
+    assertEquals(verifyMachine(loader(), { eventually, fair: ["load.done"] }).verdict, "holds");
+    assertThrows(
+      () => verifyMachine(loader(), { eventually, fair: ["lod"] }),
+      ModelError,
+      "no such move",
+    );
+  });
+
+  it("is unjudged where the search is cut short, or it may come true beyond the bounds", () => {
+    const far = { far: ({ context }: AnyMachineSnapshot) => context.n > 50 };
+    const properties = { always: { any: () => true }, sometimes: far, eventually: far };
+    const cut = verifyMachine(counter(Infinity), { ...properties, maxStates: 10 });
+    assertEquals([verdicts(cut), cut.growing], [["unjudged", "unjudged", "unjudged"], "context.n"]);
+    const bounded = verifyMachine(counter(Infinity), {
+      ...properties,
+      within: ({ context }) => context.n < 5,
+    });
+    assertEquals([verdicts(bounded), bounded.states, bounded.deadEnds], [
+      ["holds", "unjudged", "unjudged"],
+      5,
+      [],
+    ]);
+  });
+
+  it("is checked on a system, too", () => {
+    const report = verifyMachine(twoPhaseCommit(3), {
+      always: { none: (state) => !state.local("rm1").matches("committed") },
+    });
+    assertEquals([report.states, report.verdict], [288, "violated"]);
+  });
+});
+
+describe("a refusal names the place of", () => {
+  const on = (actions: Untyped) =>
+    machineOf({ context: { list: [] }, states: { a: { on: { go: { actions } } } } });
+  const where = 'Machine "m", state "a": the assign of a --go--> a ';
+  const refusals = {
+    "a function": [
+      on(assign({ list: [{ call: () => {} }] })),
+      `${where}puts a function into context.list.0.call`,
+    ],
+    "a socket": [
+      on(assign({ to: () => new (class Socket {})() })),
+      `${where}puts a Socket into context.to`,
+    ],
+    "a change in place": [
+      on(assign({ list: ({ context }) => (context.list.push(1), context.list) })),
+      `${where}changes context.list in place`,
+    ],
+    "a rule that throws": [on(assign(mustNotRun)), `${where}throws: it was run (on the path go)`],
+    "a step without end": [on(raise({ type: "go" })), "never ends"],
+    "a missing guard": [machineOf({ on: { go: { guard: "isOk", actions: "a" } } }), 'needs "isOk"'],
+    "a missing input": [
+      machineOf({ context: ({ input }) => ({ n: input.n }) }),
+      'without an "input"',
+    ],
+  } as const;
+  for (const [name, [machine, text]] of Object.entries(refusals)) {
+    it(name, () => assertStringIncludes(refusalOf(machine), text));
+  }
+
+  it("a specification that would check nothing", () => {
+    assertStringIncludes(refusalOf(counter(1), { allways: {} }), 'There is no "allways"');
+    assertStringIncludes(refusalOf(counter(1), { always: () => true }), '"always" must look like');
+    assertStringIncludes(
+      refusalOf(counter(1), { always: { a: () => Promise.resolve(false) } }),
+      "true or false",
+    );
+  });
+});

@@ -1,0 +1,65 @@
+/**
+ * Machines as users write them, with as few types as a test can do with.
+ *
+ * @module
+ */
+import { assertThrows } from "@std/assert";
+import {
+  type AnyActorLogic,
+  type AnyStateMachine,
+  assign,
+  createMachine,
+  fromPromise,
+} from "xstate";
+import type { Untyped } from "../actors/observed_machine.ts";
+import { verifyMachine } from "../actors/verify_machine.ts";
+import { ModelError } from "../model_error.ts";
+
+/** Any configuration: the arguments of its rules need no types. */
+export type LooseConfig = { readonly [key: string]: LooseValue };
+type LooseValue =
+  | string
+  | number
+  | boolean
+  | null
+  | undefined
+  | Set<unknown>
+  | Map<unknown, unknown>
+  | AnyActorLogic
+  | LooseConfig
+  | readonly LooseValue[]
+  | ((args: Untyped, params: Untyped) => unknown);
+
+/** A machine named `m`, which starts in the first of its states. */
+export function machineOf(config: LooseConfig): AnyStateMachine {
+  const [initial] = Object.keys(config.states ?? {});
+  return createMachine({ id: "m", initial, ...config } as never);
+}
+
+/** The body of what the checker must not call. */
+export function mustNotRun(): never {
+  throw new Error("it was run");
+}
+
+/** Loads on `go`, and is idle again if that fails. */
+export function loader(invoke: LooseConfig = {}): AnyStateMachine {
+  return machineOf({
+    states: {
+      idle: { on: { go: "loading" } },
+      loading: { invoke: { src: "load", onDone: "ready", onError: "idle", ...invoke } },
+      ready: {},
+    },
+  }).provide({ actors: { load: fromPromise(mustNotRun) } });
+}
+
+/** Counts `up` to a limit. */
+export function counter(limit: number): AnyStateMachine {
+  const actions = assign({ n: ({ context }) => context.n + 1 });
+  return machineOf({ context: { n: 0 }, on: { up: { guard: "isBelowLimit", actions } } })
+    .provide({ guards: { isBelowLimit: ({ context }: Untyped) => context.n < limit } });
+}
+
+/** The message with which a machine is refused. */
+export function refusalOf(machine: AnyStateMachine, options: object = {}): string {
+  return assertThrows(() => verifyMachine(machine, options), ModelError).message;
+}
