@@ -28,8 +28,10 @@ export const commands: readonly Command[] = [
   },
   {
     name: "verify",
-    summary: "Explores the model, scope by scope, and checks every invariant on every step.",
-    usage: "[SCOPE...] [options]",
+    summary:
+      "Explores the model, scope by scope, and checks every invariant on every step. Given a " +
+      "file, explores the XState machines that it exports.",
+    usage: "[SCOPE...|FILE...] [options]",
     example: "deno task verify tiny",
     load: () => import("./commands/verify.ts"),
   },

@@ -255,3 +255,8 @@ export function unknownName(what: string, name: string, names: readonly string[]
 export function resultsAsJson(results: unknown): string {
   return `${JSON.stringify(results, null, 2)}\n`;
 }
+
+/** Whether an argument is a path, and not the name of a scope or a machine of the model. */
+export function isFileName(argument: string): boolean {
+  return /[./\\]/.test(argument);
+}

@@ -17,6 +17,7 @@ import {
 import {
   EXIT,
   type ExitCode,
+  isFileName,
   type Options,
   type OptionValues,
   readArguments,
@@ -94,6 +95,19 @@ export const options = {
     summary: "Records the sizes of what was explored, and keeps what is known of other scopes",
     besides: ["all", "json", "large", "out"],
   },
+  machine: { type: "string", value: "NAME", summary: "Of a FILE: only this export" },
+  input: { type: "string", value: "JSON", summary: "Of a FILE: the input of its machines" },
+  log: {
+    type: "string",
+    value: "FILE|-",
+    summary: "Of a FILE: replays these events (JSON Lines) on its machine instead",
+    besides: ["all", "input", "json", "machine"],
+  },
+  strict: {
+    type: "boolean",
+    summary:
+      "Of a FILE: a dead end, an unhandled error and an unused part of a chart are violations",
+  },
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
@@ -102,9 +116,30 @@ export const names = scopeNames;
 
 type VerifyValues = OptionValues<typeof options>;
 
-/** Explores the scopes that `args` name, or all, and gives the exit code. */
-export async function run(args: string[], terminal: Io): Promise<ExitCode> {
+const FOR_FILES = ["machine", "input", "log", "strict"];
+const FOR_BOTH = ["all", "json", "max-states"];
+
+/** Explores the scopes or the files that `args` name, or all scopes, and gives the exit code. */
+export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
+  const areFiles = positionals.some(isFileName);
+  for (const option of Object.keys(values)) {
+    if (FOR_BOTH.includes(option) || FOR_FILES.includes(option) === areFiles) continue;
+    const what = areFiles
+      ? "scopes of the storage model"
+      : "a file of machines, such as ./machine.ts";
+    throw new UsageError(`--${option} is for ${what}`);
+  }
+  if (!areFiles) return await verifyScopes(args, values, positionals, io);
+  return await (await import("./verify_machines.ts")).verifyFiles(positionals, values, io);
+}
+
+async function verifyScopes(
+  args: string[],
+  values: VerifyValues,
+  positionals: readonly string[],
+  terminal: Io,
+): Promise<ExitCode> {
   const io = reportingBeside([...values.out ?? [], values.ledger], terminal);
   await tryExports(values.out);
   if (values.replay !== undefined) {

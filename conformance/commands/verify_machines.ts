@@ -1,0 +1,179 @@
+/**
+ * `verify FILE`: explores the XState machines that a file exports, or replays a log on one.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import {
+  type LoggedEvent,
+  type MachineReport,
+  ModelError,
+  replayLog,
+  verifyMachine,
+} from "../../checker/mod.ts";
+import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../command.ts";
+import { type ExportedMachine, loadMachines } from "../machine_file.ts";
+import { type LogLine, logText, machineText } from "../reports/machine.ts";
+import { countOf, type Io, pageFor, printable, statusLine, wrap } from "../terminal.ts";
+
+/** The options of `verify` that are about a file. */
+export interface MachineValues {
+  readonly machine?: string;
+  readonly input?: string;
+  readonly log?: string;
+  readonly strict?: boolean;
+  readonly all?: boolean;
+  readonly json?: boolean;
+  readonly "max-states"?: number;
+}
+
+/** Verifies each machine of the files, and gives the worst exit code. */
+export async function verifyFiles(
+  paths: readonly string[],
+  values: MachineValues,
+  io: Io,
+): Promise<ExitCode> {
+  const machines: ExportedMachine[] = [];
+  for (const path of paths) machines.push(...await specifiedMachines(path, values));
+  if (values.log !== undefined) return await verifyLog(machines, values.log, values, io);
+  const results: unknown[] = [];
+  const codes = machines.map((one, i) => {
+    const page = { ...pageFor(io), all: values.all };
+    if (i > 0 && !values.json) io.out("\n");
+    try {
+      const report = explored(one, values, io);
+      results.push({ export: one.name, ...report });
+      if (!values.json) {
+        io.out(machineText(
+          one.name === report.machine || machines.length === 1
+            ? report
+            : { ...report, machine: one.name },
+          page,
+        ));
+      }
+      return values.strict && hasFindings(report) ? EXIT.violated : EXIT[report.verdict];
+    } catch (error) {
+      if (!(error instanceof ModelError)) throw error;
+      results.push({
+        export: one.name,
+        verdict: "refused",
+        error: error.message,
+        path: error.path,
+      });
+      const lines = wrap(printable(error.message), page.width - 2);
+      io.err(`error: ${printable(one.name)} cannot be explored\n  ${lines.join("\n  ")}\n`);
+      return EXIT.unreadable;
+    }
+  });
+  if (values.json) io.out(resultsAsJson(results));
+  return [EXIT.violated, EXIT.unreadable, EXIT.unjudged].find((code) => codes.includes(code)) ??
+    EXIT.holds;
+}
+
+/** The machines of a file, each with all that the file and the options say about it. */
+async function specifiedMachines(path: string, values: MachineValues): Promise<ExportedMachine[]> {
+  const { machines, specification } = await loadMachines(path, values.machine);
+  const [shared] = Object.keys(specification);
+  if (shared !== undefined && machines.filter((one) => !one.specification).length > 1) {
+    throw new UsageError(
+      `${path} exports "${shared}" and several machines (${
+        machines.map(({ name }) => name).join(", ")
+      }); ` +
+        `name one with --machine, or export { machine, ${shared} } for each`,
+    );
+  }
+  const input = values.input === undefined ? {} : { input: parsedJson(values.input, "--input") };
+  return machines.map((one) => ({
+    ...one,
+    specification: { ...specification, ...one.specification, ...input },
+  }));
+}
+
+function explored(
+  { name, machine, specification }: ExportedMachine,
+  values: MachineValues,
+  io: Io,
+): MachineReport {
+  const status = statusLine(io);
+  try {
+    return verifyMachine(machine, {
+      ...specification,
+      name,
+      ...values["max-states"] && { maxStates: values["max-states"] },
+      onProgress: ({ states, frontier }) =>
+        status.show(() =>
+          `${name}: ${countOf(states, "state")}, ${countOf(frontier, "state")} to go`
+        ),
+    });
+  } finally {
+    status.done();
+  }
+}
+
+function hasFindings({ complete, deadEnds, unhandledErrors, charts }: MachineReport): boolean {
+  const unused = complete ? charts.flatMap(({ unreached, never }) => [...unreached, ...never]) : [];
+  return deadEnds.length + unhandledErrors.length + unused.length > 0;
+}
+
+async function verifyLog(
+  machines: readonly ExportedMachine[],
+  path: string,
+  values: MachineValues,
+  io: Io,
+): Promise<ExitCode> {
+  if (machines.length > 1) {
+    throw new UsageError(
+      `a log is of one machine; name it with --machine: ${
+        machines.map(({ name }) => name).join(", ")
+      }`,
+    );
+  }
+  const { name, machine, specification } = machines[0]!;
+  const all = await readLog(path, io);
+  // XState's inspection tells of the start of each actor, and of the insides of promises, too.
+  const lines = all.filter(({ event }) =>
+    !/^xstate\.(init|stop|promise\.|observable\.)/.test(event.type)
+  );
+  if (lines.length === 0) {
+    throw new UsageError(`${path} has no events; expected lines such as ${EXAMPLE}`);
+  }
+  const { type, input } = all[0]!.event;
+  const isLogged = type === "xstate.init" && input !== undefined && values.input === undefined;
+  const report = replayLog(machine, lines, { ...specification, ...isLogged && { input }, name });
+  if (values.json) {
+    const hidden = report.hidden.map((one) => ({ ...one, line: lines[one.before]!.line }));
+    const refused = report.refused && { ...report.refused, line: lines[report.events]!.line };
+    io.out(resultsAsJson({ ...report, hidden, refused }));
+  } else io.out(logText(report, path, lines, { ...pageFor(io), all: values.all }));
+  return EXIT[report.verdict];
+}
+
+const EXAMPLE = '{"type":"go"} or {"event":{"type":"go"},"actor":"child","state":"busy"}';
+
+async function readLog(path: string, io: Io): Promise<(LogLine & LoggedEvent)[]> {
+  const reading = path === "-" ? new Response(io.stdin()).text() : readFile(path, "utf8");
+  const whole = await reading.catch((error) => {
+    throw new UsageError(`cannot read ${path}: ${reasonOf(error)}`);
+  });
+  return whole.split("\n").map((text) => text.trim()).flatMap((text, index) => {
+    if (text === "") return [];
+    const where = `${path}:${index + 1}`;
+    const value = Object(parsedJson(text, where));
+    const isEvent = "type" in value && value.type !== "@xstate.event";
+    const { event: named, actor, state } = isEvent ? { event: value } as typeof value : value;
+    const event = typeof named === "string" ? { type: named } : named;
+    const isState = state === undefined || typeof state === "string" || Object(state) === state;
+    if (typeof event?.type !== "string" || typeof (actor ?? "") !== "string" || !isState) {
+      throw new UsageError(`${where} is no event; expected ${EXAMPLE}`);
+    }
+    return [{ line: index + 1, text, event, ...actor && { actor }, ...state && { state } }];
+  });
+}
+
+function parsedJson(text: string, where: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new UsageError(`${where} is no JSON: ${(error as Error).message}`);
+  }
+}

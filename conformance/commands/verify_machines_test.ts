@@ -1,0 +1,81 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { inTempFolder, runCli } from "../testing/commands.ts";
+
+/** Verifies a module of this text; `LOG` among the arguments is a file with that text. */
+async function verify(source: string, args: readonly string[] = [], log = "") {
+  let result = { code: -1, out: "", err: "" };
+  await inTempFolder(async (folder) => {
+    await Deno.writeTextFile(
+      `${folder}/m.js`,
+      `import { createMachine } from "xstate";\n${source}`,
+    );
+    await Deno.writeTextFile(`${folder}/log`, log);
+    result = await runCli(
+      "verify",
+      `${folder}/m.js`,
+      ...args.map((arg) => arg.replace("LOG", `${folder}/log`)),
+    );
+  });
+  return result;
+}
+
+const DOOR =
+  'export const door = createMachine({ initial: "a", states: { a: { on: { go: "b" } }, b: {} } });';
+const NEEDY = "export const needy = createMachine({ context: ({ input }) => ({ n: input.n }) });";
+
+describe("verify FILE", () => {
+  it("fails for a dead end only with --strict", async () => {
+    assertEquals([(await verify(DOOR)).code, (await verify(DOOR, ["--strict"])).code], [0, 1]);
+  });
+
+  it("goes on after a machine that is refused, and takes its input", async () => {
+    const verdicts = async (...args: string[]) => {
+      const { code, out } = await verify(NEEDY + DOOR, ["--json", ...args]);
+      return [code, ...JSON.parse(out).map(({ verdict }: { verdict: string }) => verdict)];
+    };
+    assertEquals(await verdicts(), [3, "holds", "refused"]);
+    assertEquals(await verdicts("--input", '{"n":1}'), [0, "holds", "holds"]);
+  });
+
+  it("explores a child as part of its parent only", async () => {
+    const { out } = await verify(
+      `${DOOR} export default createMachine({ invoke: { src: door } });`,
+      ["--json"],
+    );
+    assertEquals(JSON.parse(out).map(({ machine }: { machine: string }) => machine), ["m"]);
+  });
+
+  it("takes properties beside a machine", async () => {
+    const { code, out } = await verify(
+      `${DOOR} export const shut = { machine: door, always: { shut: (s) => s.matches("a") } };`,
+    );
+    assertEquals(code, 1);
+    assertStringIncludes(out, 'VIOLATED  always "shut"');
+  });
+
+  it("offers the event that a log probably meant", async () => {
+    assertStringIncludes(
+      (await verify(DOOR, ["--log", "LOG"], '\n{"type":"GO"}')).out,
+      "did you mean go?",
+    );
+  });
+
+  const errors: readonly (readonly [string, ...Parameters<typeof verify>])[] = [
+    ["exports no machine, only a", "export const a = 1;"],
+    ["cannot import", "throw new Error('no');"],
+    ["name one with --machine", `${DOOR}${NEEDY} export const always = {};`],
+    ["did you mean door?", DOOR, ["--machine", "dor"]],
+    ["--mutant is for scopes", DOOR, ["--mutant", "x"]],
+    ["log:2 is no JSON", DOOR, ["--log", "LOG"], '{"type":"go"}\n{'],
+    ["log:1 is no event", DOOR, ["--log", "LOG"], "null"],
+    ["has no events", DOOR, ["--log", "LOG"], '{"type":"xstate.init"}'],
+  ];
+  for (const [text, ...args] of errors) {
+    it(`says: ${text}`, async () => {
+      const { code, err } = await verify(...args);
+      assertEquals(code, 3);
+      assertStringIncludes(err, text);
+    });
+  }
+});

@@ -1,0 +1,113 @@
+/**
+ * A user's file of XState machines: what it exports, and what it says about them.
+ *
+ * @module
+ */
+import { stat } from "node:fs/promises";
+import { basename } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { AnyStateMachine, AnyStateNode } from "xstate";
+import {
+  isMachine,
+  isSystem,
+  type Machine,
+  type Specification,
+  specificationFields,
+  type System,
+  watchImpureFunctions,
+} from "../checker/mod.ts";
+import { unknownName, UsageError } from "./command.ts";
+
+/** A machine or a system that a file exports. */
+export interface ExportedMachine {
+  /** The name of the export; of the default one, that of the file. */
+  readonly name: string;
+  readonly machine: Machine | System;
+  /** What stands beside it in `{ machine, always, ... }`; absent for a bare machine. */
+  readonly specification?: Specification<unknown>;
+}
+
+/** What a file exports. */
+export interface MachineFile {
+  /** The machines, without those that are only actors of others. */
+  readonly machines: readonly ExportedMachine[];
+  /** Its exports named `always`, `events`, and so on. */
+  readonly specification: Specification<unknown>;
+}
+
+/**
+ * Imports a file, and so runs it.
+ *
+ * @param only The one export that is wanted, by its name or the id of its machine.
+ * @throws {UsageError} for a file that cannot be imported, or that exports no such machine.
+ */
+export async function loadMachines(path: string, only?: string): Promise<MachineFile> {
+  const exports = await importFile(path);
+  const specification = Object.fromEntries(
+    Object.entries(exports).filter(([name, value]) =>
+      specificationFields.includes(name) && !isMachine(value)
+    ),
+  );
+  const all = Object.entries(exports).flatMap(([key, value]): ExportedMachine[] => {
+    const isAlias = key === "default" &&
+      Object.values(exports).filter((one) => one === value).length > 1;
+    const name = key === "default" ? basename(path).replace(/\.\w+$/, "") : key;
+    if (isAlias) return [];
+    if (isMachine(value) || isSystem(value)) return [{ name, machine: value }];
+    const { machine, ...specification } = Object(value);
+    return isMachine(machine) || isSystem(machine) ? [{ name, machine, specification }] : [];
+  });
+  if (all.length === 0) throw new UsageError(noMachineText(path, exports));
+  if (only === undefined) return { machines: outermost(all), specification };
+  const one = all.find(({ name }) => name === only) ??
+    all.find(({ machine }) => isMachine(machine) && machine.id === only);
+  if (one === undefined) throw unknownName("machine", only, all.map(({ name }) => name));
+  return { machines: [one], specification };
+}
+
+async function importFile(path: string): Promise<Record<string, unknown>> {
+  if (!await stat(path).then((file) => file.isFile(), () => false)) {
+    throw new UsageError(`there is no file ${path}`);
+  }
+  const restore = watchImpureFunctions();
+  try {
+    return await import(pathToFileURL(path).href);
+  } catch (error) {
+    throw new UsageError(
+      `cannot import ${path}: ${error instanceof Error ? error.message : error}`,
+    );
+  } finally {
+    restore();
+  }
+}
+
+function noMachineText(path: string, exports: Record<string, unknown>): string {
+  if (Object.values(exports).some((value) => "withConfig" in Object(value))) {
+    return `${path} exports a machine of XState 4; version 5 is needed`;
+  }
+  const names = Object.keys(exports).join(", ");
+  return `${path} exports no machine${
+    names && `, only ${names}`
+  }; expected: export const machine = createMachine(...)`;
+}
+
+function outermost(all: readonly ExportedMachine[]): ExportedMachine[] {
+  const inner = new Set(
+    all.flatMap((
+      { machine, specification },
+    ) => [...actorsOf(machine), ...specification ? [machine] : []]),
+  );
+  return all.filter(({ machine, specification }) => specification || !inner.has(machine));
+}
+
+function actorsOf(machine: Machine | System): unknown[] {
+  if (isSystem(machine)) return Object.values(machine.actors);
+  const invoked = ({ config, states }: AnyStateNode): unknown[] => [
+    ...[config.invoke ?? []].flat().map(({ src }) => src),
+    ...Object.values(states).flatMap(invoked),
+  ];
+  const { root, implementations } = machine as AnyStateMachine;
+  return [...Object.values(implementations.actors), ...invoked(root)].filter((one) =>
+    one !== machine
+  );
+}

@@ -1,0 +1,238 @@
+/**
+ * What was found of a user's machine, and of a log against it, as text.
+ *
+ * @module
+ */
+import type {
+  ActorDescription,
+  Ending,
+  LogReport,
+  MachineReport,
+  PropertyVerdict,
+  Run,
+} from "../../checker/mod.ts";
+import { nearest } from "../../traces/mod.ts";
+import { countOf, formatCount, labelled, type Page, printable, type Style } from "../terminal.ts";
+
+/** A page, and whether lists are printed whole. */
+export interface ListingPage extends Page {
+  readonly all?: boolean | undefined;
+}
+
+type State = readonly ActorDescription[];
+
+/** How many items of a list are shown, unless all are asked for. */
+const SHOWN = 8;
+
+/** The counts, the verdicts and the findings of one machine, then each counterexample. */
+export function machineText(report: MachineReport, page: ListingPage): string {
+  const { machine, states, transitions, depth, complete, growing, properties, charts } = report;
+  const named = ({ kind, name }: PropertyVerdict) => `${kind} "${name}"`;
+  const having = (verdict: string) => properties.filter((one) => one.verdict === verdict);
+  const unused = (parts: "unreached" | "never") =>
+    charts.flatMap((chart) =>
+      chart[parts].map((part) => charts.length > 1 ? `${chart.machine}: ${part}` : part)
+    );
+  const stopped =
+    `before the end${growing ? `: ${growing} grows` : ""}. Bound the search, such as ` +
+    "with export const within = ({ context }) => ..., or raise --max-states";
+  const isAllUsed = unused("unreached").length + unused("never").length === 0;
+  return [
+    `${page.style.strong(printable(machine))}  ${countOf(states, "state")}, ${
+      countOf(transitions, "transition")
+    }, depth ${formatCount(depth)}`,
+    ...listed("stopped", complete ? [] : [stopped], page, "unsure"),
+    ...listed(
+      "holds",
+      having("holds").map((one) =>
+        `${named(one)}${one.run ? `: ${pathText(one.run.path, page)}` : ""}`
+      ),
+      page,
+      "good",
+    ),
+    ...listed(
+      "unjudged",
+      having("unjudged").map((one) => `${named(one)}: ${one.reason}`),
+      page,
+      "unsure",
+    ),
+    ...listed(
+      "covered",
+      isAllUsed ? ["every state is reached, and every transition taken"] : [],
+      page,
+      "good",
+    ),
+    ...listed("dead end", report.deadEnds.map((one) => endingText(one, page)), page, "unsure"),
+    ...listed(
+      "crashes",
+      report.unhandledErrors.map((one) => `without an onError in ${endingText(one, page)}`),
+      page,
+      "unsure",
+    ),
+    ...complete
+      ? [
+        ...listed("unreached", unused("unreached"), page, "unsure"),
+        ...listed("not taken", unused("never"), page, "unsure"),
+      ]
+      : listed("not yet", [...unused("unreached"), ...unused("never")], page, "unsure"),
+    ...listed("assumes", report.assumptions, { ...page, all: true }, "faint"),
+    ...having("violated").flatMap((
+      one,
+    ) => [
+      "",
+      `${page.style.bad("VIOLATED")}  ${printable(named(one))}`,
+      ...counterexampleLines(one, page),
+    ]),
+    "",
+  ].join("\n");
+}
+
+function listed(
+  label: string,
+  items: readonly string[],
+  page: ListingPage,
+  look?: keyof Style,
+): string[] {
+  const shown = page.all || items.length <= SHOWN + 1
+    ? items
+    : [...items.slice(0, SHOWN), `and ${formatCount(items.length - SHOWN)} more: --all lists them`];
+  return labelled(label, shown.map(printable), page, look);
+}
+
+function endingText({ states, run }: Ending, page: ListingPage): string {
+  const last = run.states.at(-1)!;
+  const where = stateText(last.map((one) => one.state ? { ...one, context: {} } : one));
+  return `${where}${states > 1 ? ` (${countOf(states, "state")})` : ""}: ${
+    pathText(run.path, page)
+  }`;
+}
+
+function pathText(path: readonly string[], page: ListingPage): string {
+  return path.length === 0 ? "from the start" : `after ${abridged(path, page, 4).join(", ")}`;
+}
+
+/** The first and the last of many moves. */
+function abridged(
+  moves: readonly string[],
+  { all }: ListingPage,
+  each: number,
+  indent = "",
+): readonly string[] {
+  if (all || moves.length <= 2 * each + 1) return moves;
+  return moves.toSpliced(
+    each,
+    moves.length - 2 * each,
+    `${indent}(${formatCount(moves.length - 2 * each)} more)`,
+  );
+}
+
+function counterexampleLines({ run }: PropertyVerdict, page: ListingPage): string[] {
+  if (run === undefined) return ["  It is false in every reachable state."];
+  const { path, cycleFrom } = run;
+  const cycle = cycleFrom === path.length - 1
+    ? `move ${path.length} repeats`
+    : `moves ${cycleFrom! + 1} to ${path.length} repeat`;
+  const ending = cycleFrom === undefined
+    ? "It is false in the last state of this shortest run:"
+    : `It is never true in this run, in which ${
+      cycleFrom === path.length ? "nothing can follow" : `${cycle} for ever`
+    }:`;
+  const unless = [
+    ...path.some((move) => move.endsWith("]"))
+      ? ["no real value gives the answers in [brackets]: they are guessed"]
+      : [],
+    ...cycleFrom! < path.length
+      ? ['a move that leaves the cycle is sure to come: list it in "fair"']
+      : [],
+  ];
+  return [`  ${ending}`, ...runLines(run, page), ...listed("Unless", unless, page)];
+}
+
+/** A row for each move, with what it changed. */
+function runLines({ path, states }: Run, page: ListingPage): readonly string[] {
+  const width = Math.min(32, path.reduce((most, { length }) => Math.max(most, length), 5));
+  const rows = ["start", ...path].map((move, i) =>
+    printable(
+      `${`${i || ""}`.padStart(5)}  ${move.padEnd(width)}  ${stateText(states[i]!, states[i - 1])}`,
+    ).trimEnd()
+  );
+  return abridged(rows, page, 15, " ".repeat(7));
+}
+
+/** A state, or what is new in it. */
+function stateText(state: State, before: State = []): string {
+  return state.flatMap(({ actor, state, context }) => {
+    const old = before.find((one) => one.actor === actor);
+    const fields = Object.entries(context).filter(([name, text]) => old?.context[name] !== text)
+      .map(([name, text]) => `${name}=${text.length > 80 ? `${text.slice(0, 79)}…` : text}`);
+    const text = [old?.state === state ? "" : state, ...fields].filter(Boolean).join(" ");
+    return text === "" ? [] : [actor === "" ? text : `${actor}: ${text}`];
+  }).join("; ");
+}
+
+/** A line of a log file that has an event. */
+export interface LogLine {
+  /** From 1. */
+  readonly line: number;
+  readonly text: string;
+  readonly event: { readonly type: string };
+}
+
+/** The verdict on a log, the moves that were filled in, and the event that is refused. */
+export function logText(
+  report: LogReport,
+  file: string,
+  lines: readonly LogLine[],
+  page: ListingPage,
+): string {
+  const { machine, verdict, hidden, state, refused } = report;
+  const moves = hidden.map(({ move, before }) => `${move} before line ${lines[before]!.line}`);
+  const { style } = page;
+  if (refused === undefined) {
+    return [
+      `${style.strong(printable(file))}  ${countOf(lines.length, "event")}`,
+      ...listed("holds", [`${machine} allows every event`], page, "good"),
+      ...listed("filled in", moves, page),
+      ...listed("ends in", [stateText(state)], page),
+      "",
+    ].join("\n");
+  }
+  const { index, states, possible, obstacle, missing } = refused;
+  const { line, event: { type } } = lines[index]!;
+  const types = possible.map((move) => move.replace(/(\(\{| \[).*/, ""));
+  const similar = obstacle || missing
+    ? undefined
+    : types.find((one) => one.toLowerCase() === type.toLowerCase()) ?? nearest(type, types);
+  const misses = [
+    obstacle,
+    missing && `it would be allowed ${pathText(missing, page)}`,
+    similar && `did you mean ${similar}?`,
+  ].filter((one) => one !== undefined);
+  return [
+    `${verdict === "violated" ? style.bad("VIOLATED") : style.unsure("UNJUDGED")}  ${
+      printable(`${machine} does not allow ${type} here`)
+    }`,
+    "",
+    `  ${printable(file)}:${line}`,
+    ...lines.slice(Math.max(0, index - 2), index + 1).map((one) =>
+      printable(
+        `  ${one.line === line ? ">" : " "} ${
+          `${one.line}`.padStart(`${line}`.length)
+        } | ${one.text}`,
+      ).slice(0, page.width)
+    ),
+    "",
+    ...listed("State", states.map((one, i) => `${i > 0 ? "or " : ""}${stateText(one)}`), page),
+    ...listed("Filled in", moves, page),
+    ...listed("Possible", [possible.join(", ") || "nothing"], page),
+    ...listed("Nearest", misses.length > 0 ? misses : ["no state nearby allows it"], page),
+    ...listed(
+      "Unless",
+      verdict === "unjudged"
+        ? ["more hidden moves explain it: they have no end, so not all were tried"]
+        : [],
+      page,
+    ),
+    "",
+  ].join("\n");
+}
