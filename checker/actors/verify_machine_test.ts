@@ -117,6 +117,9 @@ describe("a delay", () => {
       );
     assertEquals(deadEnds(reached([])), ["delayed(ring)"]);
     assertEquals(unreached(reached([cancel("bell")])), ["c"]);
+    // As in XState, a second one with the same id puts the first beyond the reach of `cancel`.
+    const again = raise({ type: "ring" }, { delay: 5, id: "bell" });
+    assertEquals(unreached(reached([again, cancel("bell")])), []);
   });
 });
 
