@@ -148,7 +148,7 @@ export async function writeOutput(
     await using replacement = await replacementOf(path, kind);
     const bytes = ReadableStream.from(pieces).pipeThrough(new TextEncoderStream());
     const stored = path.endsWith(".gz") ? bytes.pipeThrough(new CompressionStream("gzip")) : bytes;
-    await Deno.writeFile(replacement?.path ?? path, stored);
+    await writeChunks(replacement?.path ?? path, stored);
     await replacement?.moveIntoPlace();
   });
 }
@@ -222,5 +222,16 @@ async function writable(path: string, writing: () => Promise<void>): Promise<voi
   } catch (error) {
     if (error instanceof UsageError) throw error;
     throw new UsageError(`cannot write ${printable(path)}: ${reasonOf(error)}`);
+  }
+}
+
+/**
+ * Writes a file chunk by chunk, and throws if one does not fit. `Deno.writeFile` of a stream may
+ * resolve though the disk is full.
+ */
+export async function writeChunks(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  using file = await Deno.open(path, { write: true, create: true, truncate: true });
+  for await (const chunk of chunks) {
+    for (let done = 0; done < chunk.length;) done += await file.write(chunk.subarray(done));
   }
 }
