@@ -61,7 +61,7 @@ export const commands: readonly Command[] = [
     summary:
       "Turns logs of any system (JSON, CSV, Parquet, text) into a trace, through a mapping in " +
       "SQL.",
-    usage: "MAPPING.sql LOG... [options]",
+    usage: "MAPPING.sql LOG|DIR... [options]",
     example: "deno task import --suggest docs/examples/zookeeper/client.csv",
     load: () => import("./commands/import.ts"),
   },
@@ -102,7 +102,7 @@ export async function run(args: readonly string[], io: Io): Promise<number> {
       io.err(`error: cannot write to standard output: ${reasonOf(error)}\n`);
       return EXIT.unreadable;
     }
-    if (isSystemError(error)) {
+    if (isSystemError(error) || isDuckDbIoError(error)) {
       io.err(`error: ${printable(error.message)}\n`);
       return EXIT.unreadable;
     }
@@ -110,6 +110,11 @@ export async function run(args: readonly string[], io: Io): Promise<number> {
     if (error instanceof Error && error.name === "ModelError") return reportModelError(error, io);
     return reportBug(error, debug, io);
   }
+}
+
+/** DuckDB throws plain errors when the disk under its temporary folder is full. */
+function isDuckDbIoError(error: unknown): error is Error {
+  return error instanceof Error && /^IO Error: |Could not write file "/.test(error.message);
 }
 
 async function runCommand([name, ...args]: readonly string[], io: Io): Promise<number> {

@@ -29,6 +29,7 @@ export const MERGED = "merged logs";
 export const STDIN_NAMES: readonly string[] = ["-", "/dev/stdin", "/dev/fd/0"];
 
 const TRACE_FILE_NAME = /\.(trace|jsonl)(\.gz)?$/;
+const LOG_FILE_NAME = /^(?!\.|.*\.(sql|md|trace(\.gz)?)$)/;
 
 /**
  * The traces that `paths` name, folders walked in sorted order. Throws a {@link UsageError} for a
@@ -46,11 +47,12 @@ async function tracesAt(path: string, io: Io): Promise<InputTrace[]> {
   if (path === "") throw new UsageError("the name of a trace is empty");
   if (STDIN_NAMES.includes(path)) return [{ name: STDIN, open: () => Promise.resolve(io.stdin()) }];
   const { isDirectory } = await readable(path, Deno.stat(path));
-  const names = isDirectory
-    ? await readable(path, traceFilesIn(path.replace(/(?<=.)\/+$/, "")))
-    : [path];
+  const names = isDirectory ? await readable(path, filesIn(path, TRACE_FILE_NAME)) : [path];
   if (names.length === 0) {
-    throw new UsageError(`${path} holds no trace: no file in it ends in .trace or .jsonl (or .gz)`);
+    throw new UsageError(
+      `${path} holds no trace: no file in it ends in .trace or .jsonl (or .gz)\n` +
+        "  other logs become a trace with deno task import",
+    );
   }
   return await Promise.all(names.map(async (name) => {
     const { size } = await readable(name, Deno.stat(name));
@@ -58,13 +60,26 @@ async function tracesAt(path: string, io: Io): Promise<InputTrace[]> {
   }));
 }
 
-async function traceFilesIn(folder: string): Promise<string[]> {
+/** The logs that `paths` name: of a folder, every file but hidden ones, mappings, traces and Markdown. */
+export async function findLogs(paths: readonly string[]): Promise<string[]> {
+  const found: string[] = [];
+  for (const path of paths) {
+    const isFolder = !STDIN_NAMES.includes(path) &&
+      (await readable(path, Deno.stat(path))).isDirectory;
+    const names = isFolder ? await readable(path, filesIn(path, LOG_FILE_NAME)) : [path];
+    if (names.length === 0) throw new UsageError(`${path} holds no log`);
+    found.push(...names);
+  }
+  return [...new Set(found)];
+}
+
+async function filesIn(folder: string, wanted: RegExp): Promise<string[]> {
   const found: string[] = [];
   const entries = await Array.fromAsync(Deno.readDir(folder));
   for (const { name, isDirectory } of entries.sort((a, b) => a.name < b.name ? -1 : 1)) {
-    const path = folder === "/" ? `/${name}` : `${folder}/${name}`;
-    if (isDirectory) found.push(...await traceFilesIn(path));
-    else if (TRACE_FILE_NAME.test(name)) found.push(path);
+    const path = `${folder.replace(/\/+$/, "")}/${name}`;
+    if (isDirectory) found.push(...await filesIn(path, wanted));
+    else if (wanted.test(name)) found.push(path);
   }
   return found;
 }

@@ -87,7 +87,9 @@ function objectOf(value: unknown): Values {
 
 function kindIn(json: Values): string {
   const kind = json["kind"];
-  if (kind === undefined) throw new FieldError([], '"kind"', "every event names its kind");
+  if (kind === undefined) {
+    throw new FieldError([], '"kind"', "every event names its kind (`import` reads other logs)");
+  }
   if (typeof kind === "string") {
     const current = kindOf(kind);
     if (isKind(current) || VENDOR_NAME.test(current)) return current;

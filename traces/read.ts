@@ -71,7 +71,7 @@ function mustBeWhole(lines: Lines, text: string): void {
  * The bytes of `source`, decompressed if they are gzip of one or more members. `node:zlib` is
  * loaded only then: `DecompressionStream` stops after the first member.
  */
-async function* inflated(source: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* inflated(source: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const chunks = chunksOf(source);
   try {
     let head = new Uint8Array(0);

@@ -4,7 +4,14 @@
  * @module
  */
 import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../command.ts";
-import { readable, reportWritten, tryOutput, writeOutput } from "../files.ts";
+import {
+  findLogs,
+  readable,
+  reportWritten,
+  tryOutput,
+  writeChunks,
+  writeOutput,
+} from "../files.ts";
 import { openLogs } from "../import/logs.ts";
 import { traceOf } from "../import/mapping.ts";
 import { suggestedMapping } from "../import/suggestion.ts";
@@ -31,22 +38,22 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values: { out = "-", suggest }, positionals } = readArguments(args, options);
   if (suggest) {
     if (positionals.length === 0) throw new UsageError("no log is named");
-    await using database = await openLogs(positionals);
-    io.out(await suggestedMapping(database.connection, positionals));
+    const logs = await findLogs(positionals);
+    await using database = await openLogs(logs);
+    io.out(await suggestedMapping(database.connection, logs));
     return EXIT.holds;
   }
-  const [file, ...logs] = new Set(positionals);
-  if (file === undefined || logs.length === 0) {
+  const [file, ...paths] = new Set(positionals);
+  if (file === undefined || paths.length === 0) {
     throw new UsageError("expected a mapping and one log or more");
   }
+  const logs = await findLogs(paths);
   const mapping = { file, text: await readable(file, Deno.readTextFile(file)) };
   await tryOutput(out, "trace");
   await using database = await openLogs(logs);
   const whole = `${database.folder}/trace`;
-  await Deno.writeTextFile(
-    whole,
-    ReadableStream.from(traceOf(database.connection, mapping, logs)),
-  );
+  const text = ReadableStream.from(traceOf(database.connection, mapping, logs));
+  await writeChunks(whole, text.pipeThrough(new TextEncoderStream()));
   await writeOutput(out, "trace", piecesOf(whole), io);
   reportWritten([out], io);
   return EXIT.holds;

@@ -312,6 +312,28 @@ describe("import --suggest", () => {
       assertStringIncludes(out, "holds");
     }));
 
+  for (
+    const [what, edit, code] of [
+      ["that is correct", (text: string) => text, 0],
+      ["that logs no previous terms", (text: string) => text.replace(/,"prev_term":\d/g, ""), 0],
+      ["that loses a commit", (text: string) => text.replace("timeout,,", "ok,1,2"), 1],
+    ] as const
+  ) {
+    it(`leads to the verdict on the folder of a Raft cluster ${what}`, () =>
+      inTempFolder(async (folder) => {
+        for (const name of ["n1.log", "n2.log", "n3.log", "client.csv"]) {
+          const log = new URL(`../../docs/examples/raft/${name}`, import.meta.url);
+          await Deno.writeTextFile(`${folder}/${name}`, edit(await Deno.readTextFile(log)));
+        }
+        const [mapping, trace] = [`${folder}/m.sql`, `${folder}/x.trace`];
+        const suggested = (await runCli("import", "--suggest", folder)).out;
+        await Deno.writeTextFile(mapping, suggested.replace("NULL AS error", "100 AS error"));
+        await runCli("import", mapping, folder, "--out", trace);
+        assertEquals((await runCli("check", trace)).code, code);
+        assertEquals((await runCli("check", trace, "--only", "D1")).code, code);
+      }));
+  }
+
   it("leaves out what it cannot guess", async () => {
     await inTempFolder(async (folder) => {
       const log = `${folder}/x.log`;
@@ -362,9 +384,28 @@ describe("import of unusual input", () => {
     }
   });
 
-  it("passes over a field that is thousands of levels deep", async () => {
-    const deep = `{"lsn":1,"own":${"[".repeat(5000)}${"]".repeat(5000)}}\n`;
-    assertStringIncludes((await imported(vdl("lsn"), { "a.json": deep })).out, "vdl lsn=1\n");
+  it("passes over a deep field, and refuses one beyond the limit", async () => {
+    const nested = (levels: number) =>
+      `{"lsn":1,"text":"\\"${"[".repeat(2000)}\\\\","own":${"[".repeat(levels - 1)}${
+        "]".repeat(levels - 1)
+      }}\n`;
+    assertStringIncludes(
+      (await imported(vdl("lsn"), { "a.json": nested(1000) })).out,
+      "vdl lsn=1\n",
+    );
+    const log = await gzipped(nested(2) + nested(1001));
+    const { code, err } = await imported(vdl("lsn"), { "a.json.gz": log });
+    assertStringIncludes(err, "a.json.gz, line 2: expected JSON of at most 1000 levels");
+    assertEquals(code, 3);
+  });
+
+  it("counts rows alike whether they end in LF or CRLF", async () => {
+    const mapping = `${HEADER}-- vdl\nSELECT file, row, row AS lsn FROM log WHERE text = 'd'`;
+    const { out } = await imported(mapping, {
+      "a.txt": "a\nb\r\n\r\nd\n",
+      "b.csv": "n,text\r\n1,a\n2,d\r\n",
+    });
+    assertStringIncludes(out, "vdl lsn=4\nvdl lsn=2\n");
   });
 
   it("reads the file that is named, whatever its path looks like", () =>

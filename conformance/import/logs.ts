@@ -7,6 +7,7 @@
 import type { DuckDBConnection, JS } from "@duckdb/node-api";
 import { UsageError } from "../command.ts";
 import { beginningOf, readable, STDIN_NAMES } from "../files.ts";
+import { MAX_JSON_DEPTH, tooDeepLine, withLineFeeds } from "./screening.ts";
 
 /** A database that holds the logs, in a folder of its own. */
 export interface LogDatabase extends AsyncDisposable {
@@ -26,23 +27,30 @@ const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  * Throws a {@link UsageError} for a file that it cannot read.
  */
 export async function openLogs(files: readonly string[]): Promise<LogDatabase> {
-  const logs: Log[] = [];
-  for (const file of files) logs.push({ file, format: await formatOf(file) });
   await using opened = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "redoubt-import-" });
   opened.defer(() => Deno.remove(folder, { recursive: true }));
   const connection = await connect(folder);
   opened.defer(() => connection.closeSync());
-  const interrupt = () => connection.interrupt();
+  let isInterrupted = false;
+  const interrupt = () => {
+    isInterrupted = true;
+    connection.interrupt();
+  };
   for (const signal of ENDING_SIGNALS) {
     Deno.addSignalListener(signal, interrupt);
     opened.defer(() => Deno.removeSignalListener(signal, interrupt));
+  }
+  const logs: Log[] = [];
+  for (const file of files) {
+    logs.push(await screened(file, `${folder}/${logs.length}.log`));
+    if (isInterrupted) throw new UsageError("interrupted");
   }
   try {
     for (const log of logs) if (log.format === "csv") await rejectUnevenRows(connection, log);
     await load(connection, logs);
   } catch (error) {
-    throw error instanceof UsageError ? error : new UsageError(unreadableLog(error));
+    throw error instanceof UsageError ? error : new UsageError(unreadableLog(error, logs));
   }
   const held = opened.move();
   return { connection, folder, [Symbol.asyncDispose]: () => held.disposeAsync() };
@@ -69,7 +77,21 @@ export function quoted(text: string): string {
 
 interface Log {
   readonly file: string;
+  /** What DuckDB reads: the file, or a copy of it. */
+  readonly path: string;
   readonly format: "parquet" | "json" | "csv" | "text";
+}
+
+async function screened(file: string, copy: string): Promise<Log> {
+  const format = await formatOf(file);
+  const line = format === "json" ? await readable(file, tooDeepLine(file)) : undefined;
+  if (line !== undefined) {
+    throw new UsageError(
+      `${file}, line ${line}: expected JSON of at most ${MAX_JSON_DEPTH} levels`,
+    );
+  }
+  const hasLines = format === "csv" || format === "text";
+  return { file, format, path: hasLines ? await readable(file, withLineFeeds(file, copy)) : file };
 }
 
 async function load(connection: DuckDBConnection, logs: readonly Log[]): Promise<void> {
@@ -96,9 +118,9 @@ export function identifier(name: string): string {
 }
 
 /** How DuckDB reads a log, so that no row and no field is left out. */
-function reader({ file, format }: Log, sample = 20_480): string {
+function reader({ path, format }: Log, sample = 20_480): string {
   // Else `a[1].csv` is a pattern for `a1.csv`, and a folder `node=a` sets the column `node`.
-  const name = `${quoted(file.replace(/[*?[]/g, "[$&]"))}, hive_partitioning=false`;
+  const name = `${quoted(path.replace(/[*?[]/g, "[$&]"))}, hive_partitioning=false`;
   switch (format) {
     case "parquet":
       return `read_parquet(${name})`;
@@ -144,8 +166,11 @@ export function messageOf(error: unknown): string {
 }
 
 /** DuckDB's message with the place first. It counts the rows of JSON from 2, those of CSV from 1. */
-function unreadableLog(error: unknown): string {
-  const message = messageOf(error);
+function unreadableLog(error: unknown, logs: readonly Log[]): string {
+  const message = logs.reduce(
+    (text, { path, file }) => text.replaceAll(path, () => file),
+    messageOf(error),
+  );
   const json = /JSON in file "(.+)", at byte (\d+) in \S+ (\d+): (.+?)\.? *$/m.exec(message);
   if (json !== null) {
     const [, file, byte, row, why] = json;
@@ -164,7 +189,6 @@ function unreadableLog(error: unknown): string {
 /** The format of a file: by its name or, as logs have any name, by how it begins. */
 async function formatOf(file: string): Promise<Log["format"]> {
   const info = STDIN_NAMES.includes(file) ? undefined : await readable(file, Deno.stat(file));
-  if (info?.isDirectory) throw new UsageError(`${file} is a folder: name the logs in it`);
   if (!info?.isFile) throw new UsageError(`${file} can be read only once: save it to a file first`);
   const start = await readable(file, beginningOf(file));
   if (start.startsWith("PAR1")) return "parquet";

@@ -14,9 +14,12 @@ const ROLES = {
   event: /^(event|msg|message|op|operation|type|kind|action)$/i,
   lsn:
     /^(lsn|zxid|(raft|log|applied|entry)?_?index|offset|pos(ition)?|seq(uence)?(_?n(o|umber))?)$/i,
-  prev: /^prev/i,
+  prev: /^prev(?!.*(term|epoch))/i,
+  term: /^((raft|log|entry|leader)_?)?(term|epoch)$/i,
+  prevTerm: /^prev.*(term|epoch)/i,
+  outcome: /^(status|result|outcome)$/i,
   seg: /^(node|member|host|server|replica|peer|copy|seg(ment)?|instance)/i,
-  txn: /^(tx|xid|cxid|transaction|req(uest)?_?id)/i,
+  txn: /^(tx|xid|cxid|transaction|req(uest)?(_?id|$))/i,
 } as const;
 
 type Role = keyof typeof ROLES;
@@ -28,7 +31,17 @@ const EVENT_WORDS = {
   "commit-acked": /commit|(?<![a-z])ack|appl/i,
 } as const;
 
-const WALL_CLOCKS = "'wall' AS clock, NULL AS error; -- by how many microseconds clocks differ";
+/** The same for the outcomes in the log of a client. */
+const OUTCOME_WORDS = {
+  "commit-acked": /^(ok|success|committed|acked|200)$/i,
+  "commit-unknown": /time.*out|unknown|deadline|connection/i,
+} as const;
+
+const LSN_MACRO = "-- A record is named by its term and its index, both hexadecimal.\n" +
+  "CREATE MACRO lsn_of(term, index) AS printf('%X/%X', term, index);\n";
+
+const WALL_CLOCKS =
+  "'wall' AS clock, NULL AS error; -- fill in: by how many microseconds clocks may differ";
 
 interface Column {
   readonly name: string;
@@ -59,7 +72,7 @@ export async function suggestedMapping(
     "-- Each query gives the events that the comment above it names; its columns are their fields.",
     "-- Which rows those are is guessed: set it right where a query ends.",
     "",
-    printableLines(await queriesFor(connection, columns, files)),
+    printableLines(queriesFor(await guessColumns(connection, columns), files.length > 1)),
   ].join("\n");
 }
 
@@ -93,57 +106,98 @@ async function nameWriter(connection: DuckDBConnection): Promise<(name: string) 
     /^[a-z_]\w*$/i.test(name) && !reserved.includes(name.toLowerCase()) ? name : identifier(name);
 }
 
-async function queriesFor(
+/** SQL for the column of each role, and the values that three of them have. */
+interface Guess extends Partial<Record<Role | "time", string | undefined>> {
+  readonly events: readonly string[];
+  readonly outcomes: readonly string[];
+  readonly members: readonly string[];
+}
+
+async function guessColumns(
   connection: DuckDBConnection,
   columns: readonly Column[],
-  files: readonly string[],
-): Promise<string> {
+): Promise<Guess> {
   const written = await nameWriter(connection);
-  const columnFor = (role: Role) => {
+  const roles: Partial<Record<Role, string>> = {};
+  const integers = new Set<Role>();
+  for (const role of Object.keys(ROLES) as Role[]) {
     const found = columns.find(({ name }) => ROLES[role].test(name));
-    return found && written(found.name);
-  };
-  const distinct = async (column: string) => {
+    if (found !== undefined) roles[role] = written(found.name);
+    if (found && /INT(EGER)?$/.test(found.type)) integers.add(role);
+  }
+  // An LSN or a zxid is unique without its term.
+  if (!integers.has("term") || !integers.has("lsn") || /lsn|zxid/i.test(roles.lsn!)) {
+    delete roles.term;
+  }
+  const distinct = async (column = "NULL", rows = "true") => {
     const sql =
-      `SELECT DISTINCT ${column}::VARCHAR FROM log WHERE ${column} IS NOT NULL ORDER BY 1 LIMIT 100`;
+      `SELECT DISTINCT ${column}::VARCHAR FROM log WHERE ${column} IS NOT NULL AND ${rows} ORDER BY 1 LIMIT 100`;
     return (await rowsOf(connection, sql)).rows.flat().map(String);
   };
-  const [event, lsn = "row", seg = "file"] = [
-    columnFor("event"),
-    columnFor("lsn"),
-    columnFor("seg"),
-  ];
-  const events = event === undefined ? [] : await distinct(event);
-  const members = await distinct(seg);
-  const time = columns.find(({ type }) => type.startsWith("TIMESTAMP"));
-  const wordFor = (kind: keyof typeof EVENT_WORDS) =>
-    events.find((word) => EVENT_WORDS[kind].test(word));
-  const query = (kind: keyof typeof EVENT_WORDS, fields: Readonly<Record<string, string>>) => {
-    const all = {
-      ...files.length > 1 && { file: "file" },
-      row: "row",
-      ...fields,
-      ...files.length > 1 && { by: "file" },
-      ...time && { t: written(time.name) },
-    };
-    const list = Object.entries(all).map(([name, value]) =>
-      name === value ? name : `${value} AS ${name}`
-    );
-    // Commits without the rows that show their records would all look lost.
-    const isShown = kind !== "commit-acked" || wordFor("write") && wordFor("store");
-    const word = isShown ? wordFor(kind) : undefined;
-    const rows = word === undefined ? "false" : `${event} = ${quoted(word)}`;
-    return `-- ${kind}\nSELECT ${list.join(", ")}\nFROM log WHERE ${rows};\n`;
+  // Each log may have its own name for the time. A request is answered at its end, not its start.
+  const isStart = ({ name }: Column) => Number(/start|begin|sent|invo/i.test(name));
+  const times = columns.filter(({ type }) => type.startsWith("TIMESTAMP"))
+    .sort((a, b) => isStart(a) - isStart(b)).map(({ name }) => written(name));
+  return {
+    ...roles,
+    time: times.length > 1 ? `coalesce(${times.join(", ")})` : times[0],
+    events: await distinct(roles.event),
+    outcomes: await distinct(roles.outcome, `${roles.event ?? "NULL"} IS NULL`),
+    members: await distinct(roles.seg ?? "file"),
   };
-  const txn = columnFor("txn") ?? lsn;
-  const prev = columnFor("prev") ?? `lag(${lsn}, 1, 0) OVER (ORDER BY ${lsn})`;
+}
+
+/** SQL for the LSN of a record, and for that of the record before it. */
+function positionsOf({ lsn = "row", term, prev, prevTerm }: Guess): { lsn: string; prev: string } {
+  if (term === undefined) return { lsn, prev: prev ?? `lag(${lsn}, 1, 0) OVER (ORDER BY ${lsn})` };
+  const latestTerm = `(SELECT coalesce(max(p.${term}), 0) FROM written p ` +
+    `WHERE p.${lsn} = log.${lsn} - 1 AND p.${term} <= log.${term})`;
+  return {
+    lsn: `lsn_of(${term}, ${lsn})`,
+    prev: `lsn_of(${prevTerm ?? latestTerm}, ${prev ?? `${lsn} - 1`})`,
+  };
+}
+
+function queriesFor(guess: Guess, areSeveral: boolean): string {
+  const { event, events, outcome, outcomes, members, time, term, seg = "file" } = guess;
+  const query = (kind: string, fields: Readonly<Record<string, string>>, rows = "false") => {
+    const by = seg === "file" ? seg : `coalesce(${seg}::VARCHAR, file)`;
+    const place = {
+      ...areSeveral && { file: "file" },
+      row: "row",
+      ...areSeveral && { by },
+      ...time && { t: time },
+    };
+    const lists = [place, fields].map((part) =>
+      Object.entries(part).map(([name, value]) => name === value ? name : `${value} AS ${name}`)
+        .join(", ")
+    );
+    return `-- ${kind}\nSELECT ${lists.join(",\n  ")}\nFROM log WHERE ${rows};\n`;
+  };
+  const [writes, stores, commits] = Object.values(EVENT_WORDS).map((words) => {
+    const word = events.find((word) => words.test(word));
+    return word && `${event} = ${quoted(word)}`;
+  });
+  const [answers, timeouts] = Object.values(OUTCOME_WORDS).map((words) => {
+    const found = outcomes.filter((word) => words.test(word)).map(quoted).join(", ");
+    // A row that names an event is one of a server.
+    return found ? `${outcome} IN (${found})${event ? ` AND ${event} IS NULL` : ""}` : undefined;
+  });
+  const { lsn, prev } = positionsOf(guess);
+  const txn = guess.txn === undefined ? lsn : `coalesce(${guess.txn}::VARCHAR, ${lsn}::VARCHAR)`;
   const majority = `'${Math.floor(members.length / 2) + 1}/all'`;
   return [
-    `-- trace\nSELECT ${files.length > 1 ? WALL_CLOCKS : "'order' AS clock;"}\n`,
+    term && LSN_MACRO,
+    term && !guess.prevTerm && `CREATE VIEW written AS FROM log WHERE ${writes ?? "false"};\n`,
+    `-- trace\nSELECT ${term ? "true AS terms, " : ""}${
+      areSeveral ? WALL_CLOCKS : "'order' AS clock;"
+    }\n`,
     `-- group\nSELECT 'p0' AS pg, ${quoted(members.join())} AS members,\n` +
     `  ${majority} AS write, ${majority} AS read;\n`,
-    query("write", { lsn, pg: "'p0'", prev, txn, cpl: "true", commit: "true" }),
-    query("store", { seg, lsn }),
-    query("commit-acked", { txn, scn: lsn }),
-  ].join("\n");
+    query("write", { lsn, pg: "'p0'", prev, txn, cpl: "true", commit: "true" }, writes),
+    query("store", { seg, lsn }, stores),
+    // Commits without the rows that show their records would all look lost.
+    query("commit-acked", { txn, scn: lsn }, writes && stores && (answers ?? commits)),
+    timeouts && guess.txn && query("commit-unknown", { txn }, timeouts),
+  ].filter(Boolean).join("\n");
 }

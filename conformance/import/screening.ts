@@ -1,0 +1,57 @@
+/**
+ * A pass over the bytes of a log, for what DuckDB cannot read: very deep JSON, and mixed line ends.
+ *
+ * @module
+ */
+import { inflated } from "../../traces/mod.ts";
+import { writeChunks } from "../files.ts";
+
+/** DuckDB reads JSON by recursion, and a stack that overflows ends the process. */
+export const MAX_JSON_DEPTH = 1000;
+
+const [LF, CR, QUOTE, BACKSLASH, ...BRACKETS] = new TextEncoder().encode('\n\r"\\[{]}');
+const [OPEN_ARRAY, OPEN_OBJECT, CLOSE_ARRAY, CLOSE_OBJECT] = BRACKETS;
+
+const bytesOf = async (file: string) => inflated((await Deno.open(file)).readable);
+
+/** The first line of a JSON file that is nested deeper than {@link MAX_JSON_DEPTH}. */
+export async function tooDeepLine(file: string): Promise<number | undefined> {
+  let [line, depth, isInString, isEscaped] = [1, 0, false, false];
+  for await (const bytes of await bytesOf(file)) {
+    for (let i = 0; i < bytes.length; i++) {
+      const byte = bytes[i];
+      if (byte === LF) [line, isInString, isEscaped] = [line + 1, false, false];
+      else if (isEscaped) isEscaped = false;
+      else if (byte === QUOTE) isInString = !isInString;
+      else if (isInString) isEscaped = byte === BACKSLASH;
+      else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) depth++;
+      else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) depth = Math.max(0, depth - 1);
+      if (depth > MAX_JSON_DEPTH) return line;
+    }
+  }
+  return undefined;
+}
+
+/** The path of the file with LF for every CRLF: the file itself if it has no CR, else `copy`. */
+export async function withLineFeeds(file: string, copy: string): Promise<string> {
+  for await (const bytes of await bytesOf(file)) {
+    if (!bytes.includes(CR!)) continue;
+    await writeChunks(copy, withoutCrlf(file));
+    return copy;
+  }
+  return file;
+}
+
+async function* withoutCrlf(file: string): AsyncGenerator<Uint8Array> {
+  let isAfterCr = false;
+  for await (const bytes of await bytesOf(file)) {
+    const kept = new Uint8Array(bytes.length + 1);
+    let length = 0;
+    for (const byte of bytes) {
+      if (isAfterCr && byte !== LF) kept[length++] = CR!;
+      isAfterCr = byte === CR;
+      if (!isAfterCr) kept[length++] = byte;
+    }
+    yield kept.subarray(0, length);
+  }
+}
