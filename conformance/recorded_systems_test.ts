@@ -11,7 +11,7 @@ const PAGE = new URL("docs/recorded_systems.md", ROOT);
 /** All other folders beside these hold recordings. */
 const WRITTEN_BY_HAND = [
   ...["traces/conforming/", "traces/violating/", "traces/testing/"],
-  ...["docs/examples/nodes/", "docs/examples/zookeeper/"],
+  ...["docs/examples/nodes/", "docs/examples/raft/", "docs/examples/zookeeper/"],
 ];
 
 const rows = Array.from(
