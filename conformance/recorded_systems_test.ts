@@ -11,6 +11,7 @@ const PAGE = new URL("docs/recorded_systems.md", ROOT);
 /** All other folders beside these hold recordings. */
 const WRITTEN_BY_HAND = [
   ...["traces/conforming/", "traces/violating/", "traces/testing/"],
+  "docs/examples/machines/",
   ...["docs/examples/nodes/", "docs/examples/raft/", "docs/examples/zookeeper/"],
 ];
 
