@@ -25,7 +25,7 @@ async function waited(args: readonly string[]): Promise<number> {
   return took;
 }
 
-// Deno tells what it downloads, and a program that tells anything is none to be timed.
+// Deno reports downloads: a run with such output must not be timed.
 await new Deno.Command(Deno.execPath(), { args: ["cache", cli], cwd }).output();
 
 const times = Object.entries(programs).map(([name, args]) => ({

@@ -100,7 +100,7 @@ class CountingStore extends StateStore {
  * A search of 3,200 states at most, with sleep sets or without: every state with its parent, and how
  * often one was looked up.
  *
- * @param most So many words sleep sets take.
+ * @param most Memory limit of the sleep sets, in words.
  */
 function search(system: System, sleeps: boolean, most?: number) {
   const model = new TransitionSystem(system);

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { checkTrace } from "../../conformance/mod.ts";
 import { assertRunsAsShown, codeBlocks, consoleBlocks, pages, runDeno } from "../console_blocks.ts";
 import { ROOT } from "../text_rules.ts";
 
@@ -37,4 +38,11 @@ Deno.test("every example of a test passes", async () => {
       await Deno.remove(file);
     }
   }
+});
+
+Deno.test("the converter of the first tutorial prints a trace that holds", async () => {
+  const { text } = pages.find(({ path }) => path === "docs/judge_your_first_log.md")!;
+  const { lines } = codeBlocks(text).find(({ words }) => words.join(" ") === "ts")!;
+  const { out } = await runDeno(["eval", lines.join("\n")]);
+  assertEquals((await checkTrace(out, { only: ["D1"] })).verdict, "holds");
 });

@@ -64,7 +64,7 @@ export function voting(): System {
   };
 }
 
-/** Who of a majority voted for the value, and when; undefined: nobody voted for anything. */
+/** The voter of a majority for this value, and its ballot; undefined if none has voted. */
 type Witness = { readonly name: string; readonly ballot: number } | undefined;
 
 function witnesses(ballot: number, majority: readonly string[]): Witness[] {

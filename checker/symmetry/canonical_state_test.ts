@@ -190,7 +190,7 @@ describe("the canonical state", () => {
       fc.assert(
         fc.property(talks(symmetric, all), fc.nat(), (said, n) => {
           const least = talk.least(said);
-          // Who has met nothing else finds the same one.
+          // A fresh instance, with empty caches, finds the same one.
           const fresh = new Talk(talking(symmetric, symmetry));
           const other = renamedTalk(said, symmetric, renamings[n % renamings.length]!);
           assertEquals(fresh.least(other), least);

@@ -18,7 +18,8 @@ export const backtrackEndsAtThePointAskedFor = defineInvariant({
   id: "backtrack-ends-at-the-point-asked-for",
   code: "B1",
   statement:
-    "A backtrack ends at a CPL, with no point free of open transactions between that and its target, and reads show exactly the records up to there.",
+    "A backtrack ends at a CPL, skips no point nearer to its target at which no transaction was " +
+    "open, and reads show exactly the records up to there.",
   source: "User Guide (Backtracking an Aurora DB cluster); that the target counts is derived",
   needs: [["write"], ["backtrack"]],
   seesLateEvents: true,

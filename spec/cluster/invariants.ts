@@ -141,7 +141,7 @@ export const failoverPicksTheFirstInLine = defineInvariant({
       return violation("instance")`
         ${instance} is promoted while it is out of reach, and ${listNames(ready)} can serve
         given: ${instance} crashed or was cut off on an earlier line, and no line says that it is back
-        given: opened the volume to read, and ready since a writer was wanted: ${listNames(ready)}
+        given: opened the volume to read, and ready since the failover began: ${listNames(ready)}
         so: clients that want to write are led to ${instance}, and nobody answers them
         so: ${listNames(ready)} would`;
     }
@@ -160,7 +160,7 @@ export const failoverPicksTheFirstInLine = defineInvariant({
       : "the instance of the lowest tier is promoted first";
     return violation("instance")`
       ${describe(instance)}, is promoted, and ${describe(better)}, is passed over
-      given: ${better} opened the volume to read, and was ready since a writer was wanted
+      given: ${better} opened the volume to read, and was ready since the failover began
       given: nobody asked for ${instance}
       so: ${rule}
       so: that is ${better}`;

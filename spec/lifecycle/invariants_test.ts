@@ -55,7 +55,7 @@ describe("instances", () => {
     expect("w, which writes, is stopping befor", is("stopping"), turns("w", "stopping"));
     expect("before r1 stopped", is("stopping"), readers[0]!, turns("w", "stopped"));
     expect("unjudged", turns("r1", "stopped"));
-    // Who writes is told by its status of now, or by who opened the volume.
+    // The writer is known from its current status, or from its `open`.
     const now = turns("r1", "stopping", " writer");
     expect("r1, which writes, is stopping before w stopped", is("stopping"), now);
     const opened = ["open instance=r1 role=writer", is("stopping"), turns("r1", "stopping")];

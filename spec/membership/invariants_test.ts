@@ -152,7 +152,7 @@ describe("a replaced member", () => {
     const one = [...entered, "store seg=a1 lsn=1", "ack seg=a1 lsn=1 scl=1 mepoch=1", ...joint];
     const late = ["store seg=c1 lsn=1 mepoch=1", "ack seg=c1 lsn=1 scl=1 mepoch=1"];
     assertVerdict(/^holds/, "L3", KINDS, ...one, ...late, "pgcl pg=p0 lsn=1");
-    // What a1 takes in epoch 2 is none of epoch 1.
+    // What a1 takes in epoch 2 does not count in epoch 1.
     const [write, ...rest] = [RECORD, "store seg=a1 lsn=1 mepoch=2", ...late, "pgcl pg=p0 lsn=1"];
     const after = [EPOCH(1), THREE_COPIES, ...joint, write!, ...rest];
     assertVerdict("durable on a1 and c1 only", "L3", KINDS, ...after);

@@ -352,7 +352,7 @@ describe("a PGCL", () => {
 });
 
 describe("the survivors of a loss are named grammatically", () => {
-  // Who can see the loss of an AZ knows AZs, even if there is one only.
+  // A recorder that can see the loss of an AZ knows AZs, even if there is one only.
   const said = (code: string, line: string) =>
     verdictOn(code, "group,az-down", line).found!.violation;
 

@@ -146,7 +146,7 @@ describe("a replaced writer", () => {
 
 Deno.test("an epoch that one copy alone has when the volume opens breaks R4", () => {
   const { bounds } = storageScopes["recovery"]!;
-  // Who answers, takes a record back or learns the range has the epoch: each step must be in a hurry.
+  // Answering, writing back and truncating all install the epoch, so each step must be cut short.
   const one = (copies: object) => Object.keys(copies).length > 0;
   const hasty = recovery(writerConfig(bounds)).provide({
     guards: {

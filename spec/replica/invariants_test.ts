@@ -131,7 +131,7 @@ describe("a page in the cache of a replica", () => {
     read("which it does not have", ...back, applied(1));
     const kept = "cache instance=r1 page=7 lsn=0 result=kept";
     read("holds", ...back, kept, applied(1));
-    // Who cannot see what is kept does not say that it is gone.
+    // If kept pages are not recorded, a page is not taken to be gone.
     expect("unjudged", "V3", [...OPEN, ...TORN, ...back, applied(1)], ["cache"]);
   });
 

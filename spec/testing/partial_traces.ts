@@ -24,9 +24,9 @@ export interface PartialTraces {
   readonly kinds: readonly EventKind[];
   /** Kinds that it may well not see. */
   readonly leftOut: readonly EventKind[];
-  /** How many lines at the start are told by whoever begins late, too. */
+  /** How many lines at the start a recorder writes even if it begins late. */
   readonly header: number;
-  /** How many lines after them whoever begins late may miss. */
+  /** How many lines after them such a recorder may miss. */
   readonly late: number;
   /** The invariants that are asked. */
   readonly asked: readonly Invariant[];
