@@ -5,9 +5,6 @@
  */
 import type { AnyStateMachine, StateNode } from "xstate";
 
-/** What a state is made of. */
-export type StateKind = "atomic" | "compound" | "parallel" | "final" | "history";
-
 /** One transition, in words. */
 export interface ChartTransition {
   /** Id of the state that declares it. */
@@ -39,7 +36,8 @@ export interface ChartState {
   readonly id: string;
   /** Its name among its siblings. */
   readonly key: string;
-  readonly kind: StateKind;
+  /** Its `type` in XState. */
+  readonly kind: "atomic" | "compound" | "parallel" | "final" | "history";
   /** Ids of the states entered first; only for a compound state. */
   readonly initial?: readonly string[];
   /** The actions that run on the way to `initial`. */
@@ -58,6 +56,7 @@ export interface ChartState {
   readonly invokes: readonly string[];
   /** The transitions that it declares, in the order in which they are tried. */
   readonly transitions: readonly ChartTransition[];
+  /** The states directly inside it. */
   readonly states: readonly ChartState[];
 }
 

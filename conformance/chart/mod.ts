@@ -1,0 +1,25 @@
+/**
+ * Draws any XState v5 machine as a state chart. The machine is only read: nothing of it runs.
+ *
+ * @example A door, for a README and as an image
+ * ```ts
+ * import { assert } from "@std/assert";
+ * import { createMachine } from "xstate";
+ * import { chartOf, toMermaid, toSvg } from "./mod.ts";
+ *
+ * const chart = chartOf(createMachine({
+ *   id: "door",
+ *   initial: "closed",
+ *   states: { closed: { on: { push: "open" } }, open: { after: { 5000: "closed" } } },
+ * }));
+ *
+ * assert(toMermaid(chart).includes("closed --> open : push"));
+ * assert((await toSvg(chart)).startsWith("<svg "));
+ * ```
+ *
+ * @module
+ */
+
+export { type Chart, chartOf, type ChartState, type ChartTransition } from "./chart.ts";
+export { toMermaid } from "./mermaid.ts";
+export { toSvg } from "./svg.ts";
