@@ -18,6 +18,7 @@ import {
 } from "./observed_machine.ts";
 import type { Environment } from "./specification.ts";
 import type { Context } from "./tracked_context.ts";
+import { unknownUses } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
 
 /** An actor of XState, with its insides. */
@@ -116,6 +117,7 @@ export class ActorSystem implements Observer {
    */
   step(record: StepRecord, happen: () => void): void {
     [this.record, this.#failure] = [record, undefined];
+    const seen = unknownUses.seen;
     try {
       listening((sentence, real) => {
         record.impurity ??= { sentence, place: record.place };
@@ -131,7 +133,11 @@ export class ActorSystem implements Observer {
     const why = error instanceof Error ? error.message.split("\n").at(-1) : displayed(error);
     const needsInput = record.tracked === undefined && this.environment.input === undefined &&
       typeof this.machine.config.context === "function";
-    const advice = needsInput ? '. It was started without an "input": give it one' : "";
+    const advice = needsInput
+      ? '. It was started without an "input": give it one'
+      : unknownUses.seen > seen
+      ? '. It read an unknown value: offer values in "events" or "outcomes"'
+      : "";
     record.refuse(`throws: ${why}${advice}`, this.#failure);
   }
 

@@ -11,6 +11,8 @@ export type ImpurityListener = (sentence: string, real: () => unknown) => unknow
 const CLOCK = "reads the clock";
 const RANDOM = "draws at random";
 const LATER = "acts outside of XState";
+/** Harmless, but thousands of lines would bury the report. */
+const PRINTS = "prints";
 
 const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "Date.now": CLOCK,
@@ -30,6 +32,12 @@ const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "setTimeout": LATER,
   "setInterval": LATER,
   "queueMicrotask": LATER,
+  "fetch": LATER,
+  "console.debug": PRINTS,
+  "console.error": PRINTS,
+  "console.info": PRINTS,
+  "console.log": PRINTS,
+  "console.warn": PRINTS,
 };
 
 // deno-lint-ignore no-explicit-any -- whatever the runtime has
@@ -60,8 +68,15 @@ export function watchImpureFunctions(): () => void {
 }
 
 function replacementOf(real: Global, path: string, verb: string): object {
-  const heard = (call: () => Global): Global =>
-    listener ? listener(`${verb} (${path})`, verb === LATER ? () => undefined : call) : call();
+  const heard = (call: () => Global): Global => {
+    if (listener === undefined) return call();
+    if (verb !== PRINTS) {
+      return listener(
+        `${verb} (${path})`,
+        verb === LATER ? () => undefined : call,
+      );
+    }
+  };
   const replacement: Global = new Proxy(real, {
     apply: (_, self, args) => heard(() => Reflect.apply(real, self, args)),
     construct(_, args, kind) {

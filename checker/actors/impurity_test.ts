@@ -30,6 +30,11 @@ describe("a rule is refused, whatever its luck, that", () => {
       { actions: assign({ n: 1, id: () => crypto.randomUUID() }) },
       "for context.id.",
     ],
+    "names a child": [{
+      actions: assign({
+        ref: ({ spawn }) => spawn(machineOf({ context: () => ({}) }), { id: `${Math.random()}` }),
+      }),
+    }, "for context.ref."],
     "only enqueues": [
       { actions: enqueueActions(() => void performance.now()) },
       "the enqueueActions of",
@@ -39,6 +44,20 @@ describe("a rule is refused, whatever its luck, that", () => {
   for (const [name, [go, text]] of Object.entries(rules)) {
     it(name, () => assertStringIncludes(refusalOf(going(go)), text));
   }
+});
+
+it("a rule prints nothing", () => {
+  const { log } = console;
+  const printed: unknown[] = [];
+  console.log = (text) => printed.push(text);
+  try {
+    verifyMachine(going({ guard: () => (console.log("asked"), true), target: "a" }), {
+      onProgress: () => console.log("progress"),
+    });
+  } finally {
+    console.log = log;
+  }
+  assertEquals(printed, ["progress"]);
 });
 
 describe("the clock", () => {

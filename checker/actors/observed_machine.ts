@@ -70,6 +70,7 @@ export class StepRecord {
     if (this.refusal) throw this.refusal;
     this.place = place;
     if (++this.#rules <= MAX_RULES) return;
+    this.assertPure();
     const advice = this.guesses.size > 0 ? ", with a guard on an unknown value: offer values" : "";
     this.refuse(`is part of a step that never ends${advice}`);
   }
@@ -147,13 +148,19 @@ export class ObservedMachine {
   }
 
   #observeState(state: string, node: AnyStateNode, mark?: CoverageMark): void {
-    const rest = node.type === "final" ? "its output" : "the input of an invoked actor";
+    const place = this.#place(
+      state,
+      node.type === "final" ? "its output" : node.invoke.length > 0 ? "its invoke" : "its entry",
+    );
+    const missing = [node.config.invoke ?? []].flat()
+      .find(({ src }) => typeof src === "string" && !this.original.implementations.actors[src]);
     const isSeen = (then: () => void) => builtIn(() => void then());
     node.entry = [
       ...this.#actions(node.entry, state, "on entry"),
       isSeen(() => {
         if (mark) this.marks.add(mark);
-        this.#record.enter(this.#place(state, rest));
+        this.#record.enter(place);
+        if (missing) this.#record.refuse(needs(`${missing.src}`));
       }),
     ];
     node.exit = this.#actions(node.exit, state, "on exit");
@@ -249,7 +256,8 @@ export class ObservedMachine {
       const effects = () => record.spawned + record.delivered.length;
       const [before, place] = [effects(), record.place];
       const run = () => assignedBy(assignment, args);
-      record.assertPure();
+      // An outer rule that is impure may spawn this actor: that one knows the fields.
+      if (record.impurity) return run();
       const assigned = run();
       record.place = place;
       const isRepeatable = effects() === before;
@@ -271,7 +279,7 @@ export class ObservedMachine {
   #guard(guard: Untyped, label: string): Untyped {
     if (typeof guard !== "function") {
       if (nameOf(guard)! in this.original.implementations.guards) return guard;
-      return () => this.#record.refuse(`needs "${nameOf(guard)}": add it with machine.provide()`);
+      return () => this.#record.refuse(needs(nameOf(guard)!));
     }
     if (guard.check) {
       return changed(guard, {
@@ -288,8 +296,7 @@ export class ObservedMachine {
       const args = { context: watched(context), event: watched(event) };
       const ask = () => Boolean(watchedFunction(guard)(args, watchedIfUnknown(params)));
       const answer = ask();
-      if (record === undefined) return answer;
-      record.assertPure();
+      if (record === undefined || record.impurity) return answer;
       if (unknownUses.seen > seen) {
         return record.guess(params === undefined ? name : `${name}(${displayed(params)})`);
       }
@@ -298,6 +305,10 @@ export class ObservedMachine {
       return answer;
     };
   }
+}
+
+function needs(name: string): string {
+  return `needs "${name}", which has no implementation: add one with machine.provide()`;
 }
 
 function unstableText(fields: readonly string[]): string {

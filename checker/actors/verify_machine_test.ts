@@ -382,6 +382,11 @@ describe("a refusal names the place of", () => {
     "a rule that throws": [on(assign(mustNotRun)), `${where}throws: it was run (on the path go)`],
     "a step without end": [on(raise({ type: "go" })), "never ends"],
     "a missing guard": [machineOf({ on: { go: { guard: "isOk", actions: "a" } } }), 'needs "isOk"'],
+    "a missing actor": [loader({ src: "fetch" }), 'state "loading": its invoke needs "fetch"'],
+    "a rule that trips over the unknown value": [
+      on(assign(({ context, event }) => context.list[event.at].fields)),
+      "offer values",
+    ],
     "a missing input": [
       machineOf({ context: ({ input }) => ({ n: input.n }) }),
       'without an "input"',
