@@ -103,6 +103,7 @@ export {
 export {
   decodePath,
   decodeTrail,
+  emittedBy,
   encodePath,
   encodeTrail,
   type ImpossibleStep,
@@ -148,6 +149,7 @@ export {
   type Message,
   type Move,
   type Renaming,
+  routed,
   type System,
 } from "./system.ts";
 export { memoizeRule, memoizeTransitionRule } from "./transition_system.ts";

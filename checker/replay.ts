@@ -19,8 +19,10 @@ import {
   type Event,
   type GlobalState,
   globalStateOf,
+  type LocalState,
   type Message,
   type Move,
+  routed,
   type System,
 } from "./system.ts";
 
@@ -184,19 +186,17 @@ function tryMove(
     let unheard: string | undefined;
     const waiting = [...planned];
     for (let delivery = waiting.shift(); delivery !== undefined; delivery = waiting.shift()) {
-      const { to, event, replyTo } = delivery;
+      const { to, event, lossy } = delivery;
       const local = globalStateIn(end).local(to) as AnyMachineSnapshot;
       if (local.status !== "active" || !local.can(event)) {
-        if (!planned.includes(delivery)) {
-          unheard = `${to} does not take the answer "${event.type}"`;
-          continue;
-        }
-        return `${to} does not take "${event.type}" in state ${JSON.stringify(local.value)}`;
+        unheard = `${to} does not take "${event.type}" in state ${JSON.stringify(local.value)}`;
+        if (lossy && !planned.includes(delivery)) continue;
+        return unheard;
       }
       deliveries.push(delivery);
       const [after, actions] = transition(system.actors[to] as AnyStateMachine, local, event);
       end = afterEntering(end, to, after, actions);
-      if (replyTo !== undefined) waiting.unshift(...repliesIn(actions, to, replyTo));
+      for (const sent of emittedIn(actions).reverse()) waiting.unshift(...routed(delivery, sent));
     }
     if (unheard !== undefined && isEqual(contentOf(before), contentOf(end))) return unheard;
     const states = { before: globalStateIn(before), after: globalStateIn(end) };
@@ -206,12 +206,18 @@ function tryMove(
   }
 }
 
-/** The events that a step of one actor emitted, on their way to another. */
-function* repliesIn(actions: Actions, from: string, to: string): Generator<Delivery> {
+function emittedIn(actions: Actions): Event[] {
+  const events: Event[] = [];
   for (const { type, params } of actions) {
-    if (type !== "xstate.emit") continue;
-    yield { to, event: { ...(params as { readonly event: Event }).event, from } };
+    if (type === "xstate.emit") events.push((params as Pick<Message, "event">).event);
   }
+  return events;
+}
+
+/** What an actor emits as it takes an event; nothing where it refuses the event. */
+export function emittedBy(state: LocalState, event: Event): Event[] {
+  const snapshot = state as AnyMachineSnapshot;
+  return emittedIn(transition(snapshot.machine, snapshot, event)[1]);
 }
 
 function* possibleSteps(system: System, state: SnapshotState): Generator<ReplayedStep> {

@@ -20,7 +20,7 @@ import {
 import { type ObservedIn, PropertyChecker, PropertyEvaluator } from "./property_checker.ts";
 import { confirmByReplay } from "./replay.ts";
 import { StateStore } from "./state_store.ts";
-import type { Event, Move, System } from "./system.ts";
+import { type Event, type Move, routed, type System } from "./system.ts";
 import { TransitionSystem, type VectorTransition, withPath } from "./transition_system.ts";
 
 /** How far a simulation goes, and which way. */
@@ -327,19 +327,15 @@ class WalkStatistics {
     const locals = before.slice();
     const steps = [...this.#model.deliveries(before, move)];
     for (let next = steps.shift(); next !== undefined; next = steps.shift()) {
-      const { to, event, replyTo } = next;
+      const { to, event } = next;
       const variable = this.#model.actors.indexOf(to);
       const machine = this.#model.machines[variable]!;
       const [local, eventId] = [locals[variable]!, machine.eventId(event)];
       // A reply that its receiver does not accept is lost.
       if (machine.next(local, eventId) === REFUSED) continue;
       locals[variable] = machine.next(local, eventId);
-      if (replyTo !== undefined) {
-        steps.unshift(
-          ...machine.outputs(local, eventId).filter(({ type }) => type === EMIT)
-            .map(({ params }) => ({ to: replyTo, event: { ...params as Event, from: to } })),
-        );
-      }
+      const emitted = machine.outputs(local, eventId).filter(({ type }) => type === EMIT);
+      steps.unshift(...emitted.flatMap(({ params }) => routed(next, params as Event)));
       const marks = this.#marks.get(machine) ?? new Set();
       this.#marks.set(machine, marks);
       for (const mark of machine.marksOf(local, eventId)) marks.add(mark);

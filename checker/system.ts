@@ -63,10 +63,23 @@ export interface Delivery {
   /** The event, as plain data. */
   readonly event: Event;
   /**
-   * Who takes the answer in the same step: each event that `to` emits (XState's `emit`), with its
-   * name as `from`. An answer that is not taken is lost.
+   * Who receives what `to` emits (XState's `emit`), by the type of the event, and what the receivers
+   * emit in turn: `{ ask: "server", answer: "client" }`. It arrives in the same step, with the name
+   * of its sender as `from`. An event without a route leaves the system.
    */
-  readonly replyTo?: string;
+  readonly routes?: Readonly<Record<string, string | readonly string[]>>;
+  /** Whether a routed event that is refused is lost; otherwise the move cannot happen. */
+  readonly lossy?: boolean;
+}
+
+/** The deliveries of an event that an actor emits. A route is used up, so that every chain ends. */
+export function routed(
+  { to: from, routes = {}, lossy = false }: Delivery,
+  sent: Event,
+): Delivery[] {
+  const { [sent.type]: receivers = [], ...rest } = routes;
+  const onward = Object.keys(rest).length > 0 && { routes: rest };
+  return [receivers].flat().map((to) => ({ to, event: { ...sent, from }, lossy, ...onward }));
 }
 
 /** One thing that can happen: one or more actors take an event, all of them or none. */

@@ -12,15 +12,16 @@ import { asModelError, ModelError, modelErrorOf, withActorName } from "./model_e
 import { keyOf, ValueTable } from "./plain_values.ts";
 import type { Transition } from "./properties.ts";
 import { doubled, PairTable } from "./state_compression.ts";
-import type {
-  Delivery,
-  Event,
-  GlobalState,
-  LocalState,
-  Machine,
-  Message,
-  Move,
-  System,
+import {
+  type Delivery,
+  type Event,
+  type GlobalState,
+  type LocalState,
+  type Machine,
+  type Message,
+  type Move,
+  routed,
+  type System,
 } from "./system.ts";
 
 /**
@@ -190,16 +191,18 @@ export class TransitionSystem {
     const index = this.#plans.length;
     const rule = new MemoizedRule((vector) => {
       const { read, readings } = this.#noting(vector);
-      const deliveries = deliveriesOf(move, this.globalStateThrough(read))?.map(
-        ({ to, event, replyTo }) => {
-          const variable = this.variable(to);
-          const step = { variable, event: this.#eventId(variable, event) };
-          return replyTo === undefined ? step : { ...step, replyTo: this.variable(replyTo) };
-        },
-      );
+      const deliveries = deliveriesOf(move, this.globalStateThrough(read))
+        ?.map((delivery) => this.#numbered(delivery));
       return deliveries && this.transitions.of(index, deliveries, read, readings);
     });
     return { move, rule };
+  }
+
+  #numbered(delivery: Delivery, mayBeLost = false): NumberedDelivery {
+    const variable = this.variable(delivery.to);
+    const route = delivery.routes &&
+      ((sent: Event) => routed(delivery, sent).map((next) => this.#numbered(next, next.lossy)));
+    return { variable, event: this.#eventId(variable, delivery.event), mayBeLost, route };
   }
 
   /** A reader that notes what is read. */
@@ -223,8 +226,7 @@ export class TransitionSystem {
   #delivery(message: number, { to, event }: Message, name: string): PlannedMove {
     const index = this.#plans.length;
     this.#arrivals[message] = index;
-    const variable = this.variable(to);
-    const step = [{ variable, event: this.#eventId(variable, event) }];
+    const step = [this.#numbered({ to, event })];
     const isSent = this.messageSets.part(message);
     const rule = new MemoizedRule((vector) => {
       if (vector(this.width - 1, isSent) === 0) return undefined;
@@ -376,8 +378,9 @@ export interface VectorTransition extends StateUpdate {
 interface NumberedDelivery {
   readonly variable: number;
   readonly event: number;
-  /** The variable of who takes the answers. */
-  readonly replyTo?: number;
+  readonly mayBeLost: boolean;
+  /** The deliveries of an event that the actor emits. */
+  readonly route: ((sent: Event) => NumberedDelivery[]) | undefined;
 }
 
 const NO_MESSAGES: readonly number[] = [];
@@ -429,13 +432,13 @@ export class TransitionTable {
     const before: number[] = [];
     const after: number[] = [];
     const taken: (NumberedDelivery & { readonly local: number })[] = [];
-    const replies: NumberedDelivery[] = [];
+    const waiting = [...deliveries];
     let sends = NO_MESSAGES;
     let isHeard = true;
-    for (const step of inTurn(deliveries, replies)) {
-      const { variable, event, replyTo } = step;
+    for (let step = waiting.shift(); step !== undefined; step = waiting.shift()) {
+      const { variable, event, route } = step;
       let at = variables.indexOf(variable);
-      let local = at < 0 && replyTo !== undefined ? this.#asked(variable, event, read) : undefined;
+      let local = at < 0 && route ? this.#asked(variable, event, read) : undefined;
       if (local === undefined) {
         if (at < 0) {
           at = variables.push(variable) - 1;
@@ -449,7 +452,7 @@ export class TransitionTable {
         () => this.#machines[variable]!.next(local, event),
       );
       if (next === REFUSED) {
-        if (!replies.includes(step)) return undefined;
+        if (!step.mayBeLost) return undefined;
         isHeard = false;
         continue;
       }
@@ -458,7 +461,9 @@ export class TransitionTable {
       const outputs = this.#machines[variable]!.outputs(local, event);
       const sent = this.sent(variable, outputs);
       if (sent.length > 0) sends = [...sends, ...sent];
-      if (replyTo !== undefined) replies.push(...this.#replies(variable, outputs, replyTo));
+      if (route === undefined) continue;
+      const emitted = outputs.filter(({ type }) => type === EMIT);
+      waiting.unshift(...emitted.flatMap(({ params }) => route(params as Event)));
     }
     if (!isHeard && sends.length === 0 && variables.every((_, at) => after[at] === before[at])) {
       return undefined;
@@ -487,17 +492,6 @@ export class TransitionTable {
       () =>
         outputs.flatMap(({ type, params }) => type === "send" ? [this.#messages.id(params)] : []),
     );
-  }
-
-  /** The events that an actor emitted, as deliveries to the actor that asked. */
-  #replies(variable: number, outputs: readonly Output[], to: number): NumberedDelivery[] {
-    return outputs.filter(({ type }) => type === EMIT).map(({ params }) => {
-      const event = { ...params as Event, from: this.#names[variable]! };
-      return {
-        variable: to,
-        event: withActorName(this.#names[to]!, () => this.#machines[to]!.eventId(event)),
-      };
-    });
   }
 
   #transition(
@@ -560,18 +554,6 @@ export class TransitionTable {
     }
     for (const message of sends) change = this.#sequences.intern(-2 - change, -1 - message);
     return change < 0 ? this.#sequences.intern(-1, 0) : change;
-  }
-}
-
-/** Each step, and behind it the answers that it leads to: they are added meanwhile. */
-function* inTurn(
-  steps: readonly NumberedDelivery[],
-  replies: readonly NumberedDelivery[],
-): Generator<NumberedDelivery> {
-  let answered = 0;
-  for (const step of steps) {
-    yield step;
-    while (answered < replies.length) yield replies[answered++]!;
   }
 }
 

@@ -209,15 +209,15 @@ const client = setup({
   on: { answer: { guard: "isCurious", actions: "note" } },
 });
 
-const office = (replyTo: { readonly replyTo?: string }): System => ({
+const office = (routing: object): System => ({
   name: "office",
   actors: { clerk, client },
-  moves: [{ name: "asks", plan: () => [{ to: "clerk", event: { type: "ask" }, ...replyTo }] }],
+  moves: [{ name: "asks", plan: () => [{ to: "clerk", event: { type: "ask" }, ...routing }] }],
 });
 const heard = (state: GlobalState) => state.local("client").context.heard;
 
 describe("what an actor emits", () => {
-  const asked = office({ replyTo: "client" });
+  const asked = office({ routes: { answer: "client" }, lossy: true });
 
   it("is taken in the same step by who is named, with the name of the sender", () => {
     const { transitions } = replay(asked, ["asks", "asks"]);
@@ -232,6 +232,14 @@ describe("what an actor emits", () => {
     const { transitions } = replay(asked, ["asks", "asks", "asks"]);
     assertEquals(transitions.map(({ after }) => heard(after).length), [1, 2, 2]);
     assertEquals(explore(asked).states, 4);
+  });
+
+  it("stops the step where a receiver refuses it, unless it may be lost", () => {
+    const strict = office({ routes: { answer: ["client", "client"] } });
+    assertEquals([replay(strict, ["asks", "asks"]).impossible?.step, explore(strict).states], [
+      2,
+      2,
+    ]);
   });
 
   it("is heard by nobody where nobody is named", () => {
@@ -267,7 +275,7 @@ describe("what an actor emits", () => {
         { name: "passes", plan: () => [{ to: "door", event: { type: "pass" } }] },
         {
           name: "asks",
-          plan: () => [{ to: "door", event: { type: "ask" }, replyTo: "client" }],
+          plan: () => [{ to: "door", event: { type: "ask" }, routes: { answer: "client" } }],
         },
       ],
     });

@@ -52,10 +52,18 @@ export function fault<const Label>(
   return { name, label, fault: true, plan };
 }
 
-/** One event for one actor. */
-export function to(actor: string, type: string, data: object = {}): Delivery {
-  return { to: actor, event: { type, ...data } };
+/** An event of the environment for one actor, and who receives the messages that it leads to. */
+export function to(
+  actor: string,
+  type: string,
+  data: object = {},
+  routes?: Delivery["routes"],
+): Delivery {
+  return { to: actor, event: { type, ...data }, ...routes && { routes } };
 }
+
+/** The same delivery, where a message that is refused is lost, and the step happens without it. */
+export const lossy = (delivery: Delivery): Delivery => ({ ...delivery, lossy: true });
 
 /** The context of an actor in a state of the system. */
 export function contextIn<Context>(state: GlobalState, actor: string): Context {

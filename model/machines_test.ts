@@ -60,7 +60,7 @@ describe("the machines of a volume", () => {
     "recovery",
     recovery({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
     eventsOf("compute open crash"),
-    eventsOf("start", { epoch: [2] }),
+    eventsOf("start tellFence tellTruncation", { epoch: [2] }),
     eventsOf("learn", { quorumConfig: [quorum] }),
     eventsOf("fenced truncated", { from: ["a1", "b1"], epoch: [2] }),
     eventsOf("answer", {
@@ -69,7 +69,7 @@ describe("the machines of a volume", () => {
       answer: [{ ...answer, annulled: [], inBlocks: [] }],
     }),
     eventsOf("writtenBack", { from: ["a1"], epoch: [2], lsn: [1n] }),
-    eventsOf("undone", { lsn: [1n] }),
+    eventsOf("undone askForLog tellRecord", { lsn: [1n], pg: ["1"], segment: ["a1"] }),
   );
 
   machineLaws(
@@ -99,9 +99,9 @@ describe("the machines of a volume", () => {
     eventsOf("fence report enter discard", { epoch: [1, 2], pg: ["1"], membership: [2] }),
     eventsOf("truncate", { epoch: [2], ranges: [[{ from: 1n, to: 3n }]] }),
     eventsOf("persist sort coalesce stage crash restart describe"),
-    eventsOf("collect fetchBaseline", { pgmrpl: [1n], upto: lsns }),
+    eventsOf("collect fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
     eventsOf("serve fetchBlock", { page: ["x"], at: [1n], needs: [1n], epoch: [1] }),
-    eventsOf("damage scrub repair", { page: ["x"], block: [[1n]], isGood: [true] }),
+    eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
   );
 
   machineLaws(
@@ -129,7 +129,8 @@ describe("the machines of a volume", () => {
         truncationEpoch: 1,
       }],
     }),
-    eventsOf("discard fetchMembers", { segment: ["c1", "c2"] }),
+    eventsOf("discard tellEpoch", { segment: ["c1", "c2"], membership: [2] }),
+    eventsOf("tellMembers tellNewcomers askForReport"),
   );
 
   machineLaws(
@@ -161,7 +162,7 @@ describe("the machines of instances", () => {
     eventsOf("open", { cache: [{ x: [] }] }),
     eventsOf("reopen announce", { vdl: lsns }),
     eventsOf("openView", { vdl: lsns, pages: [["x"]] }),
-    eventsOf("ask look evict", { page: ["x"], vdl: lsns, needs: [1n] }),
+    eventsOf("ask tellRequest look evict", { page: ["x"], vdl: lsns, needs: [1n] }),
     eventsOf("answer", { page: ["x"], at: lsns, block: [[1n]] }),
     eventsOf("apply", { records: lists }),
     eventsOf("closeView close"),
@@ -174,9 +175,9 @@ describe("the machines of instances", () => {
     eventsOf("stream promote", { records: lists }),
     eventsOf("learn", { vdl: lsns }),
     eventsOf("note", { scn: lsns }),
-    eventsOf("fetch evict answer", { page: ["1-block"], at: [0n, 1n, 2n] }),
+    eventsOf("fetch tellRequest evict answer", { page: ["1-block"], at: [0n, 1n, 2n] }),
     eventsOf("openView closeView read", { view: ["q1"], page: ["1-block"] }),
-    eventsOf("report crash"),
+    eventsOf("open report crash"),
   );
 
   machineLaws(
@@ -220,8 +221,8 @@ describe("the machines of instances", () => {
     "store",
     store,
     eventsOf("make write"),
-    eventsOf("join leave", { instance: ["i1", "i2"] }),
-    eventsOf("takeSnapshot", { name: ["s1", "s2"] }),
+    eventsOf("join leave", { from: ["i1", "i2"] }),
+    eventsOf("snapshot", { name: ["s1", "s2"] }),
     eventsOf("delete", { final: ["s1"] }),
     eventsOf("delete"),
   );
@@ -244,12 +245,12 @@ describe("the machines of backups", () => {
   machineLaws(
     "database",
     database,
-    eventsOf("create stop start"),
+    eventsOf("create stop start tellMarks snapshot", { now: [1], name: ["s1"] }),
     eventsOf("write", { batch: [[{ pg: "1" }]], now: [0] }),
     eventsOf("restore", { wanted: [{ time: 0 }, { snapshot: "s1" }], holdings, since: [1n] }),
   );
 
-  machineLaws("node", node, eventsOf("stage collect", { upto: lsns }));
+  machineLaws("node", node, eventsOf("stage collect", { log: lists }));
 
   machineLaws("clock", clock(2), eventsOf("tick mark"));
 });
@@ -262,10 +263,10 @@ describe("the machines of backtracks", () => {
   machineLaws(
     "history",
     history(1),
-    eventsOf("create shrink"),
+    eventsOf("create shrink tellFloor read"),
     eventsOf("write", { batch: [{ txn: "T1", pages: ["x"], commits: true }] }),
     eventsOf("pause", { target: [0n, 1n] }),
-    eventsOf("goTo", { actual: [0n, 1n], cutOff: [["T1"]] }),
+    eventsOf("rewind goTo abort", { actual: [0n, 1n], txns: [["T1"]] }),
   );
 
   machineLaws(
@@ -273,7 +274,7 @@ describe("the machines of backtracks", () => {
     backtrack({ backtracks: 1, breaks: 1 }),
     eventsOf("ask", { target: lsns, records: [log] }),
     eventsOf("fenced told", { from: ["a1", "b1"] }),
-    eventsOf("cutOff reopen breakOff startAgain"),
+    eventsOf("tellFence tellPoint cutOff reopen breakOff startAgain"),
   );
 
   machineLaws(
@@ -292,9 +293,9 @@ describe("the machines of backtracks", () => {
   machineLaws(
     "cache",
     cache,
-    eventsOf("page look", { page: ["x", "y"], lsn: lsns }),
-    eventsOf("follow", { records: [log] }),
-    eventsOf("invalidate"),
+    eventsOf("fetch page look", { page: ["x", "y"], lsn: lsns }),
+    eventsOf("store", { records: [log] }),
+    eventsOf("disconnect"),
   );
 });
 
@@ -304,19 +305,19 @@ describe("the machines of clones and of growth", () => {
   machineLaws(
     "branch",
     branch,
-    eventsOf("create complete apply delete"),
+    eventsOf("create complete apply read clone delete"),
     eventsOf("allocate", { pages: [["x"], ["x", "y"]] }),
-    eventsOf("clone", { of: ["v1"], source: [source] }),
+    eventsOf("fork", { from: ["v1"], source: [source] }),
     eventsOf("rewind", { to: [0n, 1n] }),
   );
 
   machineLaws(
     "pages",
     pages(1),
-    eventsOf("create delete", { volume: ["v1", "v2", "v3"] }),
-    eventsOf("clone", { of: ["v1"], volume: ["v2", "v3"] }),
-    eventsOf("apply read", { volume: ["v1", "v2"], page: ["x"], lsn: lsns }),
-    eventsOf("rewind", { volume: ["v1", "v2"], to: [1n] }),
+    eventsOf("create delete", { from: ["v1", "v2", "v3"] }),
+    eventsOf("clone", { of: ["v1"], from: ["v2", "v3"] }),
+    eventsOf("apply read", { from: ["v1", "v2"], page: ["x"], lsn: lsns }),
+    eventsOf("rewind", { from: ["v1", "v2"], to: [1n] }),
     eventsOf("free", { physical: ["v1.x.1", "v2.x.2"] }),
   );
 
@@ -324,7 +325,7 @@ describe("the machines of clones and of growth", () => {
     "geometry",
     geometry({ groups: 1, limit: 2 }),
     eventsOf("create"),
-    eventsOf("describe", { as: ["open", "learn"] }),
+    eventsOf("tellGeometry", { as: ["open", "learn"] }),
     eventsOf("grow", { presents: [1, 2] }),
   );
 
@@ -333,7 +334,7 @@ describe("the machines of clones and of growth", () => {
     engine(1),
     eventsOf("open learn", { epoch: [1, 2], groups: [1, 2] }),
     eventsOf("write read", { page: ["x"], nth: [0, 1] }),
-    eventsOf("refuse crash"),
+    eventsOf("askForGroup refuse crash", { presents: [1] }),
   );
 });
 

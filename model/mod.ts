@@ -8,8 +8,8 @@
 export * from "./basics.ts";
 export { backtrack, nearestPoint } from "./backtrack/backtrack.ts";
 export { cache } from "./backtrack/cache.ts";
-export { client } from "./backtrack/client.ts";
-export { collectedUpto, copy, pageLsnAt } from "./backtrack/copy.ts";
+export { client, openTransactions } from "./backtrack/client.ts";
+export { collectedUpto, copy } from "./backtrack/copy.ts";
 export {
   backtrackPoints,
   earliestPoint,
@@ -58,7 +58,7 @@ export { engine, groupName, lastLsnOfPage } from "./growth/engine.ts";
 export { geometry } from "./growth/geometry.ts";
 export * from "./growth/system.ts";
 export { instance } from "./lifecycle/instance.ts";
-export { lifecycle, type LifecycleContext } from "./lifecycle/lifecycle.ts";
+export { CLUSTER_TASKS, lifecycle, type LifecycleContext } from "./lifecycle/lifecycle.ts";
 export { store, type StoreContext } from "./lifecycle/store.ts";
 export * from "./lifecycle/system.ts";
 export { membership } from "./membership/membership.ts";

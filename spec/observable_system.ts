@@ -3,17 +3,26 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, Machine, System, Transition } from "../checker/mod.ts";
+import {
+  emittedBy,
+  type Event,
+  type GlobalState,
+  keyOf,
+  type LocalState,
+  type Machine,
+  routed,
+  type System,
+  type Transition,
+} from "../checker/mod.ts";
 import {
   type ActionLabel,
   FIRST_EPOCH,
   type Group,
   type Lsn,
   NO_LSN,
+  type PageAnswer,
   type PageId,
   type PgId,
-  recordRequest,
-  type RedoRecord,
   type SegmentId,
   type StorageMove,
   type VolumeId,
@@ -111,6 +120,29 @@ export function scopesOf<Bounds, Machines extends object, Made extends Observabl
 
 // What several projections share.
 
+/** What the machines send in a step, in order, each from the state that it had before the step. */
+export function* messagesOf(
+  { move, before }: Pick<Transition, "move" | "before">,
+): Generator<Event> {
+  const waiting = [...move.plan(before)!];
+  for (const delivery of waiting) {
+    const { to, event } = delivery;
+    const part = emitters.getOrInsert(keyOf(event), (state) => emittedBy(state, event));
+    for (const sent of before.part(to, part)) {
+      yield sent;
+      waiting.push(...routed(delivery, sent));
+    }
+  }
+}
+
+/** The page with which a step answers a read: what a client gets is what the trace shows. */
+export function pageAnswerOf<Answer = PageAnswer>(step: Transition): Answer {
+  return messagesOf(step).find(({ type }) => type === "page") as Answer;
+}
+
+/** Parts of states are cached by the identity of their function: one for each event. */
+const emitters = new Map<string, (state: LocalState) => Event[]>();
+
 /** Protection groups of three segments each, one in every AZ. */
 export function threeCopyGroups(names: readonly PgId[]): Readonly<Record<PgId, Group>> {
   return Object.fromEntries(
@@ -159,10 +191,8 @@ export type RecordAction = Extract<ActionLabel, { readonly lsn: Lsn; readonly se
 export function requestEpochs({ system, move, before }: StorageStep): Epochs {
   const { recovery, membership } = system.bounds;
   if (recovery === undefined && membership === undefined) return {};
-  const [{ to, event }] = move.plan(before)! as [Delivery];
-  const request = event.type === "tellRecord"
-    ? recordRequest(before.local(to).context, event as unknown as RedoRecord)!
-    : event;
+  // An offer of a peer was sent in an earlier step.
+  const [request = move.plan(before)![0]!.event] = messagesOf({ move, before });
   const { epoch: vepoch, membership: mepoch = FIRST_EPOCH } = request;
   return {
     ...recovery && typeof vepoch === "number" && { vepoch },

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { assign, setup } from "xstate";
+import { assign, emit, setup } from "xstate";
 import { ignoring } from "../ignored_events.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, NO_LSN, type SegmentId } from "../terms.ts";
 import { backtrackPoints, type HistoryRecord, isWriteQuorum } from "./history.ts";
@@ -36,7 +36,7 @@ type BacktrackEvent =
     readonly records: readonly HistoryRecord[];
   }
   | { readonly type: "fenced" | "told"; readonly from: SegmentId }
-  | { readonly type: "cutOff" | "reopen" | "breakOff" | "startAgain" };
+  | { readonly type: "tellFence" | "tellPoint" | "cutOff" | "reopen" | "breakOff" | "startAgain" };
 
 /** How often the volume is rewound, and how often an attempt may break off. */
 export interface BacktrackConfig {
@@ -51,7 +51,12 @@ export function nearestPoint(records: readonly HistoryRecord[], target: Lsn): Ls
   return backtrackPoints(records).findLast((point) => point <= target)!;
 }
 
-const BREAK_OFF = { guard: "mayBreakOff", target: "broken", actions: "forgetAnswers" } as const;
+/** Until the volume is open again, more segments may be fenced, and the attempt may break off. */
+const UNDER_WAY = {
+  tellFence: { actions: "sendFence" },
+  fenced: { actions: "noteFenced" },
+  breakOff: { guard: "mayBreakOff", target: "broken", actions: "forgetAnswers" },
+} as const;
 
 export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
   setup({
@@ -79,6 +84,11 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
       noteTold: assign(({ context: { told }, event }) =>
         event.type === "told" ? { told: [...told, event.from].sort() } : {}
       ),
+      sendFence: emit(({ context: { epoch } }) => ({ type: "fence", epoch })),
+      sendPoint: emit(({ context: { epoch, actual } }) => ({ type: "rewind", epoch, actual })),
+      disconnect: emit({ type: "disconnect" }),
+      connect: emit({ type: "connect" }),
+      openVolume: emit(({ context: { actual } }) => ({ type: "goTo", actual })),
       forgetAnswers: assign(({ context: { broken } }) => ({
         broken: broken + 1,
         fenced: [],
@@ -97,24 +107,19 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
       begun: 0,
       broken: 0,
     },
-    on: ignoring("ask fenced told cutOff reopen breakOff startAgain"),
+    on: ignoring("ask tellFence fenced tellPoint told cutOff reopen breakOff startAgain"),
     states: {
       idle: {
         on: { ask: { guard: "mayBegin", target: "fencing", actions: ["raiseEpoch", "choose"] } },
       },
-      fencing: {
-        on: { fenced: { actions: "noteFenced" }, breakOff: BREAK_OFF },
-        always: { guard: "isFenced", target: "closing" },
-      },
-      closing: {
-        on: { fenced: { actions: "noteFenced" }, cutOff: "rewinding", breakOff: BREAK_OFF },
-      },
+      fencing: { on: UNDER_WAY, always: { guard: "isFenced", target: "closing" } },
+      closing: { on: { ...UNDER_WAY, cutOff: { target: "rewinding", actions: "disconnect" } } },
       rewinding: {
         on: {
-          fenced: { actions: "noteFenced" },
+          ...UNDER_WAY,
+          tellPoint: { actions: "sendPoint" },
           told: { actions: "noteTold" },
-          reopen: { guard: "isTold", target: "idle" },
-          breakOff: BREAK_OFF,
+          reopen: { guard: "isTold", target: "idle", actions: ["openVolume", "connect"] },
         },
       },
       broken: { on: { startAgain: { target: "fencing", actions: "raiseEpoch" } } },

@@ -44,7 +44,7 @@ const LOG = [T1, HALF, REST].reduce(
 const write = (batch: MtrPlan) => ({ type: "write", batch });
 const back = (to: number) => [
   { type: "pause", target: BigInt(to) },
-  { type: "goTo", actual: BigInt(to), cutOff: [] },
+  { type: "goTo", actual: BigInt(to) },
 ];
 const written = (...more: readonly object[]): HistoryContext =>
   play(history(9), { type: "create" }, write(T1), write(HALF), write(REST), ...more as never[])
@@ -161,8 +161,8 @@ describe("a client", () => {
 describe("a cache", () => {
   it("follows the records of the pages that it has, and is emptied", () => {
     const fetched = { type: "page", page: "x", lsn: 1n } as const;
-    assertEquals(play(cache, fetched, { type: "follow", records: LOG }).context.pages, { x: 2n });
-    assertEquals(play(cache, fetched, { type: "invalidate" }).context.pages, {});
+    assertEquals(play(cache, fetched, { type: "store", records: LOG }).context.pages, { x: 2n });
+    assertEquals(play(cache, fetched, { type: "disconnect" }).context.pages, {});
   });
 });
 

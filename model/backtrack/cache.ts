@@ -15,17 +15,18 @@ export interface CacheContext {
 
 export type CacheEvent =
   | PageAnswer
-  | { readonly type: "follow"; readonly records: readonly HistoryRecord[] }
-  | { readonly type: "look"; readonly page: PageId }
-  | { readonly type: "invalidate" };
+  | { readonly type: "store"; readonly records: readonly HistoryRecord[] }
+  | { readonly type: "look" | "fetch"; readonly page: PageId }
+  | { readonly type: "disconnect" };
 
 export const cache = setup({
   types: {
     context: {} as CacheContext,
     events: {} as CacheEvent,
-    emitted: {} as PageAnswer,
+    emitted: {} as PageAnswer | { readonly type: "serve" },
   },
   guards: {
+    isAbsent: ({ context: { pages }, event }) => event.type === "fetch" && !(event.page in pages),
     isCached: ({ context: { pages }, event }) => event.type === "look" && event.page in pages,
   },
   actions: {
@@ -33,13 +34,14 @@ export const cache = setup({
       event.type === "page" ? { pages: { ...pages, [event.page]: event.lsn } } : {}
     ),
     apply: assign(({ context: { pages }, event }) => {
-      if (event.type !== "follow") return {};
+      if (event.type !== "store") return {};
       const known = event.records.filter(({ page }) => page in pages);
       return { pages: { ...pages, ...Object.fromEntries(known.map((r) => [r.page, r.lsn])) } };
     }),
     drop: assign({ pages: {} }),
+    requestPage: emit(({ event }) => ({ ...event, type: "serve" }) as const),
     showPage: emit(({ context: { pages }, event }): PageAnswer => {
-      const { page } = event as Extract<CacheEvent, { readonly type: "look" }>;
+      const { page } = event as Extract<CacheEvent, { readonly page: PageId }>;
       return { type: "page", page, lsn: pages[page]! };
     }),
   },
@@ -47,9 +49,10 @@ export const cache = setup({
   id: "cache",
   context: { pages: {} },
   on: {
+    fetch: { guard: "isAbsent", actions: "requestPage" },
     page: { actions: "keep" },
-    follow: { actions: "apply" },
+    store: { actions: "apply" },
     look: { guard: "isCached", actions: "showPage" },
-    invalidate: { actions: "drop" },
+    disconnect: { actions: "drop" },
   },
 });

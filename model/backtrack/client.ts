@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { assign, setup } from "xstate";
+import { assign, emit, setup } from "xstate";
 import type { TxnId } from "../terms.ts";
 import type { MtrPlan, TransactionPlan } from "./history.ts";
 
@@ -24,8 +24,13 @@ export interface ClientContext {
 type ClientEvent = { readonly type: "begin" | "write" | "disconnect" | "connect" };
 
 /** The name of a transaction, by its index in the workload. */
-export function transactionName(at: number): TxnId {
+function transactionName(at: number): TxnId {
   return `T${at + 1}`;
+}
+
+/** The transactions that a backtrack cuts off. The client may know of it before the volume is open. */
+export function openTransactions({ at, isOpen, dropped }: ClientContext): TxnId[] {
+  return dropped !== undefined ? [dropped] : isOpen ? [transactionName(at)] : [];
 }
 
 /** The next mini-transaction of the open transaction; undefined without one. */
@@ -62,6 +67,8 @@ export const client = (workload: readonly TransactionPlan[]) =>
       drop: assign(({ context: { at, isOpen } }) =>
         isOpen ? { at: at + 1, written: 0, isOpen: false, dropped: transactionName(at) } : {}
       ),
+      sendMtr: emit(({ context }) => ({ type: "write", batch: nextMtrPlan(context, workload) })),
+      sendAbort: emit(({ context }) => ({ type: "abort", txns: openTransactions(context) })),
       forgetDropped: assign({ dropped: undefined }),
     },
   }).createMachine({
@@ -69,8 +76,8 @@ export const client = (workload: readonly TransactionPlan[]) =>
     context: { at: 0, written: 0, isOpen: false, committed: [] },
     on: {
       begin: { guard: "isIdle", actions: "open" },
-      write: { guard: "isBusy", actions: "advance" },
+      write: { guard: "isBusy", actions: ["sendMtr", "advance"] },
       disconnect: { actions: "drop" },
-      connect: { actions: "forgetDropped" },
+      connect: { actions: ["sendAbort", "forgetDropped"] },
     },
   });

@@ -6,10 +6,11 @@
  *
  * @module
  */
-import { assign, setup } from "xstate";
+import { assign, emit, setup } from "xstate";
 import { ignoring } from "../ignored_events.ts";
 import {
   type Annulment,
+  type Epoch,
   type Lsn,
   NO_LSN,
   type PageId,
@@ -91,10 +92,13 @@ export interface HistoryContext {
 }
 
 type HistoryEvent =
-  | { readonly type: "create" | "shrink" }
+  | { readonly type: "create" | "shrink" | "tellFloor" }
   | { readonly type: "write"; readonly batch: MtrPlan }
   | { readonly type: "pause"; readonly target: Lsn }
-  | { readonly type: "goTo"; readonly actual: Lsn; readonly cutOff: readonly string[] };
+  | { readonly type: "goTo"; readonly actual: Lsn }
+  | { readonly type: "rewind"; readonly epoch: Epoch; readonly actual: Lsn }
+  | { readonly type: "read"; readonly epoch: Epoch; readonly page: PageId }
+  | { readonly type: "abort"; readonly txns: readonly TxnId[] };
 
 /** VDL: the last record, for whole mini-transactions become durable here. */
 export function historyVdl({ log }: Pick<HistoryContext, "log">): Lsn {
@@ -174,28 +178,55 @@ export const history = (window: MtrCount) =>
       }),
       noteBacktrack: assign(({ context, event }) => {
         if (event.type !== "goTo") return {};
-        const { actual: to, cutOff } = event;
+        const { actual: to } = event;
         const way = to > historyVdl(context) ? "forth" as const : "back" as const;
-        return {
-          led: { way, to, highest: context.highest },
-          cutOff: [...context.cutOff, ...cutOff],
-        };
+        return { led: { way, to, highest: context.highest } };
+      }),
+      noteCutOff: assign(({ context: { cutOff }, event }) =>
+        event.type === "abort" ? { cutOff: [...cutOff, ...event.txns] } : {}
+      ),
+      sendRecords: emit(({ context: { log, now } }) => ({
+        type: "store",
+        records: log.filter(({ time }) => time === now),
+      })),
+      requestPage: emit(({ context: { log }, event }) => ({ ...event, type: "serve", log })),
+      sendFloor: emit(({ context }) => ({
+        type: "collect",
+        floor: earliestPoint(context),
+        vdl: historyVdl(context),
+      })),
+      sendTarget: emit(({ context, event }) => ({
+        ...event,
+        type: "ask",
+        records: reachableRecords(context),
+      })),
+      sendUndone: emit(({ context, event }) => {
+        const { epoch, actual } = event as Extract<HistoryEvent, { readonly type: "rewind" }>;
+        return { type: "tell", epoch, undone: undoneAt(context, actual) };
       }),
     },
   }).createMachine({
     id: "history",
     initial: "absent",
     context: { log: [], discarded: [], highest: NO_LSN, now: 0, earliest: 0, cutOff: [] },
-    on: ignoring("create write shrink pause goTo"),
+    on: ignoring("create write read abort shrink tellFloor pause rewind goTo"),
     states: {
       absent: { on: { create: "available" } },
       available: {
         on: {
-          write: { actions: ["branch", "append", "moveWindow"] },
+          write: { actions: ["branch", "append", "moveWindow", "sendRecords"] },
+          read: { actions: "requestPage" },
+          abort: { actions: "noteCutOff" },
+          tellFloor: { actions: "sendFloor" },
           shrink: { guard: "mayShrink", actions: "shrinkWindow" },
-          pause: { guard: "isInWindow", target: "paused" },
+          pause: { guard: "isInWindow", target: "paused", actions: "sendTarget" },
         },
       },
-      paused: { on: { goTo: { target: "available", actions: ["noteBacktrack", "moveTo"] } } },
+      paused: {
+        on: {
+          rewind: { actions: "sendUndone" },
+          goTo: { target: "available", actions: ["noteBacktrack", "moveTo"] },
+        },
+      },
     },
   });

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState, Move } from "../../checker/mod.ts";
+import type { GlobalState, LocalState, Move } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,
@@ -14,23 +14,19 @@ import {
   type Scopes,
   to,
 } from "../bounded_system.ts";
-import type { Lsn, PageId, SegmentId, TxnId } from "../terms.ts";
+import type { Lsn, PageId, SegmentId } from "../terms.ts";
 import { backtrack, type BacktrackContext } from "./backtrack.ts";
 import { cache, type CacheContext } from "./cache.ts";
-import { client, type ClientContext, nextMtrPlan, transactionName } from "./client.ts";
-import { copy, type CopyContext, type CopyEvent, hasEveryRecord } from "./copy.ts";
+import { client, type ClientContext } from "./client.ts";
+import { copy, type CopyContext, hasEveryRecord } from "./copy.ts";
 import {
-  earliestPoint,
   history,
   type HistoryContext,
-  historyVdl,
   isWriteQuorum,
   type MtrCount,
   reachableRecords,
-  recordsOfMtr,
   THREE_COPIES,
   type TransactionPlan,
-  undoneAt,
 } from "./history.ts";
 
 /** The size of a system with backtracks. */
@@ -157,11 +153,6 @@ export function copyIn(state: GlobalState, segment: SegmentId): CopyContext {
 /** What the replica has in its cache in a state of the system. */
 export const cacheIn = (state: GlobalState): CacheContext => contextIn(state, "r1");
 
-/** The transactions that a backtrack cuts off. The client may know of it before the volume is open. */
-export function openTransactions({ at, isOpen, dropped }: ClientContext): TxnId[] {
-  return dropped !== undefined ? [dropped] : isOpen ? [transactionName(at)] : [];
-}
-
 export type BacktrackActionLabel =
   | {
     readonly action:
@@ -199,9 +190,7 @@ function backtrackMoves(bounds: BacktrackBounds): BacktrackMove[] {
     ...parts.flatMap((segments) => [fence(segments), tell(segments)]),
     ...absence || piecewise ? THREE_COPIES.map(learn) : [],
     move("everybody.is.cut.off", { action: "cutOff" }, () => [
-      to("backtrack", "cutOff"),
-      to("client", "disconnect"),
-      ...replica ? [to("r1", "invalidate")] : [],
+      to("backtrack", "cutOff", {}, { disconnect: ["client", ...replica ? ["r1"] : []] }),
     ]),
     reopen,
     move("backtrack.breaks.off", { action: "breakOff" }, () => [to("backtrack", "breakOff")]),
@@ -232,22 +221,14 @@ function whileOpen(plan: Move["plan"]): Move["plan"] {
 const isAvailable = (history: LocalState): boolean => history.matches("available");
 
 /** The next mini-transaction goes to every segment that is there and knows the epoch. */
-function write({ workload, replica }: BacktrackBounds): BacktrackMove {
+function write({ replica }: BacktrackBounds): BacktrackMove {
   return move("client.writes", { action: "write" }, (state) => {
-    const batch = nextMtrPlan(clientIn(state), workload);
-    if (batch === undefined) return undefined;
     const { epoch } = backtrackIn(state);
     const segments = present(state, THREE_COPIES)
       .filter((segment) => copyIn(state, segment).knows === epoch);
     if (!isWriteQuorum(segments)) return undefined;
-    const { log, highest, now } = historyIn(state);
-    const records = recordsOfMtr(log, highest + 1n, batch, now + 1);
-    return [
-      to("history", "write", { batch }),
-      to("client", "write"),
-      ...segments.map((segment) => to(segment, "store", { records })),
-      ...replica ? [to("r1", "follow", { records })] : [],
-    ];
+    const store = replica ? [...segments, "r1"] : segments;
+    return [to("client", "write", {}, { write: "history", store })];
   });
 }
 
@@ -256,12 +237,10 @@ function serve(segment: SegmentId, page: PageId): BacktrackMove {
   return move(
     `${segment}.serves.${page}`,
     { action: "serve", segment, page, replica: false },
-    whileOpen((state) => [request(state, segment, page)]),
+    (
+      state,
+    ) => [to("history", "read", { page, epoch: backtrackIn(state).epoch }, { serve: segment })],
   );
-}
-
-function request(state: GlobalState, segment: SegmentId, page: PageId): Delivery {
-  return to(segment, "serve", { epoch: backtrackIn(state).epoch, page, log: historyIn(state).log });
 }
 
 /** The replica reads a page as of VDL, and keeps it. */
@@ -270,11 +249,10 @@ function fetched(page: PageId) {
     move(
       `r1.fetches.${page}.from.${segment}`,
       { action: "serve", segment, page, replica: true },
-      whileOpen((state) =>
-        page in cacheIn(state).pages
-          ? undefined
-          : [{ ...request(state, segment, page), replyTo: "r1" }]
-      ),
+      whileOpen((state) => {
+        const asked = { page, epoch: backtrackIn(state).epoch, log: historyIn(state).log };
+        return [to("r1", "fetch", asked, { serve: segment, page: "r1" })];
+      }),
     );
 }
 
@@ -291,10 +269,8 @@ function askAll({ workload }: BacktrackBounds): BacktrackMove[] {
   return Array.from({ length: workload.flat(2).length + 1 }, (_, lsn) => {
     const target: Lsn = BigInt(lsn);
     return move(`volume.is.to.be.as.of.${lsn}`, { action: "ask" }, (state) => {
-      const records = reachableRecords(historyIn(state));
-      return records.length === 0
-        ? undefined
-        : [to("history", "pause", { target }), to("backtrack", "ask", { target, records })];
+      if (reachableRecords(historyIn(state)).length === 0) return undefined;
+      return [to("history", "pause", { target }, { ask: "backtrack" })];
     });
   });
 }
@@ -306,31 +282,21 @@ function fence(segments: readonly SegmentId[]): BacktrackMove {
     const behind = present(state, segments).filter((segment) =>
       copyIn(state, segment).epoch < epoch
     );
-    return askEach(state, behind, { type: "fence", epoch }, "fenced");
+    if (behind.length === 0) return undefined;
+    return [to("backtrack", "tellFence", {}, { fence: behind, fenced: "backtrack" })];
   });
 }
 
 /** Those of these segments that are fenced learn which records are undone from now on. */
 function tell(segments: readonly SegmentId[]): BacktrackMove {
   return move(`${subject(segments)}.told`, { action: "tell" }, (state) => {
-    const { epoch, actual } = backtrackIn(state);
-    const undone = undoneAt(historyIn(state), actual);
+    const { epoch } = backtrackIn(state);
     const fenced = present(state, segments).filter((segment) =>
       copyIn(state, segment).epoch === epoch
     );
-    return askEach(state, fenced, { type: "tell", epoch, undone }, "told");
+    const routes = { rewind: "history", tell: fenced, told: "backtrack" };
+    return fenced.length === 0 ? undefined : [to("backtrack", "tellPoint", {}, routes)];
   });
-}
-
-/** A request of the backtrack reaches segments, as long as it waits for their answer. */
-function askEach(
-  state: GlobalState,
-  segments: readonly SegmentId[],
-  event: CopyEvent,
-  answer: string,
-): Delivery[] | undefined {
-  if (segments.length === 0 || !state.local("backtrack").can({ type: answer })) return undefined;
-  return segments.map((to) => ({ to, event, replyTo: "backtrack" }));
 }
 
 function subject(segments: readonly SegmentId[]): string {
@@ -350,30 +316,23 @@ function learn(segment: SegmentId): BacktrackMove {
     { action: "learn", segment },
     whileOpen((state) => {
       const peer = THREE_COPIES.find((peer) => isComplete(state, peer));
-      return peer === undefined ? undefined : [{ ...to(peer, "gossip"), replyTo: segment }];
+      return peer === undefined ? undefined : [to(peer, "gossip", {}, { learn: segment })];
     }),
   );
 }
 
-const reopen: BacktrackMove = move("volume.is.reopened", { action: "reopen" }, (state) => [
-  to("backtrack", "reopen"),
-  to("history", "goTo", {
-    actual: backtrackIn(state).actual,
-    cutOff: openTransactions(clientIn(state)),
-  }),
-  to("client", "connect"),
+const reopen: BacktrackMove = move("volume.is.reopened", { action: "reopen" }, () => [
+  to("backtrack", "reopen", {}, { goTo: "history", connect: "client", abort: "history" }),
 ]);
 
 function collect(segment: SegmentId): BacktrackMove {
   return move(
     `${segment}.collects`,
     { action: "collect", segment },
-    whileOpen((state) => {
-      const history = historyIn(state);
-      return isComplete(state, segment)
-        ? [to(segment, "collect", { floor: earliestPoint(history), vdl: historyVdl(history) })]
-        : undefined;
-    }),
+    (state) =>
+      isComplete(state, segment)
+        ? [to("history", "tellFloor", {}, { collect: segment })]
+        : undefined,
   );
 }
 

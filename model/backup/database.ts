@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { assign, setup } from "xstate";
+import { assign, emit, setup } from "xstate";
 import type { Tick } from "../clock.ts";
 import { ignoring } from "../ignored_events.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
@@ -15,6 +15,7 @@ import {
   consistentPointAt,
   EMPTY_IMAGE,
   type Image,
+  markOf,
   type PageVersions,
   replayLog,
   type RestoreReply,
@@ -41,6 +42,8 @@ export interface DatabaseContext extends Image {
 export type DatabaseEvent =
   | { readonly type: "create" | "stop" | "start" }
   | { readonly type: "write"; readonly batch: readonly WorkloadRecord[]; readonly now: Tick }
+  | { readonly type: "tellMarks"; readonly now: Tick }
+  | { readonly type: "snapshot"; readonly name: string }
   | RestoreReply;
 
 /** VDL: the last CPL, for whole mini-transactions become durable here. */
@@ -99,6 +102,17 @@ export const database = setup({
         ? { log: withMtr(context, event.batch, event.now), written: context.written + 1 }
         : {}
     ),
+    sendMarks: emit(({ context: { log }, event }) => {
+      const now = "now" in event ? event.now : 0;
+      const endOf = (tick: Tick) => log.findLast(({ time }) => time <= tick)?.lsn ?? NO_LSN;
+      const over = Array.from({ length: now }, (_, tick) => markOf(log, endOf(tick)));
+      return { type: "refresh", now, over };
+    }),
+    requestSnapshot: emit(({ context, event }) => ({
+      ...event,
+      type: "takeSnapshot",
+      mark: markOf(context.log, databaseVdl(context)),
+    })),
     cut: assign(({ event }) =>
       event.type === "restore"
         ? {
@@ -118,7 +132,7 @@ export const database = setup({
   id: "database",
   initial: "absent",
   context: { ...EMPTY_IMAGE, log: [], written: 0 },
-  on: ignoring("create write stop start restore"),
+  on: ignoring("create write stop start restore tellMarks snapshot"),
   states: {
     absent: {
       on: { create: "available", restore: { target: "available", actions: ["cut", "replay"] } },
@@ -126,6 +140,8 @@ export const database = setup({
     available: {
       on: {
         write: { actions: "append" },
+        tellMarks: { actions: "sendMarks" },
+        snapshot: { actions: "requestSnapshot" },
         stop: "stopped",
         restore: { guard: "mayBeOverwritten", actions: ["cut", "replay"] },
       },

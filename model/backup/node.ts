@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { assign, setup } from "xstate";
-import { type Lsn, NO_LSN } from "../terms.ts";
+import { assign, emit, setup } from "xstate";
+import { type Lsn, NO_LSN, type RedoRecord } from "../terms.ts";
 
 /** What a segment knows of its log: it holds all records of its group that it did not collect. */
 export interface NodeContext {
@@ -15,26 +15,37 @@ export interface NodeContext {
   readonly collected: Lsn;
 }
 
-/** What a segment does, each time up to the end of the log of its group. */
-export type NodeEvent = { readonly type: "stage" | "collect"; readonly upto: Lsn };
+/** What a segment does, up to the end of `log`: a write is on all segments of its group at once. */
+export interface NodeEvent {
+  readonly type: "stage" | "collect";
+  readonly log: readonly RedoRecord[];
+}
+
+const endOf = ({ log }: NodeEvent): Lsn => log.at(-1)?.lsn ?? NO_LSN;
 
 /** The machine of a segment. */
 export const node = setup({
   types: { context: {} as NodeContext, events: {} as NodeEvent },
   guards: {
-    isAhead: ({ context, event }) => event.upto > context.staged,
+    isAhead: ({ context, event }) => endOf(event) > context.staged,
     // A record that is collected before it is staged is in no backup.
-    isStaged: ({ context, event }) => event.upto <= context.staged,
+    isStaged: ({ context, event }) => endOf(event) <= context.staged,
   },
   actions: {
-    noteStaged: assign(({ event }) => ({ staged: event.upto })),
-    noteCollected: assign(({ event }) => ({ collected: event.upto })),
+    sendLog: emit(({ context: { staged, collected }, event }) => ({
+      type: "staged",
+      pg: event.log[0]!.pg,
+      upto: endOf(event),
+      records: event.log.filter(({ lsn }) => lsn > staged && lsn > collected),
+    })),
+    noteStaged: assign(({ event }) => ({ staged: endOf(event) })),
+    noteCollected: assign(({ event }) => ({ collected: endOf(event) })),
   },
 }).createMachine({
   id: "node",
   context: { staged: NO_LSN, collected: NO_LSN },
   on: {
-    stage: { guard: "isAhead", actions: "noteStaged" },
+    stage: { guard: "isAhead", actions: ["sendLog", "noteStaged"] },
     collect: { guard: "isStaged", actions: "noteCollected" },
   },
 });

@@ -16,16 +16,9 @@ import {
   to,
 } from "../bounded_system.ts";
 import { clock, type ClockContext, type Tick } from "../clock.ts";
-import { type Lsn, NO_LSN, type PgId, type SegmentId } from "../terms.ts";
+import type { PgId, SegmentId } from "../terms.ts";
 import type { WorkloadRecord } from "../writer/writer_state.ts";
-import {
-  archive,
-  type ArchiveContext,
-  type LogMark,
-  markOf,
-  type RestoreTarget,
-  type TimedRecord,
-} from "./archive.ts";
+import { archive, type ArchiveContext, type RestoreTarget, type TimedRecord } from "./archive.ts";
 import { database, type DatabaseContext, databaseVdl } from "./database.ts";
 import { node, type NodeContext } from "./node.ts";
 
@@ -194,32 +187,28 @@ function write({ workload }: BackupBounds): BackupMove {
 function stage(segment: SegmentId, pg: PgId): BackupMove {
   return move(`${segment}.stages`, { action: "stage", segment }, (state) => {
     const log = state.part(SOURCE, logOf(pg));
-    if (!state.part(SOURCE, isRunning) || log.length === 0) return undefined;
-    const { staged, collected } = nodeIn(state, segment);
-    const upto = log.at(-1)!.lsn;
-    const records = log.filter(({ lsn }) => lsn > staged && lsn > collected);
-    return [to(segment, "stage", { upto }), to("archive", "staged", { pg, upto, records })];
+    if (!state.part(SOURCE, isRunning)) return undefined;
+    return [to(segment, "stage", { log }, { staged: "archive" })];
   });
 }
 
 function collect(segment: SegmentId, pg: PgId): BackupMove {
   return move(`${segment}.collects`, { action: "collect", segment }, (state) => {
-    const upto: Lsn = state.part(SOURCE, logOf(pg)).at(-1)?.lsn ?? NO_LSN;
-    return upto > nodeIn(state, segment).collected ? [to(segment, "collect", { upto })] : undefined;
+    const log = state.part(SOURCE, logOf(pg));
+    const { collected } = nodeIn(state, segment);
+    return log.some(({ lsn }) => lsn > collected) ? [to(segment, "collect", { log })] : undefined;
   });
 }
 
 /** The backup store announces new restorable times, but not while the source is stopped. */
-const refresh: BackupMove = move("archive.refreshes", { action: "refresh" }, (state) => {
-  if (!state.part(SOURCE, isRunning)) return undefined;
-  const now = nowIn(state);
-  return [to("archive", "refresh", { now, over: state.part(SOURCE, marksBefore(`${now}`)) })];
-});
+const refresh: BackupMove = move("archive.refreshes", { action: "refresh" }, (state) => [
+  to(SOURCE, "tellMarks", { now: nowIn(state) }, { refresh: "archive" }),
+]);
 
 function takeSnapshot(name: string): BackupMove {
   return move(`archive.takes.${name}`, { action: "snapshot", name }, (state) => {
-    if (!state.part(SOURCE, isRunning) || archiveIn(state).snapshots[name]) return undefined;
-    return [to("archive", "takeSnapshot", { name, mark: state.part(SOURCE, lastMark) })];
+    if (archiveIn(state).snapshots[name]) return undefined;
+    return [to(SOURCE, "snapshot", { name }, { takeSnapshot: "archive" })];
   });
 }
 
@@ -236,7 +225,7 @@ function restore(as: string, wanted: RestoreTarget): BackupMove {
   const target = "time" in wanted ? `time.${wanted.time}` : wanted.snapshot;
   const request = "time" in wanted ? "restoreTo" : "restoreSnapshot";
   return move(`${as}.restores.${target}`, { action: "restore", as, wanted }, (state) => [
-    { ...to("archive", request, { ...wanted, since: state.part(SOURCE, vdl) }), replyTo: as },
+    to("archive", request, { ...wanted, since: state.part(SOURCE, vdl) }, { restore: as }),
   ]);
 }
 
@@ -253,17 +242,6 @@ const isRunning = (state: Local<DatabaseContext>) => state.matches("available");
 const vdl = ({ context }: Local<DatabaseContext>) => databaseVdl(context);
 const logOf = memoizeByName((pg) => ({ context }: Local<DatabaseContext>): readonly TimedRecord[] =>
   context.log.filter((record) => record.pg === pg)
-);
-const lastMark = ({ context }: Local<DatabaseContext>): LogMark =>
-  markOf(context.log, databaseVdl(context));
-
-/** The log as of the end of each tick before a time. */
-const marksBefore = memoizeByName(
-  (now) => ({ context: { log } }: Local<DatabaseContext>): readonly LogMark[] =>
-    Array.from(
-      { length: Number(now) },
-      (_, time) => markOf(log, log.findLast((record) => record.time <= time)?.lsn ?? NO_LSN),
-    ),
 );
 
 function nowIn(state: GlobalState): Tick {

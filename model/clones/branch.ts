@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { assign, setup } from "xstate";
+import { assign, emit, setup } from "xstate";
 import { ignoring } from "../ignored_events.ts";
 import { type Lsn, NO_LSN, type PageId, type VolumeId } from "../terms.ts";
 
@@ -44,10 +44,11 @@ export interface BranchContext {
 }
 
 export type BranchEvent =
-  | { readonly type: "create" | "complete" | "apply" | "delete" }
+  | { readonly type: "create" | "complete" | "apply" | "clone" | "delete" }
+  | { readonly type: "read"; readonly page: PageId }
   | { readonly type: "rewind"; readonly to: Lsn }
   | { readonly type: "allocate"; readonly pages: readonly PageId[] }
-  | { readonly type: "clone"; readonly of: VolumeId; readonly source: BranchContext };
+  | { readonly type: "fork"; readonly from: VolumeId; readonly source: BranchContext };
 
 /** The last record of each page of a volume, at or below an LSN. */
 export function pagesAt({ fork, log }: BranchContext, at: Lsn): Fork["pages"] {
@@ -82,13 +83,14 @@ export const branch = setup({
   guards: {
     isIncomplete: ({ context: { log, vcl } }) => nextAfter(log, vcl) !== undefined,
     isDurable: ({ context }) => nextToCoalesce(context) !== undefined,
+    isApplied: ({ context }) => nextToCoalesce(context) === undefined,
     // What was before the fork belongs to the volume that it was cloned from.
     isAfterBirth: ({ context: { fork }, event }) =>
       event.type === "rewind" && event.to >= (fork?.at ?? NO_LSN),
   },
   actions: {
     forkAtVdl: assign(({ event }) =>
-      event.type === "clone" ? forked(event.of, event.source, event.source.vdl) : {}
+      event.type === "fork" ? forked(event.from, event.source, event.source.vdl) : {}
     ),
     cutMtr: assign(({ context: { log, fork }, event }) => {
       const pages = event.type === "allocate" ? event.pages : [];
@@ -112,22 +114,33 @@ export const branch = setup({
         }
         : {}
     ),
+    sendRecord: emit(({ context }) => ({ type: "apply", ...nextToCoalesce(context) })),
+    sendLog: emit(({ context }) => ({ type: "fork", source: context })),
+    requestPages: emit(({ event }) => ({ type: "clone", of: "from" in event ? event.from : "" })),
+    passToPages: emit(({ event }) => event),
     noteApplied: assign(({ context }) => ({ applied: nextToCoalesce(context)!.lsn })),
   },
 }).createMachine({
   id: "branch",
   initial: "absent",
   context: { log: [], vcl: NO_LSN, vdl: NO_LSN, applied: NO_LSN },
-  on: ignoring("create clone allocate complete apply rewind delete"),
+  on: ignoring("create fork clone read allocate complete apply rewind delete"),
   states: {
-    absent: { on: { create: "available", clone: { target: "available", actions: "forkAtVdl" } } },
+    absent: {
+      on: {
+        create: { target: "available", actions: "passToPages" },
+        fork: { target: "available", actions: ["forkAtVdl", "requestPages"] },
+      },
+    },
     available: {
       on: {
         allocate: { actions: "cutMtr" },
         complete: { guard: "isIncomplete", actions: ["advanceVcl", "advanceVdl"] },
-        apply: { guard: "isDurable", actions: "noteApplied" },
-        rewind: { guard: "isAfterBirth", actions: "goBack" },
-        delete: "deleted",
+        apply: { guard: "isDurable", actions: ["sendRecord", "noteApplied"] },
+        read: { guard: "isApplied", actions: "passToPages" },
+        clone: { guard: "isApplied", actions: "sendLog" },
+        rewind: { guard: "isAfterBirth", actions: ["goBack", "passToPages"] },
+        delete: { target: "deleted", actions: "passToPages" },
       },
     },
     deleted: {},

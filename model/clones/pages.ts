@@ -125,16 +125,16 @@ export interface PagesContext extends PageTable {
 }
 
 export type PagesEvent =
-  | { readonly type: "create" | "delete"; readonly volume: VolumeId }
-  | { readonly type: "clone"; readonly of: VolumeId; readonly volume: VolumeId }
-  | { readonly type: "apply"; readonly volume: VolumeId; readonly page: PageId; readonly lsn: Lsn }
-  | { readonly type: "read"; readonly volume: VolumeId; readonly page: PageId }
-  | { readonly type: "rewind"; readonly volume: VolumeId; readonly to: Lsn }
+  | { readonly type: "create" | "delete"; readonly from: VolumeId }
+  | { readonly type: "clone"; readonly of: VolumeId; readonly from: VolumeId }
+  | { readonly type: "apply"; readonly from: VolumeId; readonly page: PageId; readonly lsn: Lsn }
+  | { readonly type: "read"; readonly from: VolumeId; readonly page: PageId }
+  | { readonly type: "rewind"; readonly from: VolumeId; readonly to: Lsn }
   | { readonly type: "free"; readonly physical: PhysicalId };
 
 /** The physical page that an event is about, if the volume has one. */
 function targetOf({ pointers }: PageTable, event: PagesEvent): PhysicalId | undefined {
-  return "page" in event ? pointers[event.volume]?.[event.page] : undefined;
+  return "page" in event ? pointers[event.from]?.[event.page] : undefined;
 }
 
 /** The machine of the pages of families, in each of which up to `sharing` clones share pages. */
@@ -158,18 +158,18 @@ export const pages = (sharing: number) =>
     },
     actions: {
       beginTable: assign(({ context: { pointers }, event }) =>
-        event.type === "create" ? { pointers: { ...pointers, [event.volume]: {} } } : {}
+        event.type === "create" ? { pointers: { ...pointers, [event.from]: {} } } : {}
       ),
       // A new page starts as a copy of the one that it replaces.
       allocate: assign(({ context, event }) => {
         if (event.type !== "apply") return {};
         const old = context.contents[targetOf(context, event) ?? ""] ?? [];
-        const name = physicalName(event.volume, event.page, event.lsn);
+        const name = physicalName(event.from, event.page, event.lsn);
         return { contents: { ...context.contents, [name]: old } };
       }),
       point: assign(({ context: { pointers }, event }) => {
         if (event.type !== "apply") return {};
-        const { volume, page, lsn } = event;
+        const { from: volume, page, lsn } = event;
         const own = { ...pointers[volume], [page]: physicalName(volume, page, lsn) };
         return { pointers: { ...pointers, [volume]: own } };
       }),
@@ -182,20 +182,20 @@ export const pages = (sharing: number) =>
       }),
       sharePointers: assign(({ context: { pointers }, event }) =>
         event.type === "clone"
-          ? { pointers: { ...pointers, [event.volume]: pointers[event.of] ?? {} } }
+          ? { pointers: { ...pointers, [event.from]: pointers[event.of] ?? {} } }
           : {}
       ),
       joinFamily: assign(({ context: { sources }, event }) =>
-        event.type === "clone" ? { sources: { ...sources, [event.volume]: event.of } } : {}
+        event.type === "clone" ? { sources: { ...sources, [event.from]: event.of } } : {}
       ),
       copyPages: assign(({ context, event }) =>
-        event.type === "clone" ? fullCopy(context, event.of, event.volume) : {}
+        event.type === "clone" ? fullCopy(context, event.of, event.from) : {}
       ),
       rewindPages: assign(({ context, event }) =>
-        event.type === "rewind" ? rewoundPages(context, event.volume, event.to) : {}
+        event.type === "rewind" ? rewoundPages(context, event.from, event.to) : {}
       ),
       dropPointers: assign(({ context: { pointers }, event }) =>
-        event.type === "delete" ? { pointers: omit(pointers, event.volume) } : {}
+        event.type === "delete" ? { pointers: omit(pointers, event.from) } : {}
       ),
       forgetPage: assign(({ context: { contents }, event }) =>
         event.type === "free" ? { contents: omit(contents, event.physical) } : {}

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { GlobalState, LocalState } from "../../checker/mod.ts";
+import type { GlobalState } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,
@@ -131,8 +131,6 @@ export function branchIn(state: GlobalState, volume: VolumeId): BranchContext {
 /** The pages of the family in a state of the system. */
 export const pageTableIn = (state: GlobalState): PagesContext => contextIn(state, "pages");
 
-const isAvailable = (branch: LocalState): boolean => branch.matches("available");
-
 /** What a move of a family does. */
 export type CloneActionLabel =
   | {
@@ -167,8 +165,7 @@ function cloneMoves(bounds: CloneBounds): CloneMove[] {
 function lifeOf(volume: VolumeId, { of, workload }: ClonePlan): CloneMove[] {
   const withPages = (action: "create" | "delete") =>
     move(`${volume}.is.${action}d`, { action, volume }, () => [
-      to(volume, action),
-      to("pages", action, { volume }),
+      to(volume, action, {}, { [action]: "pages" }),
     ]);
   return [
     of === undefined ? withPages("create") : clone(of, volume),
@@ -178,12 +175,9 @@ function lifeOf(volume: VolumeId, { of, workload }: ClonePlan): CloneMove[] {
       return pages && [to(volume, "allocate", { pages })];
     }),
     move(`${volume}.completes`, { action: "complete", volume }, () => [to(volume, "complete")]),
-    move(`${volume}.applies`, { action: "apply", volume }, (state) => {
-      const record = nextToCoalesce(branchIn(state, volume));
-      if (record === undefined) return undefined;
-      const { page, lsn } = record;
-      return [to(volume, "apply"), to("pages", "apply", { volume, page, lsn })];
-    }),
+    move(`${volume}.applies`, { action: "apply", volume }, () => [
+      to(volume, "apply", {}, { apply: "pages" }),
+    ]),
     withPages("delete"),
   ];
 }
@@ -191,11 +185,9 @@ function lifeOf(volume: VolumeId, { of, workload }: ClonePlan): CloneMove[] {
 /** A volume is cloned once its pages are those of its VDL. */
 function clone(of: VolumeId, volume: VolumeId): CloneMove {
   return move(`${volume}.clones.${of}`, { action: "clone", of, volume }, (state) => {
-    const source = branchIn(state, of);
-    const isReady = source.vdl > NO_LSN && nextToCoalesce(source) === undefined && !source.rewound;
-    return isReady && state.part(of, isAvailable)
-      ? [to(volume, "clone", { of, source }), to("pages", "clone", { of, volume })]
-      : undefined;
+    const { vdl, rewound } = branchIn(state, of);
+    if (vdl === NO_LSN || rewound) return undefined;
+    return [to(of, "clone", {}, { fork: volume, clone: "pages" })];
   });
 }
 
@@ -216,7 +208,7 @@ function rewindsOf(volume: VolumeId, { of, rewinds }: ClonePlan, records: number
         // A user may ask a clone to go back behind its fork; the clone refuses.
         const isAsked = points.includes(target) || fork !== undefined && target <= fork.at;
         return isReady && isAsked
-          ? [to(volume, "rewind", { to: target }), to("pages", "rewind", { volume, to: target })]
+          ? [to(volume, "rewind", { to: target }, { rewind: "pages" })]
           : undefined;
       },
     );
@@ -225,14 +217,9 @@ function rewindsOf(volume: VolumeId, { of, rewinds }: ClonePlan, records: number
 
 /** A page is read as of VDL, once all records up to there are applied. */
 function read(volume: VolumeId, page: PageId): CloneMove {
-  return move(
-    `${volume}.reads.${page}`,
-    { action: "read", volume, page },
-    (state) =>
-      nextToCoalesce(branchIn(state, volume)) === undefined && state.part(volume, isAvailable)
-        ? [to("pages", "read", { volume, page })]
-        : undefined,
-  );
+  return move(`${volume}.reads.${page}`, { action: "read", volume, page }, () => [
+    to(volume, "read", { page }, { read: "pages" }),
+  ]);
 }
 
 /** How many records are written to all volumes together. */

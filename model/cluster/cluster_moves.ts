@@ -8,7 +8,6 @@ import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
 import { fault, move, to } from "../bounded_system.ts";
 import type { Bounds, ClusterBounds } from "../bounds.ts";
-import { recoveryIn } from "../recovery/recovery_moves.ts";
 import { joinVolume, replicasOf } from "../replica/replica_moves.ts";
 import { FIRST_EPOCH, type InstanceId } from "../terms.ts";
 import { type ClusterContext, readerWithManagedCache } from "./failover_candidates.ts";
@@ -87,16 +86,17 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
         (state) => state.part("cluster", target) === undefined ? undefined : [],
       );
     case "recovery.opens":
-      return withDeliveries(move, (state) => {
-        const { epoch, recovered: { records } } = recoveryIn(state);
-        const chosen = state.part("cluster", target);
-        return [
-          to("cluster", "promote", { epoch }),
-          ...chosen !== undefined && replicas.includes(chosen)
-            ? [to(chosen, "promote", { records })]
-            : [],
-        ];
-      });
+      return {
+        ...move,
+        plan(state) {
+          const [open, ...others] = move.plan(state)!;
+          const promote = [
+            "cluster",
+            ...replicas.filter((id) => id === state.part("cluster", target)),
+          ];
+          return [{ ...open!, routes: { ...open!.routes, promote } }, ...others];
+        },
+      };
     case "recovery.crashes":
       return withDeliveries(move, () => [to("cluster", "abandon")]);
     default:

@@ -28,6 +28,7 @@ export interface EngineContext {
 export type EngineEvent =
   | { readonly type: "open" | "learn"; readonly epoch: Epoch; readonly groups: number }
   | { readonly type: "write" | "read"; readonly page: PageId; readonly nth: number }
+  | { readonly type: "askForGroup"; readonly presents: Epoch }
   | { readonly type: "refuse" | "crash" };
 
 /** The name of the n-th group, from 0. */
@@ -49,12 +50,12 @@ export const engine = (pagesPerGroup: number) => {
     types: {
       context: {} as EngineContext,
       events: {} as EngineEvent,
-      emitted: {} as { readonly type: "page"; readonly page: PageId; readonly pg: PgId },
     },
     guards: {
       // After a crash nobody would find what was written to a group that no epoch has.
       isPlaced: ({ context, event }) => groupIndex(event) < context.groups,
       isFound: ({ context, event }) => groupIndex(event) < context.groups,
+      hasSeen: ({ context, event }) => "presents" in event && event.presents <= context.epoch,
       isNewer: ({ context, event }) => event.type === "learn" && event.epoch > context.epoch,
     },
     actions: {
@@ -77,16 +78,21 @@ export const engine = (pagesPerGroup: number) => {
           found: null,
         };
       }),
-      showPage: emit(({ event }) => {
-        const { page } = event as Extract<EngineEvent, { readonly type: "read" }>;
-        return { type: "page", page, pg: groupName(groupIndex(event)) } as const;
-      }),
+      requestGroup: emit(({ event }) => ({ ...event, type: "grow" })),
+      // A page for which it knows no group is new to it.
+      showPage: emit(({ context: { groups }, event }) => ({
+        type: "page",
+        isNew: groupIndex(event) >= groups,
+      })),
     },
   }).createMachine({
     id: "engine",
     initial: "closed",
     context: { epoch: 0, groups: 0, log: [], found: null },
-    on: ignoring("open learn write read refuse crash"),
+    on: {
+      ...ignoring("open learn write read refuse crash"),
+      askForGroup: { guard: "hasSeen", actions: "requestGroup" },
+    },
     states: {
       closed: { on: { open: { target: "open", actions: ["learnGeometry", "findLog"] } } },
       open: {

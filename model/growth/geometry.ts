@@ -19,7 +19,7 @@ export interface GeometryContext {
 /** What happens to a geometry. `presents`: the epoch that the instance which asks has seen. */
 export type GeometryEvent =
   | { readonly type: "create" }
-  | { readonly type: "describe"; readonly as: "open" | "learn" }
+  | { readonly type: "tellGeometry"; readonly as: "open" | "learn" }
   | { readonly type: "grow"; readonly presents: Epoch };
 
 /** The machine of a geometry that begins with `groups` groups and may have up to `limit`. */
@@ -53,9 +53,9 @@ export const geometry = (
     id: "geometry",
     initial: "absent",
     context: { epoch: FIRST_EPOCH, groups },
-    on: { ...ignoring("create grow"), describe: { actions: "sendGeometry" } },
+    on: { ...ignoring("create grow"), tellGeometry: { actions: "sendGeometry" } },
     states: {
-      absent: { on: { create: "growing", describe: {} } },
+      absent: { on: { create: "growing", tellGeometry: {} } },
       growing: {
         on: { grow: { guard: "isCurrentEpoch", actions: ["addGroup", "raiseEpoch"] } },
         always: { guard: "isFull", target: "full" },

@@ -114,7 +114,7 @@ function growthMoves({ pages, groups, limit, records }: GrowthBounds): GrowthMov
     move("writer.is.refused.more", { action: "refuse" }, (state) => {
       const { epoch: presents } = engineIn(state, "writer");
       return state.part("geometry", isFull)
-        ? [{ ...to("geometry", "grow", { presents }), replyTo: "writer" }]
+        ? [to("writer", "askForGroup", { presents }, { grow: "geometry", refuse: "writer" })]
         : undefined;
     }),
     move("writer.crashes", { action: "crash" }, () => [to("writer", "crash")]),
@@ -148,9 +148,9 @@ function grow(presents: Epoch): GrowthMove {
     `volume.grows.at.epoch.${presents}`,
     { action: "grow" },
     (state) =>
-      engineIn(state, "writer").epoch >= presents && !state.part("geometry", isFull)
-        ? [to("geometry", "grow", { presents })]
-        : undefined,
+      state.part("geometry", isFull)
+        ? undefined
+        : [to("writer", "askForGroup", { presents }, { grow: "geometry" })],
   );
 }
 
@@ -158,6 +158,6 @@ function tellGeometry(action: "open" | "learn", instance: GrowthInstance): Growt
   return move(
     `${instance}.${action}s`,
     { action, instance },
-    () => [{ ...to("geometry", "describe", { as: action }), replyTo: instance }],
+    () => [to("geometry", "tellGeometry", { as: action }, { [action]: instance })],
   );
 }

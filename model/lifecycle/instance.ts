@@ -4,31 +4,39 @@
  *
  * @module
  */
-import { setup } from "xstate";
+import { emit, setup } from "xstate";
 import { ignoring } from "../ignored_events.ts";
 
 export type InstanceEvent = {
   readonly type: "add" | "settle" | "modify" | "reboot" | "stop" | "start" | "delete";
 };
 
+const DELETE = { target: "deleting", actions: "sendLeave" } as const;
+
 /** The machine of an instance. Its cluster knows what it may do. */
 export const instance = setup({
   types: { events: {} as InstanceEvent },
+  actions: {
+    sendJoin: emit({ type: "join" }),
+    sendLeave: emit({ type: "leave" }),
+    sendHalted: emit({ type: "halted" }),
+    sendRunning: emit({ type: "running" }),
+  },
 }).createMachine({
   id: "instance",
   initial: "absent",
   on: ignoring("add settle modify reboot stop start delete"),
   states: {
     absent: { on: { add: "creating" } },
-    creating: { on: { settle: "available", delete: "deleting" } },
+    creating: { on: { settle: { target: "available", actions: "sendJoin" }, delete: DELETE } },
     available: {
-      on: { modify: "modifying", reboot: "rebooting", stop: "stopping", delete: "deleting" },
+      on: { modify: "modifying", reboot: "rebooting", stop: "stopping", delete: DELETE },
     },
     modifying: { on: { settle: "available" } },
     rebooting: { on: { settle: "available" } },
-    stopping: { on: { settle: "stopped" } },
+    stopping: { on: { settle: { target: "stopped", actions: "sendHalted" } } },
     stopped: { on: { start: "starting" } },
-    starting: { on: { settle: "available" } },
+    starting: { on: { settle: { target: "available", actions: "sendRunning" } } },
     deleting: { on: { settle: "deleted" } },
     // Its name is free again.
     deleted: { on: { add: "creating" } },

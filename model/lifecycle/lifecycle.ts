@@ -59,12 +59,13 @@ export type LifecycleEvent =
   | { readonly type: "settle" | "fail" | "stop" | "start" | "sevenDays" | "snapshot" | "delete" }
   | { readonly type: "loseKey" }
   | { readonly type: "protect"; readonly on: boolean }
-  /** `attend`: an instance is to be modified or rebooted. */
-  | { readonly type: InstanceTask | "attend"; readonly instance: InstanceId };
+  | { readonly type: "attend"; readonly instance: InstanceId; readonly chore: "modify" | "reboot" }
+  | { readonly type: InstanceTask }
+    & ({ readonly instance: InstanceId } | { readonly from: InstanceId });
 
 /** The instance that an event is about. */
 function instanceOf(event: LifecycleEvent): InstanceId {
-  return "instance" in event ? event.instance : "";
+  return "instance" in event ? event.instance : "from" in event ? event.from : "";
 }
 
 /** The instances that run and do not write. */
@@ -78,7 +79,11 @@ const BUSY = { on: { settle: "available" } } as const;
 /** A status that only a deletion ends. */
 const DELETE_ONLY = {
   on: {
-    delete: { guard: and(["isUnprotected", "hasNoInstances"]), target: "deleting" },
+    delete: {
+      guard: and(["isUnprotected", "hasNoInstances"]),
+      target: "deleting",
+      actions: "passToStore",
+    },
   },
 } as const;
 
@@ -96,7 +101,6 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
     types: {
       context: {} as LifecycleContext,
       events: {} as LifecycleEvent,
-      emitted: {} as { readonly type: "permitted"; readonly request: LifecycleEvent["type"] },
     },
     guards: {
       isMigration: ({ event }) => event.type === "make" && event.origin === "restore",
@@ -154,8 +158,12 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
         running: withNames(context.running, instanceOf(event)),
       })),
       noteWriter: assign(({ event }) => ({ writer: [instanceOf(event)] })),
-      // The cluster changes nothing in itself: an instance or the storage does what was asked.
-      permit: emit(({ event }) => ({ type: "permitted", request: event.type }) as const),
+      passToStore: emit(({ event }) => event),
+      sendAdd: emit({ type: "add" }),
+      sendDelete: emit({ type: "delete" }),
+      sendStop: emit({ type: "stop" }),
+      sendStart: emit({ type: "start" }),
+      sendChore: emit(({ event }) => ({ type: "chore" in event ? event.chore : "" })),
     },
   }).createMachine({
     id: "lifecycle",
@@ -177,8 +185,8 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
       absent: {
         on: {
           make: [
-            { guard: "isMigration", target: "migrating", actions: "noteOrigin" },
-            { target: "creating", actions: "noteOrigin" },
+            { guard: "isMigration", target: "migrating", actions: ["noteOrigin", "passToStore"] },
+            { target: "creating", actions: ["noteOrigin", "passToStore"] },
           ],
         },
       },
@@ -204,21 +212,21 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
           updateIam: "update-iam-db-auth",
           upgrade: "upgrading",
           protect: { guard: "isOtherProtection", actions: "noteProtection" },
-          snapshot: { actions: "permit" },
-          write: { guard: "isWriter", actions: "permit" },
-          attend: { guard: "isRunning", actions: "permit" },
-          add: { guard: "isNew", actions: "noteAdded" },
+          snapshot: { actions: "passToStore" },
+          write: { guard: "isWriter", actions: "passToStore" },
+          attend: { guard: "isRunning", actions: "sendChore" },
+          add: { guard: "isNew", actions: ["noteAdded", "sendAdd"] },
           join: { guard: "isMember", actions: "noteJoined" },
           remove: [
             {
               guard: and(["isWriter", "hasReaders"]),
               target: "failing-over",
-              actions: "noteRemoved",
+              actions: ["noteRemoved", "sendDelete"],
             },
-            { guard: "isMember", actions: "noteRemoved" },
+            { guard: "isMember", actions: ["noteRemoved", "sendDelete"] },
           ],
           stop: { guard: and(["isUnbound", "areAllRunning"]), target: "stopping" },
-          delete: { guard: and(["isUnprotected", "hasNoInstances"]), target: "deleting" },
+          ...DELETE_ONLY.on,
           loseKey: "inaccessible-encryption-credentials-recoverable",
         },
       },
@@ -239,7 +247,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
       },
       stopping: {
         on: {
-          halt: { guard: and(["isRunning", "isNextToHalt"]), actions: "permit" },
+          halt: { guard: and(["isRunning", "isNextToHalt"]), actions: "sendStop" },
           halted: { guard: "isRunning", actions: "noteHalted" },
           settle: { guard: "areAllHalted", target: "stopped" },
         },
@@ -252,12 +260,12 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
             { target: "stopped" },
           ],
           modify: { guard: "mayBeChanged", target: "stopped" },
-          add: { guard: "mayBeChanged", target: "stopped" },
+          add: { guard: "mayBeChanged", target: "stopped", actions: "sendAdd" },
         },
       },
       starting: {
         on: {
-          run: { guard: and(["isMember", "isHalted"]), actions: "permit" },
+          run: { guard: and(["isMember", "isHalted"]), actions: "sendStart" },
           running: { guard: "isMember", actions: "noteRunning" },
           settle: { guard: "areAllRunning", target: "available" },
         },

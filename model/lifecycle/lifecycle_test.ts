@@ -67,7 +67,7 @@ describe("what is in storage", () => {
 
   it("does not change with instances", () => {
     const { context } = play(store, ...present);
-    const join = { type: "join", instance: "i1" } as const;
+    const join = { type: "join", from: "i1" } as const;
     const joined = play(store, ...present, join).context;
     assertEquals(joined, { ...context, attached: { i1: true } });
     assertEquals(play(store, ...present, join, { ...join, type: "leave" }).context, context);
@@ -76,7 +76,7 @@ describe("what is in storage", () => {
   it("is kept by a final snapshot, under a name that is free", () => {
     const deleted = play(store, ...present, { type: "delete", final: "s1" });
     assertEquals([deleted.value, deleted.context.snapshots], ["gone", { s1: 1n }]);
-    const taken = play(store, ...present, { type: "takeSnapshot", name: "s1" });
+    const taken = play(store, ...present, { type: "snapshot", name: "s1" });
     assertEquals(taken.can({ type: "delete", final: "s1" }), false);
     assertEquals(taken.can({ type: "delete", final: "s2" }), true);
     assertEquals(taken.can({ type: "delete" }), true);

@@ -36,14 +36,14 @@ export interface StoreContext {
 /** What happens to what is in storage. */
 export type StoreEvent =
   | { readonly type: "make" | "write" }
-  | { readonly type: "join" | "leave"; readonly instance: InstanceId }
-  | { readonly type: "takeSnapshot"; readonly name: string }
+  | { readonly type: "join" | "leave"; readonly from: InstanceId }
+  | { readonly type: "snapshot"; readonly name: string }
   /** `final`: the name of the snapshot that is to be taken first, if one is. */
   | { readonly type: "delete"; readonly final?: string };
 
 /** The snapshot that an event asks for. */
 function snapshotIn(event: StoreEvent): string | undefined {
-  if (event.type === "takeSnapshot") return event.name;
+  if (event.type === "snapshot") return event.name;
   return event.type === "delete" ? event.final : undefined;
 }
 
@@ -61,10 +61,10 @@ export const store = setup({
     append: assign(({ context }) => ({ end: context.end + 1n })),
     // An instance opens the volume that is there, and closes it: no record comes or goes with it.
     openVolume: assign(({ context, event }) =>
-      event.type === "join" ? { attached: withNames(context.attached, event.instance) } : {}
+      event.type === "join" ? { attached: withNames(context.attached, event.from) } : {}
     ),
     closeVolume: assign(({ context, event }) =>
-      event.type === "leave" ? { attached: withoutNames(context.attached, event.instance) } : {}
+      event.type === "leave" ? { attached: withoutNames(context.attached, event.from) } : {}
     ),
     noteFinal: assign(({ event }) => {
       const name = snapshotIn(event);
@@ -86,7 +86,7 @@ export const store = setup({
     snapshots: {},
     final: [],
   },
-  on: ignoring("make write join leave takeSnapshot delete"),
+  on: ignoring("make write join leave snapshot delete"),
   states: {
     absent: { on: { make: "present" } },
     present: {
@@ -94,7 +94,7 @@ export const store = setup({
         write: { actions: "append" },
         join: { actions: "openVolume" },
         leave: { actions: "closeVolume" },
-        takeSnapshot: { guard: "isFree", actions: "keepSnapshot" },
+        snapshot: { guard: "isFree", actions: "keepSnapshot" },
         delete: { guard: "isFree", target: "gone", actions: ["noteFinal", "keepSnapshot"] },
       },
     },

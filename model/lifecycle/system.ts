@@ -182,8 +182,7 @@ function lifecycleMoves(bounds: LifecycleBounds): LifecycleMove[] {
   return [
     ...origins.map((origin) =>
       move(`cluster.is.${MADE[origin]}`, { action: "make", origin }, () => [
-        to("lifecycle", "make", { origin }),
-        to("store", "make"),
+        to("lifecycle", "make", { origin }, { make: "store" }),
       ])
     ),
     move("cluster.settles", { action: "settle" }, (state) => [
@@ -221,8 +220,7 @@ function protect(on: boolean): LifecycleMove {
 
 function takeSnapshot(name: string): LifecycleMove {
   return move(`cluster.takes.${name}`, { action: "snapshot", name }, () => [
-    to("lifecycle", "snapshot"),
-    to("store", "takeSnapshot", { name }),
+    to("lifecycle", "snapshot", { name }, { snapshot: "store" }),
   ]);
 }
 
@@ -230,8 +228,7 @@ function remove(final?: string): LifecycleMove {
   const asked = final === undefined ? {} : { final };
   const name = final === undefined ? "cluster.is.deleted" : `cluster.is.deleted.with.${final}`;
   return move(name, { action: "delete", ...asked }, () => [
-    to("lifecycle", "delete"),
-    to("store", "delete", asked),
+    to("lifecycle", "delete", asked, { delete: "store" }),
   ]);
 }
 
@@ -240,44 +237,28 @@ function instanceMoves(
   instance: InstanceId,
   { commits, stops, chores }: LifecycleBounds,
 ): LifecycleMove[] {
-  /** The cluster hears one event, the instance another, and perhaps the storage a third. */
-  const both = (
-    name: string,
-    action: InstanceAction,
-    [ofCluster, ofInstance]: readonly [string, string],
-    ...others: readonly Delivery[]
-  ) =>
+  /** The cluster is asked for something, and passes it on. */
+  const asks = (name: string, action: InstanceTask, routes?: Delivery["routes"]) =>
     move(`${instance}.${name}`, { action, instance }, () => [
-      to("lifecycle", ofCluster, { instance }),
-      to(instance, ofInstance),
-      ...others,
+      to("lifecycle", action, { instance }, routes),
     ]);
   /** The instance is done with what its status says, and the cluster may hear of it. */
-  const ends = (
-    name: string,
-    action: InstanceAction,
-    status: string,
-    ...heard: readonly Delivery[]
-  ) =>
+  const ends = (name: string, action: InstanceAction, status: string, routes = {}) =>
     move(
       `${instance}.${name}`,
       { action, instance },
       (state) =>
-        statusIn(state, instance) === status ? [to(instance, "settle"), ...heard] : undefined,
+        statusIn(state, instance) === status ? [to(instance, "settle", {}, routes)] : undefined,
     );
   return [
-    both("is.added", "add", ["add", "add"]),
-    ends(
-      "joins",
-      "join",
-      "creating",
-      to("lifecycle", "join", { instance }),
-      to("store", "join", { instance }),
-    ),
-    both("is.removed", "remove", ["remove", "delete"], to("store", "leave", { instance })),
+    asks("is.added", "add", { add: instance }),
+    ends("joins", "join", "creating", { join: ["lifecycle", "store"] }),
+    asks("is.removed", "remove", { delete: instance, leave: "store" }),
     ends("is.gone", "vanish", "deleting"),
     ...chores.flatMap((chore) => [
-      both(`begins.to.${chore}`, chore, ["attend", chore]),
+      move(`${instance}.begins.to.${chore}`, { action: chore, instance }, () => [
+        to("lifecycle", "attend", { instance, chore }, { [chore]: instance }),
+      ]),
       ends(`is.done.with.${chore}`, "recover", chore === "modify" ? "modifying" : "rebooting"),
     ]),
     move(
@@ -285,19 +266,17 @@ function instanceMoves(
       { action: "write", instance },
       (state) =>
         storeIn(state).end < BigInt(commits) && statusIn(state, instance) === "available"
-          ? [to("lifecycle", "write", { instance }), to("store", "write")]
+          ? [to("lifecycle", "write", { instance }, { write: "store" })]
           : undefined,
     ),
     ...stops
       ? [
-        both("stops", "halt", ["halt", "stop"]),
-        ends("has.stopped", "halted", "stopping", to("lifecycle", "halted", { instance })),
-        both("starts", "run", ["run", "start"]),
-        ends("has.started", "running", "starting", to("lifecycle", "running", { instance })),
+        asks("stops", "halt", { stop: instance }),
+        ends("has.stopped", "halted", "stopping", { halted: "lifecycle" }),
+        asks("starts", "run", { start: instance }),
+        ends("has.started", "running", "starting", { running: "lifecycle" }),
       ]
       : [],
-    move(`${instance}.takes.over`, { action: "takeOver", instance }, () => [
-      to("lifecycle", "takeOver", { instance }),
-    ]),
+    asks("takes.over", "takeOver"),
   ];
 }

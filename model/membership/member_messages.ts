@@ -5,6 +5,7 @@
  * @module
  */
 import type { StorageMove } from "../actions.ts";
+import { to } from "../bounded_system.ts";
 import type { Bounds, MembershipBounds } from "../bounds.ts";
 import {
   ackEvent,
@@ -12,7 +13,6 @@ import {
   deliverGossip,
   deliverRecord,
   pgmrplIn,
-  segmentIn,
   sentOn,
   writerIn,
 } from "../network/network.ts";
@@ -109,10 +109,8 @@ function takeBaseline({ segment, pg }: SegmentLocation, from: SegmentId, upto: L
     plan(state) {
       const epoch = state.part(from, membershipEpochOf);
       if (!state.part("membership", isMemberAt(`${segment} ${epoch}`))) return undefined;
-      // A segment that is complete up to that point needs no baseline.
-      if (segmentIn(state, segment).scl >= upto) return undefined;
-      const event = { type: "fetchBaseline", upto, pgmrpl: pgmrplIn(state, pg) };
-      return [{ to: from, event, replyTo: segment }];
+      const routes = { fetchBaseline: from, hydrate: segment };
+      return [to(segment, "askForBaseline", { upto, pgmrpl: pgmrplIn(state, pg) }, routes)];
     },
   };
 }

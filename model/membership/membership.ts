@@ -17,7 +17,7 @@ import {
   type MembershipContext,
   type MembershipEvent,
   type MembershipStage,
-  type MembersReply,
+  newMembersOf,
   NO_RECOVERY,
   type Placement,
   proposalOf,
@@ -56,7 +56,6 @@ export const membership = ({ members, placement }: MembershipConfig) => {
     types: {
       context: {} as MembershipContext,
       events: {} as MembershipEvent,
-      emitted: {} as { readonly type: "discard" } | MembersReply,
     },
     guards: {
       // Compare and swap: a monitor with an older configuration would undo later changes.
@@ -85,6 +84,8 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       isRepaired: ({ context: { configuration: { memberships }, proposal }, event }) =>
         event.type === "discard" && proposal === null &&
         memberships.length === 1 && !memberships[0]![event.segment],
+      isLatest: ({ context: { epoch, proposal }, event }) =>
+        event.type === "tellEpoch" && [epoch, proposal?.epoch].includes(event.membership),
       toStable: ({ context }) => isLeadingTo(context, "stable"),
       toJoint: ({ context }) => isLeadingTo(context, "joint"),
       toJointTwice: ({ context }) => isLeadingTo(context, "jointTwice"),
@@ -109,6 +110,12 @@ export const membership = ({ members, placement }: MembershipConfig) => {
         recordsAtEntry: [],
         collectedAtEntry: NO_LSN,
         knownRecovery: NO_RECOVERY,
+      })),
+      sendEpoch: emit(({ event }) => ({ ...event, type: "enter" })),
+      requestReport: emit({ type: "describe" }),
+      sendNewcomers: emit(({ context }) => ({
+        type: "compute",
+        newMembers: newMembersOf(context),
       })),
       letGo: emit({ type: "discard" }),
       // To a writer that was refused for its membership epoch, and to a recovery. Source: S18 §4.1.
@@ -138,7 +145,10 @@ export const membership = ({ members, placement }: MembershipConfig) => {
     },
     on: {
       ...ignoring("suspect complete reverse giveUp takeBack entered discard"),
-      fetchMembers: { actions: "sendMembers" },
+      tellEpoch: { guard: "isLatest", actions: "sendEpoch" },
+      askForReport: { actions: "requestReport" },
+      tellNewcomers: { actions: "sendNewcomers" },
+      tellMembers: { actions: "sendMembers" },
       reported: { actions: "noteReport" },
     },
     // A transition takes effect once a write quorum of the group has entered its epoch.

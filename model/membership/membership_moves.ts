@@ -11,6 +11,7 @@ import {
   memoizeByName,
 } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
+import { lossy, move, to } from "../bounded_system.ts";
 import type { Bounds, MembershipBounds } from "../bounds.ts";
 import { meets } from "../quorum/quorum.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
@@ -24,12 +25,8 @@ import {
 } from "../terms.ts";
 import {
   allMembers,
-  currentQuorumConfig,
-  type EpochQuorumConfig,
   groupFor,
   type MembershipContext,
-  type NewMembers,
-  newMembersOf,
   type Placement,
   type QuorumConfig,
   segmentSet,
@@ -118,15 +115,12 @@ class TransitionMoves {
 
   /** A segment enters an epoch that is being written, or was written without it. */
   entering(segment: SegmentId, epoch: Epoch): StorageMove {
-    return {
-      name: `${segment}.enters.membership.${epoch}`,
-      label: { action: "enter", segment },
-      plan: (state) => {
-        const group = membershipIn(state);
-        const isKnown = group.proposal?.epoch === epoch || group.epoch === epoch;
-        return isKnown && isHeard(group, epoch, segment) ? [enterEpoch(segment, epoch)] : undefined;
-      },
-    };
+    return move(
+      `${segment}.enters.membership.${epoch}`,
+      { action: "enter", segment },
+      (state) =>
+        isHeard(membershipIn(state), epoch, segment) ? [enterEpoch([segment], epoch)] : undefined,
+    );
   }
 
   #request(
@@ -140,30 +134,28 @@ class TransitionMoves {
     const seen = presents > group.epoch ? undefined : quorumConfigAt(group, presents);
     const next = seen && to(seen.memberships);
     if (next === undefined || !this.#areThere(state, next)) return undefined;
-    const reports = type === "complete" ? reportsOf(state, next) : [];
+    const reports = type === "complete" ? [reportsOf(state, next)] : [];
     const asked = { type, presents, to: next };
     if (this.#limits.steps === "apart") return [...reports, { to: "membership", event: asked }];
-    const entries = this.#entries(state, presents + 1, next);
-    return entries && [
+    const voters = this.#voters(state, next);
+    return voters && [
       ...reports,
-      { to: "membership", event: { ...asked, awaited: segmentSet(entries.map(({ to }) => to)) } },
-      ...entries,
+      { to: "membership", event: { ...asked, awaited: segmentSet(voters) } },
+      enterEpoch(voters, presents + 1),
       // The transition has taken effect by then, since these segments are a write quorum.
-      ...tellWriters(state, this.#bounds),
+      tellMembers("writer", ...this.#bounds.recovery ? ["newWriter", "recovery"] : []),
     ];
   }
 
   /** All segments that are up enter an epoch in the step that proposes it, if they are enough. */
-  #entries(state: GlobalState, epoch: Epoch, to: readonly SegmentSet[]): Delivery[] | undefined {
+  #voters(state: GlobalState, to: readonly SegmentSet[]): SegmentId[] | undefined {
     const { configuration } = membershipIn(state);
     const voters = this.#locations.map(({ segment }) => segment).filter((segment) =>
       state.part(segment, isOnline) && !this.#limits.silent?.includes(segment) &&
       (allMembers(configuration)[segment] || allMembers({ memberships: to })[segment])
     );
     const { write, members } = groupFor(configuration, this.#placement);
-    return meets(write, voters, members)
-      ? voters.map((segment) => enterEpoch(segment, epoch))
-      : undefined;
+    return meets(write, voters, members) ? voters : undefined;
   }
 
   #areThere(state: GlobalState, memberships: readonly SegmentSet[]): boolean {
@@ -172,18 +164,18 @@ class TransitionMoves {
   }
 }
 
-/** A segment enters a membership epoch, and reports what it has then. */
-function enterEpoch(segment: SegmentId, membership: Epoch): Delivery {
-  return { to: segment, event: { type: "enter", membership }, replyTo: "membership" };
+/** Segments enter a membership epoch, and report what they have then. */
+function enterEpoch(enter: readonly SegmentId[], membership: Epoch): Delivery {
+  return lossy(to("membership", "tellEpoch", { membership }, { enter, entered: "membership" }));
 }
 
 /** Those segments that are to remain and are up report what they have. */
-function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Delivery[] {
-  return Object.keys(allMembers({ memberships })).filter((copy) => state.part(copy, isOnline))
-    .map((to) => ({ to, event: { type: "describe" }, replyTo: "membership" }));
+function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Delivery {
+  const up = Object.keys(allMembers({ memberships })).filter((copy) => state.part(copy, isOnline));
+  return to("membership", "askForReport", {}, { describe: up, reported: "membership" });
 }
 
-/** A writer whose request was refused fetches the membership that stands. Source: S18 §4.1. */
+/** A writer whose request was refused is told the membership that stands. Source: S18 §4.1. */
 function learnAfterRefusal(locations: readonly SegmentLocation[]): StorageMove {
   return {
     name: "writer.learns.the.membership",
@@ -194,7 +186,7 @@ function learnAfterRefusal(locations: readonly SegmentLocation[]): StorageMove {
         state.part(segment, membershipEpochOf) > known
       );
       const isBehind = state.part("membership", groupEpoch) > known;
-      return isRefused && isBehind ? [fetchMembers("writer")] : undefined;
+      return isRefused && isBehind ? [tellMembers("writer")] : undefined;
     },
   };
 }
@@ -205,7 +197,7 @@ function discardSegment(segment: SegmentId): StorageMove {
     label: { action: "discard", segment },
     plan: (state) =>
       state.part("volume", isAvailable)
-        ? [{ to: "membership", event: { type: "discard", segment }, replyTo: segment }]
+        ? [to("membership", "discard", { segment }, { discard: segment })]
         : undefined,
   };
 }
@@ -216,9 +208,9 @@ function isHeard(group: MembershipContext, epoch: Epoch, segment: SegmentId): bo
     to !== undefined && allMembers(to)[segment] === true;
 }
 
-/** Somebody asks who the members are. */
-function fetchMembers(replyTo: string): Delivery {
-  return { to: "membership", event: { type: "fetchMembers" }, replyTo };
+/** The membership tells who the members are; a writer or a recovery that is closed misses it. */
+export function tellMembers(...learn: readonly string[]): Delivery {
+  return lossy(to("membership", "tellMembers", {}, { learn }));
 }
 
 const groupEpoch = ({ context }: LocalState): Epoch => context.epoch;
@@ -326,22 +318,6 @@ export const membershipEpochOf = ({ context }: LocalState): Epoch => context.mem
 
 // A recovery while members change: which segments it asks, and what it learns of the members.
 
-/** The members, as a recovery learns them at its start. */
-export function quorumConfigIn(
-  state: GlobalState,
-  { membership }: Bounds,
-): { readonly quorumConfig?: EpochQuorumConfig } {
-  return membership ? { quorumConfig: state.part("membership", quorumConfigOf) } : {};
-}
-
-/** The newcomers, as a recovery learns them before it computes the points. */
-export function newMembersIn(
-  state: GlobalState,
-  { membership }: Bounds,
-): { readonly newMembers?: NewMembers } {
-  return membership ? { newMembers: state.part("membership", newMembers) } : {};
-}
-
 /** A recovery asks members only. */
 export function onlyToMembers(segment: SegmentId, { membership }: Bounds) {
   return (move: StorageMove): StorageMove =>
@@ -350,13 +326,6 @@ export function onlyToMembers(segment: SegmentId, { membership }: Bounds) {
       plan: (state) =>
         state.part("membership", isMemberNow(segment)) ? move.plan(state) : undefined,
     };
-}
-
-/** The writers, and a recovery that is under way, learn of a transition in the same step. */
-function tellWriters(state: GlobalState, { recovery }: Bounds): Delivery[] {
-  if (recovery === undefined) return [fetchMembers("writer")];
-  const isRecovering = state.part("recovery", isUnderWay);
-  return ["writer", "newWriter", ...isRecovering ? ["recovery"] : []].map(fetchMembers);
 }
 
 /** The membership epoch that a recovery was told, or the writer after it. */
@@ -369,10 +338,5 @@ export function membershipEpochTold(state: GlobalState): Epoch {
 const isMemberNow = memoizeByName((segment) => ({ context }: LocalState): boolean =>
   allMembers(context.configuration)[segment] === true
 );
-const quorumConfigOf = ({ context }: LocalState): EpochQuorumConfig => currentQuorumConfig(context);
-const newMembers = ({ context }: LocalState): NewMembers => newMembersOf(context);
 const membershipTold = ({ context }: LocalState): Epoch =>
   context.quorumConfig?.membership ?? FIRST_EPOCH;
-
-const isUnderWay = (recovery: LocalState): boolean =>
-  !recovery.matches("closed") && !recovery.matches("open");

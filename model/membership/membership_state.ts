@@ -216,7 +216,8 @@ export type MembershipEvent =
   }
   | SegmentReportReply & { readonly from: SegmentId }
   | { readonly type: "discard"; readonly segment: SegmentId }
-  | { readonly type: "fetchMembers" };
+  | { readonly type: "tellEpoch"; readonly membership: Epoch }
+  | { readonly type: "tellMembers" | "tellNewcomers" | "askForReport" };
 
 /** Proposes the epoch after the one that the monitor has seen. */
 export function proposalOf(

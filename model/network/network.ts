@@ -49,7 +49,7 @@ export function deliverRecord(
   return {
     name: `${segment}.${action}s.${lsn}`,
     label: { action, segment, lsn },
-    plan: () => [{ to: by, event, replyTo: segment }],
+    plan: () => [{ to: by, event, routes: { [action]: segment } }],
   };
 }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assign, setup } from "xstate";
+import { assign, emit, setup } from "xstate";
 import {
   type AzId,
   type Epoch,
@@ -120,6 +120,7 @@ export const volume = setup({
       })),
     })),
     raiseEpoch: assign(({ context }) => ({ epoch: context.epoch + 1 })),
+    sendEpoch: emit(({ context: { epoch } }) => ({ type: "start", epoch })),
   },
 }).createMachine({
   id: "volume",
@@ -132,7 +133,7 @@ export const volume = setup({
         raiseEpoch: {},
       },
     },
-    available: { on: { create: {}, raiseEpoch: { actions: "raiseEpoch" } } },
+    available: { on: { create: {}, raiseEpoch: { actions: ["raiseEpoch", "sendEpoch"] } } },
   },
 });
 

@@ -5,9 +5,18 @@
  *
  * @module
  */
-import { and, assign, setup } from "xstate";
+import { and, assign, emit, setup } from "xstate";
 import { type Block, pageLsn } from "../segment/segment_state.ts";
-import { type Lsn, maxLsn, minLsn, NO_LSN, omit, type PageId, type RedoRecord } from "../terms.ts";
+import {
+  type Epoch,
+  type Lsn,
+  maxLsn,
+  minLsn,
+  NO_LSN,
+  omit,
+  type PageId,
+  type RedoRecord,
+} from "../terms.ts";
 import { ignoring } from "../ignored_events.ts";
 
 /** A page that is asked of storage. */
@@ -116,6 +125,7 @@ export type ReaderEvent =
   | { readonly type: "reopen"; readonly vdl: Lsn }
   | { readonly type: "openView"; readonly vdl: Lsn; readonly pages: readonly PageId[] }
   | { readonly type: "ask"; readonly page: PageId; readonly vdl: Lsn; readonly needs: Lsn }
+  | { readonly type: "tellRequest"; readonly page: PageId; readonly epoch: Epoch }
   | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn; readonly block: Block }
   | { readonly type: "look" | "evict"; readonly page: PageId; readonly vdl: Lsn }
   | { readonly type: "apply"; readonly records: readonly RedoRecord[] }
@@ -132,6 +142,7 @@ export const reader = setup({
     isAbsent: ({ context, event }) => "page" in event && !isCached(context, event.page),
     // A thread that waits for a page does nothing else. Source: S18 §3.
     isIdle: ({ context }) => !isWaiting(context),
+    hasAsked: ({ context, event }) => "page" in event && context.request?.page === event.page,
     // The first answer wins; one to an older request, or to the same, is late.
     isAwaited: ({ context: { request }, event }) =>
       event.type === "answer" && request !== null && !request.isAnswered &&
@@ -163,6 +174,12 @@ export const reader = setup({
       const { page, vdl: at, needs } = event;
       return { request: { page, at, needs, later: [], isAnswered: false } };
     }),
+    sendRequest: emit(({ context: { request }, event }) => ({
+      ...event,
+      type: "serve",
+      at: request!.at,
+      needs: request!.needs,
+    })),
     keepPage: assign(({ context: { cache, request }, event }) =>
       event.type === "answer" && request !== null
         ? {
@@ -200,7 +217,7 @@ export const reader = setup({
   id: "reader",
   initial: "closed",
   context: NEW_READER,
-  on: ignoring("reopen openView ask answer look evict apply announce closeView close"),
+  on: ignoring("reopen openView ask tellRequest answer look evict apply announce closeView close"),
   states: {
     closed: {
       on: {
@@ -214,6 +231,7 @@ export const reader = setup({
         open: { actions: "startWith" },
         openView: { guard: "hasNoView", actions: "takeView" },
         ask: { guard: and(["isAbsent", "isIdle"]), actions: "noteRequest" },
+        tellRequest: { guard: "hasAsked", actions: "sendRequest" },
         answer: { guard: "isAwaited", actions: "keepPage" },
         look: { guard: and(["isUnread", "isCached"]), actions: "readPage" },
         evict: { guard: and(["isCached", "isDurable"]), actions: "dropPage" },

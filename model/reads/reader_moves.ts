@@ -3,19 +3,15 @@
  *
  * @module
  */
-import {
-  type Delivery,
-  type GlobalState,
-  type LocalState,
-  memoizeByName,
-} from "../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
+import { move, to } from "../bounded_system.ts";
 import type { Bounds, ReadBounds } from "../bounds.ts";
-import type { WriterRole } from "../network/network.ts";
+import { epochOfWriter, type WriterRole } from "../network/network.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import type { Lsn, PageId, PgId, RedoRecord } from "../terms.ts";
 import { lastLsnOf, type WriterContext, type WriterStart } from "../writer/writer_state.ts";
-import type { PageRequest, ReaderContext } from "./reader.ts";
+import type { ReaderContext } from "./reader.ts";
 
 export function readerIn(state: GlobalState): ReaderContext {
   return state.local("reader").context;
@@ -39,18 +35,19 @@ export function readMoves(
   reads: ReadBounds,
 ): StorageMove[] {
   const pages = Object.keys(reads.pages);
+  /** The reader is a part of the instance that writes, and so knows its VDL. */
+  const withVdl = (type: string, data = {}) => (state: GlobalState) => [
+    to("reader", type, { ...data, vdl: vdlIn(state, bounds) }),
+  ];
   return [
-    ...viewMoves(bounds, pages),
+    move("reader.opens.a.view", { action: "view" }, withVdl("openView", { pages })),
+    move("reader.closes.its.view", { action: "view" }, () => [to("reader", "closeView")]),
     ...pages.flatMap((page) => [
       ask(bounds, page, reads.pages[page]!),
-      look(bounds, page),
-      evict(bounds, page),
+      move(`reader.reads.${page}`, { action: "look", page }, withVdl("look", { page })),
+      move(`reader.drops.${page}`, { action: "evict", page }, withVdl("evict", { page })),
     ]),
-    {
-      name: "reader.announces.its.lowest.read.point",
-      label: { action: "announce" },
-      plan: (state) => toReader({ type: "announce", vdl: vdlIn(state, bounds) }),
-    },
+    move("reader.announces.its.lowest.read.point", { action: "announce" }, withVdl("announce")),
     ...locations.flatMap((location) => serveMoves(location, bounds, reads)),
   ];
 }
@@ -94,21 +91,6 @@ function readerPart(
     );
 }
 
-function viewMoves(bounds: Bounds, pages: readonly PageId[]): StorageMove[] {
-  return [
-    {
-      name: "reader.opens.a.view",
-      label: { action: "view" },
-      plan: (state) => toReader({ type: "openView", vdl: vdlIn(state, bounds), pages }),
-    },
-    {
-      name: "reader.closes.its.view",
-      label: { action: "view" },
-      plan: () => toReader({ type: "closeView" }),
-    },
-  ];
-}
-
 function ask(bounds: Bounds, page: PageId, pg: PgId): StorageMove {
   return {
     name: `reader.asks.for.${page}`,
@@ -118,22 +100,6 @@ function ask(bounds: Bounds, page: PageId, pg: PgId): StorageMove {
       const needs = lastLsnUpTo(state, bounds, pg, vdl);
       return toReader({ type: "ask", page, vdl, needs });
     },
-  };
-}
-
-function look(bounds: Bounds, page: PageId): StorageMove {
-  return {
-    name: `reader.reads.${page}`,
-    label: { action: "look", page },
-    plan: (state) => toReader({ type: "look", page, vdl: vdlIn(state, bounds) }),
-  };
-}
-
-function evict(bounds: Bounds, page: PageId): StorageMove {
-  return {
-    name: `reader.drops.${page}`,
-    label: { action: "evict", page },
-    plan: (state) => toReader({ type: "evict", page, vdl: vdlIn(state, bounds) }),
   };
 }
 
@@ -149,12 +115,8 @@ function serveMoves(
     name: `${segment}.serves.${page}`,
     label: { action: "serve", segment, page },
     plan(state) {
-      const request = state.part("reader", requestFor(page));
-      if (request === undefined) return undefined;
-      const { at, needs } = request;
-      const epoch = state.part(readingWriter(state, bounds), epochOf);
-      const event = { type: "serve", page, at, needs, epoch };
-      return [{ to: segment, event, replyTo: "reader" }];
+      const epoch = state.part(readingWriter(state, bounds), epochOfWriter);
+      return [to("reader", "tellRequest", { page, epoch }, { serve: segment, answer: "reader" })];
     },
   }));
 }
@@ -181,13 +143,6 @@ const vdlOf = ({ context }: Writer): Lsn => context.vdl;
 const logOf = ({ context }: Writer): readonly RedoRecord[] => context.log;
 const collectedOf = ({ context }: Writer): WriterStart["collected"] => context.start.collected;
 const batchOf = ({ context }: Writer): readonly RedoRecord[] => context.batch;
-const epochOf = ({ context }: Writer): number => context.start.epoch;
 const recoveredVdl = ({ context }: LocalState): Lsn => context.recovered.vdl;
 /** The lowest read point of a reader, as last announced. */
 export const lowestOf = ({ context }: LocalState): Lsn => context.lowest;
-
-/** The last request of the reader, if it is for this page. */
-const requestFor = memoizeByName((page) => ({ context }: LocalState): PageRequest | undefined => {
-  const { request } = context as ReaderContext;
-  return request?.page === page ? request : undefined;
-});

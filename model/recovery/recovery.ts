@@ -8,13 +8,8 @@ import { and, assign, emit, setup } from "xstate";
 import { currentGroups, isReadable, type VolumeGroups } from "../membership/membership_state.ts";
 import { meets } from "../quorum/quorum.ts";
 import { sortedByLsn } from "../segment/segment_state.ts";
-import { FIRST_EPOCH, type SegmentId, withNames } from "../terms.ts";
-import {
-  inFlightTransactions,
-  withoutChange,
-  type WriterConfig,
-  type WriterStart,
-} from "../writer/writer_state.ts";
+import { FIRST_EPOCH, membershipStamp, type SegmentId, withNames } from "../terms.ts";
+import { inFlightTransactions, withoutChange, type WriterConfig } from "../writer/writer_state.ts";
 import {
   AFTER_CRASH,
   annulmentsAfter,
@@ -42,6 +37,16 @@ export function meetEveryQuorum(
   return Object.values(groups).every((group) => meets(group[rule], copies, group.members));
 }
 
+/** The recovered record that an event names, unless the segment is known to hold it. */
+function lackingRecord({ recovered, recordsBySegment }: RecoveryContext, event: RecoveryEvent) {
+  return event.type === "tellRecord" && !recordsBySegment[event.segment]?.includes(event.lsn)
+    ? recovered.records.find(({ lsn }) => lsn === event.lsn)
+    : undefined;
+}
+
+const truncationOf = ({ sentTruncations }: RecoveryContext, event: RecoveryEvent) =>
+  sentTruncations.find(({ epoch }) => "epoch" in event && epoch === event.epoch);
+
 /** The members have changed: the recovery asks the new ones as well, from the start. */
 const RESTART_ON_NEW_MEMBERS = { learn: { target: "fencing", actions: "learnMembers" } } as const;
 
@@ -53,7 +58,6 @@ export const recovery = (config: RecoveryConfig) => {
     types: {
       context: {} as RecoveryContext,
       events: {} as RecoveryEvent,
-      emitted: {} as { readonly type: "open"; readonly start: WriterStart },
     },
     guards: {
       // Once a write quorum is fenced, no older writer can complete a write.
@@ -77,18 +81,15 @@ export const recovery = (config: RecoveryConfig) => {
             members,
           );
         }),
+      hasBegun: ({ context, event }) => "epoch" in event && event.epoch <= context.lastEpochAsked,
+      isLacking: ({ context, event }) => lackingRecord(context, event) !== undefined,
+      isDecided: ({ context, event }) => truncationOf(context, event) !== undefined,
       isClean: ({ context }) => context.inFlight.length === 0,
       isTruncated: ({ context }) => areQuorum("write", context.truncatedSegments, context),
     },
     actions: {
       enterEpoch: assign(({ event }) =>
-        event.type === "start"
-          ? {
-            epoch: event.epoch,
-            lastEpochAsked: event.epoch,
-            quorumConfig: event.quorumConfig ?? null,
-          }
-          : {}
+        event.type === "start" ? { epoch: event.epoch, lastEpochAsked: event.epoch } : {}
       ),
       learnMembers: assign(({ context, event }) =>
         event.type === "learn" ? { ...restarted(context), quorumConfig: event.quorumConfig } : {}
@@ -126,7 +127,7 @@ export const recovery = (config: RecoveryConfig) => {
           }
           : {}
       ),
-      sendTruncation: assign(({ context }) => {
+      decideTruncation: assign(({ context }) => {
         const { sentTruncations, epoch, recovered } = context;
         if (hasSentTruncation(context)) return {};
         return {
@@ -144,9 +145,24 @@ export const recovery = (config: RecoveryConfig) => {
       noteFinished: assign(({ context: { finished, sentTruncations, recovered: { vdl } } }) => ({
         finished: [...finished, { ...sentTruncations.at(-1)!, vdl }],
       })),
-      openWriter: emit(({ context }) =>
-        ({ type: "open", start: newWriterStart(context) }) as const
-      ),
+      sendFence: emit(({ event }) => ({ ...event, type: "fence" })),
+      requestLog: emit(({ context: { epoch }, event }) => ({ ...event, type: "report", epoch })),
+      sendRecord: emit(({ context, event }) => ({
+        type: "writeBack",
+        record: lackingRecord(context, event),
+        epoch: context.epoch,
+        ...membershipStamp(context.quorumConfig?.membership ?? FIRST_EPOCH),
+      })),
+      sendTruncation: emit(({ context, event }) => ({
+        type: "truncate",
+        ...truncationOf(context, event),
+      })),
+      openWriter: emit(({ context }) => ({ type: "open", start: newWriterStart(context) })),
+      promote: emit(({ context: { epoch, recovered: { records } } }) => ({
+        type: "promote",
+        epoch,
+        records,
+      })),
       forget: assign(() => AFTER_CRASH),
     },
   }).createMachine({
@@ -159,7 +175,13 @@ export const recovery = (config: RecoveryConfig) => {
       sentTruncations: [],
       finished: [],
     },
-    on: ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
+    on: {
+      ...ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
+      ...ignoring("askForLog tellRecord"),
+      // These may arrive long after the recovery that sent them has ended, or crashed.
+      tellFence: { guard: "hasBegun", actions: "sendFence" },
+      tellTruncation: { guard: "isDecided", actions: "sendTruncation" },
+    },
     states: {
       closed: { on: { start: { target: "fencing", actions: "enterEpoch" } } },
       fencing: {
@@ -173,6 +195,7 @@ export const recovery = (config: RecoveryConfig) => {
       collecting: {
         on: {
           ...RESTART_ON_NEW_MEMBERS,
+          askForLog: { actions: "requestLog" },
           answer: { guard: and(["isOfThisEpoch", "isUnanswered"]), actions: "noteAnswer" },
           compute: {
             guard: and(["hasReadQuorum", "isHydrated"]),
@@ -185,16 +208,21 @@ export const recovery = (config: RecoveryConfig) => {
       repairing: {
         on: {
           ...RESTART_ON_NEW_MEMBERS,
+          tellRecord: { guard: "isLacking", actions: "sendRecord" },
           writtenBack: { guard: "isOfThisEpoch", actions: "noteWrittenBack" },
           crash: { target: "closed", actions: "forget" },
         },
-        always: { guard: "isWrittenBack", target: "truncating", actions: "sendTruncation" },
+        always: { guard: "isWrittenBack", target: "truncating", actions: "decideTruncation" },
       },
       truncating: {
         on: {
           ...RESTART_ON_NEW_MEMBERS,
           truncated: { guard: "isOfThisEpoch", actions: "noteTruncated" },
-          open: { guard: "isTruncated", target: "open", actions: ["noteFinished", "openWriter"] },
+          open: {
+            guard: "isTruncated",
+            target: "open",
+            actions: ["noteFinished", "openWriter", "promote"],
+          },
           crash: { target: "closed", actions: "forget" },
         },
       },

@@ -72,7 +72,9 @@ export type RecoveryReply =
   );
 
 export type RecoveryEvent =
-  | { readonly type: "start"; readonly epoch: Epoch; readonly quorumConfig?: EpochQuorumConfig }
+  | { readonly type: "start" | "tellFence" | "tellTruncation"; readonly epoch: Epoch }
+  | { readonly type: "askForLog"; readonly pg: PgId }
+  | { readonly type: "tellRecord"; readonly lsn: Lsn; readonly segment: SegmentId }
   | MembersReply
   | (RecoveryReply & { readonly from: SegmentId })
   | { readonly type: "undone"; readonly lsn: Lsn }

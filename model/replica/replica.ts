@@ -7,7 +7,15 @@
 import { assign, emit, setup } from "xstate";
 import { ignoring } from "../ignored_events.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
-import { type Lsn, NO_LSN, omit, type PageAnswer, type PageId, type RedoRecord } from "../terms.ts";
+import {
+  FIRST_EPOCH,
+  type Lsn,
+  NO_LSN,
+  omit,
+  type PageAnswer,
+  type PageId,
+  type RedoRecord,
+} from "../terms.ts";
 
 /** A request for a page to storage. */
 export interface PageFetch {
@@ -129,8 +137,10 @@ export type ReplicaEvent =
   /** It asks storage for a page, a segment answers, or it makes room in its cache. */
   | { readonly type: "fetch" | "evict"; readonly page: PageId }
   | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn }
-  /** It tells the writer its lowest read point. */
-  | { readonly type: "report" }
+  /** `needs`: the last record of the group of the page at the read point. */
+  | { readonly type: "tellRequest"; readonly page: PageId; readonly needs: Lsn }
+  /** It asks the writer to let it open the volume, or tells it its lowest read point. */
+  | { readonly type: "open" | "report" }
   | { readonly type: "openView" | "closeView"; readonly view: string }
   | { readonly type: "read"; readonly view: string; readonly page: PageId }
   /** It has recovered the volume and becomes the writer: these are the records up to VDL. */
@@ -140,13 +150,15 @@ export type ReplicaEvent =
 /** Durable records are applied in one step, so that no read sees half of a mini-transaction. */
 const APPLY_RECORDS = ["holdForFetch", "applyToCache", "dropCovered"] as const;
 
-const ATTACH = { target: "attached", actions: "startAtVdl" } as const;
+const DETACHED = {
+  on: { open: { actions: "sendJoin" }, attach: { target: "attached", actions: "startAtVdl" } },
+} as const;
 
 export const replica = setup({
   types: {
     context: {} as ReplicaContext,
     events: {} as ReplicaEvent,
-    emitted: {} as PageAnswer | ReadPointReport,
+    emitted: {} as PageAnswer | ReadPointReport | { readonly type: "join" | "serve" },
   },
   guards: {
     // The stream comes in the order of the log.
@@ -195,6 +207,12 @@ export const replica = setup({
         ? { fetching: { ...fetching, [event.page]: { at: vdl, held: [] } } }
         : {}
     ),
+    sendJoin: emit({ type: "join" }),
+    // A replica follows the first writer only.
+    sendRequest: emit(({ context: { fetching }, event }) => {
+      const { at } = Object.values(fetching)[0]!;
+      return { ...event, type: "serve", at, epoch: FIRST_EPOCH } as const;
+    }),
     keepPage: assign(({ context: { pages }, event }) =>
       event.type === "answer" ? { pages: { ...pages, [event.page]: event.at } } : {}
     ),
@@ -246,12 +264,12 @@ export const replica = setup({
   initial: "detached",
   context: NEW_REPLICA,
   on: ignoring(
-    "attach stream learn note promote crash",
-    "fetch answer evict openView closeView read report",
+    "open attach stream learn note promote crash",
+    "fetch tellRequest answer evict openView closeView read report",
   ),
   states: {
-    detached: { on: { attach: ATTACH } },
-    crashed: { on: { attach: ATTACH } },
+    detached: DETACHED,
+    crashed: DETACHED,
     attached: {
       initial: "serving",
       on: {
@@ -275,6 +293,7 @@ export const replica = setup({
         // It waits for one page at a time.
         fetching: {
           on: {
+            tellRequest: { actions: "sendRequest" },
             answer: {
               guard: "isAwaited",
               target: "serving",

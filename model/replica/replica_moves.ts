@@ -9,7 +9,6 @@ import type { Delivery, GlobalState } from "../../checker/mod.ts";
 import type { ReplicaAction, StorageMove } from "../actions.ts";
 import { fault, move, to } from "../bounded_system.ts";
 import type { Bounds, ReplicaBounds } from "../bounds.ts";
-import { epochOfWriter } from "../network/network.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
 import type { InstanceId, Lsn, PageId, PgId, RedoRecord } from "../terms.ts";
@@ -70,20 +69,13 @@ function attach(replica: InstanceId, before: readonly InstanceId[]): StorageMove
     `${replica}.opens.the.volume`,
     label(replica, { step: "attach" }),
     (state) =>
-      !isAttached(state, replica) && before.every((other) => isAttached(state, other))
-        ? [joinVolume(replica)]
-        : undefined,
+      before.every((other) => isAttached(state, other)) ? [joinVolume(replica)] : undefined,
   );
 }
 
 /** A replica asks the writer to let it open the volume, and starts at VDL. */
 export function joinVolume(replica: InstanceId): Delivery {
-  return fromWriter(replica, "join", { from: replica });
-}
-
-/** The writer sends something to a replica. */
-function fromWriter(replica: InstanceId, type: string, data: object): Delivery {
-  return { ...to("writer", type, data), replyTo: replica };
+  return to(replica, "open", {}, { join: "writer", attach: replica });
 }
 
 /** The stream from the writer: records, control records with VDL, and acknowledged commits. */
@@ -97,7 +89,11 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
     move(
       `${replica}.receives.an.MTR`,
       label(replica, { step: "stream" }),
-      (state) => [fromWriter(replica, "tellMtr", { after: replicaIn(state, replica).received })],
+      (
+        state,
+      ) => [
+        to("writer", "tellMtr", { after: replicaIn(state, replica).received }, { stream: replica }),
+      ],
     ),
     // A control record comes behind the records that it covers.
     ...cpls.map((vdl) =>
@@ -106,7 +102,7 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
         label(replica, { step: "learn" }),
         (state) =>
           vdl <= replicaIn(state, replica).received
-            ? [fromWriter(replica, "tellVdl", { vdl })]
+            ? [to("writer", "tellVdl", { vdl }, { learn: replica })]
             : undefined,
       )
     ),
@@ -115,7 +111,9 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
         `${replica}.notes.the.commit.at.${scn}`,
         label(replica, { step: "note" }),
         (state) => [
-          fromWriter(replica, "tellCommit", { after: replicaIn(state, replica).noted, scn }),
+          to("writer", "tellCommit", { after: replicaIn(state, replica).noted, scn }, {
+            note: replica,
+          }),
         ],
       )
     ),
@@ -145,8 +143,7 @@ function pageMoves(
           const at = replicaIn(state, replica).fetching[page]?.at;
           if (at === undefined) return undefined;
           const needs = lastLsnAt(state, pg!, at);
-          const epoch = state.part("writer", epochOfWriter);
-          return [{ ...to(segment, "serve", { page, at, needs, epoch }), replyTo: replica }];
+          return [to(replica, "tellRequest", { page, needs }, { serve: segment, answer: replica })];
         },
       )
     ),
@@ -190,7 +187,7 @@ function reportReadPoint(replica: InstanceId): StorageMove {
   return move(
     `writer.hears.of.${replica}`,
     label(replica, { step: "hear" }),
-    () => [{ ...to(replica, "report"), replyTo: "writer" }],
+    () => [to(replica, "report", {}, { hear: "writer" })],
   );
 }
 

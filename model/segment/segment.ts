@@ -45,7 +45,7 @@ export const segment = setup({
   types: {
     context: {} as SegmentContext,
     events: {} as SegmentEvent,
-    emitted: {} as SegmentReply,
+    emitted: {} as SegmentReply | { readonly type: "fetchBaseline" | "fetchBlock" },
   },
   guards: {
     // A segment that knows the epoch, but not what it annulled, could take an annulled record.
@@ -80,6 +80,7 @@ export const segment = setup({
     isWholeThere: ({ event }) => event.type === "hydrate" && canServeBaseline(event),
     // Nobody may read below the point of a baseline, since it has no older versions of blocks.
     isBelowReadPoints: ({ event }) => event.type === "hydrate" && event.upto <= event.pgmrpl,
+    isBehind: ({ context, event }) => event.type === "askForBaseline" && context.scl < event.upto,
     hasIncoming: ({ context }) => context.incoming.length > 0,
     hasUnsorted: ({ context }) => context.updateQueue.length > 0,
     hasUnapplied: ({ context }) => nextToApply(context) !== undefined,
@@ -130,6 +131,10 @@ export const segment = setup({
     advanceScl: assign(({ context }) => ({ scl: completeUpto(context.scl, context.hotLog) })),
     sendAcks: assign(({ context }) => withLatestAcks(context)),
     offerToPeers: assign(({ context }) => withLatestOffers(context)),
+    requestBaseline: emit(({ event }) => ({ ...event, type: "fetchBaseline" }) as const),
+    requestBlock: emit(({ context, event }) =>
+      ({ ...event, type: "fetchBlock", at: lastApplied(context) }) as const
+    ),
     sendBaseline: emit(({ context, event }) => baselineReply(context, event)),
     sendGoodBlock: emit(({ context, event }) => repairReply(context, event)),
     sendFenced: emit(({ context: { epoch } }) => ({ type: "fenced", epoch }) as const),
@@ -220,6 +225,8 @@ export const segment = setup({
           ]),
           actions: ["enterMembership", "keepGossiped", "advanceScl", "sendAcks", "offerToPeers"],
         },
+        askForBaseline: { guard: "isBehind", actions: "requestBaseline" },
+        askForBlock: { guard: "isSuspected", actions: "requestBlock" },
         fetchBaseline: { actions: "sendBaseline" },
         fetchBlock: { guard: "hasGotAsFar", actions: "sendGoodBlock" },
         hydrate: {

@@ -4,8 +4,9 @@
  *
  * @module
  */
-import type { Delivery, LocalState } from "../../checker/mod.ts";
+import type { LocalState } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
+import { lossy, to } from "../bounded_system.ts";
 import type { Bounds } from "../bounds.ts";
 import { memberPipeline } from "../membership/member_messages.ts";
 import {
@@ -81,8 +82,8 @@ function collectLog({ segment, pg }: SegmentLocation, bounds: Bounds, by: Writer
       if (by === "newWriter" && epoch === FIRST_EPOCH) return undefined;
       if (bounds.reads && by !== readingWriter(state, bounds)) return undefined;
       const readPoint = bounds.reads && state.part("reader", lowestOf);
-      const event = { type: "tellPgmrpl", pg, ...readPoint !== undefined && { readPoint } };
-      const collect: Delivery = { to: by, event, replyTo: segment };
+      const asked = { pg, ...readPoint !== undefined && { readPoint } };
+      const collect = lossy(to(by, "tellPgmrpl", asked, { collect: segment }));
       if (bounds.background !== "merged") return [collect];
       const copy = segmentIn(state, segment);
       const pgmrpl = pgmrplOf(state.local(by).context, pg, readPoint);
@@ -168,10 +169,7 @@ function repair({ segment }: SegmentLocation, page: PageId, peer: SegmentId): St
   return {
     name: `${segment}.repairs.${page}.from.${peer}`,
     label: { action: "repair", segment, page, from: peer },
-    plan(state) {
-      const at = lastApplied(segmentIn(state, segment));
-      return [{ to: peer, event: { type: "fetchBlock", page, at }, replyTo: segment }];
-    },
+    plan: () => [to(segment, "askForBlock", { page }, { fetchBlock: peer, repair: segment })],
   };
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { ignoring } from "../ignored_events.ts";
 import { completeUpto } from "../log_points.ts";
 import {
   type Annulment,
@@ -57,7 +58,7 @@ export type SegmentEvent =
     readonly truncationEpoch: Epoch;
   } & MembershipStamp)
   /** A peer asks for a baseline, or for a block that is damaged there. */
-  | { readonly type: "fetchBaseline"; readonly upto: Lsn; readonly pgmrpl: Lsn }
+  | { readonly type: "askForBaseline" | "fetchBaseline"; readonly upto: Lsn; readonly pgmrpl: Lsn }
   | { readonly type: "fetchBlock"; readonly page: PageId; readonly at: Lsn }
   | HydrateEvent
   | { readonly type: "enter"; readonly membership: Epoch }
@@ -81,7 +82,7 @@ export type SegmentEvent =
     readonly needs: Lsn;
     readonly epoch: Epoch;
   }
-  | { readonly type: "damage" | "scrub"; readonly page: PageId }
+  | { readonly type: "damage" | "scrub" | "askForBlock"; readonly page: PageId }
   | {
     readonly type: "repair";
     readonly page: PageId;
@@ -93,31 +94,11 @@ export type SegmentEvent =
   | { readonly type: "persist" | "sort" | "coalesce" | "stage" | "crash" | "restart" | "discard" };
 
 /** Events that a crashed segment ignores. */
-export const IGNORED_EVENTS = {
-  receive: {},
-  persist: {},
-  sort: {},
-  store: {},
-  gossip: {},
-  fetchBaseline: {},
-  fetchBlock: {},
-  hydrate: {},
-  coalesce: {},
-  stage: {},
-  collect: {},
-  serve: {},
-  damage: {},
-  scrub: {},
-  repair: {},
-  writeBack: {},
-  report: {},
-  fence: {},
-  truncate: {},
-  enter: {},
-  describe: {},
-  discard: {},
-  crash: {},
-} as const;
+export const IGNORED_EVENTS = ignoring(
+  "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
+  "coalesce stage collect serve damage scrub repair",
+  "writeBack report fence truncate enter describe discard crash",
+);
 
 /** Does this type of event carry a membership epoch? */
 export function hasMembershipStamp(

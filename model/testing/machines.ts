@@ -15,7 +15,7 @@ import {
   initialTransition,
   transition,
 } from "xstate";
-import { keyOf } from "../../checker/mod.ts";
+import { emittedBy, keyOf } from "../../checker/mod.ts";
 import { deepFreeze } from "../../checker/plain_values.ts";
 
 /** The first state, and the one after each event. A rule that changes an old context throws. */
@@ -41,9 +41,7 @@ export function answers(
   events: readonly AnyEventObject[],
   event: AnyEventObject,
 ): unknown[] {
-  return transition(machine, play(machine, ...events), event)[1]
-    .filter(({ type }) => `${type}` === "xstate.emit")
-    .map(({ params }) => (params as unknown as { readonly event: unknown }).event);
+  return emittedBy(play(machine, ...events), event);
 }
 
 function frozen(snapshot: AnyMachineSnapshot): AnyMachineSnapshot {

@@ -5,6 +5,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
+import { ignoring } from "../ignored_events.ts";
 import { vclOf, vdlOf } from "../log_points.ts";
 import type { MembersReply } from "../membership/membership_state.ts";
 import type { ReadPointReport, ReplicaEvent } from "../replica/replica.ts";
@@ -72,8 +73,9 @@ type SendEvent =
   | { readonly type: "tellVdl"; readonly vdl: Lsn }
   | { readonly type: "tellCommit"; readonly after: Lsn; readonly scn: Lsn };
 
-/** What a writer sends to segments and replicas. */
+/** What a writer sends to segments, replicas and its recovery. */
 type WriterMessage =
+  | { readonly type: "undone"; readonly lsn: Lsn }
   | RecordRequest & { readonly type: "receive" | "store" }
   | Extract<SegmentEvent, { readonly type: "collect" }>
   | Extract<ReplicaEvent, { readonly type: "attach" | "stream" | "learn" | "note" }>;
@@ -82,17 +84,7 @@ type WriterMessage =
 type Asked<Type extends SendEvent["type"]> = Extract<SendEvent, { readonly type: Type }>;
 
 /** Events that a writer ignores unless it is open. */
-const IGNORED_EVENTS = {
-  open: {},
-  allocate: {},
-  undo: {},
-  ack: {},
-  learn: {},
-  depose: {},
-  join: {},
-  hear: {},
-  miss: {},
-} as const;
+const IGNORED_EVENTS = ignoring("open allocate undo ack learn depose join hear miss");
 
 /** Recomputes the points and acknowledges commits, after news of the segments. */
 const ADVANCE_POINTS = ["advancePgcl", "advanceVcl", "advanceVdl", "acknowledgeCommits"] as const;
@@ -148,6 +140,9 @@ export const writer = (config: WriterConfig) =>
       allocateCompensation: assign(({ context: { log, compensation } }) => ({
         log: [...log, ...compensation],
       })),
+      sendUndone: emit(({ context: { log } }) =>
+        ({ type: "undone", lsn: log.at(-1)!.undoes! }) as const
+      ),
       cutCompensation: assign(({ context }) => ({ compensation: nextCompensation(context) })),
       countAck: assign(({ context, event }) => {
         if (event.type !== "ack") return {};
@@ -241,7 +236,7 @@ export const writer = (config: WriterConfig) =>
           },
           undo: {
             guard: and(["hasCompensation", "isUndoWithinLal"]),
-            actions: ["allocateCompensation", "cutBatch", "cutCompensation"],
+            actions: ["allocateCompensation", "sendUndone", "cutBatch", "cutCompensation"],
           },
           ack: {
             guard: "isOfThisMembership",

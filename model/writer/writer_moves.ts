@@ -6,6 +6,7 @@
  */
 import type { LocalState } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
+import { move, to } from "../bounded_system.ts";
 import type { Bounds } from "../bounds.ts";
 import { newWriterMemberPipeline } from "../membership/member_messages.ts";
 import { deliverAck, deliverGossip, deliverRecord } from "../network/network.ts";
@@ -46,11 +47,9 @@ export function newWriterMoves(
 ): StorageMove[] {
   const lsns = (pg: PgId) => newWriterLsnsOfGroup(bounds, pg);
   return [
-    whileOpen({
-      name: "newWriter.allocates",
-      label: { action: "allocate" },
-      plan: () => [{ to: "newWriter", event: { type: "allocate" } }],
-    }),
+    whileOpen(
+      move("newWriter.allocates", { action: "allocate" }, () => [to("newWriter", "allocate")]),
+    ),
     ...undoMoves(bounds),
     ...locations.flatMap((location) =>
       lsns(location.pg).flatMap((lsn) => [
@@ -67,21 +66,9 @@ export function newWriterMoves(
 /** The writer after a recovery takes back changes, in a workload with transactions. */
 function undoMoves({ workload }: Bounds): StorageMove[] {
   if (workload.flat().every(({ txn }) => txn === undefined)) return [];
-  return [{
-    name: "newWriter.undoes",
-    label: { action: "undo" },
-    plan(state) {
-      const lsn = state.part("newWriter", nextUndone);
-      if (lsn === undefined) return undefined;
-      return [
-        { to: "newWriter", event: { type: "undo" } },
-        { to: "recovery", event: { type: "undone", lsn } },
-      ];
-    },
-  }];
+  const undo = to("newWriter", "undo", {}, { undone: "recovery" });
+  return [move("newWriter.undoes", { action: "undo" }, () => [undo])];
 }
-
-const nextUndone = ({ context }: LocalState): Lsn | undefined => context.compensation[0]?.undoes;
 
 const isOpen = (recovery: LocalState): boolean => recovery.matches("open");
 

@@ -13,7 +13,6 @@ import {
   type BacktrackMove,
   type BacktrackSystem,
   backtrackSystem,
-  cacheIn,
   clientIn,
   copyIn,
   describeBacktrackBounds,
@@ -22,7 +21,6 @@ import {
   historyIn,
   historyVdl,
   openTransactions,
-  pageLsnAt,
   reachableRecords,
   THREE_COPIES,
 } from "../../model/mod.ts";
@@ -30,6 +28,7 @@ import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { NO_BACKUPS } from "../backup/view.ts";
 import {
   groupEvents,
+  pageAnswerOf,
   type SystemKind,
   threeCopyGroups,
   withPagePredecessors,
@@ -157,12 +156,11 @@ function backtrackEvents({ bounds }: BacktrackSystem, step: Transition): TraceEv
     case "serve": {
       const { page, segment, replica } = label;
       const at = historyVdl(historyIn(before));
-      const lsn = pageLsnAt(copyIn(before, segment), page, at);
+      const { lsn } = pageAnswerOf(step);
       return [{ kind: "read", page, at, seg: segment, ...replica && { instance: "r1" }, lsn }];
     }
     case "look": {
-      const { page } = label;
-      const lsn = cacheIn(before).pages[page]!;
+      const { page, lsn } = pageAnswerOf(step);
       return [{ kind: "read", page, at: historyVdl(historyIn(before)), instance: "r1", lsn }];
     }
     case "collect":

@@ -25,8 +25,8 @@ type CloneMutant = MutantOf<CloneMachines, CloneBounds>;
 const isSharedUnless =
   (excepts: (context: PagesContext, volume: VolumeId) => boolean) =>
   ({ context, event }: { readonly context: PagesContext; readonly event: PagesEvent }) => {
-    if (event.type !== "apply" || excepts(context, event.volume)) return false;
-    return volumesPointingAt(context, context.pointers[event.volume]![event.page]!).length > 1;
+    if (event.type !== "apply" || excepts(context, event.from)) return false;
+    return volumesPointingAt(context, context.pointers[event.from]![event.page]!).length > 1;
   };
 
 export const cloneMutants: readonly CloneMutant[] = [
@@ -57,7 +57,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     rule: "pages.point",
     replacement: assign(({ context: { pointers, sources }, event }) => {
       if (event.type !== "apply") return {};
-      const { volume, page, lsn } = event;
+      const { from: volume, page, lsn } = event;
       const looks = (other: VolumeId) =>
         other === volume || sources[other] === volume && sources[volume] !== undefined;
       const moved = Object.entries(pointers).map(([other, own]) =>
@@ -77,7 +77,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     caughtBy: "K2",
     rule: "branch.forkAtVdl",
     replacement: assign(({ event }) =>
-      event.type === "clone" ? forked(event.of, event.source, event.source.vcl) : {}
+      event.type === "fork" ? forked(event.from, event.source, event.source.vcl) : {}
     ),
   },
   {
@@ -91,7 +91,7 @@ export const cloneMutants: readonly CloneMutant[] = [
       if (event.type !== "clone") return {};
       const own = Object.entries(pointers[event.of] ?? {})
         .filter(([page, physical]) => physical.startsWith(`${event.of}.${page}.`));
-      return { pointers: { ...pointers, [event.volume]: Object.fromEntries(own) } };
+      return { pointers: { ...pointers, [event.from]: Object.fromEntries(own) } };
     }),
   },
   {
@@ -143,9 +143,9 @@ export const cloneMutants: readonly CloneMutant[] = [
     rule: "pages.dropPointers",
     replacement: assign(({ context: { pointers, contents }, event }) => {
       if (event.type !== "delete") return {};
-      const own = Object.values(pointers[event.volume] ?? {});
+      const own = Object.values(pointers[event.from] ?? {});
       return {
-        pointers: omit(pointers, event.volume),
+        pointers: omit(pointers, event.from),
         contents: own.reduce(omit<readonly bigint[]>, contents),
       };
     }),
@@ -167,7 +167,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     caughtBy: "B6",
     rule: "pages.rewindPages",
     replacement: assign(({ context, event }) =>
-      event.type === "rewind" ? rewoundPages(context, event.volume, event.to, () => true) : {}
+      event.type === "rewind" ? rewoundPages(context, event.from, event.to, () => true) : {}
     ),
   },
   {

@@ -22,7 +22,7 @@ import {
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { type BranchFacts, NO_BRANCHES } from "../backtrack/view.ts";
 import { NO_BACKUPS } from "../backup/view.ts";
-import { type ObservableSystem, withPagePredecessors } from "../observable_system.ts";
+import { type ObservableSystem, pageAnswerOf, withPagePredecessors } from "../observable_system.ts";
 import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
 import { NO_POINTS } from "../writer/view.ts";
 import {
@@ -189,7 +189,7 @@ function cloneEvents({ bounds }: CloneSystem, step: Transition): TraceEvent[] {
       return pointEvents(step, label.volume);
     case "read": {
       const { volume, page } = label;
-      const { lsn = 0n } = pagePointers(now, volume)[page] ?? {};
+      const { lsn } = pageAnswerOf({ move, before, after });
       return [{ kind: "read", page, at: branchIn(after, volume).vdl, lsn, volume }];
     }
     case "clone": {

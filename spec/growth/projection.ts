@@ -4,14 +4,13 @@
  * @module
  */
 import type { GlobalState, Transition } from "../../checker/mod.ts";
-import { type Group, NO_LSN, type PageId, type PgId } from "../../model/basics.ts";
+import { type Group, NO_LSN, type PgId } from "../../model/basics.ts";
 import {
   describeGrowth,
   engineIn,
   geometryIn,
   groupName,
   type GrowthBounds,
-  type GrowthInstance,
   type GrowthMachines,
   growthMachines,
   type GrowthMove,
@@ -21,18 +20,18 @@ import {
   lastLsnOfPage,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import { groupEvents, type SystemKind, threeCopyGroups } from "../observable_system.ts";
+import {
+  groupEvents,
+  pageAnswerOf,
+  type SystemKind,
+  threeCopyGroups,
+} from "../observable_system.ts";
 import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
 import { NO_POINTS } from "../writer/view.ts";
 
 /** The first groups of a volume, by name. */
 function firstGroups(count: number): Readonly<Record<PgId, Group>> {
   return threeCopyGroups(Array.from({ length: count }, (_, nth) => groupName(nth)));
-}
-
-/** The number of the group in which a page lies, from 0. */
-function groupIndexOf({ bounds }: GrowthSystem, page: PageId): number {
-  return Math.floor(bounds.pages.indexOf(page) / bounds.pagesPerGroup);
 }
 
 /** The view of a state. */
@@ -109,18 +108,15 @@ function growthEvents(system: GrowthSystem, { move, before, after }: Transition)
       const { lsn, pg, prev, page, cpl } = engineIn(after, "writer").log.at(-1)!;
       return [{ kind: "write", lsn, pg, prev, page, cpl }, { kind: "vdl", lsn }];
     }
-    case "read":
-      return [readShown(label.instance, label.page)];
+    case "read": {
+      const { instance, page } = label;
+      const { log } = engineIn(before, "writer");
+      const { isNew } = pageAnswerOf<{ readonly isNew: boolean }>({ move, before, after });
+      const lsn = isNew ? NO_LSN : lastLsnOfPage(log, page);
+      return [{ kind: "read", page, at: log.at(-1)?.lsn ?? NO_LSN, instance, lsn }];
+    }
     case "crash":
       return [];
-  }
-
-  function readShown(instance: GrowthInstance, page: PageId): TraceEvent {
-    const { log } = engineIn(before, "writer");
-    // Where there is no group for it, as far as the instance knows, the page is new to it.
-    const knows = groupIndexOf(system, page) < engineIn(before, instance).groups;
-    const lsn = knows ? lastLsnOfPage(log, page) : NO_LSN;
-    return { kind: "read", page, at: log.at(-1)?.lsn ?? NO_LSN, instance, lsn };
   }
 }
 

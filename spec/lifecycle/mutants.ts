@@ -35,7 +35,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
     rule: "store.closeVolume",
     replacement: assign(({ context, event }) => {
       if (event.type !== "leave") return {};
-      const attached = withoutNames(context.attached, event.instance);
+      const attached = withoutNames(context.attached, event.from);
       const isEmpty = Object.keys(attached).length === 0;
       return { attached, ...isEmpty && allRecordsLost(context) };
     }),
@@ -120,7 +120,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
     caughtBy: "E10",
     rule: "store.keepSnapshot",
     replacement: assign(({ context: { end, snapshots }, event }) => {
-      if (event.type === "takeSnapshot") {
+      if (event.type === "snapshot") {
         return { snapshots: { ...snapshots, [event.name]: end } };
       }
       if (event.type !== "delete" || event.final === undefined) return {};
@@ -134,7 +134,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
     caughtBy: "E10",
     rule: "store.keepSnapshot",
     replacement: assign(({ context: { end, snapshots }, event }) =>
-      event.type === "takeSnapshot" ? { snapshots: { ...snapshots, [event.name]: end } } : {}
+      event.type === "snapshot" ? { snapshots: { ...snapshots, [event.name]: end } } : {}
     ),
   },
   {

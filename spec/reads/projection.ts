@@ -4,7 +4,7 @@
  * @module
  */
 import type { GlobalState } from "../../checker/mod.ts";
-import { type Block, type Lsn, type PageId, pageLsn, type SegmentId } from "../../model/basics.ts";
+import { type Block, type PageId, pageLsn, type SegmentId } from "../../model/basics.ts";
 import {
   type ReaderContext,
   readerIn,
@@ -54,9 +54,7 @@ export function storageReadEvents(
   step: StorageStep,
   { segment: seg, page }: { readonly segment: SegmentId; readonly page: PageId },
 ): TraceEvent[] {
-  const [request] = step.move.plan(step.before)!;
-  const at = request!.event["at"] as Lsn;
-  const { later } = readerIn(step.before).request!;
+  const { at, later } = readerIn(step.before).request!;
   const cached = readerIn(step.after).cache[page]!;
   // What the instance wrote since it asked comes behind the answer.
   const block = cached.slice(0, cached.length - later.length);

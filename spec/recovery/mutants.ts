@@ -158,7 +158,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     summary: "A recovery annuls no more than the LSNs that it saw.",
     scope: "recovery",
     caughtBy: "R5",
-    rule: "recovery.sendTruncation",
+    rule: "recovery.decideTruncation",
     replacementFor: ({ lal }) =>
       assign(({ context: { sentTruncations, epoch, recovered } }) => {
         const ranges = annulmentsAfter(recovered, lal);

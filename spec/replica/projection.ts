@@ -25,7 +25,7 @@ import {
   type VolumeContext,
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import type { StorageStep } from "../observable_system.ts";
+import { pageAnswerOf, type StorageStep } from "../observable_system.ts";
 import { writerLog } from "../recovery/projection.ts";
 import { NO_REPLICA, type ReplicaFacts } from "./view.ts";
 
@@ -189,8 +189,8 @@ function replicaReadEvent(
   step: StorageStep,
   { replica: instance, view, page }: ReplicaReadAction,
 ): TraceEvent {
-  const { views, pages } = replicaIn(step.before, instance);
-  const [at, upto] = [views[view]!, pages[page]!];
+  const at = replicaIn(step.before, instance).views[view]!;
+  const upto = pageAnswerOf(step).lsn;
   const lsn = lastRecordOfPage(step, page, at < upto ? at : upto);
   return { kind: "read", page, at, instance, view, lsn };
 }
