@@ -67,10 +67,8 @@ export { segmentIn, type WriterRole } from "./network/network.ts";
 export {
   type GroupLayout,
   groupOf,
-  layoutIn,
+  layoutOf,
   mapGroups,
-  placeCopies,
-  QUORUM_RULES,
   volume,
   type VolumeContext,
 } from "./quorum/volume.ts";

@@ -17,7 +17,7 @@ import {
   membershipMoves,
   placementOf,
 } from "./membership/membership_moves.ts";
-import { groupOf, mapGroups, placeCopies, QUORUM_RULES, volume } from "./quorum/volume.ts";
+import { groupOf, layoutOf, mapGroups, volume } from "./quorum/volume.ts";
 import { reader } from "./reads/reader.ts";
 import { readMoves, withReader } from "./reads/reader_moves.ts";
 import { recovery } from "./recovery/recovery.ts";
@@ -40,8 +40,8 @@ export interface StorageMachines {
   readonly writer: Machine;
   /** Each segment. */
   readonly segment: Machine;
-  /** What is down. */
-  readonly faults: Machine;
+  /** What is down, where segments or AZs may fail. */
+  readonly faults?: Machine;
   /** The crash recovery, where that is explored. */
   readonly recovery?: Machine;
   /** The writer after a recovery. */
@@ -68,10 +68,7 @@ export interface StorageSystem extends System {
 /** The configuration that a writer gets in a system of these bounds. */
 export function writerConfig(bounds: Bounds): WriterConfig {
   const { volume, workload, lal } = bounds;
-  const groups = mapGroups(
-    volume,
-    (shape, nth) => groupOf({ members: placeCopies(shape, nth), ...QUORUM_RULES[shape] }),
-  );
+  const groups = mapGroups(volume, (shape, nth) => groupOf(layoutOf(shape, nth)));
   return { groups, workload, lal, ...bounds.membership && membershipConfig(bounds) };
 }
 
@@ -94,7 +91,7 @@ export function storageMachines(bounds: Bounds): StorageMachines {
     volume,
     writer: writer(writerConfig(bounds)),
     segment,
-    faults: faults(bounds.faults),
+    ...bounds.faults.azs + bounds.faults.copies > 0 && { faults: faults(bounds.faults) },
     ...bounds.recovery && {
       recovery: recovery(writerConfig(bounds)),
       newWriter: writer(newWriterConfig(bounds)),
@@ -147,7 +144,7 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...writerMoves(bounds),
     ...heard.flatMap((location) => pipelineMoves(location, bounds)),
     ...background ? heard.flatMap((location) => backgroundMoves(location, bounds)) : [],
-    ...faultMoves(locations, bounds),
+    ...bounds.faults.azs + bounds.faults.copies > 0 ? faultMoves(locations, bounds) : [],
     ...recovery ? recoveryMoves(locations, bounds, recovery) : [],
     ...recovery ? newWriterMoves(locations, bounds) : [],
     ...reads ? readMoves(locations, bounds, reads) : [],

@@ -15,7 +15,7 @@ import { countOrbits } from "../checker/testing/plain_search.ts";
 import type { Bounds } from "./bounds.ts";
 import { faultsIn } from "./faults/fault_moves.ts";
 import { segmentIn } from "./network/network.ts";
-import { placeCopies } from "./quorum/volume.ts";
+import { layoutOf } from "./quorum/volume.ts";
 import { storageScopes } from "./scopes.ts";
 import { segmentLocations } from "./segment/segment_locations.ts";
 import { durableRecords } from "./segment/segment_state.ts";
@@ -160,7 +160,7 @@ describe("exchanges of copies and AZs", () => {
 
 describe("outages", () => {
   const bounds: Bounds = { ...six, workload: commits(1), faults: { azs: 1, copies: 1 } };
-  const members = Object.entries(placeCopies("sixCopies", 0));
+  const members = Object.entries(layoutOf("sixCopies", 0).members);
 
   it("take down the copies of a lost AZ and those that crashed, and no other: at most AZ+1", () => {
     const isDown = (state: Parameters<typeof segmentIn>[0], segment: string) =>

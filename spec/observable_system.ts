@@ -27,13 +27,7 @@ import {
   type StorageMove,
   type VolumeId,
 } from "../model/basics.ts";
-import {
-  groupOf,
-  placeCopies,
-  QUORUM_RULES,
-  type Scopes,
-  type StorageSystem,
-} from "../model/mod.ts";
+import { groupOf, layoutOf, type Scopes, type StorageSystem } from "../model/mod.ts";
 import type { Epochs, EventKind, TraceEvent } from "../traces/mod.ts";
 import { type Mutant, withMutant } from "./mutant.ts";
 import type { ViewSource } from "./view_parts.ts";
@@ -148,7 +142,7 @@ export function threeCopyGroups(names: readonly PgId[]): Readonly<Record<PgId, G
   return Object.fromEntries(
     names.map((pg, nth) => [
       pg,
-      groupOf({ members: placeCopies("threeCopies", nth), ...QUORUM_RULES.threeCopies }),
+      groupOf(layoutOf("threeCopies", nth)),
     ]),
   );
 }
@@ -187,12 +181,13 @@ export interface StorageStep extends StorageTransition {
 /** An action that concerns one record on one segment. */
 export type RecordAction = Extract<ActionLabel, { readonly lsn: Lsn; readonly segment: SegmentId }>;
 
-/** The epochs that a request carries, in scopes that have more than one. */
+/** The epochs that the message of a step carries, in scopes that have more than one. */
 export function requestEpochs({ system, move, before }: StorageStep): Epochs {
   const { recovery, membership } = system.bounds;
   if (recovery === undefined && membership === undefined) return {};
-  // An offer of a peer was sent in an earlier step.
-  const [request = move.plan(before)![0]!.event] = messagesOf({ move, before });
+  // An acknowledgement was sent in an earlier step.
+  const { event, routes } = move.plan(before)![0]!;
+  const [request = event] = routes ? messagesOf({ move, before }) : [];
   const { epoch: vepoch, membership: mepoch = FIRST_EPOCH } = request;
   return {
     ...recovery && typeof vepoch === "number" && { vepoch },

@@ -147,7 +147,7 @@ function projectStorage(system: StorageSystem, state: GlobalState): ViewSource {
     replicas: () => replicaFacts(system, state),
     readViews: () => readViewFacts(system, state),
     faults() {
-      const { azs, copies } = faultsIn(state);
+      const { azs, copies } = "faults" in system.actors ? faultsIn(state) : { azs: {}, copies: {} };
       const out = unreachableInstances(system, state);
       const isWriterGone = !bounds.cluster && bounds.recovery?.writer === "dead" &&
         state.part("writer", isDeposed);

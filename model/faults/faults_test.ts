@@ -1,12 +1,11 @@
 import { assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { azPlusOne, segmentsInAz } from "../quorum/placement.ts";
-import { groupOf, placeCopies, QUORUM_RULES } from "../quorum/volume.ts";
+import { groupOf, layoutOf } from "../quorum/volume.ts";
 import { play } from "../testing/machines.ts";
 import { type FaultBudget, type FaultEvent, faults, type FaultsContext } from "./faults.ts";
 
-const sixMembers =
-  groupOf({ members: placeCopies("sixCopies", 0), ...QUORUM_RULES.sixCopies }).members;
+const sixMembers = groupOf(layoutOf("sixCopies", 0)).members;
 const crash = (segment: string): FaultEvent => ({ type: "crash", segment, az: azOf(segment) });
 const restart = (segment: string): FaultEvent => ({ type: "restart", segment, az: azOf(segment) });
 const lose = (az: string): FaultEvent => ({ type: "loseAz", az });

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { groupOf, placeCopies, QUORUM_RULES } from "../quorum/volume.ts";
+import { groupOf, layoutOf } from "../quorum/volume.ts";
 import { recovery } from "../recovery/recovery.ts";
 import type { RecoveryAnswer, RecoveryContext, RecoveryEvent } from "../recovery/recovery_state.ts";
 import { play } from "../testing/machines.ts";
@@ -263,7 +263,7 @@ describe("the answers that a recovery may read from", () => {
 
 describe("a recovery that is told of other members", () => {
   const groups = {
-    p1: groupOf({ members: placeCopies("threeCopies", 0), ...QUORUM_RULES.threeCopies }),
+    p1: groupOf(layoutOf("threeCopies", 0)),
   };
   const machine = recovery({ groups, lal: 1n, placement: EIGHT_SEGMENTS });
   const before = {

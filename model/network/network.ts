@@ -73,8 +73,8 @@ export function deliverAck(
 }
 
 /** The event by which a writer takes an acknowledgement of a segment. */
-export function ackEvent(segment: SegmentId, pg: PgId, { epoch: _, ...told }: SentAck): Event {
-  return { type: "ack", segment, pg, ...told };
+export function ackEvent(segment: SegmentId, pg: PgId, sent: SentAck): Event {
+  return { type: "ack", segment, pg, ...sent };
 }
 
 /** A segment takes a record that it lacks, and that a peer has offered. */

@@ -148,7 +148,7 @@ describe("a message", () => {
     return move.plan(globalStateOf((actor) => states[actor]!));
   }
   const acked = (lsn: bigint, scl: bigint) => [
-    { to: "writer", event: { type: "ack", segment: "a1", pg: "1", lsn, scl } },
+    { to: "writer", event: { type: "ack", segment: "a1", pg: "1", epoch: 1, lsn, scl } },
   ];
 
   it("from the writer brings a record of its log, and no other", () => {

@@ -53,11 +53,6 @@ export type VolumeEvent =
   | { readonly type: "create"; readonly plan: VolumeLayout }
   | { readonly type: "raiseEpoch" };
 
-/** What a volume is asked to have: of any other event, nothing. */
-export function layoutIn(event: VolumeEvent): VolumeLayout {
-  return event.type === "create" ? event.plan : { groups: {} };
-}
-
 const AZS: readonly AzId[] = ["A", "B", "C"];
 
 /** How many copies stand in each AZ, of how many. */
@@ -70,8 +65,8 @@ const COPIES_PER_AZ: Readonly<
   fiveCopies: { azs: [...AZS, "D", "E"], each: 1 },
 };
 
-/** Copies of the n-th group: `a1 a2 b1 b2 c1 c2`, then `a3 a4 b3 ...`; the letter tells the AZ. */
-export function placeCopies(shape: GroupShape, nth: number): GroupLayout["members"] {
+/** The n-th group, with copies `a1 a2 b1 b2 c1 c2`, then `a3 a4 b3 ...`; the letter tells the AZ. */
+export function layoutOf(shape: GroupShape, nth: number): GroupLayout {
   const { azs, each } = COPIES_PER_AZ[shape];
   const members: Record<SegmentId, { readonly az: AzId; readonly kind: SegmentKind }> = {};
   for (const az of azs) {
@@ -80,11 +75,11 @@ export function placeCopies(shape: GroupShape, nth: number): GroupLayout["member
       members[`${az.toLowerCase()}${nth * each + copy}`] = { az, kind };
     }
   }
-  return members;
+  return { members, ...QUORUM_RULES[shape] };
 }
 
 /** The quorum rules of each shape. */
-export const QUORUM_RULES: Readonly<Record<GroupShape, Pick<GroupLayout, "write" | "read">>> = {
+const QUORUM_RULES: Readonly<Record<GroupShape, Pick<GroupLayout, "write" | "read">>> = {
   sixCopies: fourOfSix,
   fullAndTail: fullAndTail,
   threeCopies: twoOfThree,
@@ -107,18 +102,9 @@ export const volume = setup({
     events: {} as VolumeEvent,
   },
   actions: {
-    placeCopies: assign(({ event }) => ({
-      groups: mapGroups(layoutIn(event), (shape, nth) => ({
-        members: placeCopies(shape, nth),
-        ...NO_RULES,
-      })),
-    })),
-    setQuorums: assign(({ context, event }) => ({
-      groups: mapGroups(layoutIn(event), (shape, _, pg) => ({
-        ...context.groups[pg]!,
-        ...QUORUM_RULES[shape],
-      })),
-    })),
+    placeGroups: assign(({ event }) =>
+      event.type === "create" ? { groups: mapGroups(event.plan, layoutOf) } : {}
+    ),
     raiseEpoch: assign(({ context }) => ({ epoch: context.epoch + 1 })),
     sendEpoch: emit(({ context: { epoch } }) => ({ type: "start", epoch })),
   },
@@ -129,7 +115,7 @@ export const volume = setup({
   states: {
     absent: {
       on: {
-        create: { target: "available", actions: ["placeCopies", "setQuorums"] },
+        create: { target: "available", actions: "placeGroups" },
         raiseEpoch: {},
       },
     },
@@ -137,16 +123,14 @@ export const volume = setup({
   },
 });
 
-const NO_RULES: Pick<GroupLayout, "write" | "read"> = { write: { and: [] }, read: { and: [] } };
-
 /** The same question asked of each group of a plan. */
 export function mapGroups<T>(
   { groups }: VolumeLayout,
-  make: (shape: GroupShape, nth: number, pg: PgId) => T,
+  make: (shape: GroupShape, nth: number) => T,
 ): Record<PgId, T> {
   const made: Record<PgId, T> = {};
   for (const [nth, [pg, shape]] of Object.entries(groups).entries()) {
-    made[pg] = make(shape, nth, pg);
+    made[pg] = make(shape, nth);
   }
   return made;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Bounds } from "../bounds.ts";
-import { placeCopies } from "../quorum/volume.ts";
+import { layoutOf } from "../quorum/volume.ts";
 import type { AzId, PgId, SegmentId, SegmentKind } from "../terms.ts";
 
 /** A segment and where it is placed. */
@@ -33,7 +33,7 @@ export function segmentLocations(bounds: Bounds): readonly SegmentLocation[] {
 function locationsWithin({ volume, membership }: Bounds): SegmentLocation[] {
   const locations: SegmentLocation[] = [];
   for (const [nth, [pg, shape]] of Object.entries(volume.groups).entries()) {
-    const members = { ...placeCopies(shape, nth) };
+    const members = { ...layoutOf(shape, nth).members };
     // A newcomer is placed where the segment is that it replaces, and is of the same kind.
     for (const { suspect, newcomer } of nth === 0 && membership?.replacements || []) {
       members[newcomer] = members[suspect]!;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Placement } from "../membership/membership_state.ts";
-import { groupOf, placeCopies, QUORUM_RULES } from "../quorum/volume.ts";
+import { groupOf, layoutOf } from "../quorum/volume.ts";
 import type { Lsn, Member, PgId, RedoRecord, SegmentId } from "../terms.ts";
 import type { WriterEvent } from "../writer/writer.ts";
 import type { WorkloadRecord, WriterConfig, WriterContext } from "../writer/writer_state.ts";
@@ -40,8 +40,7 @@ export function configOf(
   workload: readonly (readonly WorkloadRecord[])[],
   lal: Lsn = 100n,
 ): WriterConfig {
-  const group = (nth: number) =>
-    groupOf({ members: placeCopies("sixCopies", nth), ...QUORUM_RULES.sixCopies });
+  const group = (nth: number) => groupOf(layoutOf("sixCopies", nth));
   return { groups: { "1": group(0), "2": group(1) }, workload, lal };
 }
 

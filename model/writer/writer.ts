@@ -108,9 +108,9 @@ export const writer = (config: WriterConfig) =>
       // A mini-transaction is allocated as a whole: half of one could never reach its CPL.
       isWithinLal: ({ context }) =>
         (context.batch.at(-1)?.lsn ?? NO_LSN) <= allocationLimit(context, config),
-      hasCompensation: ({ context }) => context.compensation.length > 0,
+      hasCompensation: ({ context }) => nextCompensation(context).length > 0,
       isUndoWithinLal: ({ context }) =>
-        (context.compensation.at(-1)?.lsn ?? NO_LSN) <= allocationLimit(context, config),
+        (nextCompensation(context).at(-1)?.lsn ?? NO_LSN) <= allocationLimit(context, config),
       hasRoom: ({ context }) => Object.keys(context.replicaReadPoints).length < MAX_REPLICAS,
       isNewReadPoint: ({ context, event }) =>
         event.type === "hear" && context.replicaReadPoints[event.from] !== event.readPoint,
@@ -137,13 +137,12 @@ export const writer = (config: WriterConfig) =>
       ),
       learnMembership: assign(({ event }) => event.type === "learn" ? event.quorumConfig : {}),
       cutBatch: assign(({ context }) => ({ batch: nextMtr(context, config) })),
-      allocateCompensation: assign(({ context: { log, compensation } }) => ({
-        log: [...log, ...compensation],
+      allocateCompensation: assign(({ context }) => ({
+        log: [...context.log, ...nextCompensation(context)],
       })),
       sendUndone: emit(({ context: { log } }) =>
         ({ type: "undone", lsn: log.at(-1)!.undoes! }) as const
       ),
-      cutCompensation: assign(({ context }) => ({ compensation: nextCompensation(context) })),
       countAck: assign(({ context, event }) => {
         if (event.type !== "ack") return {};
         return { acks: { ...context.acks, [event.segment]: knownAfterAck(context, event) } };
@@ -198,7 +197,6 @@ export const writer = (config: WriterConfig) =>
     context: {
       start: NEW_VOLUME,
       batch: [],
-      compensation: [],
       log: [],
       acks: {},
       pgcl: Object.fromEntries(Object.keys(config.groups).map((pg) => [pg, NO_LSN])),
@@ -223,20 +221,20 @@ export const writer = (config: WriterConfig) =>
       closed: {
         on: {
           ...IGNORED_EVENTS,
-          open: { target: "open", actions: ["startFrom", "cutBatch", "cutCompensation"] },
+          open: { target: "open", actions: ["startFrom", "cutBatch"] },
         },
       },
       open: {
         on: {
           // The instance crashed and recovered the volume again.
-          open: { guard: "isRecovered", actions: ["startFrom", "cutBatch", "cutCompensation"] },
+          open: { guard: "isRecovered", actions: ["startFrom", "cutBatch"] },
           allocate: {
             guard: and(["hasBatch", "isWithinLal"]),
-            actions: ["allocateBatch", "queueCommits", "cutBatch", "cutCompensation"],
+            actions: ["allocateBatch", "queueCommits", "cutBatch"],
           },
           undo: {
             guard: and(["hasCompensation", "isUndoWithinLal"]),
-            actions: ["allocateCompensation", "sendUndone", "cutBatch", "cutCompensation"],
+            actions: ["allocateCompensation", "sendUndone", "cutBatch"],
           },
           ack: {
             guard: "isOfThisMembership",

@@ -97,8 +97,6 @@ export interface WriterContext {
   readonly start: WriterStart;
   /** The mini-transaction that gets its LSNs next; empty when there is none. */
   readonly batch: readonly RedoRecord[];
-  /** The compensation record that gets its LSN next; empty when there is none. */
-  readonly compensation: readonly RedoRecord[];
   /** The records that it started with, and every record to which it gave an LSN. */
   readonly log: readonly RedoRecord[];
   /** The records that each segment is known to hold, in order. */

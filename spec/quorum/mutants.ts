@@ -4,44 +4,29 @@
  * @module
  */
 import { assign } from "xstate";
-import {
-  type GroupLayout,
-  layoutIn,
-  mapGroups,
-  placeCopies,
-  QUORUM_RULES,
-} from "../../model/mod.ts";
+import { type GroupLayout, layoutOf, mapGroups } from "../../model/mod.ts";
 import type { Replacement, StorageMutant } from "../mutant.ts";
 
 type Members = GroupLayout["members"];
 
-type QuorumRules = Pick<GroupLayout, "write" | "read">;
+/** Lays every group out as published, but for some of its parts. */
+const layOutWith = (
+  change: (group: GroupLayout) => Partial<GroupLayout>,
+): Replacement<StorageMutant, "volume.placeGroups"> =>
+  assign(({ event }) =>
+    event.type !== "create" ? {} : {
+      groups: mapGroups(event.plan, (shape, nth) => {
+        const group = layoutOf(shape, nth);
+        return { ...group, ...change(group) };
+      }),
+    }
+  );
 
-/** Places the segments as published, but for some of them. */
-const placeWith = (
-  changes: Readonly<Record<string, Partial<Members[string]>>>,
-): Replacement<StorageMutant, "volume.placeCopies"> =>
-  assign(({ context, event }) => ({
-    groups: mapGroups(layoutIn(event), (shape, nth, pg) => {
-      const members = Object.entries(placeCopies(shape, nth))
-        .map(([segment, member]) => [segment, { ...member, ...changes[segment] }]);
-      return {
-        ...context.groups[pg],
-        ...QUORUM_RULES[shape],
-        members: Object.fromEntries(members),
-      };
-    }),
-  }));
-
-/** Gives every group the published quorum rules, but for some of them. */
-const setQuorumsWith = (
-  change: (rules: QuorumRules) => Partial<QuorumRules>,
-): Replacement<StorageMutant, "volume.setQuorums"> =>
-  assign(({ context, event }) => ({
-    groups: mapGroups(layoutIn(event), (shape, _, pg) => {
-      const rules = QUORUM_RULES[shape];
-      return { ...context.groups[pg]!, ...rules, ...change(rules) };
-    }),
+const placeWith = (changes: Readonly<Record<string, Partial<Members[string]>>>) =>
+  layOutWith(({ members }) => ({
+    members: Object.fromEntries(
+      Object.entries(members).map(([id, member]) => [id, { ...member, ...changes[id] }]),
+    ),
   }));
 
 export const quorumMutants: readonly StorageMutant[] = [
@@ -52,7 +37,7 @@ export const quorumMutants: readonly StorageMutant[] = [
     scope: "small",
     caughtBy: "Q5",
     namesCopies: true,
-    rule: "volume.placeCopies",
+    rule: "volume.placeGroups",
     replacement: placeWith({ b1: { az: "A" } }),
   },
   {
@@ -62,7 +47,7 @@ export const quorumMutants: readonly StorageMutant[] = [
     scope: "full-tail",
     caughtBy: "Q6",
     namesCopies: true,
-    rule: "volume.placeCopies",
+    rule: "volume.placeGroups",
     replacement: placeWith({ a2: { kind: "full" }, b1: { kind: "tail" } }),
   },
   {
@@ -71,8 +56,8 @@ export const quorumMutants: readonly StorageMutant[] = [
     summary: "Three segments of any kind are taken for a read quorum.",
     scope: "full-tail",
     caughtBy: "Q1",
-    rule: "volume.setQuorums",
-    replacement: setQuorumsWith(() => ({ read: { count: 3, of: "all" } })),
+    rule: "volume.placeGroups",
+    replacement: layOutWith(() => ({ read: { count: 3, of: "all" } })),
   },
   {
     name: "write-quorum-of-tails",
@@ -80,8 +65,8 @@ export const quorumMutants: readonly StorageMutant[] = [
     summary: "The three tail segments are taken for a write quorum.",
     scope: "full-tail",
     caughtBy: "Q1",
-    rule: "volume.setQuorums",
-    replacement: setQuorumsWith(({ write }) => ({
+    rule: "volume.placeGroups",
+    replacement: layOutWith(({ write }) => ({
       write: { or: [write, { count: 3, of: "tail" }] },
     })),
   },
@@ -91,8 +76,8 @@ export const quorumMutants: readonly StorageMutant[] = [
       "Three of six segments are a write quorum, so two write quorums need not share a segment.",
     scope: "small",
     caughtBy: "Q2",
-    rule: "volume.setQuorums",
-    replacement: setQuorumsWith(() => ({ write: { count: 3, of: "all" } })),
+    rule: "volume.placeGroups",
+    replacement: layOutWith(() => ({ write: { count: 3, of: "all" } })),
   },
   {
     name: "three-members-of-one-az",
@@ -100,7 +85,7 @@ export const quorumMutants: readonly StorageMutant[] = [
     scope: "small",
     caughtBy: "Q4",
     namesCopies: true,
-    rule: "volume.placeCopies",
+    rule: "volume.placeGroups",
     replacement: placeWith({ c1: { az: "B" } }),
   },
 ];

@@ -137,8 +137,8 @@ export const writerMutants: readonly StorageMutant[] = [
     summary: "The writer after a recovery undoes nothing.",
     scope: "undo-alone",
     caughtBy: "U1",
-    rule: "newWriter.cutCompensation",
-    replacement: assign(() => ({ compensation: [] })),
+    rule: "newWriter.hasCompensation",
+    replacement: () => false,
   },
 
   // Acknowledgements: PGCL, VCL and VDL follow from them.

@@ -26,7 +26,7 @@ import {
 import { lowestReadPoint, segmentLocations, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { membershipEpochs } from "../membership/projection.ts";
-import type { RecordAction, StorageStep } from "../observable_system.ts";
+import { type RecordAction, requestEpochs, type StorageStep } from "../observable_system.ts";
 import { currentWriter, lastRecovery, writerLog } from "../recovery/projection.ts";
 import { replicaReadPoints } from "../replica/projection.ts";
 import type { RecordSetFacts } from "../segment/view.ts";
@@ -60,9 +60,6 @@ export function currentLog(system: StorageSystem, state: GlobalState): readonly 
 function uniqueRecords(records: readonly RedoRecord[]): RedoRecord[] {
   return [...new Map(records.map((record) => [record.lsn, record])).values()];
 }
-
-/** Its volume epoch. */
-const writerEpoch = ({ context }: WriterPart): Epoch => context.start.epoch;
 
 /** What a writer announced of its own: what it started from is known already. */
 const announcedPoints = ({ context }: WriterPart) => {
@@ -312,15 +309,9 @@ export function writeEvents({ system, before, after }: StorageStep): TraceEvent[
 }
 
 /** The writer receives an ack. */
-export function ackEvent(
-  { system, move, before }: StorageStep,
-  { segment: seg, lsn }: RecordAction,
-): TraceEvent {
-  const [delivery] = move.plan(before)!;
-  const scl = delivery!.event["scl"] as Lsn;
-  const { membership: mepoch = FIRST_EPOCH } = delivery!.event;
-  const changes = system.bounds.membership && { mepoch: mepoch as number };
-  return { kind: "ack", seg, lsn, scl, ...writerEpochField(system, before), ...changes };
+export function ackEvent(step: StorageStep, { segment: seg, lsn }: RecordAction): TraceEvent {
+  const scl = step.move.plan(step.before)![0]!.event["scl"] as Lsn;
+  return { kind: "ack", seg, lsn, scl, ...requestEpochs(step) };
 }
 
 /** The points that a step moves, and the commits that they let be acknowledged. */
@@ -333,8 +324,8 @@ export function pointEvents({ system, before, after }: StorageStep): TraceEvent[
   if (now.vcl !== old.vcl) events.push({ kind: "vcl", lsn: now.vcl });
   if (now.vdl !== old.vdl) events.push({ kind: "vdl", lsn: now.vdl });
   events.push(...readPointEvents({ system, before, after }));
-  const answered = ackedTransactions(system, before).length;
-  for (const txn of ackedTransactions(system, after).slice(answered)) {
+  const writer = currentWriter(system, after);
+  for (const txn of after.part(writer, ackedPart).slice(before.part(writer, ackedPart).length)) {
     events.push({ kind: "commit-acked", txn });
   }
   return events;
@@ -350,12 +341,6 @@ export function readPointEvents(
     if (lsn !== old[pg]![""]) events.push({ kind: "pgmrpl", pg, lsn: lsn! });
   }
   return events;
-}
-
-/** The epoch of an acknowledgement, once there was more than one: that of the writer that hears it. */
-function writerEpochField(system: StorageSystem, state: GlobalState): { readonly vepoch?: number } {
-  if (system.bounds.recovery === undefined) return {};
-  return { vepoch: state.part(currentWriter(system, state), writerEpoch) };
 }
 
 /** The same events, and behind them the points that move once a writer was told of the members. */
