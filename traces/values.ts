@@ -56,11 +56,11 @@ export function depthOf(rule: QuorumRule): number {
  * text: one that joins no part or counts no copy, or is nested deeper than {@link DEPTH_MAX}.
  */
 export function plainRule(rule: QuorumRule): QuorumRule {
-  if (depthOf(rule) > DEPTH_MAX) throw new RangeError(`a rule is nested deeper than ${DEPTH_MAX}`);
   if ("count" in rule) {
     if (rule.of.length === 0) throw new RangeError("a rule counts no copy");
     return rule;
   }
+  if (depthOf(rule) > DEPTH_MAX) throw new RangeError(`a rule is nested deeper than ${DEPTH_MAX}`);
   const parts = ("and" in rule ? rule.and : rule.or).map(plainRule);
   if (parts.length === 0) throw new RangeError("a rule joins no part");
   if (parts.length === 1) return parts[0]!;

@@ -25,10 +25,10 @@ import {
   type LifecycleMove,
   type LifecycleSystem,
   lifecycleSystem,
-  QUORUM_RULES,
   statusIn,
   type StoreContext,
   storeIn,
+  twoOfThree,
   weeksIn,
 } from "../../model/mod.ts";
 import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
@@ -167,7 +167,7 @@ const groupInStore = (state: LocalState): Group | undefined => {
   if (state.matches("absent")) return undefined;
   const { places } = state.context as StoreContext;
   const members = Object.entries(places).map(([copy, az]) => [copy, { az, kind: "full" }] as const);
-  return groupOf({ members: Object.fromEntries(members), ...QUORUM_RULES.threeCopies });
+  return groupOf({ members: Object.fromEntries(members), ...twoOfThree });
 };
 
 /** The kinds of events that its transitions can show. */

@@ -139,7 +139,7 @@ export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
 /** The epoch that a step writes, or helps to write. */
 function requestedEpoch({ move, before }: StorageStep): Epoch {
   const { proposal } = membershipIn(before);
-  const request = move.plan(before)!.find(({ to }) => to === "membership");
+  const request = move.plan(before)!.find(({ event }) => "presents" in event);
   return proposal?.epoch ?? request?.event["presents"] as Epoch + 1;
 }
 
