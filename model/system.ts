@@ -60,6 +60,8 @@ export interface StorageMachines {
 export interface StorageSystem extends System {
   /** Its size. */
   readonly bounds: Bounds;
+  /** Its segments. */
+  readonly locations: readonly SegmentLocation[];
   readonly moves: readonly StorageMove[];
   /** Exchanges of segments and AZs that are alike. */
   readonly symmetry: readonly Renaming[];
@@ -126,6 +128,7 @@ export function storageSystem(
   return {
     name,
     bounds,
+    locations,
     actors,
     moves: storageMoves(locations, bounds),
     // Only a search asks for it.

@@ -19,7 +19,7 @@ import {
   storageScopes,
   type WriterContext,
 } from "../model/basics.ts";
-import { groupOf, segmentLocations, type StorageSystem, type VolumeContext } from "../model/mod.ts";
+import { groupOf, type StorageSystem, type VolumeContext } from "../model/mod.ts";
 import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import {
   clusterEvents,
@@ -88,7 +88,7 @@ import {
 function projectStorage(system: StorageSystem, state: GlobalState): ViewSource {
   const { bounds } = system;
   const seen = storageEventKinds(bounds);
-  const isCopy = (id: SegmentId) => segmentLocations(bounds).some(({ segment }) => segment === id);
+  const isCopy = (id: SegmentId) => system.locations.some(({ segment }) => segment === id);
   return {
     config() {
       const groups = groupFacts(state.local("volume").context);
@@ -194,10 +194,11 @@ export type ObservableStorage = StorageSystem & ObservableSystem;
 
 /** How a storage system is seen. */
 export function observableStorage(system: StorageSystem): ObservableStorage {
-  const { name, bounds, actors, moves } = system;
+  const { name, bounds, locations, actors, moves } = system;
   return {
     name,
     bounds,
+    locations,
     actors,
     moves,
     get symmetry() {

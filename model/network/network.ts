@@ -83,14 +83,13 @@ export function deliverGossip(
   peer: SegmentId,
   lsn: Lsn,
 ): StorageMove {
-  const offered = offerOn(`${lsn}`);
   return {
     name: `${segment}.learns.${lsn}.from.${peer}`,
     label: { action: "gossip", segment, lsn, from: peer },
     plan(state) {
       const copy = state.local(segment);
       if (copy.matches("crashed") || holds(copy.context, lsn)) return undefined;
-      const offer = state.part(peer, offered);
+      const offer = state.part(peer, offerOn(`${lsn}`));
       return offer && [{ to: segment, event: { type: "gossip", from: peer, ...offer } }];
     },
   };

@@ -132,8 +132,7 @@ function vdlIn(state: GlobalState, bounds: Bounds): Lsn {
 /** The last record of a group at or below a point. */
 function lastLsnUpTo(state: GlobalState, bounds: Bounds, pg: PgId, point: Lsn): Lsn {
   const by = readingWriter(state, bounds);
-  const records = state.part(by, logOf).filter(({ lsn }) => lsn <= point);
-  return lastLsnOf(records, pg, state.part(by, collectedOf));
+  return lastLsnOf(state.part(by, logOf), pg, state.part(by, collectedOf), point);
 }
 
 type Writer = { readonly context: WriterContext };

@@ -157,7 +157,7 @@ function pageMoves(
 
 /** The last record of a group at a read point: what its segments must have. Source: S18 §3.4. */
 function lastLsnAt(state: GlobalState, pg: PgId, at: Lsn): Lsn {
-  return lastLsnOf(state.part("writer", logOf).filter((record) => record.lsn <= at), pg);
+  return lastLsnOf(state.part("writer", logOf), pg, {}, at);
 }
 
 function viewMoves(replica: InstanceId, view: string, pages: readonly PageId[]): StorageMove[] {

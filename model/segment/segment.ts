@@ -21,7 +21,6 @@ import {
 } from "./messages.ts";
 import {
   canServeBaseline,
-  hasMembershipStamp,
   holds,
   IGNORED_EVENTS,
   lastApplied,
@@ -65,7 +64,7 @@ export const segment = setup({
       "truncationEpoch" in event && event.truncationEpoch <= context.truncationEpoch,
     // A request may be the first to tell of a newer membership epoch.
     isOfThisMembership: ({ context, event }) =>
-      hasMembershipStamp(event) && (event.membership ?? FIRST_EPOCH) >= context.membership,
+      ("membership" in event ? event.membership : FIRST_EPOCH) >= context.membership,
     isNewMembership: ({ context, event }) =>
       event.type === "enter" && event.membership > context.membership,
     // By LSN, not by epoch: what was written before a crash may still be needed.

@@ -21,16 +21,8 @@ export interface SegmentLocation {
   readonly kind: SegmentKind;
 }
 
-const locationsOfBounds = new WeakMap<Bounds, readonly SegmentLocation[]>();
-
 /** Every segment of a volume of these bounds. */
-export function segmentLocations(bounds: Bounds): readonly SegmentLocation[] {
-  const locations = locationsOfBounds.get(bounds) ?? locationsWithin(bounds);
-  locationsOfBounds.set(bounds, locations);
-  return locations;
-}
-
-function locationsWithin({ volume, membership }: Bounds): SegmentLocation[] {
+export function segmentLocations({ volume, membership }: Bounds): SegmentLocation[] {
   const locations: SegmentLocation[] = [];
   for (const [nth, [pg, shape]] of Object.entries(volume.groups).entries()) {
     const members = { ...layoutOf(shape, nth).members };

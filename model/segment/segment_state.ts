@@ -100,13 +100,6 @@ export const IGNORED_EVENTS = ignoring(
   "writeBack report fence truncate enter describe discard crash",
 );
 
-/** Does this type of event carry a membership epoch? */
-export function hasMembershipStamp(
-  event: SegmentEvent,
-): event is Extract<SegmentEvent, MembershipStamp> {
-  return "record" in event || event.type === "hydrate" || event.type === "enter";
-}
-
 /** Could the peer make its blocks as of that point? */
 export function canServeBaseline({ upto, peer }: HydrateEvent): boolean {
   return upto <= peer.scl && upto >= peer.collected;
@@ -388,7 +381,7 @@ export function withMembership(
   copy: SegmentContext,
   event: SegmentEvent,
 ): Partial<SegmentContext> {
-  const { membership = FIRST_EPOCH } = hasMembershipStamp(event) ? event : {};
+  const { membership = FIRST_EPOCH } = "membership" in event ? event : {};
   if (membership <= copy.membership) return {};
   return {
     membership,

@@ -134,15 +134,17 @@ export interface Acknowledgement {
 }
 
 /**
- * LSN of the last record of a group; if there is none, the point up to which the group was
- * collected.
+ * LSN of the last record of a group, at or below `upto`; if there is none, the point up to which the
+ * group was collected.
  */
 export function lastLsnOf(
   records: readonly RedoRecord[],
   pg: PgId,
   below: WriterStart["collected"] = {},
+  upto: Lsn | number = Infinity,
 ): Lsn {
-  return records.findLast((record) => record.pg === pg)?.lsn ?? below[pg] ?? NO_LSN;
+  const last = records.findLast((record) => record.pg === pg && record.lsn <= upto);
+  return last?.lsn ?? below[pg] ?? NO_LSN;
 }
 
 /**
@@ -249,7 +251,7 @@ export function pgmrplOf(
   readPoint: Lsn = vdl,
 ): Lsn {
   const least = minLsn(readPoint, ...Object.values(replicaReadPoints));
-  return lastLsnOf(log.filter(({ lsn }) => lsn <= least), pg, start.collected);
+  return lastLsnOf(log, pg, start.collected, least);
 }
 
 // The stream to replicas: whole mini-transactions, VDL, and acknowledged commits. Source: S18

@@ -18,7 +18,6 @@ import {
   membershipEpochTold,
   membershipIn,
   placementOf,
-  segmentLocations,
   type StorageSystem,
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
@@ -60,7 +59,7 @@ const groupFactsReader =
 export function changingGroupFacts(system: StorageSystem, state: GlobalState): ConfigFacts {
   const pg = changingGroup(system)!;
   const facts = groupFactsReaders.get(system) ??
-    groupFactsReader(pg, placementOf(segmentLocations(system.bounds)));
+    groupFactsReader(pg, placementOf(system.locations));
   groupFactsReaders.set(system, facts);
   return state.part("membership", facts);
 }
@@ -80,7 +79,7 @@ export function membershipEpochs(system: StorageSystem, state: GlobalState): [st
   const pg = changingGroup(system);
   if (pg === undefined) return [];
   const of = `membership of ${pg}`;
-  const copies = segmentLocations(system.bounds).filter((site) => site.pg === pg);
+  const copies = system.locations.filter((site) => site.pg === pg);
   const isThere = state.part("volume", isAvailable);
   const next = instanceNameOf(system, state, "newWriter");
   const epochs: [string, Epoch][] = [
@@ -128,7 +127,7 @@ export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
     : [];
   const isChanged = now.configuration !== old.configuration;
   return [
-    ...segmentLocations(system.bounds).flatMap(({ segment }) => epochEntryEvents(step, segment)),
+    ...system.locations.flatMap(({ segment }) => epochEntryEvents(step, segment)),
     ...raised,
     ...isChanged ? [{ kind: "group", pg, ...group } as const] : [],
     // Where a transition reaches all at once, it reaches who writes, or recovers the volume, too.

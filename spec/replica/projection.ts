@@ -66,7 +66,7 @@ export function replicaReadPoints(
 
 function pgmrplOfReplica(state: GlobalState, id: InstanceId, pg: PgId): Lsn {
   const readPoint = readPointOf(replicaIn(state, id));
-  return lastLsnOf(state.part("writer", writerLog).filter(({ lsn }) => lsn <= readPoint), pg);
+  return lastLsnOf(state.part("writer", writerLog), pg, {}, readPoint);
 }
 
 /** The instances of a cluster open the volume, and show no more of what they read. */

@@ -23,7 +23,7 @@ import {
   type TxnId,
   type WriterContext,
 } from "../../model/basics.ts";
-import { lowestReadPoint, segmentLocations, type StorageSystem } from "../../model/mod.ts";
+import { lowestReadPoint, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { membershipEpochs } from "../membership/projection.ts";
 import { type RecordAction, requestEpochs, type StorageStep } from "../observable_system.ts";
@@ -78,7 +78,7 @@ const announcedPoints = ({ context }: WriterPart) => {
 /** The last read point of a group that the same instance announced before it crashed. */
 function readPointBeforeCrash({ previousIncarnations }: WriterContext, pg: PgId): Lsn {
   return previousIncarnations
-    .map(({ records, vdl }) => lastLsnOf(records.filter(({ lsn }) => lsn <= vdl), pg))
+    .map(({ records, vdl }) => lastLsnOf(records, pg, {}, vdl))
     .findLast((lsn) => lsn > NO_LSN) ?? NO_LSN;
 }
 
@@ -115,7 +115,7 @@ function epochFacts(system: StorageSystem, state: GlobalState): PointFacts["epoc
   if (bounds.recovery === undefined) return memberships;
   const epochs: [string, Epoch][] = [
     ["volume", state.part("volume", epochPart)],
-    ...segmentLocations(bounds).map(({ segment }): [string, Epoch] => [
+    ...system.locations.map(({ segment }): [string, Epoch] => [
       `volume on ${segment}`,
       state.part(segment, epochPart),
     ]),
