@@ -44,10 +44,10 @@ export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
 
 /** Infers from an event, before it is judged, whether the log has terms. */
 export function noteTerms(view: View, event: TraceEvent): void {
-  // A store with a LAL reuses no LSN.
-  if (view.terms === undefined && view.config.lal !== undefined) return;
-  if (event.kind === "write") noteLeader(view, event);
-  else if (event.kind === "recovery") noteRecovery(view, event);
+  if (event.kind === "write") {
+    // A store with a LAL reuses no LSN.
+    if (view.terms !== undefined || view.config.lal === undefined) noteLeader(view, event);
+  } else if (event.kind === "recovery") noteRecovery(view, event);
   else if (view.terms?.use === "untold" && event.kind === "scl") noteScl(view, view.terms, event);
 }
 
