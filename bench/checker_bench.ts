@@ -1,45 +1,17 @@
 /**
- * States per second of the model checker: beside `xstate/graph` in the same run, on four counters in
- * one machine, which is all that `xstate/graph` can explore; then on systems whose counts TLC and
- * PRISM publish. A count that differs is an error.
+ * States per second of the model checker, on systems whose counts TLC and PRISM publish. A count
+ * that differs is an error.
  *
  *     deno run bench/checker_bench.ts
  *
  * @module
  */
-import { type AnyStateMachine, assign, setup } from "xstate";
-import { getAdjacencyMap } from "xstate/graph";
-import { counters } from "../checker/examples/counters.ts";
 import { lamportMutex } from "../checker/examples/lamport_mutex.ts";
 import { pnueliZuck } from "../checker/examples/mutual_exclusion.ts";
 import { ewd998 } from "../checker/examples/termination_detection.ts";
 import { twoPhaseCommit } from "../checker/examples/two_phase_commit.ts";
 import { type Exploration, explore, type System } from "../checker/mod.ts";
 import { formatCount } from "../conformance/terminal.ts";
-
-const TOP = 17;
-const FIELDS = ["a", "b", "c", "d"] as const;
-type Field = typeof FIELDS[number];
-
-const fourCounters: AnyStateMachine = setup({
-  types: { context: {} as Record<Field, number>, events: {} as { type: Field } },
-  guards: { isBelowTop: ({ context, event }) => context[event.type] < TOP },
-  actions: {
-    increment: assign(({ context, event }) => ({ [event.type]: context[event.type] + 1 })),
-  },
-}).createMachine({
-  id: "four counters",
-  context: { a: 0, b: 0, c: 0, d: 0 },
-  on: Object.fromEntries(
-    FIELDS.map((field) => [field, { guard: "isBelowTop", actions: "increment" }]),
-  ),
-});
-
-const oneActor: System = {
-  name: `4 counters to ${TOP} in one machine`,
-  actors: { all: fourCounters },
-  moves: FIELDS.map((type) => ({ name: type, plan: () => [{ to: "all", event: { type } }] })),
-};
 
 /** What is published, and what an exploration says of it. */
 interface Oracle {
@@ -86,36 +58,26 @@ const ORACLES: readonly Oracle[] = [
   },
 ];
 
-/** Prints how many states there are and how fast they were counted. Unit of the result: states/s. */
-function measure(name: string, count: () => number, baseline?: number): number {
+/** Prints how many states there are and how fast they were counted. */
+function measure(name: string, count: () => number): void {
   const start = performance.now();
   const states = count();
   const seconds = (performance.now() - start) / 1000;
   const rate = states / seconds;
-  const ratio = baseline === undefined ? "" : `${(rate / baseline).toFixed(1)} x xstate/graph`;
   console.log(
     `${name.padEnd(46)} ${formatCount(states).padStart(9)} states ${
       seconds.toFixed(2).padStart(6)
     } s ` +
-      `${formatCount(Math.round(rate)).padStart(9)} states/s  ${ratio}`,
+      `${formatCount(Math.round(rate)).padStart(9)} states/s`,
   );
-  return rate;
 }
 
 console.log(`Deno ${Deno.version.deno}, V8 ${Deno.version.v8}, ${Deno.build.target}, one thread`);
-const events = FIELDS.map((type) => ({ type }));
-const baseline = measure(
-  `xstate/graph: ${oneActor.name}`,
-  () => Object.keys(getAdjacencyMap(fourCounters, { events })).length,
-);
-for (const system of [oneActor, counters(4, TOP)]) {
-  measure(system.name, () => explore(system).states, baseline);
-}
 for (const { system, source, published, counted } of ORACLES) {
   measure(system.name, () => {
     const found = explore(system);
     const counts = counted(found).join(", ");
     if (counts === published.join(", ")) return found.states;
     throw new Error(`${system.name}: ${counts}, but ${source} says ${published.join(", ")}`);
-  }, baseline);
+  });
 }

@@ -1,0 +1,79 @@
+/**
+ * States per second of `verifyMachine`, beside `getShortestPaths` of `xstate/graph` on the same
+ * machines in the same run. A count that differs is an error.
+ *
+ *     deno run bench/machines_bench.ts
+ *
+ * @module
+ */
+import { type AnyStateMachine, assign, createMachine } from "xstate";
+import { getShortestPaths } from "xstate/graph";
+import { verifyMachine } from "../checker/mod.ts";
+import { formatCount } from "../conformance/terminal.ts";
+
+type Counts = { readonly context: Record<string, number> };
+
+function each<T>(names: string, make: (name: string) => T): Record<string, T> {
+  return Object.fromEntries([...names].map((name) => [name, make(name)]));
+}
+
+function countingTo(top: number, field: string) {
+  return {
+    guard: ({ context }: Counts) => context[field]! < top,
+    actions: assign({ [field]: ({ context }: Counts) => context[field]! + 1 }),
+  };
+}
+
+function counters(fields: string, top: number) {
+  return { context: each(fields, () => 0), on: each(fields, (field) => countingTo(top, field)) };
+}
+
+function light(event: string) {
+  const to = (target: string) => ({ on: { [event]: target } });
+  return { initial: "red", states: { red: to("green"), green: to("amber"), amber: to("red") } };
+}
+
+function pushing(item: string) {
+  return {
+    guard: ({ context }: { context: { list: string[] } }) => context.list.length < 9,
+    actions: assign({ list: ({ context }) => [...context.list, item] }),
+  };
+}
+
+const CONFIGS = {
+  "four counters": counters("abcd", 17),
+  "three regions and three counters": {
+    type: "parallel",
+    states: each("xyz", light),
+    ...counters("abc", 11),
+  },
+  "one long count": counters("a", 5000),
+  "eight regions, no context": { type: "parallel", states: each("abcdefgh", light) },
+  "one list": { context: { list: [] }, on: each("abc", pushing) },
+};
+
+/** The best of three runs. Unit of the rate: states per second. */
+function measure(count: () => number): { states: number; rate: number } {
+  const runs = [1, 2, 3].map(() => {
+    const start = performance.now();
+    const states = count();
+    return { states, rate: 1000 * states / (performance.now() - start) };
+  });
+  return runs.sort((one, other) => other.rate - one.rate)[0]!;
+}
+
+function printRow(name: string, ...cells: string[]): void {
+  console.log(name.padEnd(34) + cells.map((cell) => cell.padStart(18)).join(""));
+}
+
+printRow("states per second", "states", "getShortestPaths", "verifyMachine", "ratio");
+for (const [name, config] of Object.entries(CONFIGS)) {
+  const machine: AnyStateMachine = createMachine(config as never);
+  const ours = measure(() => verifyMachine(machine, { maxStates: Infinity }).states);
+  const theirs = measure(() => getShortestPaths(machine).length);
+  if (ours.states !== theirs.states) {
+    throw new Error(`${name}: ${ours.states}, not ${theirs.states}`);
+  }
+  const counts = [ours.states, theirs.rate, ours.rate].map((one) => formatCount(Math.round(one)));
+  printRow(name, ...counts, (ours.rate / theirs.rate).toFixed(1));
+}
