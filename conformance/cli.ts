@@ -51,8 +51,8 @@ export const commands: readonly Command[] = [
   },
   {
     name: "chart",
-    summary: "Draws a machine of the model as a state chart, with its guards and actions.",
-    usage: "MACHINE [options]",
+    summary: "Draws a state chart of a machine of the model, or of the XState machines of a file.",
+    usage: "MACHINE|FILE [options]",
     example: "deno task chart segment --format svg --out segment.svg",
     load: () => import("./commands/chart.ts"),
   },

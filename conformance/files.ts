@@ -113,7 +113,7 @@ const BEGINNINGS = {
   trace: /^(\s|#[^\n]*\n)*(trace version=|\{"kind":"trace","version":)/,
   diagram: /^---\ntitle: "scope .*\n---\nsequenceDiagram\n/,
   "state chart":
-    /^(---\ntitle: .*\n---\nstateDiagram-v2\n|<svg [^>]*: state chart"|\{\s*"name": .*\s*"root": \{\s*"id":)/,
+    /^(---\ntitle: .*\n---\nstateDiagram-v2\n|<svg [^>]*: state chart"|(\/\/|<\?xml.*\n<!--) A state chart by Redoubt|\{\s*"name": .*\s*"root": \{\s*"id":)/,
   "JUnit report": /^<\?xml[^>]*>\s*<testsuites name="redoubt"/,
   "ledger of scopes": /^\[\s*\{\s*"scope": .*\s*"bounds":/,
   "ledger of mutants": /^\{\n( {2}"[\w-]+": \d+,\n)* {2}"ack-at-three": \d/,

@@ -100,7 +100,8 @@ function outermost(all: readonly ExportedMachine[]): ExportedMachine[] {
   return all.filter(({ machine, specification }) => specification || !inner.has(machine));
 }
 
-function actorsOf(machine: Machine | System): unknown[] {
+/** The actors of a system, or the logic of all that a machine invokes or has in its `setup`. */
+export function actorsOf(machine: Machine | System): unknown[] {
   if (isSystem(machine)) return Object.values(machine.actors);
   const invoked = ({ config, states }: AnyStateNode): unknown[] => [
     ...[config.invoke ?? []].flat().map(({ src }) => src),

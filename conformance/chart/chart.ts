@@ -3,17 +3,22 @@
  *
  * @module
  */
-import type { AnyStateMachine, StateNode } from "xstate";
+import type { AnyStateMachine, AnyTransitionDefinition, StateNode } from "xstate";
+import { actionsOf, guardText } from "./rule_text.ts";
 
 /** One transition, in words. */
 export interface ChartTransition {
   /** Id of the state that declares it. */
   readonly source: string;
   /**
-   * The trigger: an event, `always`, `after 100`, `done`, or `*` for any other event; empty for the
-   * default transition of a history state.
+   * The trigger: an event, `always`, `after(100)`, `done`, `load.error`, or `*` for any other
+   * event; empty for the default transition of a history state.
    */
   readonly event: string;
+  /** What sends the event, if XState does: a delay, a final state inside, or an invoked actor. */
+  readonly cause?: "delay" | "final" | "actor";
+  /** The length of the delay in milliseconds, unless a function computes it. */
+  readonly delay?: number;
   /** Ids of the states it leads to; none when it stays where it is. */
   readonly targets: readonly string[];
   /** The condition, such as `isNew and not isFull`. */
@@ -24,6 +29,8 @@ export interface ChartTransition {
   readonly always: boolean;
   /** Neither leaves nor enters a state: no entry or exit action runs. */
   readonly internal: boolean;
+  /** Leaves its state and enters it again, even on the way to a state inside. */
+  readonly reenter?: true;
   /** Forbidden: the event is accepted and changes nothing. */
   readonly ignored: boolean;
   /** What its author says about it. */
@@ -32,7 +39,7 @@ export interface ChartTransition {
 
 /** One state and all that is inside it. */
 export interface ChartState {
-  /** Unique in its chart: the path from the root, with dots. */
+  /** Its id in XState, with a number if another state of the chart has the same. */
   readonly id: string;
   /** Its name among its siblings. */
   readonly key: string;
@@ -52,9 +59,9 @@ export interface ChartState {
   readonly entry: readonly string[];
   /** The actions that run when the state is left. */
   readonly exit: readonly string[];
-  /** The actors that run while the state is active. */
-  readonly invokes: readonly string[];
-  /** The transitions that it declares, in the order in which they are tried. */
+  /** The actors that run while the state is active; `src` where it differs from the name. */
+  readonly invokes: readonly { readonly name: string; readonly src?: string }[];
+  /** The transitions that it declares, those of one event in the order in which they are tried. */
   readonly transitions: readonly ChartTransition[];
   /** The states directly inside it. */
   readonly states: readonly ChartState[];
@@ -62,7 +69,7 @@ export interface ChartState {
 
 /** A whole machine. */
 export interface Chart {
-  /** The machine's id. */
+  /** Its title. */
   readonly name: string;
   /** The machine as a state that holds all others. */
   readonly root: ChartState;
@@ -91,83 +98,146 @@ export function chartToJson(chart: Chart): string {
 
 // Any XState v5 machine as a chart: one walk over its state nodes.
 
-/** The machine's chart. The machine is only read: nothing of it runs. */
-export function chartOf(machine: AnyStateMachine): Chart {
-  return { name: machine.id, root: chartState(machine.root) };
+/**
+ * The chart of an XState v5 machine, which is only read: nothing of it runs.
+ *
+ * @param name The title; the machine's id unless given.
+ * @throws {Error} if an initial state, or the target of a history state, does not exist.
+ */
+export function chartOf(
+  machine: { readonly id: string; readonly config: object },
+  name: string = machine.id,
+): Chart {
+  return {
+    name,
+    root: { ...chartState((machine as AnyStateMachine).root, uniqueIds()), key: name },
+  };
 }
 
-// The two facts of a transition that the chart needs beside its words.
-type Transition = StateNode["always"] extends (infer T)[] | undefined ? T : never;
+/** One chart of several machines side by side. Those that look alike are drawn once. */
+export function chartOfAll(
+  name: string,
+  machines: readonly (readonly [name: string, machine: AnyStateMachine])[],
+): Chart {
+  const alike = Map.groupBy(machines, ([, machine]) => appearance(chartOf(machine, "")));
+  const states = [...alike.values()].map((group, n) => ({
+    ...chartState(group[0]![1].root, uniqueIds(`${n + 1}:`)),
+    key: [...new Set(group.map(([name]) => name))].join(", "),
+  }));
+  const bare = { entry: [], exit: [], invokes: [], transitions: [] };
+  return { name, root: { id: "all", key: name, kind: "parallel", ...bare, states } };
+}
 
-function chartState(node: StateNode): ChartState {
-  const { id, key, type: kind, history, description, meta } = node;
+function appearance(chart: Chart): string {
+  return JSON.stringify(chart, (key, value) => key === "meta" ? undefined : value);
+}
+
+type IdOf = (node: StateNode) => string;
+
+// XState lets two states have one id.
+function uniqueIds(prefix = ""): IdOf {
+  const [ids, taken] = [new Map<StateNode, string>(), new Set<string>()];
+  return (node) => {
+    if (!ids.has(node)) ids.set(node, numbered(prefix + node.id, taken));
+    return ids.get(node)!;
+  };
+}
+
+function numbered(wish: string, taken: Set<string>): string {
+  let name = wish;
+  for (let n = 2; taken.has(name); n++) name = `${wish}#${n}`;
+  taken.add(name);
+  return name;
+}
+
+function chartState(node: StateNode, idOf: IdOf): ChartState {
+  const { key, type: kind, history, description, meta } = node;
+  const transitions = [...node.transitions.values(), node.always ?? []].flat();
   return {
-    id,
+    id: idOf(node),
     key,
     kind,
-    ...kind === "compound" && initialStates(node),
+    ...kind === "compound" && initialStates(node, idOf),
     ...kind === "history" && { history: history === "deep" ? "deep" : "shallow" },
     ...description !== undefined && { description },
     ...meta !== undefined && { meta },
     entry: actionsOf(node.entry),
     exit: actionsOf(node.exit),
-    invokes: node.invoke.map(({ src }) => typeof src === "string" ? src : "(inline)"),
-    transitions: kind === "history" ? historyDefault(node) : [
-      ...[...node.transitions].flatMap(([event, list]) =>
-        list.map((transition) => chartTransition(node, transition, eventText(event, id)))
-      ),
-      ...(node.always ?? []).map((transition) => chartTransition(node, transition, "always")),
-    ],
-    states: Object.values(node.states).map(chartState),
+    invokes: invokedActors(node),
+    transitions: kind === "history"
+      ? historyDefault(node, idOf)
+      : transitions.map((transition) => chartTransition(transition, idOf)),
+    states: Object.values(node.states).map((child) => chartState(child, idOf)),
   };
 }
 
-function initialStates(node: StateNode): Pick<ChartState, "initial" | "initialActions"> {
+function initialStates(
+  node: StateNode,
+  idOf: IdOf,
+): Pick<ChartState, "initial" | "initialActions"> {
   const { target, actions } = node.initial;
   return {
-    initial: (target ?? []).map(({ id }) => id),
+    initial: (target ?? []).map(idOf),
     ...actions.length > 0 && { initialActions: actionsOf(actions) },
   };
 }
 
-function chartTransition(node: StateNode, transition: Transition, event: string): ChartTransition {
-  const { guard, actions, reenter, description } = transition;
-  const targets = (transition.target ?? []).map(({ id }) => id);
-  const ontoItself = node.type === "atomic" && targets.every((target) => target === node.id);
+/** Named as the checker names them: by `id`, else by `src`, else by the state. */
+function invokedActors(node: StateNode): ChartState["invokes"] {
+  const taken = new Set<string>();
+  return [node.config.invoke ?? []].flat().map(({ id, src: logic }, n, all) => {
+    const src = typeof logic === "string" ? logic : (logic as AnyStateMachine)?.config?.id;
+    const place = `${node.path.join(".") || node.id}${all.length > 1 ? `#${n + 1}` : ""}`;
+    const name = numbered(id ?? src ?? place, taken);
+    return { name, ...id !== undefined && src !== undefined && src !== id && { src } };
+  });
+}
+
+function chartTransition(transition: AnyTransitionDefinition, idOf: IdOf): ChartTransition {
+  const { source, eventType, target = [], guard, actions, reenter, description } = transition;
+  const ontoItself = source.type === "atomic" && target.every((node) => node === source);
   return {
-    source: node.id,
-    event,
-    targets,
+    source: idOf(source),
+    ...triggerOf(eventType, source),
+    targets: [...new Set(target)].map(idOf),
     ...guard !== undefined && { guard: guardText(guard) },
     actions: actionsOf(actions),
-    always: event === "always",
-    internal: targets.length === 0 || ontoItself && !reenter,
-    ignored: targets.length === 0 && actions.length === 0 && guard === undefined,
+    always: eventType === "",
+    internal: target.length === 0 || ontoItself && !reenter,
+    ...reenter && { reenter },
+    ignored: target.length === 0 && actions.length === 0 && guard === undefined,
     ...description !== undefined && { description },
   };
 }
 
-function actionsOf(actions: readonly unknown[]): string[] {
-  return actions.filter((action) => !isDelayTimer(action)).map(actionText);
+function triggerOf(
+  type: string,
+  node: StateNode,
+): Pick<ChartTransition, "event" | "cause" | "delay"> {
+  if (type === `xstate.done.state.${node.id}`) return { event: "done", cause: "final" };
+  const after = node.after.find(({ eventType }) => eventType === type)?.delay;
+  if (after !== undefined) {
+    const delay = typeof after === "string" ? node.machine.implementations.delays[after] : after;
+    return { event: `after(${after})`, cause: "delay", ...typeof delay === "number" && { delay } };
+  }
+  const [, outcome, id] = /^xstate\.(?:(done|error)\.actor|snapshot)\.(.*)$/s.exec(type) ?? [];
+  if (id === undefined || id === "*") return { event: type || "always" };
+  const actor = invokedActors(node)[node.invoke.findIndex((one) => one.id === id)];
+  return { event: `${actor?.name ?? id}.${outcome ?? "snapshot"}`, cause: "actor" };
 }
 
-function historyDefault(node: StateNode): ChartTransition[] {
-  const { target } = node.config as { target?: string };
-  if (target === undefined) return [];
-  return [{
-    source: node.id,
-    event: "",
-    targets: [targetNode(node, target).id],
-    actions: [],
-    always: false,
-    internal: false,
-    ignored: false,
-  }];
+function historyDefault(node: StateNode, idOf: IdOf): ChartTransition[] {
+  const targets = [node.config.target ?? []].flat().map((to) => idOf(targetNode(node, to)));
+  if (targets.length === 0) return [];
+  const plain = { actions: [], always: false, internal: false, ignored: false };
+  return [{ source: idOf(node), event: "", targets, ...plain }];
 }
 
 function targetNode(node: StateNode, target: string): StateNode {
   if (target.startsWith("#")) return node.machine.getStateNodeById(target);
-  return target.split(".").reduce((at, key) => at.states[key]!, node.parent!);
+  const found = target.split(".").reduce((at, key) => at?.states[key], node.parent);
+  if (found) return found;
+  throw new Error(`the target "${target}" of the history state #${node.id} does not exist`);
 }
 
 // The words of a transition and of a state's box, shared by every way of drawing.
@@ -179,7 +249,7 @@ export function triggerText({ event, guard }: ChartTransition): string {
 
 /** One line inside a state's box: what it answers to, and what it then does. */
 export interface BoxRow {
-  /** An event, `entry`, `exit`, `do` or `ignores`. */
+  /** An event, `entry`, `exit`, `invoke` or `ignores`. */
   readonly event: string;
   /** The condition. */
   readonly guard?: string;
@@ -189,7 +259,7 @@ export interface BoxRow {
   readonly manner: "plain" | "again" | "quiet";
 }
 
-/** The lines of a state's box in reading order: entry, exit, do, transitions that stay, ignored. */
+/** The lines of a state's box in reading order: entry, exit, invoke, what stays, ignored. */
 export function boxRows(state: ChartState): BoxRow[] {
   const own = state.kind === "history" ? [] : state.transitions;
   const inside = own.filter((transition) => isSelfTransition(transition) && !transition.ignored);
@@ -197,7 +267,7 @@ export function boxRows(state: ChartState): BoxRow[] {
   return [
     ...actionRow("entry", state.entry),
     ...actionRow("exit", state.exit),
-    ...actionRow("do", state.invokes),
+    ...actionRow("invoke", state.invokes.map(({ name, src }) => src ? `${src} as ${name}` : name)),
     ...inside.map((transition): BoxRow => ({
       event: transition.event,
       ...transition.guard !== undefined && { guard: transition.guard },
@@ -222,118 +292,31 @@ export function leadsInside(state: ChartState): boolean {
   return outgoingArrows(state).some(({ targets }) => targets.some((to) => isInside(state, to)));
 }
 
-// Guards, actions and events of an XState machine in words. Named rules show their name; an inline
-// function has none and shows as `(inline)`.
+// Names for the formats that take only letters, digits and underscores.
 
-const INLINE = "(inline)";
-
-/** What a guard asks, such as `isNew and not (isFull or isOld)`. */
-export function guardText(guard: unknown): string {
-  return condition(guard).text;
+/** Identifiers that differ from each other. */
+export interface Identifiers {
+  /** That of the state with this id: its path below the machine, with underscores. */
+  of(id: string): string;
+  /** A new one that resembles the text. */
+  fresh(text: string): string;
 }
 
-interface Condition {
-  readonly text: string;
-  /** Made of parts: in brackets inside another condition. */
-  readonly joined: boolean;
-}
-
-// XState tells and/or/not/stateIn apart only by the name of their check.
-function condition(guard: unknown): Condition {
-  const { check, guards = [], stateValue } = guard as CombinedGuard;
-  const part = (inner: unknown) => {
-    const { text, joined } = condition(inner);
-    return joined ? `(${text})` : text;
+/** Identifiers for a chart. One that is taken, or that `reserved` matches, gets a number. */
+export function identifiers({ root }: Chart, reserved?: RegExp): Identifiers {
+  const taken = new Set<string>();
+  const fresh = (text: string) => {
+    const wish = text.replace(/\W/g, "_").replace(/^(?=\d|$)/, "_");
+    let name = wish;
+    for (let n = 2; taken.has(name) || reserved?.test(name); n++) name = `${wish}_${n}`;
+    taken.add(name);
+    return name;
   };
-  const join = (word: string) => ({ text: guards.map(part).join(word), joined: guards.length > 1 });
-  if (check?.name === "checkAnd") return join(" and ");
-  if (check?.name === "checkOr") return join(" or ");
-  if (check?.name === "checkNot") return { text: `not ${part(guards[0])}`, joined: false };
-  if (check?.name === "checkStateIn") {
-    return { text: `in ${valueText(stateValue)}`, joined: false };
-  }
-  return { text: ruleText(guard), joined: false };
-}
-
-interface CombinedGuard {
-  readonly check?: { readonly name: string };
-  readonly guards?: readonly unknown[];
-  readonly stateValue?: unknown;
-}
-
-/** What an action is called, with its fixed parameters, such as `send(to: writer)`. */
-export function actionText(action: unknown): string {
-  if (typeof action !== "function") return ruleText(action);
-  const { type, event, to } = action as BuiltInAction;
-  switch (type) {
-    case "xstate.raise":
-      return `raise ${eventName(event)}`;
-    case "xstate.emit":
-      return `emit ${eventName(event)}`;
-    case "xstate.sendTo":
-      return `send ${eventName(event)} to ${typeof to === "string" ? to : INLINE}`;
-    case "xstate.log":
-      return "log";
-    default:
-      return INLINE;
-  }
-}
-
-interface BuiltInAction {
-  readonly type?: string;
-  readonly event?: unknown;
-  readonly to?: unknown;
-}
-
-/** Is this one of the two actions by which XState starts and stops the clock of an `after`? */
-function isDelayTimer(action: unknown): boolean {
-  const { type, id, sendId } = action as { type?: string; id?: unknown; sendId?: unknown };
-  const timer = type === "xstate.raise" ? id : type === "xstate.cancel" ? sendId : undefined;
-  return typeof timer === "string" && timer.startsWith("xstate.after.");
-}
-
-/** The trigger of a transition, with XState's internal event names shortened. */
-export function eventText(type: string, stateId: string): string {
-  const [, kind, rest = ""] =
-    /^xstate\.(done\.state|done\.actor|error\.actor|snapshot|after)\.(.*)$/
-      .exec(type) ?? [];
-  switch (kind) {
-    case "done.state":
-      return "done";
-    case "done.actor":
-      return `done ${rest}`;
-    case "error.actor":
-      return `error ${rest}`;
-    case "snapshot":
-      return `snapshot ${rest}`;
-    case "after":
-      return `after ${rest.slice(0, -stateId.length - 1)}`;
-    default:
-      return type === "" ? "always" : type;
-  }
-}
-
-function ruleText(rule: unknown): string {
-  if (typeof rule === "string") return rule;
-  if (typeof rule !== "object" || rule === null) return INLINE;
-  const { type, params } = rule as { type: string; params?: unknown };
-  if (typeof params !== "object" || params === null) return type;
-  return `${type}(${fieldsText(params)})`;
-}
-
-function eventName(event: unknown): string {
-  return typeof event === "object" && event !== null
-    ? String((event as BuiltInAction).type)
-    : INLINE;
-}
-
-function fieldsText(fields: object): string {
-  return Object.entries(fields).map(([name, value]) => `${name}: ${valueText(value)}`).join(", ");
-}
-
-function valueText(value: unknown): string {
-  if (typeof value === "function") return INLINE;
-  if (Array.isArray(value)) return `[${value.map(valueText).join(", ")}]`;
-  if (typeof value === "object" && value !== null) return `{${fieldsText(value)}}`;
-  return String(value);
+  const below = (state: ChartState, path: string): [string, string][] =>
+    state.states.flatMap((child) => [
+      [child.id, fresh(path + child.key)],
+      ...below(child, `${path}${child.key}_`),
+    ]);
+  const names = new Map([...below(root, ""), [root.id, fresh(root.key)]]);
+  return { of: (id) => names.get(id)!, fresh };
 }

@@ -1,17 +1,12 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { and, assign, emit, log, not, or, raise, sendTo, setup, stateIn } from "xstate";
-import { awkward, copier } from "../testing/machines.ts";
-import {
-  actionText,
-  chartOf,
-  type ChartState,
-  chartToJson,
-  eventText,
-  guardText,
-  statesWithin,
-} from "./chart.ts";
+import { and, assign, emit, log, not, or, raise, sendParent, sendTo, setup, stateIn } from "xstate";
+import { verifyMachine } from "../../checker/mod.ts";
+import { awkward, copier, waiter } from "../testing/machines.ts";
+import { chartOf, type ChartState, chartToJson, statesWithin } from "./chart.ts";
 import { toMermaid } from "./mermaid.ts";
+import { actionText, guardText } from "./rule_text.ts";
+import { toScxml } from "./scxml.ts";
 
 const chart = chartOf(copier);
 
@@ -100,6 +95,23 @@ describe("chartOf", () => {
     assertEquals(state("copier.copying.last").history, "shallow");
   });
 
+  it("names the ends of actors as the checker names its moves", () => {
+    const events = chartOf(waiter).root.states.slice(0, 3).map(({ transitions }) =>
+      transitions[0]!.event
+    );
+    const report = verifyMachine(waiter, { always: { early: (at) => !at.matches("listening") } });
+    assertEquals(events, ["load.done", "again.error", "byState.done"]);
+    for (const event of events) {
+      assert(JSON.stringify(report.properties).includes(`"${event}"`), event);
+    }
+  });
+
+  it("keeps two states with one id apart", () => {
+    const states = { a: { id: "x", on: { go: "b" } }, b: { id: "x" } };
+    const [a, b] = chartOf(setup({}).createMachine({ initial: "a", states })).root.states;
+    assertEquals([a!.id, a!.transitions[0]!.targets, b!.id], ["x", ["x#2"], "x#2"]);
+  });
+
   it("shows a delay as one transition, without the actions that keep its clock", () => {
     const timed = setup({ delays: { soon: 10 } }).createMachine({
       id: "timed",
@@ -107,7 +119,7 @@ describe("chartOf", () => {
       states: { on: { after: { 100: "off", soon: "off" } }, off: {} },
     });
     const [on] = chartOf(timed).root.states;
-    assertEquals(on!.transitions.map(({ event }) => event), ["after 100", "after soon"]);
+    assertEquals(on!.transitions.map(({ event }) => event), ["after(100)", "after(soon)"]);
     assertEquals([on!.entry, on!.exit], [[], []]);
   });
 });
@@ -137,8 +149,23 @@ describe("guardText", () => {
     assertEquals(guardText(stateIn("#m.open")), "in #m.open");
     assertEquals(guardText(stateIn({ open: "idle" })), "in {open: idle}");
   });
-  it("has no name for an inline function", () => {
-    assertEquals(guardText(() => true), "(inline)");
+  it("shows the name of an inline function, else its one expression", () => {
+    const isBig = (n: number) => n > 9;
+    assertEquals(guardText(isBig), "isBig");
+    assertEquals(guardText(not(({ context }) => context.n > 0)), "not (context.n > 0)");
+    assertEquals(
+      guardText(function (n: number) {
+        return n > 1;
+      }),
+      "n > 1",
+    );
+    assertEquals(
+      guardText((n: number) => {
+        n++;
+        return n > 1;
+      }),
+      "(inline)",
+    );
   });
 });
 
@@ -155,24 +182,34 @@ describe("actionText", () => {
     assertEquals(actionText(emit({ type: "gone" })), "emit gone");
     assertEquals(actionText(sendTo("writer", { type: "ack" })), "send ack to writer");
     assertEquals(actionText(log("hello")), "log");
+    assertEquals(actionText(assign({ a: 1, b: 2 })), "assign(a, b)");
+    assertEquals(
+      actionText(sendParent({ type: "up" }, { delay: 5 })),
+      "send up to parent after(5)",
+    );
   });
-  it("has no name for an inline function", () => {
+  it("shows what an inline function calls", () => {
     assertEquals(actionText(() => {}), "(inline)");
-    assertEquals(actionText(assign({})), "(inline)");
+    assertEquals(actionText(() => console.log("a")), "console.log(…)");
   });
 });
 
-describe("eventText", () => {
-  it("keeps an event of the machine as it is", () => {
-    assertEquals(eventText("store", "m.open"), "store");
-    assertEquals(eventText("*", "m.open"), "*");
-  });
-  it("shortens XState's own events", () => {
-    assertEquals(eventText("xstate.done.state.m.open", "m.open"), "done");
-    assertEquals(eventText("xstate.done.actor.fetch", "m.open"), "done fetch");
-    assertEquals(eventText("xstate.error.actor.fetch", "m.open"), "error fetch");
-    assertEquals(eventText("xstate.after.1.5.m.open", "m.open"), "after 1.5");
-  });
+describe("toScxml", () => {
+  const says = {
+    "starts a timer for a delay":
+      '<send id="bySrc_after_soon" event="bySrc_after_soon" delay="10ms"/>',
+    "waits for the end of an actor": '<transition event="done.invoke.load" target="byId"/>',
+    "takes no event for a longer one": `<transition event="key" cond="_event.name === 'key'"`,
+    "tries a wildcard last": '<transition event="*" target="bySrc"/></state>',
+    "raises events, with valid names": '<raise event="a_x20_b"/>',
+    "ends with the machine": '<transition event="done.state.waiter" target="done"/>',
+  };
+  for (const [title, part] of Object.entries(says)) {
+    it(title, () => {
+      const text = toScxml(chartOf(waiter));
+      assert(text.replace(/\n */g, "").includes(part), text);
+    });
+  }
 });
 
 describe("toMermaid", () => {
@@ -264,7 +301,7 @@ stateDiagram-v2
   state "a-b" as a_b
   state "a_b" as a_b_2
   end_2 --> a_b : x#58;y [a#lt;b]<br/>/ say #quot;hi#quot;#59; #35;1
-  a_b --> a_b_2 : *
+  a_b --> a_b_2 : #42;
   a_b --> end_2 : back<br/>/ (inline)
-  a_b_2 --> end_2 : always [(inline)]
+  a_b_2 --> end_2 : always [true]
 `;

@@ -130,7 +130,7 @@ function pictureOf(chart: Chart, graph: ElkChart, laidOut: ElkNode): Picture {
     name: chart.name,
     ...areaOf(laidOut),
     boxes,
-    marks: marksIn(laidOut),
+    marks: marksIn(laidOut, graph),
     wires: (laidOut.edges ?? []).map((edge) => wireOf(edge, graph)),
   };
 }
@@ -163,10 +163,12 @@ function boxesIn(
   return [box, ...inside.flat()];
 }
 
-function marksIn(root: ElkNode): Mark[] {
+function marksIn(root: ElkNode, graph: ElkChart): Mark[] {
   return [...nodesById(root)].flatMap(([id, node]): Mark[] => {
     const [, kind] = /#(start|any|split)\d*$/.exec(id) ?? [];
-    return kind === undefined ? [] : [{ kind: kind as Mark["kind"], ...areaOf(node as Area) }];
+    return kind === undefined || graph.texts.has(id)
+      ? []
+      : [{ kind: kind as Mark["kind"], ...areaOf(node as Area) }];
   });
 }
 

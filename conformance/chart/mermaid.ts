@@ -12,6 +12,8 @@ import {
   type Chart,
   type ChartState,
   type ChartTransition,
+  type Identifiers,
+  identifiers,
   isInside,
   leadsInside,
   outgoingArrows,
@@ -23,12 +25,14 @@ import {
 export function toMermaid(chart: Chart): string {
   const names = mermaidNames(chart);
   const arrows = statesWithin(chart.root).flatMap(outgoingArrows);
+  // Mermaid knows regions only inside a state.
+  const states = (chart.root.kind === "compound" ? insideOf : stateText)(chart.root, names);
   return [
     "---",
-    `title: ${/^[\w ]+$/.test(chart.name) ? chart.name : JSON.stringify(chart.name)}`,
+    `title: ${yamlText(chart.name)}`,
     "---",
     "stateDiagram-v2",
-    ...indent(insideOf(chart.root, names)),
+    ...indent(states),
     ...indent(arrows.flatMap((arrow) => arrowText(arrow, chart, names))),
     "",
   ].join("\n");
@@ -104,8 +108,8 @@ function actionsText(actions: readonly string[]): string {
 function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): string[] {
   const states = statesWithin(chart.root);
   const source = states.find(({ id }) => id === arrow.source)!;
-  const targets = arrow.targets.map((id) =>
-    entryPoint(states.find((state) => state.id === id)!, source)
+  const targets = arrow.targets.flatMap((id) =>
+    entryPoints(states.find((state) => state.id === id)!, source)
   );
   const from = targets.some((to) => isInside(source, to))
     ? names.allOf(source.id)
@@ -116,7 +120,7 @@ function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): s
   ];
   const label = arrow.event === "" ? "" : ` : ${words.map(mermaidEscaped).join("<br/>")}`;
   if (targets.length === 1) return [`${from} --> ${names.of(targets[0]!)}${label}`];
-  const split = names.split();
+  const split = names.fresh("split");
   return [
     `state ${split} <<fork>>`,
     `${from} --> ${split}${label}`,
@@ -125,57 +129,62 @@ function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): s
 }
 
 // An arrow to a state around its own source ends at what that state enters first.
-function entryPoint(target: ChartState, source: ChartState): string {
-  const [first] = target.initial ?? [];
-  return first !== undefined && isInside(target, source.id) ? first : target.id;
+function entryPoints(target: ChartState, source: ChartState): readonly string[] {
+  if (target !== source && !isInside(target, source.id)) return [target.id];
+  const first = target.states.filter(({ id, kind }) =>
+    target.initial?.includes(id) ?? kind !== "history"
+  );
+  return first.length === 0 ? [target.id] : first.flatMap((state) => entryPoints(state, source));
 }
 
 // Names and text as Mermaid can read them.
 
 /** The names that the states of one chart go by in Mermaid text. */
-interface MermaidNames {
-  of(id: string): string;
+interface MermaidNames extends Identifiers {
   /** The name of the box that stands for all of a state. */
   allOf(id: string): string;
-  /** A new name, for an arrow that leads to several states at once. */
-  split(): string;
 }
 
-// Words that Mermaid's grammar takes for itself.
-const MERMAID_KEYWORDS = [
-  ..."accDescr accTitle as class classDef click default direction end fork hide href".split(" "),
-  ..."join left note of right scale state stateDiagram style".split(" "),
-];
+const RESERVED = new RegExp(
+  `^(${
+    [
+      // Its grammar takes these in any case, and "direction" even at the end of a name.
+      "accDescr|accTitle|as|class|classDef|click|default|end|fork|hide|href|join|left|note|of",
+      "right|scale|state|stateDiagram|style|.*direction",
+      // Its own names for the diagram, and for the two [*] of each state.
+      "root|.*_start|.*_end",
+      // Its layout keeps states in plain objects.
+      "__proto__",
+      ...Object.getOwnPropertyNames(Object.prototype),
+    ].join("|")
+  })$`,
+  "i",
+);
 
-/** Short names without clashes: the path of a state below the machine, with underscores. */
 function mermaidNames(chart: Chart): MermaidNames {
-  const taken = new Set(MERMAID_KEYWORDS);
-  const unused = (wish: string) => {
-    let name = wish;
-    for (let n = 2; taken.has(name); n++) name = `${wish}_${n}`;
-    taken.add(name);
-    return name;
-  };
-  const path = (id: string) =>
-    (id.startsWith(`${chart.name}.`) ? id.slice(chart.name.length + 1) : id).replace(/\W/g, "_");
-  const ids = statesWithin(chart.root).map(({ id }) => id);
-  const names = new Map(ids.map((id) => [id, unused(path(id))]));
-  const all = new Map(ids.map((id) => [
-    id,
-    unused(id === chart.root.id ? "all" : `${names.get(id)}_all`),
-  ]));
-  return {
-    of: (id) => names.get(id)!,
-    allOf: (id) => all.get(id)!,
-    split: () => unused("split"),
-  };
+  const names = identifiers(chart, RESERVED);
+  const all = new Map(
+    statesWithin(chart.root).map(({ id }) => [
+      id,
+      names.fresh(id === chart.root.id ? "all" : `${names.of(id)}_all`),
+    ]),
+  );
+  return { ...names, allOf: (id) => all.get(id)! };
 }
 
-/** Text on one line, with all that Mermaid or HTML would read as its own escaped. */
+function yamlText(text: string): string {
+  if (/^(?!(true|false|null)$)[a-z]\w*( \w+)*$/i.test(text)) return text;
+  return JSON.stringify(text).replace(
+    /[<%\x7f-\x9f]/g,
+    (char) => `\\x${char.charCodeAt(0).toString(16)}`,
+  );
+}
+
+/** Text on one line, with all that Mermaid, Markdown or HTML would read as its own escaped. */
 function mermaidEscaped(text: string): string {
   const named: Record<string, string> = { "<": "lt", ">": "gt", "&": "amp", '"': "quot" };
-  return text.replace(/\s+/g, " ").replace(
-    /[<>&"#:;%{}\\`]/g,
+  return (text.replace(/[\s\p{Cc}]+/gu, " ").trim() || " ").replace(
+    /[<>&"#:;%{}\\`*~$]|\b_|_\b|^[-+ ]|(?<=^\d+)[.)]|(?<=\[)\[|(?<=\])\(|d(?=irection( TB| BT| LR| RL|$))/gi,
     (char) => `#${named[char] ?? char.charCodeAt(0)};`,
   );
 }

@@ -21,5 +21,7 @@
  */
 
 export { type Chart, chartOf, type ChartState, type ChartTransition } from "./chart.ts";
+export { toDot } from "./dot.ts";
 export { toMermaid } from "./mermaid.ts";
+export { toScxml } from "./scxml.ts";
 export { toSvg } from "./svg.ts";

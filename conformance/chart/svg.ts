@@ -13,7 +13,7 @@ import {
   type Point,
   type Wire,
 } from "./layout.ts";
-import type { TextLine, TextRole, TextSpan } from "./text_layout.ts";
+import { runsOf, type TextLine, type TextSpan } from "./text_layout.ts";
 
 /** The chart as SVG text, laid out: the same bytes for the same chart on every run. */
 export async function toSvg(chart: Chart): Promise<string> {
@@ -23,7 +23,7 @@ export async function toSvg(chart: Chart): Promise<string> {
 /** A picture as SVG text. Each state is a group with its id, so that a page can light it up. */
 function pictureToSvg(picture: Picture): string {
   const { name, width, height, boxes, marks, wires } = picture;
-  const title = svgEscaped(`${name}: state chart`);
+  const title = xmlEscaped(`${name}: state chart`);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" class="chart" role="img" aria-label="${title}" ` +
     `width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">`,
@@ -47,7 +47,7 @@ function boxShape(box: Box): string {
     ...lines.length > 1 ? [ruleUnderName(box)] : [],
     ...holdsOthers(box) ? [] : [leftAligned(lines, x + MARGIN, y + MARGIN / 2)],
   ];
-  return `<g class="state" data-state="${svgEscaped(state.id)}">${shapes.join("")}</g>`;
+  return `<g class="state" data-state="${xmlEscaped(state.id)}">${shapes.join("")}</g>`;
 }
 
 function holdsOthers({ state }: Box): boolean {
@@ -133,22 +133,17 @@ function textLines(
 }
 
 function textSpans(spans: readonly TextSpan[]): string {
-  const runs: { role: TextRole; text: string }[] = [];
-  for (const { role, text } of spans) {
-    const last = runs.at(-1);
-    if (last?.role === role) last.text += ` ${text}`;
-    else runs.push({ role, text });
-  }
-  return runs.map(({ role, text }) => `<tspan class="${role}">${svgEscaped(text)}</tspan>`).join(
-    " ",
-  );
+  return runsOf(spans).map(({ role, text }) => `<tspan class="${role}">${xmlEscaped(text)}</tspan>`)
+    .join(
+      " ",
+    );
 }
 
 /** Text for XML, inside an element or an attribute; what XML cannot hold is shown as `�`. */
-export function svgEscaped(text: string): string {
+export function xmlEscaped(text: string): string {
   const names: Record<string, string> = { "<": "lt", ">": "gt", "&": "amp", '"': "quot" };
   // deno-lint-ignore no-control-regex
-  return text.replace(/[\x00-\x08\x0b\x0c\x0e-\x1f]/g, "\ufffd")
+  return text.replace(/[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/g, "\ufffd")
     .replace(/[<>&"]/g, (char) => `&${names[char]};`);
 }
 
@@ -163,7 +158,7 @@ function wireShapes({ points, head, transitions }: Wire): string {
   const [first] = transitions;
   const about = first === undefined
     ? ""
-    : ` data-from="${svgEscaped(first.source)}" data-event="${svgEscaped(events)}"`;
+    : ` data-from="${xmlEscaped(first.source)}" data-event="${xmlEscaped(events)}"`;
   const end = head ? headShape(points.at(-2)!, points.at(-1)!) : "";
   return `<g${about}><path class="wire" d="${pathData(points)}"/>${end}</g>`;
 }
@@ -211,7 +206,8 @@ interface Palette {
   readonly quiet: string;
 }
 
-const LIGHT: Palette = {
+/** The colours on a light page. */
+export const LIGHT: Palette = {
   paper: "#ffffff",
   box: "#f4f7fb",
   border: "#7d8fa5",

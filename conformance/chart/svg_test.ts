@@ -6,7 +6,7 @@ import { modelMachines } from "../commands/chart.ts";
 import { arbitraryMachine, awkward, copier } from "../testing/machines.ts";
 import { chartOf, statesWithin } from "./chart.ts";
 import { type Area, type Box, layoutChart, MARGIN, type Picture, type Wire } from "./layout.ts";
-import { svgEscaped, toSvg } from "./svg.ts";
+import { toSvg, xmlEscaped } from "./svg.ts";
 import { textSize, textWidth } from "./text_layout.ts";
 
 describe("toSvg", () => {
@@ -61,7 +61,7 @@ describe("toSvg", () => {
     const svg = await toSvg(chartOf(awkward));
     readXml(svg);
     assert(svg.includes("[a&lt;b]") && svg.includes("awkward &amp; odd"));
-    assertEquals(svgEscaped('<a b="c">&\u0001'), "&lt;a b=&quot;c&quot;&gt;&amp;\ufffd");
+    assertEquals(xmlEscaped('<a b="c">&\u0001'), "&lt;a b=&quot;c&quot;&gt;&amp;\ufffd");
   });
 
   it("stands alone: no script, no link, no style of the page around it", async () => {
@@ -239,12 +239,9 @@ function show({ x, y, width, height }: Area): string {
 }
 
 describe("textWidth", () => {
-  it("adds up the advance widths of Helvetica", () => {
-    assertEquals(textWidth("Will", 1000), 944 + 222 + 222 + 222);
-    assertEquals(textWidth("Will", 1000, true), 944 + 278 + 278 + 278);
-  });
-  it("grows with the font size", () => {
-    assertEquals(textWidth("a 1", 10), (556 + 278 + 556) / 100);
+  it("has room for the advance widths of DejaVu Sans, the wider font", () => {
+    assert(textWidth("Will", 1000) >= 989 + 3 * 278);
+    assert(textWidth("Will", 1000, true) >= 1103 + 3 * 343);
   });
   it("takes a character that it does not know for a wide one", () => {
     assertEquals(textWidth("↻", 12), 12);

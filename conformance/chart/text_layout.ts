@@ -33,19 +33,19 @@ function fontSize(role: TextRole): number {
 }
 
 /** Is the role set in bold? */
-function isBold(role: TextRole): boolean {
+export function isBold(role: TextRole): boolean {
   return role === "name" || role === "event";
 }
 
 const ROW_LIMIT = 330;
-const LABEL_LIMIT = 160;
+const LABEL_LIMIT = 180;
 const INDENT = 14;
 
 /** What stands in a state's box: its name, what its author says about it, and its rows. */
 export function boxLines(state: ChartState, rows: readonly BoxRow[]): TextLine[] {
   const note = wordSpans("note", state.description ?? "");
   return [
-    ...breakLines([{ role: "name", text: state.key }], ROW_LIMIT),
+    ...breakLines([{ role: "name", text: state.key }], Infinity),
     ...breakLines(note, ROW_LIMIT),
     ...rows.flatMap((row) => breakLines(rowSpans(row), ROW_LIMIT, INDENT)),
   ];
@@ -66,6 +66,17 @@ export function textSize(lines: readonly TextLine[]): { width: number; height: n
     width: Math.ceil(Math.max(0, ...lines.map(({ width }) => width))),
     height: lines.reduce((sum, { height }) => sum + height, 0),
   };
+}
+
+/** The spans, with neighbours of one role joined. */
+export function runsOf(spans: readonly TextSpan[]): TextSpan[] {
+  const runs: { role: TextRole; text: string }[] = [];
+  for (const { role, text } of spans) {
+    const last = runs.at(-1);
+    if (last?.role === role) last.text += ` ${text}`;
+    else runs.push({ role, text });
+  }
+  return runs;
 }
 
 function rowSpans({ event, guard, actions, manner }: BoxRow): TextSpan[] {
@@ -90,10 +101,13 @@ function wordSpans(role: TextRole, text: string): TextSpan[] {
   return text.split(/\s+/).filter(Boolean).map((text) => ({ role, text }));
 }
 
-/** Sets spans in as few lines as the limit allows; a span is never broken. */
+/** Sets spans in as few lines as the limit allows; only a span that fits no line is broken. */
 export function breakLines(spans: readonly TextSpan[], limit: number, indent = 0): TextLine[] {
   const lines: TextLine[] = [];
-  for (const span of spans) {
+  const parts = spans.flatMap((span) =>
+    textLine([span], 0).width > limit ? wordSpans(span.role, span.text) : [span]
+  );
+  for (const span of parts) {
     const last = lines.at(-1);
     const longer = last && textLine([...last.spans, span], last.indent);
     if (longer && longer.width <= limit) lines[lines.length - 1] = longer;
@@ -109,53 +123,55 @@ function textLine(spans: readonly TextSpan[], indent: number): TextLine {
   return { spans, indent, width, height: spans[0]!.role === "name" ? 24 : 16 };
 }
 
-// How wide a text is, without a screen: the advance widths of the Helvetica family. Arial and
-// Liberation Sans share them, and the charts name these fonts first.
+// How wide a text is, without a screen. Charts ask for Helvetica or a font with its widths; where
+// there is none, Linux shows DejaVu Sans. Each character gets room for the wider of the two.
 
-// Thousandths of the font size, and the printable ASCII characters that are that wide.
+// Thousandths of the font size, rounded up, and the printable ASCII characters that are that wide.
 const REGULAR_WIDTHS: readonly (readonly [number, string])[] = [
-  [191, "'"],
-  [222, "ijl"],
-  [260, "|"],
-  [278, " !,./:;I[\\]ft"],
-  [333, "()-`r"],
-  [334, "{}"],
-  [355, '"'],
-  [389, "*"],
-  [469, "^"],
-  [500, "Jcksvxyz"],
-  [584, "+<=>~"],
-  [611, "FTZ"],
-  [667, "&ABEKPSVXY"],
-  [722, "CDHNRUw"],
-  [778, "GOQ"],
-  [833, "Mm"],
-  [889, "%"],
-  [944, "W"],
-  [1015, "@"],
+  [280, "'ijl"],
+  [320, " ,.I"],
+  [360, "/:;\\f|"],
+  [400, "()-[]t"],
+  [440, "!r"],
+  [480, '"'],
+  [520, "*J`"],
+  [560, "?L_csz"],
+  [600, "kvxy"],
+  [640, "$0123456789FTabdeghnopqu{}"],
+  [680, "EKPSY"],
+  [720, "ABVXZ"],
+  [760, "CHNRU"],
+  [800, "&DGOQ"],
+  [840, "#+<=>^w~"],
+  [880, "M"],
+  [960, "%"],
+  [1000, "Wm"],
+  [1040, "@"],
 ];
 const BOLD_WIDTHS: readonly (readonly [number, string])[] = [
-  [238, "'"],
-  [278, " ,./I\\ijl"],
-  [280, "|"],
-  [333, "!()-:;[]`ft"],
-  [389, "*r{}"],
-  [474, '"'],
-  [500, "z"],
-  [584, "+<=>^~"],
-  [611, "?FLTZbdghnopqu"],
-  [667, "EPSVXY"],
-  [722, "&ABCDHKNRU"],
-  [778, "GOQw"],
-  [833, "M"],
-  [889, "%m"],
-  [944, "W"],
-  [975, "@"],
+  [320, "'"],
+  [360, " ijl"],
+  [400, ",./:;I\\|"],
+  [440, "-f"],
+  [480, "!()[]t"],
+  [520, "`r"],
+  [560, '"*J_'],
+  [600, "csz"],
+  [640, "?L"],
+  [680, "aekvxy"],
+  [720, "$0123456789EFTbdghnopqu{}"],
+  [760, "CPSYZ"],
+  [800, "ABKRVX"],
+  [840, "#+<=>DGHNU^~"],
+  [880, "&OQ"],
+  [960, "w"],
+  [1000, "@M"],
+  [1040, "%"],
+  [1080, "m"],
+  [1120, "W"],
 ];
-/** All else in ASCII: digits and most small letters. */
-const DEFAULT_WIDTH = 556;
-/** No character in use is wider, whatever the script. */
-const WIDEST_CHARACTER = 1000;
+/** For all that is not ASCII. */
+const WIDE_CHARACTER = 1000;
 
 const regular = widthByCharacter(REGULAR_WIDTHS);
 const bold = widthByCharacter(BOLD_WIDTHS);
@@ -167,7 +183,6 @@ function widthByCharacter(table: readonly (readonly [number, string])[]): Map<st
 /** The width of the text at this font size. Unit of both: pixels. */
 export function textWidth(text: string, size: number, isBold = false): number {
   const table = isBold ? bold : regular;
-  const other = (char: string) => char > "~" ? WIDEST_CHARACTER : DEFAULT_WIDTH;
-  const sum = [...text].reduce((sum, char) => sum + (table.get(char) ?? other(char)), 0);
+  const sum = [...text].reduce((sum, char) => sum + (table.get(char) ?? WIDE_CHARACTER), 0);
   return sum * size / 1000;
 }

@@ -1,9 +1,11 @@
 /**
- * `chart`: draws a machine of the model as Mermaid text, as an SVG image, or as JSON.
+ * `chart`: draws a machine of the model, or the machines of a user's file.
  *
  * @module
  */
+import { basename, extname } from "node:path";
 import type { AnyStateMachine } from "xstate";
+import { isMachine, isSystem } from "../../checker/mod.ts";
 import {
   archive,
   backtrack,
@@ -31,11 +33,11 @@ import {
   volume,
   writer,
 } from "../../model/mod.ts";
-import { type Chart, chartOf, chartToJson } from "../chart/chart.ts";
-import { toMermaid } from "../chart/mermaid.ts";
-import { toSvg } from "../chart/svg.ts";
+import { chartOfAll, chartToJson } from "../chart/chart.ts";
+import { type Chart, chartOf, toDot, toMermaid, toScxml, toSvg } from "../chart/mod.ts";
 import {
   EXIT,
+  isFileName,
   type NamedArguments,
   nameList,
   type Options,
@@ -44,22 +46,31 @@ import {
   UsageError,
 } from "../command.ts";
 import { isStandardOutput, reportWritten, writeOutput } from "../files.ts";
+import { actorsOf, type ExportedMachine, loadMachines } from "../machine_file.ts";
 import type { Io } from "../terminal.ts";
 
-const FORMATS = ["mermaid", "svg", "json"] as const;
-type Format = typeof FORMATS[number];
+const WRITERS = {
+  mermaid: toMermaid,
+  svg: toSvg,
+  dot: toDot,
+  scxml: toScxml,
+  json: (chart: Chart) => `${chartToJson(chart)}\n`,
+};
+type Format = keyof typeof WRITERS;
+const FORMATS = Object.keys(WRITERS) as Format[];
 
 export const options = {
   format: {
     type: "string",
-    value: FORMATS.join("|"),
-    summary: "How to draw it; mermaid, unless --out ends in .svg or .json",
+    value: "FORMAT",
+    summary: `${FORMATS.join(", ")}; mermaid, unless --out tells another`,
   },
   out: {
     type: "string",
     value: "FILE",
-    summary: "Writes to this file; .mmd, .svg and .json select the format",
+    summary: "Writes to this file; .mmd, .svg, .dot, .scxml and .json select the format",
   },
+  machine: { type: "string", value: "NAME", summary: "Of a FILE: only this export or actor" },
 } as const satisfies Options;
 
 /** Every machine of the model. A chart is the same whatever the volume, the workload or the budget. */
@@ -99,20 +110,32 @@ export const names: NamedArguments = {
 };
 
 /**
- * Draws one machine and gives the exit code. Throws a {@link UsageError} for an unknown machine or
- * format, and for a file that cannot be written.
+ * Draws one chart and gives the exit code. Throws a {@link UsageError} for an unknown machine or
+ * format, and for a file that cannot be imported or written.
  */
 export async function run(
   args: string[],
   io: Io,
   machines: Readonly<Record<string, AnyStateMachine>> = modelMachines,
 ): Promise<number> {
-  const { values: { format, out }, positionals } = readArguments(args, options);
-  const machine = machineNamed(positionals, machines);
-  const text = await chartText(
-    chartOf(machine),
-    requestedFormat(format, isStandardOutput(out) ? undefined : out),
-  );
+  const { values, positionals } = readArguments(args, options);
+  const { out, machine: only } = values;
+  const format = requestedFormat(values.format, isStandardOutput(out) ? undefined : out);
+  const [name, ...others] = positionals;
+  const known = Object.keys(machines);
+  if (name === undefined) {
+    throw new UsageError(`no machine or file is named${nameList("machine", known)}`);
+  }
+  if (others.length > 0) {
+    throw new UsageError(`one machine at a time, not ${positionals.join(" and ")}`);
+  }
+  if (!isFileName(name)) {
+    if (!Object.hasOwn(machines, name)) throw unknownName("machine", name, known);
+    if (only !== undefined) throw new UsageError(`--machine needs a file, and ${name} is none`);
+  }
+  const text = isFileName(name)
+    ? await drawFile(name, only, format)
+    : await WRITERS[format](chartOf(machines[name]!));
   if (out === undefined) io.out(text);
   else {
     await writeOutput(out, "state chart", text, io);
@@ -121,24 +144,72 @@ export async function run(
   return EXIT.holds;
 }
 
-function machineNamed(
-  names: readonly string[],
-  machines: Readonly<Record<string, AnyStateMachine>>,
-): AnyStateMachine {
-  const [name, ...others] = names;
-  const known = Object.keys(machines);
-  if (name === undefined) {
-    throw new UsageError(`no machine is named${nameList("machine", known)}`);
+type NamedMachine = readonly [name: string, machine: AnyStateMachine];
+
+async function drawFile(path: string, only: string | undefined, format: Format): Promise<string> {
+  const exported = (await loadMachines(path)).machines.flatMap(machinesOf);
+  const all = withChildren(exported);
+  const drawn = only !== undefined
+    ? await machinesNamed(only, path, all)
+    : format === "scxml"
+    ? exported
+    : all;
+  if (format === "scxml" && drawn.length > 1) {
+    const names = nameList("machine", drawn.map(([name]) => name));
+    throw new UsageError(`an SCXML document is one machine: name it with --machine${names}`);
   }
-  if (others.length > 0) throw new UsageError(`one machine at a time, not ${names.join(" and ")}`);
-  if (Object.hasOwn(machines, name)) return machines[name]!;
-  throw unknownName("machine", name, known);
+  try {
+    if (drawn.length !== 1) return await WRITERS[format](chartOfAll(only ?? basename(path), drawn));
+    const [name, machine] = drawn[0]!;
+    return await WRITERS[format](chartOf(machine, machine.config.id ?? name));
+  } catch (error) {
+    throw new UsageError(`cannot draw ${path}: ${(error as Error).message}`);
+  }
+}
+
+function machinesOf({ name, machine }: ExportedMachine): NamedMachine[] {
+  return Object.entries(isSystem(machine) ? machine.actors : { [name]: machine }) as [
+    string,
+    AnyStateMachine,
+  ][];
+}
+
+/** The machines, and then all that they can invoke or spawn. */
+function withChildren(machines: readonly NamedMachine[]): NamedMachine[] {
+  const all = [...machines];
+  for (const [name, parent] of all) {
+    const { actors } = parent.implementations;
+    for (const child of actorsOf(parent).filter(isMachine) as AnyStateMachine[]) {
+      if (all.some(([, known]) => known === child)) continue;
+      const src = Object.keys(actors).find((src) => actors[src] === child);
+      all.push([src ?? child.config.id ?? `actor of ${name}`, child]);
+    }
+  }
+  return all;
+}
+
+/** The export with this name, else the actor. */
+async function machinesNamed(
+  only: string,
+  path: string,
+  all: readonly NamedMachine[],
+): Promise<NamedMachine[]> {
+  try {
+    return (await loadMachines(path, only)).machines.flatMap(machinesOf);
+  } catch {
+    const actor = all.find(([name]) => name === only) ?? all.find(([, { id }]) => id === only);
+    if (actor === undefined) throw unknownName("machine", only, all.map(([name]) => name));
+    return [actor];
+  }
 }
 
 const FORMAT_BY_ENDING: Readonly<Record<string, Format>> = {
   ".svg": "svg",
   ".mmd": "mermaid",
   ".mermaid": "mermaid",
+  ".dot": "dot",
+  ".gv": "dot",
+  ".scxml": "scxml",
   ".json": "json",
 };
 
@@ -150,15 +221,10 @@ function requestedFormat(format: string | undefined, out: string | undefined): F
     throw new UsageError(`there is no format ${format}; the formats are ${FORMATS.join(", ")}`);
   }
   if (out === undefined) return "mermaid";
-  const ending = FORMAT_BY_ENDING[/\.[^./\\]*$/.exec(out)?.[0].toLowerCase() ?? ""];
+  const ending = FORMAT_BY_ENDING[extname(out).toLowerCase()];
   if (ending) return ending;
   const endings = Object.keys(FORMAT_BY_ENDING).join(", ");
   throw new UsageError(
     `${out} does not tell its format: end it in one of ${endings}, or say --format`,
   );
-}
-
-async function chartText(chart: Chart, format: Format): Promise<string> {
-  if (format === "svg") return await toSvg(chart);
-  return format === "json" ? `${chartToJson(chart)}\n` : toMermaid(chart);
 }

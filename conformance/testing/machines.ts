@@ -4,7 +4,7 @@
  * @module
  */
 import fc from "fast-check";
-import { and, type AnyStateMachine, createMachine, not, setup } from "xstate";
+import { and, type AnyStateMachine, createMachine, fromPromise, not, raise, setup } from "xstate";
 
 /** A copying job: nested states, a parallel one, history, guards, actions, `always`, final. */
 export const copier: AnyStateMachine = setup({
@@ -99,6 +99,24 @@ export const awkward: AnyStateMachine = setup({
   },
 });
 
+const promise = fromPromise(() => Promise.resolve());
+
+/** Waits for actors that are named in every way, and for delays. */
+export const waiter: AnyStateMachine = setup({ actors: { load: promise }, delays: { soon: 10 } })
+  .createMachine({
+    id: "waiter",
+    initial: "bySrc",
+    states: {
+      bySrc: { invoke: { src: "load", onDone: "byId" }, after: { soon: "bySrc" } },
+      byId: { invoke: { src: "load", id: "again", onError: "byState" } },
+      byState: { invoke: { src: promise as never, onDone: "listening" } },
+      listening: {
+        on: { "*": "bySrc", key: "over", "key.up": { actions: raise({ type: "a b" }) } },
+      },
+      over: { type: "final" },
+    },
+  });
+
 // Machines of any shape, for property tests of drawing: their charts make sense, they need not.
 
 interface Tree {
@@ -114,10 +132,26 @@ interface Arrow {
   readonly actions: readonly string[];
 }
 
-/** A machine of up to three levels and twelve arrows between any two of its states. */
-export function arbitraryMachine(): fc.Arbitrary<AnyStateMachine> {
-  return fc.record({ tree: stateTree(leaf(), 2), arrows: fc.array(arrow(), { maxLength: 12 }) })
-    .map(({ tree, arrows }) => machineOf(tree, arrows));
+/**
+ * A machine of up to three levels and twelve arrows between any two of its states.
+ *
+ * @param word The names of its states, events, guards and actions.
+ */
+export function arbitraryMachine(
+  word = fc.constantFrom<string>(
+    "go",
+    "stop",
+    "isReady",
+    "keepAllThatCame",
+    "aVeryLongNameOfOneRule",
+  ),
+): fc.Arbitrary<AnyStateMachine> {
+  return fc.tuple(
+    stateTree(leaf(), 2),
+    fc.array(arrow(word), { maxLength: 12 }),
+    fc.uniqueArray(word, { minLength: 4, maxLength: 4 }),
+  )
+    .map((parts) => machineOf(...parts));
 }
 
 function leaf(): fc.Arbitrary<Tree> {
@@ -133,14 +167,7 @@ function stateTree(inner: fc.Arbitrary<Tree>, levels: number): fc.Arbitrary<Tree
   }) as fc.Arbitrary<Tree>;
 }
 
-function arrow(): fc.Arbitrary<Arrow> {
-  const word = fc.constantFrom(
-    "go",
-    "stop",
-    "isReady",
-    "keepAllThatCame",
-    "aVeryLongNameOfOneRule",
-  );
+function arrow(word: fc.Arbitrary<string>): fc.Arbitrary<Arrow> {
   return fc.record({
     from: fc.nat(99),
     to: fc.array(fc.nat(99), { maxLength: 2 }),
@@ -152,10 +179,9 @@ function arrow(): fc.Arbitrary<Arrow> {
 
 type Config = Record<string, unknown> & { states: Record<string, Config> };
 
-function machineOf(tree: Tree, arrows: readonly Arrow[]): AnyStateMachine {
+function machineOf(tree: Tree, arrows: readonly Arrow[], keys: readonly string[]): AnyStateMachine {
   const all: { id: string; config: Config }[] = [];
   const configOf = ({ type, states }: Tree, id: string): Config => {
-    const keys = states.map((_, n) => `s${n}`);
     const config: Config = {
       id,
       ...type !== "compound" && type !== "atomic" && { type },
@@ -163,7 +189,7 @@ function machineOf(tree: Tree, arrows: readonly Arrow[]): AnyStateMachine {
       states: {},
     };
     all.push({ id, config });
-    states.forEach((state, n) => config.states[keys[n]!] = configOf(state, `${id}.${keys[n]}`));
+    states.forEach((state, n) => config.states[keys[n]!] = configOf(state, `${id}_${n}`));
     return config;
   };
   const root = configOf(tree, "any");
@@ -171,7 +197,7 @@ function machineOf(tree: Tree, arrows: readonly Arrow[]): AnyStateMachine {
     const { config } = all[from % all.length]!;
     if (config.type === "final" || config.type === "history") continue;
     const target = [...new Set(to)].map((n) => `#${all[n % all.length]!.id}`);
-    const on = (config.on ??= {}) as Record<string, unknown[]>;
+    const on = (config.on ??= Object.create(null)) as Record<string, unknown[]>;
     (on[event] ??= []).push({ ...target.length > 0 && { target }, guard, actions });
   }
   const machine = createMachine(root);

@@ -1,0 +1,127 @@
+/**
+ * A chart in DOT, the language of Graphviz.
+ *
+ * A state that holds others is a cluster. Graphviz joins only nodes, so an arrow runs to the dot at
+ * which the cluster starts, and is cut off at the cluster's border.
+ *
+ * @module
+ */
+import {
+  boxRows,
+  type Chart,
+  type ChartState,
+  type ChartTransition,
+  type Identifiers,
+  identifiers,
+  isInside,
+  leadsInside,
+  outgoingArrows,
+  statesWithin,
+} from "./chart.ts";
+import { LIGHT, xmlEscaped } from "./svg.ts";
+import {
+  actionSpans,
+  arrowLines,
+  boxLines,
+  breakLines,
+  isBold,
+  runsOf,
+  type TextLine,
+} from "./text_layout.ts";
+
+/** The chart as text for Graphviz's `dot`. */
+export function toDot(chart: Chart): string {
+  const names = identifiers(chart);
+  const states = new Map(statesWithin(chart.root).map((state) => [state.id, state]));
+  const font = "fontname=Helvetica, fontsize=11";
+  const lines = [
+    `graph [compound=true, newrank=true, labeljust=l, color="${LIGHT.border}", ${font}]`,
+    `node [shape=box, style="rounded,filled", color="${LIGHT.border}", fillcolor="${LIGHT.box}", ${font}]`,
+    `edge [color="${LIGHT.wire}", arrowsize=0.7, ${font}]`,
+    ...stateText(chart.root, names, false),
+    ...[...states.values()].flatMap((state) => arrowsText(state, states, names)),
+  ];
+  const graph = block(`digraph "${names.of(chart.root.id)}"`, lines);
+  return ["// A state chart by Redoubt", ...graph, ""].join("\n");
+}
+
+function block(head: string, lines: readonly string[]): string[] {
+  return [`${head} {`, ...lines.map((line) => `  ${line}`), "}"];
+}
+
+const POINT = `shape=point, width=0.12, fillcolor="${LIGHT.wire}"`;
+
+function stateText(state: ChartState, names: Identifiers, isRegion: boolean): string[] {
+  const { kind, history, states } = state;
+  const name = names.of(state.id);
+  if (history) {
+    return [`"${name}" [shape=circle, margin=0, label="${history === "deep" ? "H*" : "H"}"]`];
+  }
+  const text = label(boxLines(state, boxRows(state)));
+  if (states.length === 0) {
+    return [`"${name}" [${text}${kind === "final" ? ", peripheries=2" : ""}]`];
+  }
+  return block(`subgraph cluster_${name}`, [
+    `graph [${text}, style="rounded${isRegion ? ",dashed" : ""}", margin=14]`,
+    `"${name}" [${POINT}${kind === "parallel" ? ", style=invis" : ""}]`,
+    ...leadsInside(state)
+      ? [`"any ${name}" [label="any state", style="rounded,dotted", height=0.3]`]
+      : [],
+    ...states.flatMap((child) => stateText(child, names, kind === "parallel")),
+  ]);
+}
+
+function arrowsText(
+  source: ChartState,
+  states: ReadonlyMap<string, ChartState>,
+  names: Identifiers,
+): string[] {
+  const name = names.of(source.id);
+  const border = (end: string, { id, states }: ChartState) =>
+    states.length > 0 ? [`${end}=cluster_${names.of(id)}`, "minlen=2"] : [];
+  const edge = (from: string, to: string, attributes: readonly string[]) =>
+    `"${from}" -> "${to}"${
+      attributes.length > 0 ? ` [${[...new Set(attributes)].join(", ")}]` : ""
+    }`;
+  const isAround = (state: ChartState) => state === source || isInside(state, source.id);
+  const edgeTo = (from: string, to: ChartState, attributes: readonly string[]) =>
+    edge(from, names.of(to.id), [...attributes, ...isAround(to) ? [] : border("lhead", to)]);
+  // A parallel state has no dot to end at.
+  const ends = (to: ChartState): ChartState[] =>
+    to.kind === "parallel" && to.states.length > 0 && isAround(to) ? to.states.flatMap(ends) : [to];
+  const arrow = (transition: ChartTransition) => {
+    const targets = transition.targets.flatMap((id) => ends(states.get(id)!));
+    const isInward = transition.targets.some((id) => isInside(source, id));
+    const from = isInward ? `any ${name}` : name;
+    const leaves = !isInward && (targets.length > 1 || !statesWithin(source).includes(targets[0]!));
+    const attributes = [
+      ...source.history ? [] : [label(arrowLines([transition]))],
+      ...leaves ? border("ltail", source) : [],
+    ];
+    if (targets.length === 1) return [edgeTo(from, targets[0]!, attributes)];
+    const split = names.fresh("split");
+    return [
+      `"${split}" [${POINT}]`,
+      edge(from, split, [...attributes, "arrowhead=none"]),
+      ...targets.map((to) => edgeTo(split, to, [])),
+    ];
+  };
+  const { initial = [], initialActions } = source;
+  const actions = initialActions ? [label(breakLines(actionSpans(initialActions), 190))] : [];
+  return [
+    ...initial.map((id) => edgeTo(name, states.get(id)!, actions)),
+    ...outgoingArrows(source).flatMap(arrow),
+  ];
+}
+
+function label(lines: readonly TextLine[]): string {
+  const texts = lines.map(({ spans, indent }) =>
+    (indent > 0 ? "    " : "") + runsOf(spans).map(({ role, text }) => {
+      // Graphviz reads \N as the name of the node, even here.
+      const words = ` ${xmlEscaped(text.replace(/\s/g, " ")).replaceAll("\\", "\\\\")}`;
+      const colour = LIGHT[role === "note" ? "quiet" : role];
+      return `<font color="${colour}">${isBold(role) ? `<b>${words}</b>` : words}</font>`;
+    }).join("")
+  );
+  return `label=<${texts.map((text) => `${text} <br align="left"/>`).join("")}>`;
+}

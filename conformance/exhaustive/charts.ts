@@ -1,0 +1,167 @@
+/**
+ * Charts are read by the programs that they are written for: Mermaid, Graphviz and libxml2.
+ *
+ * @module
+ */
+import { spawnSync } from "node:child_process";
+import { runInNewContext } from "node:vm";
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import fc from "fast-check";
+import { createMachine } from "xstate";
+import { chartOfAll, outgoingArrows, statesWithin, triggerText } from "../chart/chart.ts";
+import { chartOf, toDot, toMermaid, toScxml, toSvg } from "../chart/mod.ts";
+import { modelMachines } from "../commands/chart.ts";
+import { arbitraryMachine, awkward, copier, waiter } from "../testing/machines.ts";
+
+const KEYWORDS = ("Default Note Class classDef State End Style Scale Click Href As Hide Root " +
+  "root_start accTitle accDescr stateDiagram Direction wind_direction Node Edge Graph Subgraph " +
+  "constructor guards True Null").split(" ").flatMap((
+    word,
+  ) => [word, word.toLowerCase(), word.toUpperCase()]);
+const ODD = [
+  ..."\"'`\\<>&;:{}[]|%$*_- 1é漢🙂\n",
+  ...[
+    "direction LR",
+    "as b",
+    "a --> b",
+    "--",
+    "[*]",
+    "[[fork]]",
+    "<<join>>",
+    "%% a",
+    ":::",
+    "a#1;",
+  ],
+  ...["%%{init: {}}%%", "<b>a</b>", "&amp;", "]]>", "\\N", "**a**", "1) a", "$$a$$", "[a](b)"],
+];
+const WORDS = [...new Set([...KEYWORDS, ...ODD])];
+
+/** The word in every place; "btn" completes Mermaid's "direction BT" from the next line. */
+function chartNamed(word: string) {
+  const states = {
+    first: { on: { [word]: "#word" } },
+    btn: { on: { go: { target: "first", guard: word, actions: word } } },
+    [word]: { id: "word", entry: word, on: { back: "btn" } },
+  };
+  return chartOf(createMachine({ initial: "first", states }), word);
+}
+
+const word = fc.array(fc.constantFrom(...WORDS), { minLength: 1, maxLength: 2 }).map((parts) =>
+  parts.join("")
+);
+const random = fc.sample(arbitraryMachine(word), { seed: 17, numRuns: 100 });
+const charts = [
+  ...WORDS.map(chartNamed),
+  ...[...Object.values(modelMachines), copier, awkward, waiter, createMachine({}), ...random].map((
+    machine,
+  ) => chartOf(machine)),
+  chartOfAll("both", Object.entries({ copier, waiter })),
+];
+
+function outputOf(program: string, args: string[], input = ""): { stdout: string; stderr: string } {
+  const result = spawnSync(program, args, { input, encoding: "utf8", maxBuffer: 2 ** 26 });
+  assertEquals(result.status, 0, `${program}: ${result.error ?? result.stderr}\n${input}`);
+  return result;
+}
+
+interface Diagram {
+  readonly nodes: { id: string; parentId?: string; label?: string; shape: string }[];
+  readonly edges: { label?: string }[];
+}
+
+/** Mermaid's own build in one file. Installed here, because checking types would fetch an import. */
+async function mermaidParser(): Promise<(text: string) => Promise<Diagram>> {
+  const folder = await Deno.makeTempDir();
+  outputOf("npm", [
+    "install",
+    "--prefix",
+    folder,
+    "--ignore-scripts",
+    "--no-audit",
+    "@mermaid-js/tiny@11.17.2",
+  ]);
+  const code = await Deno.readTextFile(
+    `${folder}/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js`,
+  );
+  await Deno.remove(folder, { recursive: true });
+  // As much of a browser as its HTML sanitizer needs to load.
+  const window = { document: { nodeType: 9, createElement: () => ({}) }, Element: class {}, addEventListener() {} };
+  const mermaid = runInNewContext(`${code};mermaid`, { window, structuredClone });
+  return async (text) => {
+    await mermaid.parse(text);
+    return (await mermaid.mermaidAPI.getDiagramFromText(text)).db.getData();
+  };
+}
+
+/** A label with Mermaid's placeholders for entities resolved, and without white space. */
+function shown(label = ""): string {
+  const named: Record<string, string> = { lt: "<", gt: ">", amp: "&", quot: '"' };
+  return label.replace(/ﬂ°+(\w+)¶ß/g, (_, code) => named[code] ?? String.fromCharCode(code))
+    .replace(/\s/g, "");
+}
+
+Deno.test("Mermaid finds every state in its place, and every arrow", async () => {
+  const parse = await mermaidParser();
+  await assertRejects(() => parse("stateDiagram-v2\n  [*] --> Default\n"));
+  for (const chart of charts) {
+    const text = toMermaid(chart);
+    const { nodes, edges } = await parse(text).catch(({ message }) => {
+      throw new Error(`${message}\n${text}`);
+    });
+    const pathOf = (id?: string): string => {
+      const node = nodes.find((node) => node.id === id);
+      return node
+        ? pathOf(node.parentId) + (node.shape === "divider" ? "" : `/${shown(node.label)}`)
+        : "";
+    };
+    const paths = nodes.map(({ id }) => pathOf(id).replace(/\(H\*?\)$/, ""));
+    const { root } = chart;
+    const expected = ({ key, states }: typeof root): string[] =>
+      ["", ...states.flatMap(expected)].map((rest) => `/${shown(key)}${rest}`);
+    for (const path of (root.kind === "compound" ? root.states : [root]).flatMap(expected)) {
+      assert(paths.includes(path), `${path} in\n${text}`);
+    }
+    for (const trigger of statesWithin(root).flatMap(outgoingArrows).map(triggerText)) {
+      assert(
+        edges.some(({ label }) => shown(label).startsWith(shown(trigger))),
+        `${trigger} in\n${text}`,
+      );
+    }
+  }
+});
+
+Deno.test("Graphviz draws every state and event, without a warning", () => {
+  for (const chart of charts) {
+    const text = toDot(chart);
+    const { stdout, stderr } = outputOf("dot", ["-Tsvg"], text);
+    assertEquals(stderr, "", text);
+    const drawn = shown(
+      outputOf(
+        "xmllint",
+        ["--nonet", "--xpath", "string(/)", "-"],
+        stdout.replace(/<title>.*/g, ""),
+      ).stdout,
+    );
+    for (const { key, history, transitions } of statesWithin(chart.root)) {
+      for (const word of [history ? "H" : key, ...transitions.map(({ event }) => event)]) {
+        assert(drawn.includes(shown(word)), `${word} in\n${text}`);
+      }
+    }
+  }
+});
+
+Deno.test("SCXML is well formed, its ids are valid and unique, and its targets exist", () => {
+  for (const text of charts.map(toScxml)) {
+    outputOf("xmllint", ["--noout", "-"], text);
+    const values = (names: string) =>
+      [...text.matchAll(new RegExp(` (?:${names})="([^"]*)"`, "g"))].map(([, value]) => value!);
+    const ids = values("id");
+    assertEquals(ids, [...new Set(ids)].filter((id) => /^[a-z_]\w*$/i.test(id)), text);
+    const targets = values("target|initial|sendid").flatMap((list) => list.split(" "));
+    assertEquals(targets.filter((id) => !ids.includes(id)), [], text);
+  }
+});
+
+Deno.test("SVG is well formed whatever the names are", async () => {
+  for (const word of ODD) outputOf("xmllint", ["--noout", "-"], await toSvg(chartNamed(word)));
+});
