@@ -33,13 +33,13 @@ import {
 export function toDot(chart: Chart): string {
   const names = identifiers(chart);
   const states = new Map(statesWithin(chart.root).map((state) => [state.id, state]));
+  const arrows = [...states.values()].flatMap((state) => arrowsText(state, states, names));
   const font = "fontname=Helvetica, fontsize=11";
   const lines = [
-    `graph [compound=true, newrank=true, labeljust=l, color="${LIGHT.border}", ${font}]`,
+    `graph [compound=true, newrank=true, ranksep=0.3, labeljust=l, color="${LIGHT.border}", ${font}]`,
     `node [shape=box, style="rounded,filled", color="${LIGHT.border}", fillcolor="${LIGHT.box}", ${font}]`,
     `edge [color="${LIGHT.wire}", arrowsize=0.7, ${font}]`,
-    ...stateText(chart.root, names, false),
-    ...[...states.values()].flatMap((state) => arrowsText(state, states, names)),
+    ...stateText(chart.root, names, false, arrows),
   ];
   const graph = block(`digraph "${names.of(chart.root.id)}"`, lines);
   return ["// A state chart by Redoubt", ...graph, ""].join("\n");
@@ -51,7 +51,12 @@ function block(head: string, lines: readonly string[]): string[] {
 
 const POINT = `shape=point, width=0.12, fillcolor="${LIGHT.wire}"`;
 
-function stateText(state: ChartState, names: Identifiers, isRegion: boolean): string[] {
+function stateText(
+  state: ChartState,
+  names: Identifiers,
+  isRegion: boolean,
+  arrows: readonly string[] = [],
+): string[] {
   const { kind, history, states } = state;
   const name = names.of(state.id);
   if (history) {
@@ -68,6 +73,7 @@ function stateText(state: ChartState, names: Identifiers, isRegion: boolean): st
       ? [`"any ${name}" [label="any state", style="rounded,dotted", height=0.3]`]
       : [],
     ...states.flatMap((child) => stateText(child, names, kind === "parallel")),
+    ...arrows,
   ]);
 }
 
@@ -108,7 +114,10 @@ function arrowsText(
   };
   const { initial = [], initialActions } = source;
   const actions = initialActions ? [label(breakLines(actionSpans(initialActions), 190))] : [];
+  const regions = source.kind === "parallel" ? source.states : [];
   return [
+    // These keep the regions level, just below the arrows that enter their state.
+    ...regions.map(({ id }) => edge(name, names.of(id), ["style=invis"])),
     ...initial.map((id) => edgeTo(name, states.get(id)!, actions)),
     ...outgoingArrows(source).flatMap(arrow),
   ];

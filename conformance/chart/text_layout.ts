@@ -98,7 +98,8 @@ export function actionSpans(actions: readonly string[]): TextSpan[] {
 }
 
 function wordSpans(role: TextRole, text: string): TextSpan[] {
-  return text.split(/\s+/).filter(Boolean).map((text) => ({ role, text }));
+  // The slash before the actions never stands alone.
+  return text.split(/(?<!^\/)\s+/).filter(Boolean).map((text) => ({ role, text }));
 }
 
 /** Sets spans in as few lines as the limit allows; only a span that fits no line is broken. */

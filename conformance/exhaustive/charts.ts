@@ -4,7 +4,6 @@
  * @module
  */
 import { spawnSync } from "node:child_process";
-import { runInNewContext } from "node:vm";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import { createMachine } from "xstate";
@@ -85,8 +84,14 @@ async function mermaidParser(): Promise<(text: string) => Promise<Diagram>> {
   );
   await Deno.remove(folder, { recursive: true });
   // As much of a browser as its HTML sanitizer needs to load.
-  const window = { document: { nodeType: 9, createElement: () => ({}) }, Element: class {}, addEventListener() {} };
-  const mermaid = runInNewContext(`${code};mermaid`, { window, structuredClone });
+  const window = {
+    document: { nodeType: 9, createElement: () => ({}) },
+    Element: class {},
+    addEventListener() {},
+  };
+  // Its last line expects to be run as a script, whose variables are global.
+  const body = code.replace('globalThis["mermaid"] = globalThis.', "return ");
+  const mermaid = new Function("window", body)(window);
   return async (text) => {
     await mermaid.parse(text);
     return (await mermaid.mermaidAPI.getDiagramFromText(text)).db.getData();
