@@ -10,7 +10,7 @@ import { instanceNameOf, takeoverEvents } from "../cluster/projection.ts";
 import { writerNoticeEvents } from "../membership/projection.ts";
 import type { StorageStep } from "../observable_system.ts";
 import { cacheAfterRecoveryEvents } from "../reads/projection.ts";
-import { readPointEvents, withPoints } from "../writer/projection.ts";
+import { pointEvents, withPoints } from "../writer/projection.ts";
 
 type RecoveryStep = Extract<ActionLabel, { readonly action: "recover" }>["step"];
 
@@ -47,6 +47,6 @@ export function recoveryEvents(step: StorageStep, did: RecoveryStep): TraceEvent
     { kind: "recovery", vepoch, responders: Object.keys(responders).sort(), vcl, vdl, ...range },
     ...cacheAfterRecoveryEvents(step, instance),
     ...takeoverEvents(step, vepoch),
-    ...readPointEvents(step),
+    ...pointEvents(step).filter(({ kind }) => kind === "pgmrpl"),
   ];
 }

@@ -323,22 +323,12 @@ export function pointEvents({ system, before, after }: StorageStep): TraceEvent[
   }
   if (now.vcl !== old.vcl) events.push({ kind: "vcl", lsn: now.vcl });
   if (now.vdl !== old.vdl) events.push({ kind: "vdl", lsn: now.vdl });
-  events.push(...readPointEvents({ system, before, after }));
+  for (const [pg, { "": lsn }] of Object.entries(now.pgmrpl)) {
+    if (lsn !== old.pgmrpl[pg]![""]) events.push({ kind: "pgmrpl", pg, lsn: lsn! });
+  }
   const writer = currentWriter(system, after);
   for (const txn of after.part(writer, ackedPart).slice(before.part(writer, ackedPart).length)) {
     events.push({ kind: "commit-acked", txn });
-  }
-  return events;
-}
-
-/** The lowest read points that a step moves. */
-export function readPointEvents(
-  { system, before, after }: Omit<StorageStep, "move">,
-): TraceEvent[] {
-  const [old, now] = [currentPoints(system, before).pgmrpl, currentPoints(system, after).pgmrpl];
-  const events: TraceEvent[] = [];
-  for (const [pg, { "": lsn }] of Object.entries(now)) {
-    if (lsn !== old[pg]![""]) events.push({ kind: "pgmrpl", pg, lsn: lsn! });
   }
   return events;
 }
