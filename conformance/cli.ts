@@ -4,6 +4,7 @@
  *
  * @module
  */
+import process from "node:process";
 import {
   type Command,
   commandHelp,
@@ -159,4 +160,4 @@ function reportBug(error: unknown, debug: boolean, io: Io): number {
   return EXIT.fault;
 }
 
-if (import.meta.main) Deno.exit(await run(Deno.args, realIo()));
+if (import.meta.main) process.exit(await run(process.argv.slice(2), realIo()));

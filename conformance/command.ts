@@ -155,14 +155,15 @@ export class UsageError extends Error {
 /** Is it an error of the operating system, or a missing Deno permission? */
 export function isSystemError(error: unknown): error is Error {
   return error instanceof Error &&
-    (/\(os error \d+\)/.test(error.message) ||
-      Object.values(Deno.errors).some((kind) => error instanceof kind));
+    ("syscall" in error || error.name === "NotCapable" || /\(os error \d+\)/.test(error.message));
 }
 
 /** Why a file cannot be used, without its name and the number of the error. */
 export function reasonOf(error: unknown): string {
   const message = error instanceof Error ? error.message : `${error}`;
-  if (!(error instanceof Deno.errors.NotCapable)) return message.split(/:| \(/)[0]!.toLowerCase();
+  if (!(error instanceof Error && error.name === "NotCapable")) {
+    return (/^E[A-Z]+: ([^,]+)/.exec(message)?.[1] ?? message.split(/:| \(/)[0]!).toLowerCase();
+  }
   return `Deno allows it only with ${/--allow-\w+(?= flag$)/.exec(message) ?? "--allow-all"}`;
 }
 

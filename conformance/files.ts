@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { mkdir, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
 import { reasonOf, UsageError } from "./command.ts";
+import { openStream } from "./file_system.ts";
 import type { FileReport } from "./report.ts";
 import { type Io, printable } from "./terminal.ts";
 
@@ -46,8 +48,8 @@ export async function findTraces(paths: readonly string[], io: Io): Promise<Inpu
 async function tracesAt(path: string, io: Io): Promise<InputTrace[]> {
   if (path === "") throw new UsageError("the name of a trace is empty");
   if (STDIN_NAMES.includes(path)) return [{ name: STDIN, open: () => Promise.resolve(io.stdin()) }];
-  const { isDirectory } = await readable(path, Deno.stat(path));
-  const names = isDirectory ? await readable(path, filesIn(path, TRACE_FILE_NAME)) : [path];
+  const isFolder = (await readable(path, stat(path))).isDirectory();
+  const names = isFolder ? await readable(path, filesIn(path, TRACE_FILE_NAME)) : [path];
   if (names.length === 0) {
     throw new UsageError(
       `${path} holds no trace: no file in it ends in .trace or .jsonl (or .gz)\n` +
@@ -55,8 +57,8 @@ async function tracesAt(path: string, io: Io): Promise<InputTrace[]> {
     );
   }
   return await Promise.all(names.map(async (name) => {
-    const { size } = await readable(name, Deno.stat(name));
-    return { name, size, open: async () => (await readable(name, Deno.open(name))).readable };
+    const { size } = await readable(name, stat(name));
+    return { name, size, open: () => readable(name, openStream(name)) };
   }));
 }
 
@@ -65,7 +67,7 @@ export async function findLogs(paths: readonly string[]): Promise<string[]> {
   const found: string[] = [];
   for (const path of paths) {
     const isFolder = !STDIN_NAMES.includes(path) &&
-      (await readable(path, Deno.stat(path))).isDirectory;
+      (await readable(path, stat(path))).isDirectory();
     const names = isFolder ? await readable(path, filesIn(path, LOG_FILE_NAME)) : [path];
     if (names.length === 0) throw new UsageError(`${path} holds no log`);
     found.push(...names);
@@ -75,11 +77,11 @@ export async function findLogs(paths: readonly string[]): Promise<string[]> {
 
 async function filesIn(folder: string, wanted: RegExp): Promise<string[]> {
   const found: string[] = [];
-  const entries = await Array.fromAsync(Deno.readDir(folder));
-  for (const { name, isDirectory } of entries.sort((a, b) => a.name < b.name ? -1 : 1)) {
-    const path = `${folder.replace(/\/+$/, "")}/${name}`;
-    if (isDirectory) found.push(...await filesIn(path, wanted));
-    else if (wanted.test(name)) found.push(path);
+  const entries = await readdir(folder, { withFileTypes: true });
+  for (const entry of entries.sort((a, b) => a.name < b.name ? -1 : 1)) {
+    const path = `${folder.replace(/\/+$/, "")}/${entry.name}`;
+    if (entry.isDirectory()) found.push(...await filesIn(path, wanted));
+    else if (wanted.test(entry.name)) found.push(path);
   }
   return found;
 }
@@ -91,10 +93,11 @@ export async function readable<T>(path: string, reading: Promise<T>): Promise<T>
   } catch (error) {
     const name = printable(path);
     if (path === "") throw new UsageError("the name of a file is empty");
-    if (error instanceof Deno.errors.FilesystemLoop) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ELOOP") {
       throw new UsageError(`${name} leads to no file: its symbolic links form a loop`);
     }
-    if (error instanceof Deno.errors.NotFound) throw new UsageError(`there is no file ${name}`);
+    if (code === "ENOENT") throw new UsageError(`there is no file ${name}`);
     throw new UsageError(`cannot read ${name}: ${reasonOf(error)}`);
   }
 }
@@ -176,11 +179,11 @@ interface Replacement extends AsyncDisposable {
 
 /** An empty file beside the old one; none for a pipe or a device, which is written to as it is. */
 async function replacementOf(name: string, kind: OutputKind): Promise<Replacement | undefined> {
-  const old = await Deno.stat(name).catch((error) => {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  const old = await stat(name).catch((error) => {
+    if (error.code !== "ENOENT") throw error;
   });
-  if (old?.isDirectory || name.endsWith("/")) throw new Error("it is a folder");
-  if (old && !old.isFile) return undefined;
+  if (old?.isDirectory() || name.endsWith("/")) throw new Error("it is a folder");
+  if (old && !old.isFile()) return undefined;
   const mode = (old?.mode ?? 0o666) & 0o777;
   if ((mode & 0o222) === 0) throw new Error("it is read-only");
   if (old && old.size > 0 && !BEGINNINGS[kind].test(await beginningOf(name))) {
@@ -190,18 +193,18 @@ async function replacementOf(name: string, kind: OutputKind): Promise<Replacemen
     );
   }
   const target = await behindLinks(name);
-  await Deno.mkdir(folderOf(target), { recursive: true });
+  await mkdir(folderOf(target), { recursive: true });
   const path = `${folderOf(target)}${crypto.randomUUID()}.part`;
-  const file = await Deno.open(path, { write: true, createNew: true, mode });
+  const file = await open(path, "wx", mode);
   return {
     path,
     async moveIntoPlace() {
       await file.sync(); // some file systems tell only now that they are full
-      await Deno.rename(path, target);
+      await rename(path, target);
     },
     async [Symbol.asyncDispose]() {
-      file.close();
-      await Deno.remove(path).catch(() => {}); // it was moved
+      await file.close();
+      await rm(path).catch(() => {}); // it was moved
     },
   };
 }
@@ -210,16 +213,16 @@ const folderOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1) || "
 
 /** Resolves symbolic links, even dangling ones, so that a link is not replaced. */
 async function behindLinks(path: string): Promise<string> {
-  const next = await Deno.readLink(path).catch(() => undefined);
+  const next = await readlink(path).catch(() => undefined);
   if (next === undefined) return path;
   return await behindLinks(next.startsWith("/") ? next : folderOf(path) + next);
 }
 
 /** The first kilobytes of a file, unpacked if its name ends in `.gz`. */
 export async function beginningOf(path: string): Promise<string> {
-  using file = await Deno.open(path);
+  await using file = await open(path);
   const bytes = new Uint8Array(16_384);
-  const stored = bytes.subarray(0, await file.read(bytes) ?? 0);
+  const stored = bytes.subarray(0, (await file.read(bytes, 0, bytes.length)).bytesRead);
   if (!path.endsWith(".gz")) return new TextDecoder().decode(stored);
   const { gunzipSync, constants } = await import("node:zlib");
   try {
@@ -240,13 +243,12 @@ async function writable(path: string, writing: () => Promise<void>): Promise<voi
   }
 }
 
-/**
- * Writes a file chunk by chunk, and throws if one does not fit. `Deno.writeFile` of a stream may
- * resolve though the disk is full.
- */
+/** Writes a file chunk by chunk, and throws if one does not fit: a full disk may take part of it. */
 export async function writeChunks(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  using file = await Deno.open(path, { write: true, create: true, truncate: true });
+  await using file = await open(path, "w");
   for await (const chunk of chunks) {
-    for (let done = 0; done < chunk.length;) done += await file.write(chunk.subarray(done));
+    for (let done = 0; done < chunk.length;) {
+      done += (await file.write(chunk.subarray(done))).bytesWritten;
+    }
   }
 }

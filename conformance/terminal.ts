@@ -3,6 +3,9 @@
  *
  * @module
  */
+import { writeSync } from "node:fs";
+import process from "node:process";
+import { isatty } from "node:tty";
 
 /** The world as a command sees it. */
 export interface Io {
@@ -22,20 +25,22 @@ export interface Io {
   readonly columns: number;
 }
 
+const [STDOUT, STDERR] = [1, 2];
+
 /** The real terminal. Needs no permission. */
 export function realIo(): Io {
   return {
-    out: (text) => writeAll(Deno.stdout, text),
+    out: (text) => writeAll(STDOUT, text),
     err(text) {
       try {
-        writeAll(Deno.stderr, text);
+        writeAll(STDERR, text);
       } catch {
         // The error cannot be reported, and must not change the exit code.
       }
     },
-    stdin: () => Deno.stdin.readable,
-    color: Deno.stdout.isTerminal() && !Deno.noColor,
-    terminal: Deno.stderr.isTerminal(),
+    stdin: () => ReadableStream.from(process.stdin),
+    color: isatty(STDOUT) && !process.env.NO_COLOR,
+    terminal: isatty(STDERR),
     columns: terminalWidth(),
   };
 }
@@ -66,13 +71,18 @@ export function capturedIo(
 }
 
 /** Writes all of it: a pipe may take less than all at once. A reader that has left misses the rest. */
-function writeAll(to: { writeSync(bytes: Uint8Array): number }, text: string): void {
+function writeAll(descriptor: number, text: string): void {
   let bytes = new TextEncoder().encode(text);
-  try {
-    while (bytes.length > 0) bytes = bytes.subarray(to.writeSync(bytes));
-  } catch (error) {
-    // `check ... | head` must still exit with the verdict.
-    if (!(error instanceof Deno.errors.BrokenPipe)) throw new OutputError((error as Error).message);
+  while (bytes.length > 0) {
+    try {
+      bytes = bytes.subarray(writeSync(descriptor, bytes));
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      if (code === "EPIPE") return; // `check ... | head` must still exit with the verdict
+      if (code !== "EAGAIN") throw new OutputError(message);
+      // The pipe is full and does not block: its reader gets a millisecond.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+    }
   }
 }
 
@@ -95,11 +105,7 @@ export function printableLines(text: string): string {
 }
 
 function terminalWidth(): number {
-  try {
-    return Deno.consoleSize().columns;
-  } catch {
-    return 80; // not a terminal
-  }
+  return isatty(STDOUT) && process.stdout.columns || isatty(STDERR) && process.stderr.columns || 80;
 }
 
 // How words look: colour where it is wanted, numbers that can be read.

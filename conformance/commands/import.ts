@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { readFile } from "node:fs/promises";
 import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../command.ts";
+import { readPart } from "../file_system.ts";
 import {
   findLogs,
   readable,
@@ -48,7 +50,7 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     throw new UsageError("expected a mapping and one log or more");
   }
   const logs = await findLogs(paths);
-  const mapping = { file, text: await readable(file, Deno.readTextFile(file)) };
+  const mapping = { file, text: await readable(file, readFile(file, "utf8")) };
   await tryOutput(out, "trace");
   await using database = await openLogs(logs);
   const whole = `${database.folder}/trace`;
@@ -61,10 +63,8 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
 
 /** The text of a file, a piece at a time. */
 function* piecesOf(path: string): Generator<string> {
-  using file = Deno.openSync(path);
-  const bytes = new Uint8Array(65_536);
   const decoder = new TextDecoder();
-  for (let length = file.readSync(bytes); length !== null; length = file.readSync(bytes)) {
-    yield decoder.decode(bytes.subarray(0, length), { stream: true });
+  for (let offset = 0, bytes; (bytes = readPart(path, offset)).length > 0; offset += bytes.length) {
+    yield decoder.decode(bytes, { stream: true });
   }
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import process from "node:process";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { EXIT } from "../command.ts";
 import { reportingBeside, tryOutput, writeOutput } from "../files.ts";
@@ -35,7 +36,7 @@ export async function recordToFile(
   await tryOutput(out, "trace");
   const stop = new AbortController();
   const abort = () => stop.abort();
-  for (const signal of ENDING_SIGNALS) Deno.addSignalListener(signal, abort);
+  for (const signal of ENDING_SIGNALS) process.on(signal, abort);
   try {
     const began = performance.now();
     const events = await record({
@@ -54,7 +55,7 @@ export async function recordToFile(
   } catch (error) {
     return reportFailure(error, io);
   } finally {
-    for (const signal of ENDING_SIGNALS) Deno.removeSignalListener(signal, abort);
+    for (const signal of ENDING_SIGNALS) process.off(signal, abort);
   }
 }
 

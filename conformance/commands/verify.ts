@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import type { Mutant } from "../../spec/mod.ts";
 import {
   largeScopes,
@@ -21,6 +23,7 @@ import {
   type Options,
   type OptionValues,
   readArguments,
+  reasonOf,
   resultsAsJson,
   UsageError,
 } from "../command.ts";
@@ -324,22 +327,24 @@ const ROOT = new URL("../../", import.meta.url);
 async function modelRevision(): Promise<string> {
   try {
     const texts = HASHED_SOURCES.flatMap((path) => sourceFilesAt(path).sort())
-      .map((path) => `${path}\n${Deno.readTextFileSync(new URL(path, ROOT))}`);
+      .map((path) => `${path}\n${readFileSync(new URL(path, ROOT), "utf8")}`);
     const bytes = new TextEncoder().encode(texts.join("\n"));
-    return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)).toHex();
+    return Buffer.from(await crypto.subtle.digest("SHA-256", bytes)).toString("hex");
   } catch (error) {
-    if (!(error instanceof Deno.errors.NotCapable)) throw error;
     throw new UsageError(
-      "the revision of the model is a hash of its sources: run with --allow-read",
+      `the revision of the model is a hash of its sources, in a clone of Redoubt: ${
+        reasonOf(error)
+      }`,
     );
   }
 }
 
 /** Test files do not affect a search. */
 function sourceFilesAt(path: string): string[] {
-  if (!Deno.statSync(new URL(path, ROOT)).isDirectory) return [path];
-  return [...Deno.readDirSync(new URL(`${path}/`, ROOT))].flatMap(({ name, isDirectory }) => {
-    if (isDirectory) return name === "testing" ? [] : sourceFilesAt(`${path}/${name}`);
+  if (!statSync(new URL(path, ROOT)).isDirectory()) return [path];
+  return readdirSync(new URL(`${path}/`, ROOT), { withFileTypes: true }).flatMap((entry) => {
+    const { name } = entry;
+    if (entry.isDirectory()) return name === "testing" ? [] : sourceFilesAt(`${path}/${name}`);
     return /\.(ts|ohm)$/.test(name) && !name.endsWith("_test.ts") ? [`${path}/${name}`] : [];
   });
 }

@@ -3,11 +3,12 @@
  *
  * @module
  */
+import { rm } from "node:fs/promises";
 import { type IncomingMessage, request } from "node:http";
 import { json } from "node:stream/consumers";
 import { parseLine } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
-import { ChildProcess, isStopped, sleep, type Timeouts } from "../recording/processes.ts";
+import { ChildProcess, isStopped, runToEnd, sleep, type Timeouts } from "../recording/processes.ts";
 import { GROUP, type Observer } from "./observer.ts";
 import { WalReader } from "./wal.ts";
 
@@ -22,10 +23,8 @@ const RETRY_MS = 100;
 
 /** The version of a program, such as `3.4.23`. Throws a {@link UsageError} if it is no etcd. */
 export async function versionOf(program: string): Promise<string> {
-  const ask = async () =>
-    (await new Deno.Command(program, { args: ["--version"] }).output()).stdout;
-  const text = new TextDecoder().decode(await ask().catch(() => undefined));
-  const version = /^etcd Version: (\S+)/.exec(text)?.[1];
+  const { stdout } = await runToEnd(program, ["--version"]);
+  const version = /^etcd Version: (\S+)/.exec(stdout)?.[1];
   if (version !== undefined) return version;
   throw new UsageError(
     `found no etcd at "${program}": install it (on Debian: apt-get install etcd-server), ` +
@@ -137,7 +136,7 @@ export class Cluster implements AsyncDisposable {
   /** Kills a member, deletes its data, and removes it from the cluster. */
   async wipe(node: string): Promise<void> {
     await this.kill(node);
-    await Deno.remove(`${this.#context.folder}/${node}`, { recursive: true });
+    await rm(`${this.#context.folder}/${node}`, { recursive: true });
     this.#context.observer.note({ kind: "disk-loss", node });
     await this.#retry(`${node} to be removed`, async (via) => {
       const ID = await this.#idOf(node, via);

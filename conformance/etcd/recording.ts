@@ -4,6 +4,7 @@
  * @module
  */
 import { type TraceEvent, VERSION } from "../../traces/mod.ts";
+import { temporaryFolder } from "../file_system.ts";
 import { type RandomBelow, seededRandom } from "../random.ts";
 import type { PhaseEnd } from "../recording/phases.ts";
 import { sleep, Timeouts } from "../recording/processes.ts";
@@ -39,13 +40,12 @@ export async function record(options: EtcdOptions = {}): Promise<TraceEvent[]> {
   const { members = 3, writes = 50, seed = 1, etcd: program = "etcd" } = options;
   const header = traceHeader(await versionOf(program), seed);
   const [timeouts, observer] = [new Timeouts(options.signal), new Observer()];
-  await using stack = new AsyncDisposableStack();
-  const folder = await Deno.makeTempDir({ prefix: "redoubt-" });
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  await using temporary = await temporaryFolder();
+  const folder = temporary.path;
+  await using cluster = new Cluster(members, { program, folder, observer, timeouts });
+  const context = { cluster, observer, timeouts, choose: seededRandom(seed) };
+  await using clients = new Clients(context);
   try {
-    const cluster = stack.use(new Cluster(members, { program, folder, observer, timeouts }));
-    const context = { cluster, observer, timeouts, choose: seededRandom(seed) };
-    const clients = stack.use(new Clients(context));
     const run = { ...context, clients, writes };
     for (const [name, phase] of Object.entries(options.forceNewCluster ? MISTAKE : FAULTS)) {
       const before = clients.acked.length;

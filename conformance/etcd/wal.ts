@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { readPart } from "../file_system.ts";
 
 /** An entry of the Raft log. It replaces all entries from its index on. */
 export interface Entry {
@@ -39,7 +40,7 @@ export class WalReader {
   /** The next records that are written whole; none at the present end of the log. */
   read(): WalRecord[] {
     const records: WalRecord[] = [];
-    let bytes = readAt(this.#path, this.#offset);
+    let bytes = readPart(this.#path, this.#offset, READ_BYTES);
     while (bytes.length > LENGTH_BYTES) {
       const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true);
       const { numbers: [, type, checksum], parts: [, , , data = new Uint8Array()] } = decode(
@@ -55,18 +56,6 @@ export class WalReader {
       records.push(...recordsOf(type, decode(data)));
     }
     return records;
-  }
-}
-
-function readAt(path: string, offset: number): Uint8Array {
-  try {
-    using file = Deno.openSync(path);
-    const bytes = new Uint8Array(READ_BYTES);
-    file.seekSync(offset, Deno.SeekMode.Start);
-    return bytes.subarray(0, file.readSync(bytes) ?? 0);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return new Uint8Array();
-    throw error;
   }
 }
 

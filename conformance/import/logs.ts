@@ -4,8 +4,11 @@
  *
  * @module
  */
+import { stat } from "node:fs/promises";
+import process from "node:process";
 import type { DuckDBConnection, JS } from "@duckdb/node-api";
 import { UsageError } from "../command.ts";
+import { temporaryFolder } from "../file_system.ts";
 import { beginningOf, readable, STDIN_NAMES } from "../files.ts";
 import { MAX_JSON_DEPTH, tooDeepLine, withLineFeeds } from "./screening.ts";
 
@@ -27,33 +30,42 @@ const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  * Throws a {@link UsageError} for a file that it cannot read.
  */
 export async function openLogs(files: readonly string[]): Promise<LogDatabase> {
-  await using opened = new AsyncDisposableStack();
-  const folder = await Deno.makeTempDir({ prefix: "redoubt-import-" });
-  opened.defer(() => Deno.remove(folder, { recursive: true }));
-  const connection = await connect(folder);
-  opened.defer(() => connection.closeSync());
+  const temporary = await temporaryFolder();
+  const folder = temporary.path;
+  let connection: DuckDBConnection | undefined;
   let isInterrupted = false;
   const interrupt = () => {
     isInterrupted = true;
-    connection.interrupt();
+    connection?.interrupt();
   };
-  for (const signal of ENDING_SIGNALS) {
-    Deno.addSignalListener(signal, interrupt);
-    opened.defer(() => Deno.removeSignalListener(signal, interrupt));
+  const close = async () => {
+    await using _ = temporary;
+    for (const signal of ENDING_SIGNALS) process.off(signal, interrupt);
+    connection?.closeSync();
+  };
+  for (const signal of ENDING_SIGNALS) process.on(signal, interrupt);
+  try {
+    connection = await connect(folder);
+    const logs: Log[] = [];
+    for (const file of files) {
+      logs.push(await screened(file, `${folder}/${logs.length}.log`));
+      if (isInterrupted) throw new UsageError("interrupted");
+    }
+    await loadOrRefuse(connection, logs);
+    return { connection, folder, [Symbol.asyncDispose]: close };
+  } catch (error) {
+    await close();
+    throw error;
   }
-  const logs: Log[] = [];
-  for (const file of files) {
-    logs.push(await screened(file, `${folder}/${logs.length}.log`));
-    if (isInterrupted) throw new UsageError("interrupted");
-  }
+}
+
+async function loadOrRefuse(connection: DuckDBConnection, logs: readonly Log[]): Promise<void> {
   try {
     for (const log of logs) if (log.format === "csv") await rejectUnevenRows(connection, log);
     await load(connection, logs);
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError(unreadableLog(error, logs));
   }
-  const held = opened.move();
-  return { connection, folder, [Symbol.asyncDispose]: () => held.disposeAsync() };
 }
 
 async function connect(folder: string): Promise<DuckDBConnection> {
@@ -188,8 +200,10 @@ function unreadableLog(error: unknown, logs: readonly Log[]): string {
 
 /** The format of a file: by its name or, as logs have any name, by how it begins. */
 async function formatOf(file: string): Promise<Log["format"]> {
-  const info = STDIN_NAMES.includes(file) ? undefined : await readable(file, Deno.stat(file));
-  if (!info?.isFile) throw new UsageError(`${file} can be read only once: save it to a file first`);
+  const info = STDIN_NAMES.includes(file) ? undefined : await readable(file, stat(file));
+  if (!info?.isFile()) {
+    throw new UsageError(`${file} can be read only once: save it to a file first`);
+  }
   const start = await readable(file, beginningOf(file));
   if (start.startsWith("PAR1")) return "parquet";
   if (/\.(csv|tsv)(\.gz)?$/i.test(file)) return "csv";

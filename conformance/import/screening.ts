@@ -4,6 +4,7 @@
  * @module
  */
 import { inflated } from "../../traces/mod.ts";
+import { openStream } from "../file_system.ts";
 import { writeChunks } from "../files.ts";
 
 /** DuckDB reads JSON by recursion, and a stack that overflows ends the process. */
@@ -12,7 +13,7 @@ export const MAX_JSON_DEPTH = 1000;
 const [LF, CR, QUOTE, BACKSLASH, ...BRACKETS] = new TextEncoder().encode('\n\r"\\[{]}');
 const [OPEN_ARRAY, OPEN_OBJECT, CLOSE_ARRAY, CLOSE_OBJECT] = BRACKETS;
 
-const bytesOf = async (file: string) => inflated((await Deno.open(file)).readable);
+const bytesOf = async (file: string) => inflated(await openStream(file));
 
 /** The first line of a JSON file that is nested deeper than {@link MAX_JSON_DEPTH}. */
 export async function tooDeepLine(file: string): Promise<number | undefined> {

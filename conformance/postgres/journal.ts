@@ -5,6 +5,8 @@
  *
  * @module
  */
+import { openSync, writeSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import type { Lsn, PgId, TxnId } from "../../model/basics.ts";
 import { type EventOf, parseLine, print, type TraceEvent } from "../../traces/mod.ts";
 import type { ServerContext } from "./server.ts";
@@ -29,18 +31,18 @@ const encoder = new TextEncoder();
 
 /** Opens the journal at `path` for a process whose events are `by` that name unless told. */
 export function openJournal(path: string, by: string): LogEvent {
-  const file = Deno.openSync(path, { append: true, create: true });
+  const file = openSync(path, "a");
   return (event, who = by) => {
     const line = encoder.encode(
       `${print({ ...event, by: who, t: microsecondsNow() }, { lsn: "hex" })}\n`,
     );
-    if (file.writeSync(line) !== line.length) throw new Error(`${path}: a line was cut`);
+    if (writeSync(file, line) !== line.length) throw new Error(`${path}: a line was cut`);
   };
 }
 
 /** All that was noted so far. */
 export async function readJournal(path: string): Promise<TraceEvent[]> {
-  const lines = (await Deno.readTextFile(path)).split("\n");
+  const lines = (await readFile(path, "utf8")).split("\n");
   return lines.flatMap((line, i) => parseLine(line, path, i + 1) ?? []);
 }
 

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import process from "node:process";
 import type { Lsn } from "../../model/basics.ts";
 import { lsnOf } from "../../traces/mod.ts";
 import { type ReplicationStream, startReplication } from "./connections.ts";
@@ -96,10 +97,10 @@ class StorageNode {
 }
 
 async function followCommands(node: StorageNode): Promise<never> {
-  for await (const text of Deno.stdin.readable.pipeThrough(new TextDecoderStream())) {
+  for await (const text of process.stdin.setEncoding("utf8")) {
     for (const [, ms] of text.matchAll(/^delay (\d+)$/gm)) node.delay = Number(ms);
   }
-  Deno.exit(0);
+  process.exit(0);
 }
 
 async function main(options: NodeOptions): Promise<never> {
@@ -120,11 +121,8 @@ async function main(options: NodeOptions): Promise<never> {
 /** The recorder shows what a node says last: one line, no stack. */
 function fail(reason: unknown): never {
   console.error(reason instanceof Error ? reason.message : reason);
-  Deno.exit(1);
+  process.exit(1);
 }
 
-if (import.meta.main) {
-  addEventListener("error", ({ error }) => fail(error));
-  addEventListener("unhandledrejection", ({ reason }) => fail(reason));
-  await main(JSON.parse(Deno.args[0]!));
-}
+process.on("uncaughtException", fail).on("unhandledRejection", fail);
+await main(JSON.parse(process.argv[2]!)).catch(fail);

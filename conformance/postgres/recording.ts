@@ -3,8 +3,10 @@
  *
  * @module
  */
+import { chmod } from "node:fs/promises";
 import type { Lsn } from "../../model/basics.ts";
 import { type EventOf, hexOf, type TraceEvent, VERSION } from "../../traces/mod.ts";
+import { temporaryFolder } from "../file_system.ts";
 import type { PhaseEnd } from "../recording/phases.ts";
 import { Timeouts } from "../recording/processes.ts";
 import { connect } from "./connections.ts";
@@ -67,13 +69,12 @@ export async function record(options: RecordOptions = {}): Promise<TraceEvent[]>
   const setup = readSetup(options);
   const binaries = await findBinaries(options.bindir);
   const timeouts = new Timeouts(options.signal);
-  await using stack = new AsyncDisposableStack();
-  const folder = await Deno.makeTempDir({ prefix: "redoubt-" });
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
-  await Deno.chmod(folder, 0o711); // the user of PostgreSQL must get through to its own folders
+  await using temporary = await temporaryFolder();
+  const folder = temporary.path;
+  await chmod(folder, 0o711); // the user of PostgreSQL must get through to its own folders
+  const servers = { binaries, folder, setup, timeouts };
+  await using server = await startCluster(servers).catch((error) => timeouts.explain(error));
   try {
-    const servers = { binaries, folder, setup, timeouts };
-    const server = stack.use(await startCluster(servers));
     for (const statement of schemaStatements(options.clients ?? CLIENTS)) {
       await server.admin.query(statement);
     }

@@ -3,11 +3,14 @@
  *
  * @module
  */
+import { chownSync, mkdirSync } from "node:fs";
+import { readdir, readFile } from "node:fs/promises";
+import process from "node:process";
 import type { Lsn, SegmentId, TxnId } from "../../model/basics.ts";
 import { hexOf, lsnOf } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
 import { connect, PORT, type Session, USER } from "./connections.ts";
-import { ChildProcess, RecordingError, type Timeouts } from "../recording/processes.ts";
+import { ChildProcess, RecordingError, runToEnd, type Timeouts } from "../recording/processes.ts";
 import { NODE_NAMES, type Setup, standbyNames } from "./setup.ts";
 import {
   readWalDump,
@@ -51,16 +54,16 @@ export async function findBinaries(bindir?: string): Promise<Binaries> {
       `PostgreSQL ${major} is too old, ${OLDEST_MAJOR} or newer is needed; ${INSTALL}`,
     );
   }
-  return { path, major, identity: Deno.uid() === 0 ? await accountIds() : {} };
+  return { path, major, identity: process.getuid?.() === 0 ? await accountIds() : {} };
 }
 
 async function newestPackaged(): Promise<string | undefined> {
   try {
-    const names = await Array.fromAsync(Deno.readDir(DEBIAN_FOLDER), ({ name }) => Number(name));
+    const names = (await readdir(DEBIAN_FOLDER)).map(Number);
     const versions = names.filter((version) => version >= 1).sort((a, b) => b - a);
     return versions[0] === undefined ? undefined : `${DEBIAN_FOLDER}/${versions[0]}/bin`;
   } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
 }
@@ -80,15 +83,8 @@ async function accountIds(): Promise<{ uid: number; gid: number }> {
 
 /** What the program printed, or undefined if it does not exist or failed. */
 async function outputOf(program: string, args: string[]): Promise<string | undefined> {
-  try {
-    const { success, stdout } = await new Deno.Command(program, { args, stderr: "null" }).output();
-    return success ? new TextDecoder().decode(stdout).trim() : undefined;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound || error instanceof Deno.errors.PermissionDenied) {
-      return undefined;
-    }
-    throw error;
-  }
+  const { success, stdout } = await runToEnd(program, args);
+  return success ? stdout.trim() : undefined;
 }
 
 /** What the servers of one recording share. */
@@ -139,8 +135,8 @@ export const PRIMARY = "primary";
 export function makeServerFolder({ binaries, folder }: ServerContext, name: string): string {
   const { uid, gid } = binaries.identity;
   const own = `${folder}/${name}`;
-  Deno.mkdirSync(own, { mode: 0o700, recursive: true });
-  if (uid !== undefined) Deno.chownSync(own, uid, gid ?? null);
+  mkdirSync(own, { mode: 0o700, recursive: true });
+  if (uid !== undefined) chownSync(own, uid, gid ?? -1);
   return own;
 }
 
@@ -164,7 +160,7 @@ export async function copyCluster(
     ...["-D", data, "-h", source.socket, "-p", `${PORT}`, "-U", USER, "--write-recovery-conf"],
     ...["--checkpoint=fast", "--wal-method=fetch", "--no-sync", "--no-manifest"],
   ]);
-  const label = await Deno.readTextFile(`${data}/backup_label`);
+  const label = await readFile(`${data}/backup_label`, "utf8");
   return lsnOf(/^START WAL LOCATION: (\S+)/.exec(label)![1]!)!;
 }
 
@@ -205,15 +201,13 @@ async function runProgram(
   args: string[],
   expected?: RegExp,
 ): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command(path(program), {
-    args,
+  const { success, stdout, stderr } = await runToEnd(path(program), args, {
     cwd: "/", // the user of PostgreSQL may not be allowed where we are
-    env: { LC_ALL: "C" },
+    env: { ...process.env, LC_ALL: "C" },
     ...identity,
-  }).output();
-  const decoder = new TextDecoder();
-  const complaint = decoder.decode(stderr).trim();
-  if (success || expected?.test(complaint)) return decoder.decode(stdout);
+  });
+  const complaint = stderr.trim();
+  if (success || expected?.test(complaint)) return stdout;
   throw new RecordingError(`${program} failed: ${complaint}`);
 }
 

@@ -5,6 +5,9 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { chmodSync } from "node:fs";
+import { readFile, rm } from "node:fs/promises";
+import { connect, createServer, type Server as Listener, type Socket } from "node:net";
 import type { Lsn, SegmentId } from "../../model/basics.ts";
 import { hexOf, lsnOf } from "../../traces/mod.ts";
 import { RecordingError, sleep } from "../recording/processes.ts";
@@ -114,7 +117,7 @@ export class Standby implements AsyncDisposable {
     const server = this.#server!;
     const { rows: [row] } = await server.admin.query("SELECT pg_promote() AS promoted");
     if (row!.promoted !== "t") throw new RecordingError(`standby ${this.name} was not promoted`);
-    const [, start] = (await Deno.readTextFile(`${server.wal}/00000002.history`)).split("\t");
+    const [, start] = (await readFile(`${server.wal}/00000002.history`, "utf8")).split("\t");
     return { ...server, name: this.name, timeline: { id: 2, start: lsnOf(start!)! } };
   }
 
@@ -132,7 +135,7 @@ export class Standby implements AsyncDisposable {
     const { note } = this.#recording;
     await this.kill();
     note({ kind: "crash", node: name });
-    await Deno.remove(`${this.#folder}/data`, { recursive: true });
+    await rm(`${this.#folder}/data`, { recursive: true });
     note({ kind: "disk-loss", node: name });
     this.#held = await copyCluster(this.#recording, primary, name);
     this.#primary = primary;
@@ -176,7 +179,7 @@ export class Standby implements AsyncDisposable {
 class Relay {
   /** How long the primary's bytes are delayed. Unit: milliseconds a batch. */
   delay = 0;
-  readonly #listener: Deno.Listener;
+  readonly #listener: Listener;
   readonly #observe: (status: StandbyStatus) => void;
   #target = Promise.withResolvers<string | undefined>();
   #connections = new AbortController();
@@ -184,10 +187,9 @@ class Relay {
 
   /** Listens at `path`, and leads nowhere yet. `observe` must not throw. */
   constructor(path: string, observe: (status: StandbyStatus) => void) {
-    this.#listener = Deno.listen({ transport: "unix", path });
-    Deno.chmodSync(path, 0o777); // PostgreSQL may be another user; the folder keeps all others out
+    this.#listener = createServer((standby) => void this.#serve(standby)).listen(path);
+    chmodSync(path, 0o777); // PostgreSQL may be another user; the folder keeps all others out
     this.#observe = observe;
-    void this.#accept();
   }
 
   /**
@@ -224,38 +226,35 @@ class Relay {
     this.#listener.close();
   }
 
-  async #accept(): Promise<void> {
-    // A standby whose connection breaks makes a new one by itself.
-    for await (const standby of this.#listener) this.#serve(standby).catch(() => {});
-  }
-
-  async #serve(accepted: Deno.Conn): Promise<void> {
-    using standby = accepted;
+  /** Errors only end it: a standby whose connection breaks makes a new one by itself. */
+  async #serve(standby: Socket): Promise<void> {
+    standby.on("error", () => {});
     const { signal } = this.#connections;
     const path = await this.#target.promise;
-    if (path === undefined) return;
-    using primary = await Deno.connect({ transport: "unix", path });
-    signal.throwIfAborted();
-    const statusesIn = statusReader();
-    await Promise.race([
-      new Promise((resolve) => signal.addEventListener("abort", resolve)),
-      this.#pass(standby, primary, signal, (bytes) => statusesIn(bytes).forEach(this.#observe)),
-      this.#pass(primary, standby, signal, () => this.delay > 0 ? sleep(this.delay) : undefined),
-    ]);
+    if (path !== undefined && !signal.aborted) {
+      const primary = connect(path).on("error", () => {});
+      const statusesIn = statusReader();
+      await Promise.race([
+        new Promise((resolve) => signal.addEventListener("abort", resolve)),
+        this.#pass(standby, primary, signal, (bytes) => statusesIn(bytes).forEach(this.#observe)),
+        this.#pass(primary, standby, signal, () => this.delay > 0 ? sleep(this.delay) : undefined),
+      ]).catch(() => {});
+      primary.destroy();
+    }
+    standby.destroy();
   }
 
   async #pass(
-    from: Deno.Conn,
-    to: Deno.Conn,
+    from: Socket,
+    to: Socket,
     dropped: AbortSignal,
     before: (bytes: Uint8Array) => void | Promise<void>,
   ): Promise<void> {
-    const writer = to.writable.getWriter();
-    for await (const bytes of from.readable) {
+    for await (const bytes of from) {
       while (this.#held !== undefined) await this.#held.promise;
       if (dropped.aborted) return;
       await before(bytes);
-      await writer.write(bytes);
+      await new Promise((written) => to.write(bytes, written));
     }
   }
 }

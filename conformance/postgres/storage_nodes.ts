@@ -3,6 +3,10 @@
  *
  * @module
  */
+import { mkdirSync } from "node:fs";
+import { extname } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
 import type { AzId, Lsn, SegmentId } from "../../model/basics.ts";
 import { hexOf } from "../../traces/mod.ts";
 import { ChildProcess, isStopped, RecordingError } from "../recording/processes.ts";
@@ -127,7 +131,7 @@ class LogReceiver implements AsyncDisposable {
     this.#recording = recording;
     this.#primary = primary;
     this.#folder = `${recording.folder}/${name}`;
-    Deno.mkdirSync(this.#folder);
+    mkdirSync(this.#folder);
   }
 
   start(restarted: boolean): void {
@@ -142,12 +146,12 @@ class LogReceiver implements AsyncDisposable {
       layout: { page: Number(layout.page), segment: Number(layout.segment) },
       restarted,
     };
+    const program = new URL(`node${extname(import.meta.url)}`, import.meta.url);
     const args = [
-      ...permissions(options),
-      `${import.meta.dirname}/node.ts`,
+      ...process.versions.deno ? [...permissions(options), program.href] : [fileURLToPath(program)],
       JSON.stringify(options),
     ];
-    this.#process = new ChildProcess(Deno.execPath(), { args, name: `node ${name}`, timeouts });
+    this.#process = new ChildProcess(process.execPath, { args, name: `node ${name}`, timeouts });
   }
 
   async slow(ms: number): Promise<void> {
@@ -182,7 +186,7 @@ class LogReceiver implements AsyncDisposable {
   }
 }
 
-/** A node may touch its socket, its folder and the journal, and nothing else. */
+/** Under Deno a node may touch its socket, its folder and the journal, and nothing else. */
 function permissions({ socket, folder, journal }: NodeOptions): string[] {
   const file = socketFile(socket);
   const paths = [file, folder, journal].join();

@@ -7,8 +7,10 @@
  *
  * @module
  */
+import { closeSync, fdatasyncSync, fsyncSync, openSync, statSync, writeSync } from "node:fs";
 import type { Lsn, TxnId } from "../../model/basics.ts";
 import { hexOf, lsnOf } from "../../traces/mod.ts";
+import { readPart } from "../file_system.ts";
 
 /** How a cluster lays out its WAL. Unit: bytes. */
 export interface WalLayout {
@@ -154,7 +156,7 @@ const TIMELINE = 1;
 export class WalStore {
   readonly #folder: string;
   readonly #layout: WalLayout;
-  #file: Deno.FsFile;
+  #file: number;
   #end: Lsn;
 
   /**
@@ -179,7 +181,7 @@ export class WalStore {
     let left = bytes;
     while (left.length > 0) {
       const room = this.#layout.segment - this.#end % this.#layout.segment;
-      const wrote = this.#file.writeSync(left.subarray(0, Number(room)));
+      const wrote = writeSync(this.#file, left.subarray(0, Number(room)));
       left = left.subarray(wrote);
       this.#end += BigInt(wrote);
       if (BigInt(wrote) === room) this.#nextSegment();
@@ -188,13 +190,13 @@ export class WalStore {
 
   /** Returns when all that was written is on disk. */
   sync(): void {
-    this.#file.syncDataSync();
+    fdatasyncSync(this.#file);
   }
 
   /** Makes all of it durable and lets go of the file. */
   close(): void {
     this.sync();
-    this.#file.close();
+    closeSync(this.#file);
   }
 
   #nextSegment(): void {
@@ -202,9 +204,9 @@ export class WalStore {
     this.#file = this.#open();
   }
 
-  #open(): Deno.FsFile {
+  #open(): number {
     const path = `${this.#folder}/${segmentName(this.#end, TIMELINE, this.#layout)}`;
-    const file = Deno.openSync(path, { append: true, create: true });
+    const file = openSync(path, "a");
     syncFolder(this.#folder);
     return file;
   }
@@ -221,19 +223,14 @@ function endOfFiles(folder: string, base: Lsn, layout: WalLayout): Lsn {
 }
 
 function fileSize(path: string): bigint {
-  try {
-    return BigInt(Deno.statSync(path).size);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return 0n;
-    throw error;
-  }
+  return BigInt(statSync(path, { throwIfNoEntry: false })?.size ?? 0);
 }
 
 /** A new file is durable only when its name is. */
 function syncFolder(folder: string): void {
-  const handle = Deno.openSync(folder);
-  handle.syncSync();
-  handle.close();
+  const handle = openSync(folder, "r");
+  fsyncSync(handle);
+  closeSync(handle);
 }
 
 // Two copies of the WAL, compared.
@@ -262,7 +259,7 @@ export function firstDifference(
     const name = segmentName(at, isForked ? timeline.id : timeline.id - 1, layout);
     const length = Number(end - at);
     const [one, other] = folders.map((folder) =>
-      readPart(`${folder}/${name}`, at % layout.segment, length)
+      readPart(`${folder}/${name}`, Number(at % layout.segment), length)
     );
     for (let i = 0; i < length; i++) {
       if (one![i] === undefined || one![i] !== other![i]) return at + BigInt(i);
@@ -270,15 +267,6 @@ export function firstDifference(
     at = end;
   }
   return undefined;
-}
-
-/** Fewer bytes where the file ends earlier or is missing. */
-function readPart(path: string, offset: bigint, length: number): Uint8Array {
-  if (fileSize(path) <= offset) return new Uint8Array();
-  using file = Deno.openSync(path);
-  const bytes = new Uint8Array(length);
-  file.seekSync(offset, Deno.SeekMode.Start);
-  return bytes.subarray(0, file.readSync(bytes) ?? 0);
 }
 
 // The messages of physical replication, inside CopyData.

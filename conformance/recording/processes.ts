@@ -3,8 +3,16 @@
  *
  * @module
  */
+import {
+  type ChildProcessByStdio,
+  execFile,
+  type ExecFileOptions,
+  spawn,
+} from "node:child_process";
+import type { Readable, Writable } from "node:stream";
 
-export interface ChildProcessOptions extends Pick<Deno.CommandOptions, "args" | "uid" | "gid"> {
+export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"> {
+  readonly args: readonly string[];
   /** What messages call it. */
   readonly name: string;
   /** Notified if it exits unexpectedly. */
@@ -18,37 +26,35 @@ const GENTLE_ATTEMPTS = 20;
 /** A running process: its standard input is open, its standard error is kept. */
 export class ChildProcess {
   readonly #name: string;
-  readonly #process: Deno.ChildProcess;
-  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
+  readonly #process: ChildProcessByStdio<Writable, null, Readable>;
   /** Resolves when it has ended. */
   readonly ended: Promise<void>;
   #asked = false;
   #isGone = false;
   #words = "";
 
-  constructor(program: string, { name, timeouts, ...options }: ChildProcessOptions) {
+  constructor(program: string, { name, timeouts, args, ...options }: ChildProcessOptions) {
     this.#name = name;
-    this.#process = new Deno.Command(program, {
-      ...options,
-      stdin: "piped",
-      stdout: "null",
-      stderr: "piped",
-    }).spawn();
-    this.#input = this.#process.stdin.getWriter();
+    this.#process = spawn(program, args, { ...options, stdio: ["pipe", "ignore", "pipe"] });
+    this.#process.on("error", ({ message }) => this.#words += message);
+    this.#process.stdin.on("error", () => {}); // it has ended, and that is reported
+    this.#process.stderr.setEncoding("utf8").on("data", (text) => {
+      this.#words = (this.#words + text).slice(-STDERR_KEPT);
+    });
     this.ended = this.#watch(timeouts);
   }
 
   get pid(): number {
-    return this.#process.pid;
+    return this.#process.pid!;
   }
 
   /** Sends a line to its standard input. */
   async tell(line: string): Promise<void> {
-    await this.#input.write(new TextEncoder().encode(`${line}\n`));
+    await new Promise((written) => this.#process.stdin.write(`${line}\n`, written));
   }
 
   /** Sends a signal that does not end it. */
-  signal(signal: Deno.Signal): void {
+  signal(signal: NodeJS.Signals): void {
     this.#process.kill(signal);
   }
 
@@ -57,26 +63,20 @@ export class ChildProcess {
    * still ignore it by inheritance; SIGKILL is the last resort, and the only way to end a frozen
    * process.
    */
-  async end(signal: Deno.Signal = "SIGKILL"): Promise<void> {
+  async end(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     this.#asked = true;
     for (let attempt = 1; !this.#isGone; attempt++) {
-      this.#send(attempt > GENTLE_ATTEMPTS ? "SIGKILL" : signal);
+      this.#process.kill(attempt > GENTLE_ATTEMPTS ? "SIGKILL" : signal);
       await Promise.race([this.ended, sleep(RESIGNAL_MS)]);
     }
   }
 
-  #send(signal: Deno.Signal): void {
-    try {
-      this.#process.kill(signal);
-    } catch {
-      // It has exited already, and its standard error is still being read.
-    }
-  }
-
   async #watch(timeouts: Timeouts): Promise<void> {
-    const [{ code, signal }] = await Promise.all([this.#process.status, this.#listen()]);
+    const [code, signal] = await new Promise<unknown[]>((resolve) =>
+      this.#process.on("close", (...status) => resolve(status))
+    );
     this.#isGone = true;
-    await this.#input.abort().catch(() => {});
+    this.#process.stdin.destroy();
     if (this.#asked) return;
     // A terminal sends Ctrl-C to the whole group of processes.
     timeouts.fail(
@@ -85,12 +85,20 @@ export class ChildProcess {
         : new RecordingError(`${this.#name} ended with ${signal ?? code}: ${this.#words.trim()}`),
     );
   }
+}
 
-  async #listen(): Promise<void> {
-    for await (const text of this.#process.stderr.pipeThrough(new TextDecoderStream())) {
-      this.#words = (this.#words + text).slice(-STDERR_KEPT);
-    }
-  }
+/** Runs a program and gives what it printed. One that cannot be started has no success. */
+export function runToEnd(
+  program: string,
+  args: readonly string[],
+  options: ExecFileOptions = {},
+): Promise<{ readonly success: boolean; readonly stdout: string; readonly stderr: string }> {
+  return new Promise((resolve) => {
+    const asText = { ...options, encoding: "utf8", maxBuffer: Infinity } as const;
+    execFile(program, args, asText, (error, stdout, stderr) => {
+      resolve({ success: error === null, stdout, stderr: stderr || (error?.message ?? "") });
+    });
+  });
 }
 
 // Has a signal to stop taken effect?
@@ -98,11 +106,8 @@ export class ChildProcess {
 /** Is every thread of the process stopped? */
 export async function isStopped(pid: number): Promise<boolean> {
   // Deno lets no program with limited permissions read /proc itself.
-  const { stdout } = await new Deno.Command("sh", {
-    args: ["-c", `cat /proc/${pid}/task/*/stat`],
-    stderr: "null",
-  }).output();
-  return allStopped(new TextDecoder().decode(stdout));
+  const { stdout } = await runToEnd("sh", ["-c", `cat /proc/${pid}/task/*/stat`]);
+  return allStopped(stdout);
 }
 
 /** Do these lines of `/proc/PID/task/TID/stat` name at least one thread, and only stopped ones? */

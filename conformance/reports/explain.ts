@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import type { Clock } from "../../traces/mod.ts";
 import { MERGED, STDIN } from "../files.ts";
 import type { FileReport, InvariantReport, TraceLine } from "../report.ts";
@@ -68,7 +69,7 @@ export function shellQuoted(path: string): string {
   if (/^[\w@%+=:,./-]+$/.test(path)) return path;
   if (printable(path) === path) return `'${path.replaceAll("'", "'\\''")}'`;
   // As escapes, control characters reach the shell and do not drive the terminal.
-  const escaped = (text: string) => new TextEncoder().encode(text).toHex().replace(/../g, "\\x$&");
+  const escaped = (text: string) => Buffer.from(text).toString("hex").replace(/../g, "\\x$&");
   return `$'${path.replace(/[^\w ./-]+/g, escaped)}'`;
 }
 

@@ -1,0 +1,50 @@
+/**
+ * Reading files in parts, and folders that remove themselves.
+ *
+ * @module
+ */
+import { closeSync, openSync, readSync } from "node:fs";
+import { mkdtemp, open, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+const CHUNK_BYTES = 65_536;
+
+/** The bytes of a file or a pipe. It is closed at their end, or when the stream is cancelled. */
+export async function openStream(path: string | URL): Promise<ReadableStream<Uint8Array>> {
+  const file = await open(path);
+  return new ReadableStream({
+    async pull(stream) {
+      const bytes = new Uint8Array(CHUNK_BYTES);
+      const { bytesRead } = await file.read(bytes, 0, bytes.length).catch(async (error) => {
+        await file.close();
+        throw error;
+      });
+      if (bytesRead > 0) return stream.enqueue(bytes.subarray(0, bytesRead));
+      await file.close();
+      stream.close();
+    },
+    cancel: () => file.close(),
+  }, { highWaterMark: 0 });
+}
+
+/** Bytes from `offset` on: fewer where the file ends earlier, none where it is missing. */
+export function readPart(path: string, offset: number, length = CHUNK_BYTES): Uint8Array {
+  let file: number | undefined;
+  try {
+    file = openSync(path, "r");
+    const bytes = new Uint8Array(length);
+    return bytes.subarray(0, readSync(file, bytes, 0, length, offset));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return new Uint8Array();
+    throw error;
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
+
+/** A new folder, removed with all that it holds when it is disposed. */
+export async function temporaryFolder(): Promise<{ readonly path: string } & AsyncDisposable> {
+  const path = await mkdtemp(join(tmpdir(), "redoubt-"));
+  return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true }) };
+}
