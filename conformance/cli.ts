@@ -15,6 +15,7 @@ import {
   suggestion,
   UsageError,
 } from "./command.ts";
+import { redoubt, shipped, VERSION } from "./installation.ts";
 import { type Io, OutputError, printable, printableLines, realIo, styleFor } from "./terminal.ts";
 
 /** Every command, in the order of the help. */
@@ -24,7 +25,7 @@ export const commands: readonly Command[] = [
     summary:
       "Judges recorded traces: a verdict for every invariant, an argument for every violation.",
     usage: "FILE|DIR|-... [options]",
-    example: "deno task check traces/conforming",
+    example: `check ${shipped("traces/conforming")}`,
     load: () => import("./commands/check.ts"),
   },
   {
@@ -33,28 +34,28 @@ export const commands: readonly Command[] = [
       "Explores the model, scope by scope, and checks every invariant on every step. Given a " +
       "file, explores the XState machines that it exports.",
     usage: "[SCOPE...|FILE...] [options]",
-    example: "deno task verify tiny",
+    example: "verify tiny",
     load: () => import("./commands/verify.ts"),
   },
   {
     name: "simulate",
     summary: "Walks through the model at random, and checks every invariant on every step.",
     usage: "[SCOPE...] [options]",
-    example: "deno task simulate small --seconds 5",
+    example: "simulate small --seconds 5",
     load: () => import("./commands/simulate.ts"),
   },
   {
     name: "mutants",
     summary: "Breaks the model, one rule at a time, and shows which invariant catches it.",
     usage: "[NAME...] [options]",
-    example: "deno task mutants",
+    example: "mutants",
     load: () => import("./commands/mutants.ts"),
   },
   {
     name: "chart",
     summary: "Draws a state chart of a machine of the model, or of the XState machines of a file.",
     usage: "MACHINE|FILE [options]",
-    example: "deno task chart segment --format svg --out segment.svg",
+    example: "chart segment --format svg --out segment.svg",
     load: () => import("./commands/chart.ts"),
   },
   {
@@ -63,7 +64,7 @@ export const commands: readonly Command[] = [
       "Turns logs of any system (JSON, CSV, Parquet, text) into a trace, through a mapping in " +
       "SQL.",
     usage: "MAPPING.sql LOG|DIR... [options]",
-    example: "deno task import --suggest docs/examples/zookeeper/client.csv",
+    example: `import --suggest ${shipped("docs/examples/zookeeper/client.csv")}`,
     load: () => import("./commands/import.ts"),
   },
   {
@@ -71,7 +72,7 @@ export const commands: readonly Command[] = [
     summary: "Records a trace from a live, private PostgreSQL that commits on a quorum of six " +
       "nodes, while nodes are slow, frozen, killed, restarted or promoted.",
     usage: "[options]",
-    example: "deno task record:postgres --out recordings/postgresql.trace",
+    example: "record:postgres --out recordings/postgresql.trace",
     load: () => import("./commands/record_postgres.ts"),
   },
   {
@@ -80,14 +81,14 @@ export const commands: readonly Command[] = [
       "Records a trace from a live, private etcd cluster, while members are killed, frozen " +
       "and wiped.",
     usage: "[options]",
-    example: "deno task record:etcd --members 5 --out recordings/etcd.trace",
+    example: "record:etcd --members 5 --out recordings/etcd.trace",
     load: () => import("./commands/record_etcd.ts"),
   },
   {
     name: "demo",
     summary: "Explores a scope, judges the traces that are shipped, and shows one violation.",
     usage: "",
-    example: "deno task demo",
+    example: "demo",
     load: () => import("./commands/demo.ts"),
   },
 ];
@@ -119,6 +120,10 @@ function isDuckDbIoError(error: unknown): error is Error {
 }
 
 async function runCommand([name, ...args]: readonly string[], io: Io): Promise<number> {
+  if (name === "--version") {
+    io.out(`${VERSION}\n`);
+    return EXIT.holds;
+  }
   if (name === undefined || name === "--help" || name === "help") {
     io.out(overviewHelp(commands, styleFor(io.color)));
     return name === undefined ? EXIT.unreadable : EXIT.holds;
@@ -137,9 +142,8 @@ async function runCommand([name, ...args]: readonly string[], io: Io): Promise<n
 
 function reportUsageError(error: UsageError, name: string | undefined, io: Io): number {
   const known = commands.some((command) => command.name === name);
-  io.err(
-    `error: ${printableLines(error.message)}\n  help: deno task ${known ? name : "check"} --help\n`,
-  );
+  const help = redoubt(`${known ? name : "check"} --help`);
+  io.err(`error: ${printableLines(error.message)}\n  help: ${help}\n`);
   return EXIT.unreadable;
 }
 

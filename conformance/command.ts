@@ -5,17 +5,18 @@
  */
 import { parseArgs } from "node:util";
 import { nearest } from "../traces/mod.ts";
+import { redoubt } from "./installation.ts";
 import { type Io, type Style, wrap } from "./terminal.ts";
 
 /** One command in the list of commands. */
 export interface Command {
-  /** As it is typed after `deno task`. */
+  /** As it is typed after `redoubt` or `deno task`. */
   readonly name: string;
   /** What it does, in one sentence. */
   readonly summary: string;
   /** What follows its name. */
   readonly usage: string;
-  /** One command line that works in this repository. */
+  /** Its name, and arguments that work. */
   readonly example: string;
   /** Loads the command itself, so that no command waits for what only another one needs. */
   readonly load: () => Promise<CommandModule>;
@@ -48,12 +49,12 @@ export async function commandHelp(command: Command, style: Style): Promise<strin
   return [
     ...wrap(command.summary, 78),
     "",
-    `${style.strong("Usage")}    deno task ${command.name} ${command.usage}`.trimEnd(),
+    `${style.strong("Usage")}    ${redoubt(command.name)} ${command.usage}`.trimEnd(),
     "",
     ...alignedRows(rows),
     "",
     ...names === undefined ? [] : [style.strong(names.title), ...alignedRows(names.rows), ""],
-    `${style.strong("Example")}  ${command.example}`,
+    `${style.strong("Example")}  ${redoubt(command.example)}`,
     "",
   ].join("\n");
 }
@@ -63,7 +64,7 @@ export function overviewHelp(commands: readonly Command[], style: Style): string
   return [
     "Judges recorded runs of a storage system against the promises of its design.",
     "",
-    `${style.strong("Usage")}    deno task COMMAND ...`,
+    `${style.strong("Usage")}    ${redoubt("COMMAND")} ...`,
     "",
     style.strong("Commands"),
     ...alignedRows(commands.map(({ name, summary }) => [name, summary] as const)),
@@ -71,7 +72,7 @@ export function overviewHelp(commands: readonly Command[], style: Style): string
     style.strong("Exit codes"),
     ...alignedRows(EXIT_CODE_MEANINGS.map(([code, meaning]) => [`${code}`, meaning])),
     "",
-    `${style.strong("Example")}  ${commands[0]!.example}`,
+    `${style.strong("Example")}  ${redoubt(commands[0]!.example)}`,
     "",
   ].join("\n");
 }

@@ -6,6 +6,7 @@
 import { mkdir, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
 import { reasonOf, UsageError } from "./command.ts";
 import { openStream } from "./file_system.ts";
+import { redoubt } from "./installation.ts";
 import type { FileReport } from "./report.ts";
 import { type Io, printable } from "./terminal.ts";
 
@@ -53,7 +54,7 @@ async function tracesAt(path: string, io: Io): Promise<InputTrace[]> {
   if (names.length === 0) {
     throw new UsageError(
       `${path} holds no trace: no file in it ends in .trace or .jsonl (or .gz)\n` +
-        "  other logs become a trace with deno task import",
+        `  other logs become a trace with ${redoubt("import")}`,
     );
   }
   return await Promise.all(names.map(async (name) => {

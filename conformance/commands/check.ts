@@ -27,6 +27,7 @@ import {
   tryOutput,
   writeOutput,
 } from "../files.ts";
+import { redoubt, shipped } from "../installation.ts";
 import { judgeBatches, selectInvariants } from "../judge.ts";
 import { areLogsOfOneRun, mergedTrace } from "../merge.ts";
 import { type FileReport, type Report, reportOf } from "../report.ts";
@@ -92,7 +93,7 @@ export const options = {
 type CheckValues = OptionValues<typeof options>;
 
 /** The page that says how a trace is written. */
-const FORMAT_PAGE = "traces/README.md";
+const FORMAT_PAGE = shipped("traces/README.md");
 
 /** Judges what `args` name and gives the exit code. Throws a {@link UsageError} for wrong arguments. */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
@@ -214,7 +215,7 @@ function printSummary(
   if (verdict === "unjudged") return;
   if (verdict === "holds") io.out(`\n${page.style.good("No invariant is violated.")}\n`);
   if (values.all || !files.some((file) => isSummedUp(file.invariants))) return;
-  const next = ["deno task check", ...args.map(shellQuoted), "--all"].join(" ");
+  const next = [redoubt("check"), ...args.map(shellQuoted), "--all"].join(" ");
   io.out(`${verdict === "holds" ? "" : "\n"}${page.style.strong("Next")}  ${next}\n`);
 }
 

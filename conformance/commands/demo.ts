@@ -4,6 +4,7 @@
  * @module
  */
 import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../command.ts";
+import { redoubt, shipped } from "../installation.ts";
 import { explain } from "../reports/explain.ts";
 import { checkTrace, selectInvariants } from "../judge.ts";
 import { type Io, type Page, pageFor } from "../terminal.ts";
@@ -28,15 +29,14 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   io.out(`${verificationText(run, page)}\n`);
 
   title("2. Judge what was recorded: stories, and a live PostgreSQL on a 4-of-6 quorum");
-  const judged = await check(["traces/conforming", "traces/postgresql"], io);
+  const judged = await check(["traces/conforming", "traces/postgresql"].map(shipped), io);
   io.out("\n");
 
   title("3. Break one rule of the model, and see it caught");
   const caught = await showMutant(io, page);
 
-  io.out(
-    `Next  deno task verify small   deno task check FILE   deno task verify --mutant ${MUTANT}\n`,
-  );
+  const next = ["verify small", "check FILE", `verify --mutant ${MUTANT}`];
+  io.out(`Next  ${next.map(redoubt).join("\n      ")}\n`);
   const green = run.exploration.violation === undefined && run.missing.length === 0 && caught;
   return green ? judged : EXIT.violated;
 }

@@ -20,6 +20,7 @@ import {
   UsageError,
 } from "../command.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
+import { redoubt } from "../installation.ts";
 import { countOf, type Io, styleFor } from "../terminal.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
@@ -73,7 +74,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     const seconds = searches.reduce((sum, { seconds }) => sum + seconds, 0).toFixed(2);
     io.out(`${isListed ? "\n" : ""}${countOf(searches.length, "mutant")}, `);
     io.out(`${missed.length === 0 ? good("all caught") : bad(`${missed.length} missed`)}, `);
-    io.out(`${seconds} s\n${isListed ? "" : `${strong("Next")}  deno task mutants --all\n`}`);
+    io.out(`${seconds} s\n${isListed ? "" : `${strong("Next")}  ${redoubt("mutants")} --all\n`}`);
   }
   if (missed.length > 0) return EXIT.unjudged;
   if (ledger) {

@@ -8,6 +8,7 @@ import process from "node:process";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { EXIT } from "../command.ts";
 import { reportingBeside, tryOutput, writeOutput } from "../files.ts";
+import { redoubt } from "../installation.ts";
 import { countPhases, type PhaseCounts, type PhaseEnd, textChunks } from "../recording/phases.ts";
 import { Interrupted, RecordingError } from "../recording/processes.ts";
 import { countOf, type Io } from "../terminal.ts";
@@ -133,7 +134,7 @@ export function recordingSummaryText(summary: RecordingSummary): string {
     ],
     `  ${file}`,
     "",
-    `Next: deno task check ${file}`,
+    `Next: ${redoubt("check")} ${file}`,
     "",
   ].join("\n");
 }

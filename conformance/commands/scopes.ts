@@ -13,6 +13,7 @@ import {
   smallScopes,
 } from "../../spec/verification.ts";
 import { type NamedArguments, suggestion, unknownName, UsageError } from "../command.ts";
+import { redoubt } from "../installation.ts";
 import { selectInvariants } from "../judge.ts";
 import { type Page, wrap } from "../terminal.ts";
 
@@ -31,7 +32,7 @@ export function mutantNamed(name: string): Mutant {
   if (found) return found;
   const near = suggestion(name, allMutants.map((mutant) => mutant.name));
   throw new UsageError(
-    `there is no mutant ${name}${near || "; deno task mutants --help lists them"}`,
+    `there is no mutant ${name}${near || `; ${redoubt("mutants")} --help lists them`}`,
   );
 }
 
@@ -84,5 +85,5 @@ export function variantName({ scope, mutant }: ScopeVariant): string {
 /** The command that plays a path again. */
 export function replayCommand({ scope, mutant }: ScopeVariant, path: readonly string[]): string {
   const variant = mutant ? { variant: mutant.name } : {};
-  return `deno task verify --replay ${encodeTrail({ system: scope, ...variant, path })}`;
+  return `${redoubt("verify")} --replay ${encodeTrail({ system: scope, ...variant, path })}`;
 }

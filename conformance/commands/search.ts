@@ -18,6 +18,7 @@ import {
   verify,
   type VerifyOptions,
 } from "../../spec/verification.ts";
+import { redoubt } from "../installation.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { type InvariantRow, type TextOptions, verdictLines } from "../reports/text.ts";
 import {
@@ -225,7 +226,9 @@ function violationLines(
       const file = counterexamples.find((one) => one.violation === violation)?.files[0];
       return [
         `  ${style.strong(code.padEnd(3))} ${countOf(path.length, "step").padStart(8)}  ${id}`,
-        ...file === undefined ? [] : [`      deno task check ${shellQuoted(file)} --only ${code}`],
+        ...file === undefined
+          ? []
+          : [`      ${redoubt("check")} ${shellQuoted(file)} --only ${code}`],
         `      ${replayCommand(run, path)}`,
       ];
     }),

@@ -22,6 +22,7 @@ import {
 } from "../command.ts";
 import { tryExports } from "../export_formats.ts";
 import { reportingBeside, reportWritten } from "../files.ts";
+import { redoubt } from "../installation.ts";
 import { fileText, isSummedUp, type TextOptions, verdictLines } from "../reports/text.ts";
 import {
   countOf,
@@ -234,7 +235,7 @@ function conclusion(run: TimedWalks, { style, width }: Page, isShort: boolean): 
   return [
     ...!isShort && unseen.length > 0 ? [...wrap(`Not seen: ${unseen.join(", ")}`, width), ""] : [],
     "No invariant was violated on these walks, which says nothing of other ways.",
-    ...isShort ? [`${style.strong("Next")}  deno task verify ${run.scope}`] : [],
+    ...isShort ? [`${style.strong("Next")}  ${redoubt("verify")} ${run.scope}`] : [],
   ];
 }
 

@@ -29,6 +29,7 @@ import {
 } from "../command.ts";
 import { tryExports } from "../export_formats.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
+import { redoubt, ROOT } from "../installation.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { fileText, isSummedUp } from "../reports/text.ts";
 import { countOf, type Io, pageFor } from "../terminal.ts";
@@ -215,7 +216,7 @@ function printSummary(
     io.out(`\n${style.good(text)}\n`);
   }
   if (all || !isSummedUp(Object.keys(runs[0]!.exploration.checks))) return;
-  const next = ["deno task verify", ...args.map(shellQuoted), "--all"].join(" ");
+  const next = [redoubt("verify"), ...args.map(shellQuoted), "--all"].join(" ");
   io.out(`${style.strong("Next")}  ${next}\n`);
 }
 
@@ -320,8 +321,6 @@ export function ledgerText(known: readonly RecordedRun[], found: readonly Record
 
 /** What decides how states move, how they are counted, and what is asked of them. */
 const HASHED_SOURCES = ["deno.json", "deno.lock", "checker", "model", "traces", "spec"];
-
-const ROOT = new URL("../../", import.meta.url);
 
 /** A hash of the sources that decide what a search finds. Throws a {@link UsageError} if it may not read them. */
 async function modelRevision(): Promise<string> {

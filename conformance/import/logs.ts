@@ -10,6 +10,7 @@ import type { DuckDBConnection, JS } from "@duckdb/node-api";
 import { UsageError } from "../command.ts";
 import { temporaryFolder } from "../file_system.ts";
 import { beginningOf, readable, STDIN_NAMES } from "../files.ts";
+import { installing } from "../installation.ts";
 import { MAX_JSON_DEPTH, tooDeepLine, withLineFeeds } from "./screening.ts";
 
 /** A database that holds the logs, in a folder of its own. */
@@ -71,7 +72,14 @@ async function loadOrRefuse(connection: DuckDBConnection, logs: readonly Log[]):
 async function connect(folder: string): Promise<DuckDBConnection> {
   // Loaded here alone: it is larger than everything else together.
   const { DuckDBInstance } = await import("@duckdb/node-api").catch((error) => {
-    throw new UsageError(`cannot load DuckDB (run with --allow-ffi): ${messageOf(error)}`);
+    if (/MODULE_NOT_FOUND/.test(error.code)) {
+      throw new UsageError(
+        "import needs DuckDB, which is large and so is installed apart:\n" +
+          `  ${installing("@duckdb/node-api")}`,
+      );
+    }
+    const advice = process.versions.deno ? " (run with --allow-ffi)" : "";
+    throw new UsageError(`cannot load DuckDB${advice}: ${messageOf(error)}`);
   });
   const instance = await DuckDBInstance.create(`${folder}/logs.duckdb`, {
     memory_limit: MEMORY,

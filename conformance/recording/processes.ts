@@ -9,6 +9,7 @@ import {
   type ExecFileOptions,
   spawn,
 } from "node:child_process";
+import process from "node:process";
 import type { Readable, Writable } from "node:stream";
 
 export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"> {
@@ -53,9 +54,15 @@ export class ChildProcess {
     await new Promise((written) => this.#process.stdin.write(`${line}\n`, written));
   }
 
-  /** Sends a signal that does not end it. */
+  /** Sends a signal, unless it has ended. */
   signal(signal: NodeJS.Signals): void {
-    this.#process.kill(signal);
+    const { pid, exitCode, signalCode } = this.#process;
+    if (pid === undefined || exitCode !== null || signalCode !== null) return;
+    try {
+      process.kill(pid, signal); // under Deno, the child's own `kill` sends only the first signal
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+    }
   }
 
   /**
@@ -66,7 +73,7 @@ export class ChildProcess {
   async end(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     this.#asked = true;
     for (let attempt = 1; !this.#isGone; attempt++) {
-      this.#process.kill(attempt > GENTLE_ATTEMPTS ? "SIGKILL" : signal);
+      this.signal(attempt > GENTLE_ATTEMPTS ? "SIGKILL" : signal);
       await Promise.race([this.ended, sleep(RESIGNAL_MS)]);
     }
   }

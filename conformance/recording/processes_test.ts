@@ -23,7 +23,7 @@ Deno.test("a frozen child is ended by force", async () => {
   const child = shell("exec sleep 60");
   child.signal("SIGSTOP");
   await child.end();
-  assertThrows(() => child.signal("SIGCONT"), TypeError, "terminated");
+  assertThrows(() => Deno.kill(child.pid, "SIGCONT"), Deno.errors.NotFound);
 });
 
 Deno.test("a child that ends by itself is a failure, with its standard error", async () => {

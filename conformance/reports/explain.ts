@@ -7,6 +7,7 @@
 import { Buffer } from "node:buffer";
 import type { Clock } from "../../traces/mod.ts";
 import { MERGED, STDIN } from "../files.ts";
+import { redoubt } from "../installation.ts";
 import type { FileReport, InvariantReport, TraceLine } from "../report.ts";
 import { labelled, type Page, printable, type Style, wrap } from "../terminal.ts";
 
@@ -25,7 +26,7 @@ export function explain(
   const { style, width } = page;
   const row = (label: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : labelled(label, lines.map(printable), page);
-  const again = `deno task check ${shellQuoted(file.file)} --only ${code}`;
+  const again = `${redoubt("check")} ${shellQuoted(file.file)} --only ${code}`;
   return [
     `${style.bad("VIOLATED")}  ${style.strong(`${code}  ${id}`)}`,
     ...wrap(statement, width - 2).map((line) => `  ${line}`),
