@@ -219,6 +219,14 @@ describe("toMermaid", () => {
   it("escapes what Mermaid would read as its own, and keeps names apart", () => {
     assertEquals(toMermaid(chartOf(awkward)), AWKWARD);
   });
+  it("puts no dashes between regions with nested states, which Mermaid cannot lay out", () => {
+    const a = { initial: "b", states: { b: { initial: "c", states: { c: {} } } } };
+    const text = toMermaid(
+      chartOf(setup({}).createMachine({ id: "m", type: "parallel", states: { a, z: {} } })),
+    );
+    assert(text.includes('"m (parallel)" as m {\n    [*] --> a\n    [*] --> z\n'), text);
+    assert(!text.includes("--\n "), text);
+  });
   it("ends an arrow to a state around its source where that state starts", () => {
     const machine = setup({}).createMachine({
       id: "m",

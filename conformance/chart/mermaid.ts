@@ -49,8 +49,18 @@ function insideOf(state: ChartState, names: MermaidNames): string[] {
   ]
     .filter((part) => part.length > 0);
   if (state.kind !== "parallel") return [...initialArrows(state, names), ...parts.flat()];
+  if (hasNestedRegions(state)) {
+    const regions = state.states.filter(({ kind }) => kind !== "history");
+    return [...regions.map(({ id }) => `[*] --> ${names.of(id)}`), ...parts.flat()];
+  }
   // Two dashes keep the regions of a parallel state apart.
   return parts.flatMap((part, n) => n > 0 ? ["--", ...part] : part);
+}
+
+// Mermaid 11 parses dashes between such regions, and then throws while it lays them out.
+function hasNestedRegions({ kind, states }: ChartState): boolean {
+  return kind === "parallel" &&
+    states.some((region) => region.states.some((inner) => inner.states.length > 0));
 }
 
 function initialArrows(
@@ -72,8 +82,9 @@ function wholeStateText(state: ChartState, names: MermaidNames): string[] {
 function stateText(state: ChartState, names: MermaidNames): string[] {
   const name = names.of(state.id);
   if (state.states.length > 0) {
+    const kind = hasNestedRegions(state) ? " (parallel)" : "";
     return [
-      `state "${mermaidEscaped(state.key)}" as ${name} {`,
+      `state "${mermaidEscaped(state.key)}${kind}" as ${name} {`,
       ...indent(insideOf(state, names)),
       "}",
     ];

@@ -119,7 +119,7 @@ Deno.test("Mermaid finds every state in its place, and every arrow", async () =>
         ? pathOf(node.parentId) + (node.shape === "divider" ? "" : `/${shown(node.label)}`)
         : "";
     };
-    const paths = nodes.map(({ id }) => pathOf(id).replace(/\(H\*?\)$/, ""));
+    const paths = nodes.map(({ id }) => pathOf(id).replace(/\((H\*?|parallel)\)/g, ""));
     const { root } = chart;
     const expected = ({ key, states }: typeof root): string[] =>
       ["", ...states.flatMap(expected)].map((rest) => `/${shown(key)}${rest}`);
