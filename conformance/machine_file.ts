@@ -70,6 +70,9 @@ async function importFile(path: string): Promise<Record<string, unknown>> {
     throw new UsageError(`there is no file ${path}`);
   }
   const restore = watchImpureFunctions();
+  // What the file prints must not become part of a chart or of JSON on standard output.
+  const { log, info, debug, error } = console;
+  Object.assign(console, { log: error, info: error, debug: error });
   try {
     return await import(pathToFileURL(path).href);
   } catch (error) {
@@ -77,6 +80,7 @@ async function importFile(path: string): Promise<Record<string, unknown>> {
       `cannot import ${path}: ${error instanceof Error ? error.message : error}`,
     );
   } finally {
+    Object.assign(console, { log, info, debug });
     restore();
   }
 }

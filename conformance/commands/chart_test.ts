@@ -115,6 +115,14 @@ describe("chart FILE", () => {
       `export default { name: "s", moves: [], actors: { a: make("x"), b: make("x"), c: make("y") } };`,
       async (file) => assertEquals(await outline(file), ["mine.js", "a, b", "c"]),
     ));
+  it("leads what the file logs to standard error", () =>
+    withFile(
+      `export default make(console.log === console.error ? "stderr" : "stdout");`,
+      async (file) => {
+        assertEquals(await outline(file), ["mine", "stderr"]);
+        assert(console.log !== console.error);
+      },
+    ));
   it("replaces its own files of every format", () =>
     withFile(`export default make("on");`, async (file) => {
       for (const ending of ["mmd", "svg", "dot", "scxml", "json"]) {
