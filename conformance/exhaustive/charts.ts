@@ -147,10 +147,14 @@ Deno.test("Graphviz draws every state and event, without a warning", () => {
         stdout.replace(/<title>.*/g, ""),
       ).stdout,
     );
-    for (const { key, history, transitions } of statesWithin(chart.root)) {
-      for (const word of [history ? "H" : key, ...transitions.map(({ event }) => event)]) {
-        assert(drawn.includes(shown(word)), `${word} in\n${text}`);
-      }
+    const words = statesWithin(chart.root).flatMap((
+      { key, history, transitions },
+    ) => [history ? "H" : key, ...transitions.map(({ event }) => event)]);
+    for (const [word, { length }] of Map.groupBy(words, shown)) {
+      assert(
+        word === "" || drawn.split(word).length > length,
+        `${length} times ${word} in\n${text}`,
+      );
     }
   }
 });
