@@ -202,6 +202,12 @@ function arrowOf(
   environment: string,
 ): Arrow {
   const { to, event } = deliveries[at]!;
+  // A routed message names the actor that emitted it earlier in the step.
+  const { from: sender, ...message } = event;
+  const emitter = deliveries.slice(0, at).find((one) =>
+    one.to === sender && one.routes?.[event.type]
+  );
+  if (emitter) return { from: emitter.to, to, text: eventText(message) };
   const name = from === undefined && at === 0 ? [words(withoutActor(to, move.name))] : [];
   const isNamed = from === undefined && deliveries.length === 1;
   return {

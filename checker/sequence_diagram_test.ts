@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { createMachine, emit } from "xstate";
 import { lossyPingPong } from "./examples/ping_pong.ts";
 import { dieHard } from "./examples/die_hard.ts";
 import { twoPhaseCommit } from "./examples/two_phase_commit.ts";
@@ -216,4 +217,14 @@ describe("Mermaid text", () => {
     assertEquals(new Set(notes).size, names.length);
     for (const line of shown) assertMatch(line, /^(participant|Note) /);
   });
+});
+
+it("a routed message is drawn from the actor that emitted it", () => {
+  const node = createMachine({
+    on: { ask: { actions: emit({ type: "ping" }) }, ping: { actions: "note" } },
+  });
+  const plan = () => [{ to: "a", event: { type: "ask" }, routes: { ping: "b" } }];
+  const system = { name: "pair", actors: { a: node, b: node }, moves: [{ name: "asks", plan }] };
+  const { rows } = sequenceDiagramOf(system, replay(system, ["asks"]).transitions);
+  assertEquals(rows.at(-1), { from: "a", to: "b", text: "ping" });
 });
