@@ -34,10 +34,32 @@ import { TransitionSystem, withPath } from "./transition_system.ts";
  * @throws {Error} if a counterexample cannot be replayed through XState alone.
  */
 export function explore(system: System, options: ExploreOptions = {}): Exploration {
-  const properties = options.properties ?? noProperties;
-  const found = new BreadthFirstSearch(new TransitionSystem(system), properties, options).run();
-  for (const violation of found.violations) confirmByReplay(system, properties, violation);
-  return found;
+  const search = startSearch(system, options);
+  search.advance(Infinity);
+  return search.result();
+}
+
+/** An exploration that goes on when it is told to. States are numbered as they are found. */
+export interface Search {
+  /** How far it is. */
+  readonly progress: Progress;
+  /** Expands at most this many more states. False once it is over. */
+  advance(states: number): boolean;
+  /** What it has found so far. */
+  result(): Exploration;
+  /** A shortest path to a state. */
+  pathTo(at: number): string[];
+  /** The state from which one was found, and those that its moves lead to; -1 for none yet. */
+  neighbours(at: number): { parent: number; next: { move: string; to: number }[] };
+}
+
+/** Begins what {@link explore} does in one go. */
+export function startSearch(system: System, options: ExploreOptions = {}): Search {
+  return new BreadthFirstSearch(
+    new TransitionSystem(system),
+    options.properties ?? noProperties,
+    options,
+  );
 }
 
 /** The properties and limits of an exploration. */
@@ -103,7 +125,7 @@ export interface Exploration extends Progress {
 /** States between two reports of how far a search is. */
 const REPORT_EVERY = 4096;
 
-class BreadthFirstSearch {
+class BreadthFirstSearch implements Search {
   readonly #model: TransitionSystem;
   readonly #options: ExploreOptions;
   readonly #store: StateStore;
@@ -113,6 +135,8 @@ class BreadthFirstSearch {
   readonly #vector: Int32Array;
   /** Number of the first state of the level that comes next. */
   #nextLevel = 0;
+  /** Number of the state that is expanded next. */
+  #at = 0;
 
   constructor(
     model: TransitionSystem,
@@ -134,15 +158,20 @@ class BreadthFirstSearch {
     const sleepSets = new SleepSets(this.#store, model);
     this.#expansion = new StateExpansion(model, this.#checker, this.#store, sleepSets);
     this.#vector = new Int32Array(model.width);
+    this.#symmetryCheck?.start(model.initial);
+    this.#checker.start(model.initial);
   }
 
-  run(): Exploration {
-    this.#symmetryCheck?.start(this.#model.initial);
-    this.#checker.start(this.#model.initial);
-    if (this.#checker.isOver) return this.#result(0);
+  get progress(): Progress {
+    return this.#progress(this.#at);
+  }
+
+  advance(states: number): boolean {
+    if (this.#checker.isOver) return false;
     const { maxStates = Infinity } = this.#options;
-    let at = 0;
-    for (; at < this.#store.size; at++) {
+    let at = this.#at;
+    const end = at + states;
+    for (; at < this.#store.size && at < end; at++) {
       const isLast = this.#store.size > maxStates;
       if (isLast || at % REPORT_EVERY === 0) this.#options.onProgress?.(this.#progress(at));
       if (isLast) break;
@@ -153,7 +182,29 @@ class BreadthFirstSearch {
       }
       if (this.#checker.isOver) break;
     }
-    return this.#result(at);
+    this.#at = at;
+    return at === end && at < this.#store.size;
+  }
+
+  result(): Exploration {
+    const found = this.#result(this.#at);
+    for (const one of found.violations) {
+      confirmByReplay(this.#model.system, this.#checker.properties, one);
+    }
+    return found;
+  }
+
+  pathTo(at: number): string[] {
+    return this.#store.pathTo(at).path;
+  }
+
+  neighbours(at: number): ReturnType<Search["neighbours"]> {
+    const next = [...this.#model.successors(this.#store.pathTo(at).vector)]
+      .map(({ move, after }) => ({
+        move: this.#model.move(move).name,
+        to: this.#store.indexOf(after),
+      }));
+    return { parent: this.#store.parentOf(at), next };
   }
 
   #expand(at: number): void {

@@ -62,6 +62,8 @@ export {
   explore,
   type ExploreOptions,
   type Progress,
+  type Search,
+  startSearch,
 } from "./breadth_first_search.ts";
 export { type ChartCoverage, mergeCoverage } from "./coverage.ts";
 export {
@@ -107,6 +109,7 @@ export {
   encodePath,
   encodeTrail,
   type ImpossibleStep,
+  type Refusal,
   type Replay,
   replay,
   type ReplayedTransition,
@@ -153,3 +156,4 @@ export {
   type System,
 } from "./system.ts";
 export { memoizeRule, memoizeTransitionRule } from "./transition_system.ts";
+export { displayed } from "./actors/value_text.ts";

@@ -44,6 +44,14 @@ export interface ImpossibleStep {
   readonly why: string;
 }
 
+/** An event of a move that its actor does not take. */
+export interface Refusal extends Message {
+  /** The name of the move. */
+  readonly move: string;
+  /** The state of the actor when the event came. */
+  readonly state: LocalState;
+}
+
 /** What became of a path. */
 export interface Replay {
   /** The first state. */
@@ -54,6 +62,8 @@ export interface Replay {
   readonly impossible?: ImpossibleStep;
   /** Names of the moves that are enabled after the last step. */
   possible(): string[];
+  /** The steps that can follow the last one and change something, and the events that are refused. */
+  outlook(): { readonly steps: ReplayedTransition[]; readonly refusals: Refusal[] };
   /** Whether only faults can change the last state. */
   isTerminal(): boolean;
 }
@@ -86,6 +96,13 @@ export function replay(system: System, path: readonly string[]): Replay {
     transitions,
     ...impossible && { impossible },
     possible: () => [...possibleSteps(system, end)].map(({ step }) => step.move.name),
+    outlook() {
+      const [refusals, content]: [Refusal[], unknown] = [[], contentOf(end)];
+      const steps = [...possibleSteps(system, end, refusals)].filter((next) =>
+        !isEqual(content, contentOf(next.end))
+      );
+      return { steps: steps.map(({ step }) => step), refusals };
+    },
     isTerminal() {
       // Tries moves until one changes something.
       for (const { step, end: next } of possibleSteps(system, end)) {
@@ -177,6 +194,7 @@ function tryMove(
   system: System,
   before: SnapshotState,
   { move, from }: CandidateMove,
+  refusals?: Refusal[],
 ): ReplayedStep | string {
   let end = before;
   try {
@@ -190,6 +208,7 @@ function tryMove(
       const local = globalStateIn(end).local(to) as AnyMachineSnapshot;
       if (local.status !== "active" || !local.can(event)) {
         unheard = `${to} does not take "${event.type}" in state ${JSON.stringify(local.value)}`;
+        refusals?.push({ move: move.name, to, event, state: local });
         if (lossy && !planned.includes(delivery)) continue;
         return unheard;
       }
@@ -220,9 +239,13 @@ export function emittedBy(state: LocalState, event: Event): Event[] {
   return emittedIn(transition(snapshot.machine, snapshot, event)[1]);
 }
 
-function* possibleSteps(system: System, state: SnapshotState): Generator<ReplayedStep> {
+function* possibleSteps(
+  system: System,
+  state: SnapshotState,
+  refusals?: Refusal[],
+): Generator<ReplayedStep> {
   for (const candidate of candidateMoves(system, state)) {
-    const taken = tryMove(system, state, candidate);
+    const taken = tryMove(system, state, candidate, refusals);
     if (typeof taken !== "string") yield taken;
   }
 }

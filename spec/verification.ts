@@ -7,7 +7,7 @@
 
 export { type LivenessRequirement, livenessRequirements } from "./liveness_properties.ts";
 export { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
-export { checkableInvariants } from "./properties.ts";
+export { checkableInvariants, modelProperties } from "./properties.ts";
 export {
   largeScopes,
   type RecordedRun,
@@ -20,6 +20,7 @@ export {
 } from "./scopes.ts";
 export { refutedClaims, witnesses } from "./witnesses.ts";
 export {
+  headerOf,
   type LivenessFinding,
   type LivenessVerification,
   type PathStep,

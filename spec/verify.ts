@@ -111,7 +111,8 @@ export function traceOfPath(
   ];
 }
 
-function headerOf({ name, eventKinds }: ObservableSystem): TraceEvent[] {
+/** The lines that a trace of the model begins with. */
+export function headerOf({ name, eventKinds }: ObservableSystem): TraceEvent[] {
   return [
     { kind: "trace", version: 1, clock: "order", system: `the model, scope ${name}` },
     { kind: "declares", kinds: eventKinds },

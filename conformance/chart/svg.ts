@@ -55,8 +55,9 @@ function holdsOthers({ state }: Box): boolean {
 }
 
 // Arrows to states inside run behind the text of the state around them.
-function headerOver({ lines, x, y }: Box): string {
-  return `<g class="over">${leftAligned(lines, x + MARGIN, y + MARGIN / 2)}</g>`;
+function headerOver({ state, lines, x, y }: Box): string {
+  const text = leftAligned(lines, x + MARGIN, y + MARGIN / 2);
+  return `<g class="over" data-from="${xmlEscaped(state.id)}">${text}</g>`;
 }
 
 function frame({ state, x, y, width, height, region, depth }: Box): string[] {
@@ -100,10 +101,11 @@ function markShape({ kind, x, y, width, height }: Mark): string {
   return `<rect class="solid" x="${x}" y="${y}" width="${width}" height="${height}" rx="2"/>`;
 }
 
-function labelShape({ label }: Wire): string {
+function labelShape({ label, transitions }: Wire): string {
   if (label === undefined) return "";
   const { x, y, width, height, lines } = label;
-  return `<g><rect class="paper" x="${x}" y="${y}" width="${width}" height="${height}" rx="3"/>` +
+  return `<g${transitionData(transitions)}>` +
+    `<rect class="paper" x="${x}" y="${y}" width="${width}" height="${height}" rx="3"/>` +
     `${centred(lines, x + width / 2, y + 1)}</g>`;
 }
 
@@ -154,13 +156,17 @@ const HEAD = { length: 8, half: 4 };
 
 /** The line of an arrow and its head. */
 function wireShapes({ points, head, transitions }: Wire): string {
-  const events = transitions.map(({ event }) => event).join(" ");
-  const [first] = transitions;
-  const about = first === undefined
-    ? ""
-    : ` data-from="${xmlEscaped(first.source)}" data-event="${xmlEscaped(events)}"`;
   const end = head ? headShape(points.at(-2)!, points.at(-1)!) : "";
-  return `<g${about}><path class="wire" d="${pathData(points)}"/>${end}</g>`;
+  return `<g${transitionData(transitions)}><path class="wire" d="${pathData(points)}"/>${end}</g>`;
+}
+
+/** By these attributes a page finds the arrow of a step. */
+function transitionData(transitions: Wire["transitions"]): string {
+  const [first] = transitions;
+  if (first === undefined) return "";
+  const events = transitions.map(({ event }) => xmlEscaped(event)).join("&#10;");
+  const [from, to] = [first.source, first.targets[0]!].map(xmlEscaped);
+  return ` data-from="${from}" data-event="${events}" data-to="${to}"`;
 }
 
 function pathData(points: readonly Point[]): string {
@@ -237,7 +243,7 @@ const DARK: Palette = {
  * The style sheet of a chart. Every rule starts with `.chart`, so that it stays inside when the
  * picture becomes part of a page; colours are written out, as some viewers know no variables.
  */
-const CHART_STYLE: string = [
+export const CHART_STYLE: string = [
   ".chart{font-family:'Helvetica Neue',Helvetica,Arial,'Liberation Sans',sans-serif;font-size:12px}",
   ".chart .name{font-size:14px;font-weight:700}",
   ".chart .event{font-weight:700}",
