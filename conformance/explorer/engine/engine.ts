@@ -1,0 +1,97 @@
+/**
+ * All that the page asks: of the model, of the checker and of the judge. It runs in a worker.
+ *
+ * @module
+ */
+import type { Trail } from "../../../checker/mod.ts";
+import { checkableInvariants, mutants, scopes, verify } from "../../../spec/verification.ts";
+import type { Chart } from "../../chart/mod.ts";
+import type { Finding, Frame, Scene, SearchStatus, TextFile, TraceOverview } from "../frame.ts";
+import { ModelSubject } from "./model_subject.ts";
+import { OpenTrace } from "./open_trace.ts";
+import { type Subject, type SubjectSearch, termsOf } from "./subject.ts";
+
+/** A system, or a mutant of one. */
+export type Variant = Omit<Trail, "path">;
+
+/** A system that can be chosen, with the rules of it that can be weakened. */
+export interface CatalogueEntry {
+  readonly name: string;
+  readonly summary: string;
+  readonly mutants: readonly { readonly name: string; readonly summary: string }[];
+}
+
+/** How long a search goes on between two reports. Unit: milliseconds. */
+const SLICE = 100;
+
+export class Engine {
+  readonly #subjects = new Map<string, Subject>();
+  #search: SubjectSearch | undefined;
+  #trace: OpenTrace | undefined;
+
+  catalogue(): CatalogueEntry[] {
+    return Object.entries(scopes).map(([name, { summary }]) => ({
+      name,
+      summary,
+      mutants: mutants.filter(({ scope }) => scope === name).map(({ name, summary }) => ({
+        name,
+        summary,
+      })),
+    }));
+  }
+
+  frame(trail: Trail): Frame {
+    return this.#subject(trail).frame(trail.path);
+  }
+
+  chart(variant: Variant, key: string): Chart {
+    return this.#subject(variant).chart(key);
+  }
+
+  /** A shortest path on which a mutant violates an invariant; undefined if it keeps it. */
+  counterexample({ system, variant }: Variant, code?: string): readonly string[] | undefined {
+    const mutant = mutants.find(({ name }) => name === variant)!;
+    const invariants = checkableInvariants.filter((one) => one.code === (code ?? mutant.caughtBy));
+    return verify(system, { mutant, invariants }).exploration.violation?.path;
+  }
+
+  pathWhere(variant: Variant, condition: string): readonly string[] | undefined {
+    return this.#subject(variant).pathWhere(termsOf(condition));
+  }
+
+  startSearch(variant: Variant): void {
+    this.#search = this.#subject(variant).startSearch();
+  }
+
+  advanceSearch(): SearchStatus {
+    for (const end = performance.now() + SLICE;;) {
+      const status = this.#search!.advance();
+      if (status.isOver || performance.now() > end) return status;
+    }
+  }
+
+  findings(): Finding[] {
+    return this.#search!.findings();
+  }
+
+  foundState(at: number): ReturnType<SubjectSearch["neighbours"]> & { at: number; path: string[] } {
+    return { at, path: this.#search!.pathTo(at), ...this.#search!.neighbours(at) };
+  }
+
+  async openTrace(files: readonly TextFile[]): Promise<TraceOverview> {
+    return (this.#trace = await OpenTrace.of(files)).overview();
+  }
+
+  sceneAfter(events: number): Scene {
+    return this.#trace!.sceneAfter(events);
+  }
+
+  #subject({ system, variant }: Variant): Subject {
+    const key = `${system}/${variant ?? ""}`;
+    if (this.#subjects.has(key)) return this.#subjects.get(key)!;
+    const mutant = mutants.find(({ name }) => name === variant);
+    if (!Object.hasOwn(scopes, system)) throw new Error(`There is no scope ${system}`);
+    if (variant !== undefined && !mutant) throw new Error(`There is no mutant ${variant}`);
+    return this.#subjects.set(key, new ModelSubject(system, mutant)).get(key)!;
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * What can be walked through and searched: a scope of the model, or a user's machine.
+ *
+ * @module
+ */
+import type { AnyMachineSnapshot } from "xstate";
+import type { Search } from "../../../checker/mod.ts";
+import type { Chart } from "../../chart/mod.ts";
+import type { Finding, Frame, SearchStatus } from "../frame.ts";
+
+/** A system, as the page asks about it. Errors have a message for the reader. */
+export interface Subject {
+  /** The state after a path. */
+  frame(path: readonly string[]): Frame;
+  /** The chart that a frame names. */
+  chart(key: string): Chart;
+  startSearch(): SubjectSearch;
+  /** A shortest path to a state in which all terms are true; undefined if there is none. */
+  pathWhere(terms: readonly Term[]): readonly string[] | undefined;
+}
+
+/** A search that can be stopped and looked into. */
+export interface SubjectSearch extends Pick<Search, "pathTo" | "neighbours"> {
+  /** Goes on for a few milliseconds. */
+  advance(): SearchStatus;
+  findings(): Finding[];
+}
+
+/** A part of a condition, about one actor. */
+export interface Term {
+  readonly actor: string;
+  readonly isTrue: (state: AnyMachineSnapshot) => boolean;
+}
+
+/** How many states are searched for one that fulfils a condition. */
+export const MAX_STATES = 1_000_000;
+
+/**
+ * Reads a condition such as `a1.crashed and writer.vdl >= 2`.
+ *
+ * @throws {Error} for a term of another form; the term itself throws for a name that is unknown.
+ */
+export function termsOf(condition: string): Term[] {
+  return condition.trim().split(/\s+and\s+/).map((text) => {
+    const [, not, actor, name, operator, value] =
+      /^(not\s+)?([^.\s]+)\.([^=!<>]+?)(?:\s*(==?|!=|[<>]=?)\s*(\S.*))?$/.exec(text) ?? [];
+    if (!actor || !name) {
+      throw new Error(`Expected actor.state or actor.field = value, not "${text}"`);
+    }
+    const test = operator ? fieldTest(actor, name, operator, value!) : stateTest(actor, name);
+    return { actor, isTrue: (state) => test(state) === !not };
+  });
+}
+
+function stateTest(actor: string, path: string): Term["isTrue"] {
+  return (state) => {
+    const { root } = state.machine;
+    if (path.split(".").reduce((node, key) => node?.states[key]!, root)) return state.matches(path);
+    throw new Error(
+      `${actor} has no state ${path}; it has ${Object.keys(root.states).join(", ") || "only one"}`,
+    );
+  };
+}
+
+function fieldTest(actor: string, path: string, operator: string, wanted: string): Term["isTrue"] {
+  const fields = path.split(".");
+  return ({ context }) => {
+    if (!(fields[0]! in context)) {
+      throw new Error(
+        `${actor} has no field ${fields[0]}; it has ${Object.keys(context).join(", ")}`,
+      );
+    }
+    const value = fields.reduce((part, field) => part?.[field], context);
+    if (`${value}` === wanted) return operator.endsWith("=") && operator !== "!=";
+    return operator === "!=" || operator[0] === "<" && value < Number(wanted) ||
+      operator[0] === ">" && value > Number(wanted);
+  };
+}
+
+/** The ids of the active states. */
+export function activeIn(state: unknown): string[] {
+  return (state as AnyMachineSnapshot)._nodes.map(({ id }) => id);
+}

@@ -1,0 +1,187 @@
+/**
+ * What the explorer shows at one moment, as plain data. The engine makes it in a worker, and the
+ * page only draws it. LSNs are texts, as the trace writes them.
+ *
+ * @module
+ */
+import type { Verdict } from "../report.ts";
+
+/** What a page is opened with. */
+export interface Opening {
+  /** The address, without `#`, of what is shown first. */
+  readonly start?: string;
+  /** The traces inside the page, each the logs of one run. */
+  readonly traces: readonly { readonly name: string; readonly files: readonly TextFile[] }[];
+  /** The command line that replays a path, without the path. */
+  readonly replay: string;
+}
+
+export interface TextFile {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** One state on a path through a system. */
+export interface Frame {
+  /** The storage, if the system is one. */
+  readonly scene?: Scene;
+  /** The steps so far, in words. */
+  readonly steps: readonly string[];
+  /** What the last step changed, a phrase each. */
+  readonly changes: readonly string[];
+  readonly choices: readonly Choice[];
+  readonly actors: readonly ActorFrame[];
+  readonly lamps: readonly Lamp[];
+}
+
+/** Something that can happen next. */
+export interface Choice {
+  readonly move: string;
+  /** Who does it, and what: `a1`, `stores LSN 1`. */
+  readonly who: string;
+  readonly what: string;
+  readonly isFault?: boolean;
+  /** The message that arrives by it, on the wire of a copy. */
+  readonly message?: { readonly copy: string; readonly isReply: boolean; readonly label: string };
+}
+
+/** One machine, and what is lit on its chart. */
+export interface ActorFrame {
+  readonly name: string;
+  /** By which the engine knows its chart. */
+  readonly chart: string;
+  /** The ids of its active states, and of those before the last step. */
+  readonly active: readonly string[];
+  readonly before: readonly string[];
+  /** The events that it took in the last step. */
+  readonly events: readonly string[];
+  readonly refusing: readonly RefusingGuard[];
+  readonly context: Readonly<Record<string, string>>;
+}
+
+/** A guard that keeps something from happening. */
+export interface RefusingGuard {
+  readonly guard: string;
+  /** What it asks for, and the source of that rule. */
+  readonly rule?: string;
+  /** What would happen but for it, in words. */
+  readonly moves: readonly string[];
+}
+
+/** One invariant. */
+export interface Lamp {
+  readonly code: string;
+  readonly statement: string;
+  readonly source?: string;
+  readonly verdict: Verdict;
+  readonly checks: number;
+  /** Why it is unjudged, or what it takes for granted. */
+  readonly note?: string | undefined;
+  readonly violation?: {
+    /** The number of the step or of the event, from 1. */
+    readonly at: number;
+    readonly why: string;
+    readonly given: readonly string[];
+    readonly so: readonly string[];
+  };
+}
+
+/** The storage at one moment. */
+export interface Scene {
+  readonly volumes: readonly VolumeScene[];
+  /** For each page of related volumes, the physical page that each volume points to. */
+  readonly pages: Readonly<Record<string, Readonly<Record<string, string>>>>;
+}
+
+export interface VolumeScene {
+  readonly name: string;
+  readonly writer: Node;
+  /** Readers, and writers that were replaced. */
+  readonly others: readonly Node[];
+  readonly commits: readonly { readonly txn: string; readonly state: CommitState }[];
+  /** The last records of the log: the columns of every strip. */
+  readonly records: readonly RecordScene[];
+  readonly groups: readonly GroupScene[];
+  /** True once a backtrack has made the log a tree. */
+  readonly isBranched: boolean;
+}
+
+export type CommitState = "waits" | "committed" | "failed" | "gets no answer";
+
+/** An instance or a copy. */
+export interface Node {
+  readonly name: string;
+  readonly isDown: boolean;
+  /** Such as `epoch 2` or `reader`. */
+  readonly notes: readonly string[];
+}
+
+export interface RecordScene {
+  readonly lsn: string;
+  readonly pg: string;
+  /** The transaction that it commits. */
+  readonly commits: string | undefined;
+  /** The column of the record before it; -1 if that is not shown. */
+  readonly parent: number;
+  readonly state: "pending" | "durable" | "annulled";
+  /** The points that stand on it: PGCL, VCL, VDL. */
+  readonly points: readonly string[];
+}
+
+export interface GroupScene {
+  readonly pg: string;
+  /** The write and the read quorum, in words. */
+  readonly write: string;
+  readonly read: string;
+  /** How many copies are a write quorum, if any such number is. */
+  readonly needed: number | undefined;
+  readonly copies: readonly CopyScene[];
+}
+
+/** What a copy has of a record. A hole is missing below one that is there. */
+export type Cell = "other" | "missing" | "hole" | "stored" | "acked";
+
+export interface CopyScene extends Node {
+  readonly az: string | undefined;
+  readonly cells: readonly Cell[];
+  /** The column of its SCL; -1 before the first. */
+  readonly scl: number;
+}
+
+/** A whole trace, judged. */
+export interface TraceOverview {
+  readonly system: string | undefined;
+  readonly lamps: readonly Lamp[];
+  /** The nodes, each a lane of the space-time diagram. */
+  readonly lanes: readonly string[];
+  readonly events: readonly TraceRow[];
+  /** The scene after every `stride` events: shown at once, while the exact one is computed. */
+  readonly scenes: readonly Scene[];
+  readonly stride: number;
+}
+
+export interface TraceRow {
+  readonly line: number;
+  readonly text: string;
+  readonly lane: number;
+  readonly txn: string | undefined;
+  /** The index of the event in which the message was sent that arrives here; else -1. */
+  readonly cause: number;
+  readonly isFault: boolean;
+}
+
+/** How far a search is, and what it has found once it stands still. */
+export interface SearchStatus {
+  readonly states: number;
+  readonly transitions: number;
+  /** The number of states at each distance from the first. */
+  readonly levels: readonly number[];
+  readonly isOver: boolean;
+}
+
+/** A state worth looking at. */
+export interface Finding {
+  readonly text: string;
+  readonly isViolation: boolean;
+  readonly path: readonly string[];
+}

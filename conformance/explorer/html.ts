@@ -1,0 +1,46 @@
+/**
+ * The explorer as one HTML file, which loads nothing.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { CHART_STYLE } from "../chart/svg.ts";
+import type { Opening } from "./frame.ts";
+
+/** The bundled sources of the page. */
+export type Parts = Readonly<Record<"page" | "style" | "engine" | "layout", string>>;
+
+/** The text of the file. Its policy admits its own script and style, and nothing else. */
+export function explorerHtml({ page, style, engine, layout }: Parts, opening: Opening): string {
+  const css = CHART_STYLE + style;
+  const policy = `default-src 'none'; script-src ${hashOf(page)}; style-src ${hashOf(css)}; ` +
+    "worker-src blob:; img-src data:; base-uri 'none'; form-action 'none'";
+  return `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${policy}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Redoubt: watch six copies agree</title>
+<link rel="icon" href="data:,">
+<style>${css}</style>
+<div id="app"><noscript>The explorer needs JavaScript.</noscript></div>
+${
+    Object.entries({ opening, engine, layout }).map(([id, value]) => dataElement(id, value)).join(
+      "\n",
+    )
+  }
+<script>${page}</script>
+</html>
+`;
+}
+
+function hashOf(text: string): string {
+  return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
+}
+
+/** No text inside can end the element, or begin a comment. */
+function dataElement(id: string, value: unknown): string {
+  return `<script type="application/json" id="${id}">${
+    JSON.stringify(value).replaceAll("<", "\\u003c")
+  }</script>`;
+}

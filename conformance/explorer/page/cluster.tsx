@@ -1,0 +1,282 @@
+/**
+ * The storage: the writer's log, and below it each copy's, record under record.
+ *
+ * @module
+ */
+import type {
+  Cell,
+  Choice,
+  CopyScene,
+  GroupScene,
+  Node,
+  RecordScene,
+  Scene,
+  VolumeScene,
+} from "../frame.ts";
+import { Button, explained, Panel } from "./parts.tsx";
+
+/** The messages in flight, and how one is delivered. A trace has neither. */
+interface Wires {
+  readonly choices: readonly Choice[];
+  readonly take: (move: string) => void;
+}
+
+export function Cluster({ scene: { volumes, pages }, wires }: { scene: Scene; wires?: Wires }) {
+  const hint = wires?.choices.some(({ message }) => message) && (
+    <small>Click a message to deliver it</small>
+  );
+  return (
+    <Panel name="cluster" title="The cluster" tools={hint}>
+      {volumes.length === 0 && <p class="quiet">There is no volume yet.</p>}
+      {Object.keys(pages).length > 0 && <SharedPages pages={pages} />}
+      {volumes.map((volume) => <Volume key={volume.name} volume={volume} wires={wires} />)}
+    </Panel>
+  );
+}
+
+const COMMIT_SIGNS = { "waits": "…", "committed": "✓", "failed": "✕", "gets no answer": "?" };
+
+function Volume({ volume, wires }: { volume: VolumeScene; wires: Wires | undefined }) {
+  const { name, writer, others, commits, records, groups } = volume;
+  const isWired = wires && name === "";
+  return (
+    <div
+      class={`volume ${isWired ? "wired" : ""}`}
+      style={{ "--columns": Math.max(wires ? 3 : 8, records.length) }}
+    >
+      <p class="chips">
+        <b>{name ? `Volume ${name}` : "Clients"}</b>
+        {commits.map(({ txn, state }) => (
+          <span key={txn} class={`chip ${state}`}>{COMMIT_SIGNS[state]} {txn} {state}</span>
+        ))}
+        {others.map((node) => (
+          <span key={node.name} class="chip instance">
+            <Name node={node} />
+          </span>
+        ))}
+      </p>
+      <div class={`row writer ${writer.isDown ? "down" : ""}`}>
+        <span class="name" data-tip="The database instance that writes the log">
+          <Name node={writer} />
+        </span>
+        {records.map((record) => <WrittenRecord key={record.lsn} record={record} />)}
+      </div>
+      {groups.map((group) => (
+        <Group
+          key={group.pg}
+          group={group}
+          records={records}
+          wires={wires}
+        />
+      ))}
+      {volume.isBranched && <Branches records={records} />}
+    </div>
+  );
+}
+
+function Name({ node: { name, notes, isDown } }: { node: Node }) {
+  return (
+    <>
+      <b>{name}</b> <small>{isDown && <em>✕ down</em>}{explained(notes.join(", "))}</small>
+    </>
+  );
+}
+
+/** Long LSNs differ at their end. */
+function short(lsn: string): string {
+  return lsn.length > 5 ? `…${lsn.slice(-4)}` : lsn;
+}
+
+function WrittenRecord({ record: { lsn, commits, state, points } }: { record: RecordScene }) {
+  const tip = `Log record ${lsn}${commits ? `, the commit of ${commits}` : ""}: ${
+    state === "pending" ? "not durable yet" : state
+  }`;
+  return (
+    <span class="slot">
+      <span class={`cell record ${state}`} role="img" aria-label={tip} data-tip={tip}>
+        {short(lsn)}
+        <small>{commits}</small>
+      </span>
+      <span class="points">{explained(points.join(" "))}</span>
+    </span>
+  );
+}
+
+interface StripProps {
+  readonly records: readonly RecordScene[];
+  readonly wires: Wires | undefined;
+}
+
+function Group({ group, records, wires }: StripProps & { group: GroupScene }) {
+  return (
+    <>
+      {[...Map.groupBy(group.copies, ({ az }) => az)].map(([az, copies]) => (
+        <div key={az} class="az">
+          {az && <span class="az-name">{explained(`AZ ${az}`)}</span>}
+          {copies.map((copy) => (
+            <Copy
+              key={copy.name}
+              copy={copy}
+              records={records}
+              wires={wires}
+            />
+          ))}
+        </div>
+      ))}
+      <div class="row quorum">
+        <span
+          class="name"
+          data-tip={`A record of ${group.pg} is durable on a write quorum. A recovery asks a read quorum.`}
+        >
+          <span>
+            write quorum <b>{group.write}</b>
+          </span>{" "}
+          <span>
+            read quorum <b>{group.read}</b>
+          </span>
+        </span>
+        {records.map((record, column) => (
+          <Quorum key={record.lsn} group={group} record={record} column={column} />
+        ))}
+      </div>
+    </>
+  );
+}
+
+const CELL_WORDS: Readonly<Record<Cell, string>> = {
+  other: "has no use for record #",
+  missing: "does not have record #",
+  hole: "has a hole: it lacks record #, and has a later one",
+  stored: "has record # on disk",
+  acked: "has record # on disk, and the writer knows",
+};
+
+function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
+  const inFlight = wires?.choices.filter(({ message }) => message?.copy === copy.name) ?? [];
+  return (
+    <div class={`row copy ${copy.isDown ? "down" : ""}`}>
+      <span class="wire">
+        {inFlight.map(({ move, who, what, message }) => (
+          <Button
+            key={move}
+            look={message!.isReply ? "dot reply" : "dot"}
+            label={`${who} ${what}`}
+            action={() => wires!.take(move)}
+          >
+            {message!.isReply ? `◂✓${message!.label}` : `${message!.label}▸`}
+          </Button>
+        ))}
+      </span>
+      <span class="name">
+        <Name node={copy} />
+      </span>
+      {copy.cells.map((cell, column) => {
+        const { lsn } = records[column]!;
+        const tip = `${copy.name} ${CELL_WORDS[cell].replace("#", lsn)}`;
+        const text = {
+          other: "",
+          missing: "",
+          hole: "hole",
+          stored: short(lsn),
+          acked: `${short(lsn)} ✓`,
+        }[cell];
+        return (
+          <span key={lsn} class="slot">
+            <span class={`cell ${cell}`} role="img" aria-label={tip} data-tip={tip}>{text}</span>
+            {column === copy.scl && <span class="scl">{explained("SCL")}</span>}
+          </span>
+        );
+      })}
+    </div>
+  );
+}
+
+/** A pip for each copy that has a record, and for each that is still needed. */
+function Quorum(
+  { group: { pg, copies, needed = 0 }, record, column }: {
+    group: GroupScene;
+    record: RecordScene;
+    column: number;
+  },
+) {
+  if (record.pg !== pg) return <span />;
+  if (record.state === "annulled") return <span class="slot quiet">annulled</span>;
+  const holders = copies.filter(({ cells }) => /stored|acked/.test(cells[column]!));
+  const pips: string[] = holders.map(({ isDown }) => isDown ? "gone" : "held").sort().reverse();
+  const left = pips.filter((pip) => pip === "held").length;
+  while (pips.length < needed) pips.push("needed");
+  const isDurable = record.state === "durable";
+  const isOut = left === 0 && holders.length > 0;
+  return (
+    <span
+      class={`slot ${isOut ? "out" : record.state}`}
+      data-tip={`Record ${record.lsn} is on ${holders.length} copies, ${left} of them up`}
+    >
+      <span class="pips">{pips.map((pip, i) => <i key={i} class={pip} />)}</span>
+      {left < holders.length
+        ? `${left || "none"} left`
+        : isDurable
+        ? "durable"
+        : `on ${holders.length}`}
+    </span>
+  );
+}
+
+/** The log as a tree: what is written after a backtrack begins a branch. */
+function Branches({ records }: { records: readonly RecordScene[] }) {
+  const places: { x: number; y: number }[] = [];
+  const root = { x: 8, y: 16 };
+  let y = root.y;
+  records.forEach(({ parent }, column) => {
+    if (parent !== column - 1) y += 34;
+    places.push({ x: (places[parent] ?? root).x + 52, y });
+  });
+  const told = records.map(({ lsn, state }) => `${lsn}${state === "annulled" ? " (undone)" : ""}`);
+  return (
+    <figure>
+      <figcaption>The history, with the branches that were undone</figcaption>
+      <svg
+        class="branches"
+        viewBox={`0 0 460 ${y + 18}`}
+        role="img"
+        aria-label={`Records ${told.join(", ")}`}
+      >
+        {records.map(({ lsn, parent, state }, column) => {
+          const [from, to] = [places[parent] ?? root, places[column]!];
+          return (
+            <g key={lsn} class={state}>
+              <path d={`M${from.x + 13} ${from.y}h12V${to.y}H${to.x - 13}`} />
+              <circle cx={to.x} cy={to.y} r={13} />
+              <text x={to.x} y={to.y + 4}>{short(lsn)}</text>
+            </g>
+          );
+        })}
+      </svg>
+    </figure>
+  );
+}
+
+/** Each stored version of a page once, with the volumes that point to it. */
+function SharedPages({ pages }: Pick<Scene, "pages">) {
+  return (
+    <figure>
+      <figcaption>Pages on disk, and the volumes that use them</figcaption>
+      {Object.entries(pages).map(([page, pointers]) => (
+        <p key={page} class="chips">
+          <b>Page {page}</b>
+          {[...Map.groupBy(Object.keys(pointers), (volume) => pointers[volume])].map((
+            [physical, volumes],
+          ) => (
+            <span
+              key={physical}
+              class={`chip ${volumes.length > 1 ? "shared" : ""}`}
+              data-tip={`Physical page ${physical}`}
+            >
+              {volumes.length > 1 ? `shared by ${volumes.join(" and ")}` : `${volumes} alone`}
+            </span>
+          ))}
+        </p>
+      ))}
+    </figure>
+  );
+}

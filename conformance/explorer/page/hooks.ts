@@ -1,0 +1,72 @@
+/**
+ * What all parts of the page share: the workers, the address, and the keys.
+ *
+ * @module
+ */
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { toSvg } from "../../chart/svg.ts";
+import type { Engine } from "../engine/engine.ts";
+import type { Opening } from "../frame.ts";
+import { remote } from "../remote.ts";
+
+export const opening: Opening = JSON.parse(document.getElementById("opening")!.textContent);
+
+export const engine = remote<Engine>("engine");
+/** A second engine, for what takes long. */
+export const searcher = remote<Engine>("engine");
+export const layout = remote<{ toSvg: typeof toSvg }>("layout");
+
+/** The last answer to a question, and the key of the question that it belongs to. */
+export interface Answer<T> {
+  readonly key?: unknown;
+  readonly value?: T;
+  readonly error?: string;
+}
+
+/**
+ * Asks whenever the key changes. The old answer stays until the new one is there, so nothing
+ * flickers; questions that are overtaken meanwhile are never asked.
+ */
+export function useAnswer<T>(key: unknown, ask: () => Promise<T>): Answer<T> {
+  const [answer, setAnswer] = useState<Answer<T>>({});
+  const isAsking = useRef(false);
+  useLayoutEffect(() => {
+    if (isAsking.current || answer.key === key) return;
+    isAsking.current = true;
+    ask().then((value) => ({ value }), ({ message }) => ({ error: message })).then((found) => {
+      isAsking.current = false;
+      setAnswer({ key, ...found });
+    });
+  });
+  return answer;
+}
+
+/** What stands behind the `#`. */
+export function useAddress(): string {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => addEventListener("hashchange", () => setHash(location.hash)), []);
+  return hash.slice(1);
+}
+
+/** Goes to an address. A step leaves no entry in the browser's history: that is for whole views. */
+export function go(address: string, { isStep = false } = {}): void {
+  history[isStep ? "replaceState" : "pushState"](null, "", `#${address}`);
+  dispatchEvent(new Event("hashchange"));
+}
+
+/** Left or k goes back, right or j goes on, unless the key is meant for a field. */
+export function useStepKeys(back: (() => void) | undefined, on: (() => void) | undefined): void {
+  useLayoutEffect(() => {
+    const listener = (event: KeyboardEvent) => {
+      const { key, altKey, ctrlKey, metaKey, target } = event;
+      const step = { ArrowLeft: back, k: back, ArrowRight: on, j: on }[key];
+      if (!step || altKey || ctrlKey || metaKey || (target as Element).matches("input, select")) {
+        return;
+      }
+      event.preventDefault();
+      step();
+    };
+    addEventListener("keydown", listener);
+    return () => removeEventListener("keydown", listener);
+  });
+}

@@ -1,0 +1,104 @@
+/**
+ * The invariants as lamps: not asked yet, holding with a count, or violated with the argument.
+ *
+ * @module
+ */
+import { useState } from "preact/hooks";
+import type { Lamp } from "../frame.ts";
+import { Button, count, explained, Panel } from "./parts.tsx";
+
+const SIGNS = { holds: "✓", violated: "✕", unjudged: "○" };
+
+/** The violations, the earliest first: it is the likely cause of the others. */
+export function violatedOf(lamps: readonly Lamp[]): Lamp[] {
+  return lamps.filter(({ violation }) => violation).sort((one, other) =>
+    one.violation!.at - other.violation!.at
+  );
+}
+
+interface LampsProps {
+  readonly lamps: readonly Lamp[];
+  /** The code of the one to argue, where several are violated. */
+  readonly featured?: string | undefined;
+  readonly goTo: (at: number) => void;
+}
+
+export function Lamps({ lamps, featured, goTo }: LampsProps) {
+  const violated = violatedOf(lamps);
+  const [choice, choose] = useState({ code: "", violations: 0 });
+  const chosen = choice.violations === violated.length &&
+    lamps.find(({ code }) => code === choice.code);
+  const shown = chosen || violated.find(({ code }) => code === featured) || violated[0];
+  const holding = lamps.filter(({ verdict }) => verdict === "holds").length;
+  const summary = (
+    <small>
+      {violated.length > 0 && <em>{violated.length} violated,</em>}
+      {holding} hold, {lamps.length - holding - violated.length} not put to the test
+    </small>
+  );
+  return (
+    <Panel name="lamps" title="Invariants" tools={summary}>
+      <div class="lamp-row" role="radiogroup" aria-label="The invariant that is explained">
+        {lamps.map(({ code, verdict, statement, checks }) => (
+          <label key={code} class={`lamp ${verdict}`} data-tip={statement}>
+            <input
+              type="radio"
+              name="lamp"
+              aria-label={`${code} ${verdict}`}
+              checked={code === shown?.code}
+              onChange={() =>
+                choose({ code, violations: violated.length })}
+            />
+            {SIGNS[verdict]} {code}{" "}
+            <small>
+              {verdict === "holds" && (checks < 1000 ? checks : `${Math.floor(checks / 1000)}k`)}
+            </small>
+          </label>
+        ))}
+      </div>
+      <div class="argument" tabIndex={0}>
+        {shown ? <Argument lamp={shown} goTo={goTo} /> : (
+          <p class="quiet">
+            Each lamp is a promise, checked at every step. Choose one to read it.
+          </p>
+        )}
+      </div>
+    </Panel>
+  );
+}
+
+function Argument({ lamp, goTo }: { lamp: Lamp } & Pick<LampsProps, "goTo">) {
+  const { code, statement, source, verdict, checks, note, violation } = lamp;
+  return (
+    <>
+      {violation && (
+        <p class="why">
+          ✕ {explained(violation.why)}{" "}
+          <Button look="link" action={() => goTo(violation.at)}>Go there</Button>
+        </p>
+      )}
+      <p>
+        <b>{code}</b> {explained(statement)} <small>{explained(source ?? "")}</small>
+      </p>
+      {violation
+        ? (
+          <dl>
+            {Object.entries({ Given: violation.given, Then: violation.so }).map(([word, lines]) =>
+              lines.length > 0 && [
+                <dt key={word}>{word}</dt>,
+                ...lines.map((line) => <dd key={line}>{explained(line)}</dd>),
+              ]
+            )}
+          </dl>
+        )
+        : (
+          <p class="quiet">
+            {verdict === "holds"
+              ? `Holds after ${count(checks, "check")}.`
+              : "Not put to the test."}
+          </p>
+        )}
+      {note && <p class="quiet note">{explained(note)}</p>}
+    </>
+  );
+}

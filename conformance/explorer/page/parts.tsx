@@ -1,0 +1,101 @@
+/**
+ * Small parts that every view is made of.
+ *
+ * @module
+ */
+import type { ComponentChildren } from "preact";
+
+interface Parent {
+  readonly children?: ComponentChildren;
+}
+
+/** A titled part of the page, with controls beside the title. */
+export function Panel(
+  { name, title, tools, children }: Parent & {
+    name: string;
+    title: string;
+    tools?: ComponentChildren;
+  },
+) {
+  return (
+    <section class={`panel ${name}`} aria-label={title}>
+      <header>
+        <h2>{title}</h2>
+        {tools}
+      </header>
+      {children}
+    </section>
+  );
+}
+
+/** A button. Without an action it is disabled, and keeps the focus all the same. */
+export function Button(
+  { action, look = "", label, children }: Parent & {
+    action: (() => unknown) | undefined;
+    look?: string;
+    label?: string;
+  },
+) {
+  return (
+    <button
+      type="button"
+      class={look}
+      aria-label={label}
+      data-tip={label}
+      aria-disabled={!action}
+      onClick={action}
+    >
+      {children}
+    </button>
+  );
+}
+
+export function Problem({ children }: Parent) {
+  return <pre class="problem" role="alert">{children}</pre>;
+}
+
+export function count(number: number, noun = ""): string {
+  return `${number.toLocaleString("en")} ${noun}${noun && number !== 1 ? "s" : ""}`.trim();
+}
+
+const WORDS: Readonly<Record<string, string>> = {
+  AZ: "Availability zone: a data centre, which can fail as a whole",
+  LSN: "Log sequence number: the place of a record in the log",
+  SCL: "Segment complete LSN: up to here this copy has every record",
+  PGCL: "Protection group complete LSN: up to here a write quorum has every record of the group",
+  VCL: "Volume complete LSN: up to here every record of every group has its write quorum",
+  VDL: "Volume durable LSN: commits up to here are durable, and may be acknowledged",
+  SCN: "System commit number: the LSN of the record that commits a transaction",
+  MTR: "Mini-transaction: a change that is applied whole or not at all",
+  CPL: "Consistency point LSN: the last record of a mini-transaction",
+  LAL: "LSN allocation limit: how far the writer may run ahead of what is durable",
+  PGMRPL: "Protection group minimum read point LSN: no reader needs anything older",
+  S17: "Verbitski et al., Amazon Aurora: Design Considerations…, SIGMOD 2017",
+  S18: "Verbitski et al., Amazon Aurora: On Avoiding Distributed Consensus…, SIGMOD 2018",
+};
+
+/** A text whose acronyms explain themselves where one points. */
+export function explained(text: string): ComponentChildren {
+  return text.split(/\b([A-Z][A-Z\d]+)\b/).map((part, i) =>
+    i % 2 && WORDS[part] ? <abbr key={i} data-tip={WORDS[part]}>{part}</abbr> : part
+  );
+}
+
+/** Shows the `data-tip` of whatever is pointed at, touched or focused. */
+export function showTips(): void {
+  const tip = document.body.appendChild(document.createElement("div"));
+  Object.assign(tip, { className: "tip", hidden: true, ariaHidden: "true" });
+  const show = ({ target }: Event) => {
+    const element = (target as Element).closest<HTMLElement>("[data-tip]");
+    tip.hidden = !element;
+    if (!element) return;
+    tip.textContent = element.dataset.tip!;
+    const { left, top, bottom } = element.getBoundingClientRect();
+    tip.style.left = `${Math.max(8, Math.min(left, innerWidth - tip.offsetWidth - 8))}px`;
+    tip.style.top = `${top > tip.offsetHeight + 8 ? top - tip.offsetHeight - 6 : bottom + 6}px`;
+  };
+  for (const type of ["pointerover", "focusin"]) addEventListener(type, show);
+  for (const type of ["scroll", "keydown", "hashchange"]) {
+    addEventListener(type, () => tip.hidden = true, true);
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * The search inside the page: live counts, what it finds, and any state with its neighbours.
+ *
+ * @module
+ */
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Engine, Variant } from "../engine/engine.ts";
+import type { Finding, SearchStatus } from "../frame.ts";
+import { searcher } from "./hooks.ts";
+import { Button, count, explained, Panel, Problem } from "./parts.tsx";
+
+interface SearchProps {
+  readonly variant: Variant;
+  readonly show: (path: readonly string[]) => void;
+}
+
+interface Run {
+  readonly status?: SearchStatus;
+  readonly seconds?: number;
+  /** Absent while it runs. */
+  readonly findings?: readonly Finding[];
+  readonly error?: string;
+}
+
+function useSearch(variant: Variant) {
+  const [run, setRun] = useState<Run>({ findings: [] });
+  const isWanted = useRef(false);
+  const stop = () => void (isWanted.current = false);
+  useEffect(() => stop, []);
+  const search = async () => {
+    let { status, seconds = 0 } = run;
+    isWanted.current = true;
+    setRun({ ...status && { status }, seconds });
+    if (!status) await searcher.startSearch(variant);
+    const start = performance.now() - 1000 * seconds;
+    do {
+      status = await searcher.advanceSearch();
+      seconds = (performance.now() - start) / 1000;
+      setRun({ status, seconds });
+    } while (isWanted.current && !status.isOver);
+    setRun({ status, seconds, findings: await searcher.findings() });
+  };
+  return {
+    run,
+    stop,
+    start: () => search().catch(({ message }) => setRun({ error: message, findings: [] })),
+  };
+}
+
+export function SearchPanel({ variant, show }: SearchProps) {
+  const { run: { status, seconds = 0, findings, error }, start, stop } = useSearch(variant);
+  const button = (
+    <Button action={!findings ? stop : status?.isOver ? undefined : start}>
+      {!findings ? "Stop" : status && !status.isOver ? "Go on" : "Search every state"}
+    </Button>
+  );
+  const outcome = findings?.some(({ isViolation }) => isViolation)
+    ? "An invariant is violated."
+    : status?.isOver
+    ? "That is all of them, and no invariant is violated."
+    : "Stopped: there are more.";
+  return (
+    <Panel name="search" title="Search" tools={button}>
+      <Condition variant={variant} show={show} />
+      {error && <Problem>{error}</Problem>}
+      {status && (
+        <>
+          <p class="counts">
+            <b>{count(status.states, "state")}</b>, {count(status.transitions, "step")}, in{" "}
+            {seconds.toFixed(1)} s. <span role="status">{findings && outcome}</span>
+          </p>
+          <Levels levels={status.levels} />
+          {findings && <FoundState states={status.states} show={show} />}
+        </>
+      )}
+      <ul class="findings">
+        {findings?.map(({ text, isViolation, path }) => (
+          <li key={text} class={isViolation ? "why" : ""}>
+            {isViolation && "✕ "}
+            {explained(text)}{" "}
+            <Button
+              look="link"
+              action={() =>
+                show(path)}
+            >
+              Show ({count(path.length, "step")})
+            </Button>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  );
+}
+
+const MAX_BARS = 120;
+
+function Levels({ levels }: Pick<SearchStatus, "levels">) {
+  const bars = levels.slice(0, MAX_BARS);
+  const most = Math.max(...bars);
+  return (
+    <figure>
+      <div class="levels">
+        {bars.map((states, depth) => (
+          <i
+            key={depth}
+            style={{ height: `${100 * states / most}%` }}
+            data-tip={`${count(states, "state")} after ${count(depth, "step")}`}
+          />
+        ))}
+      </div>
+      <figcaption>
+        States by their distance from the start, 0 to {count(bars.length - 1, "step")}
+      </figcaption>
+    </figure>
+  );
+}
+
+/** A form of one field. */
+function onSubmit(use: (text: string) => void) {
+  return (event: Event) => {
+    event.preventDefault();
+    use((event.currentTarget as HTMLFormElement).querySelector("input")!.value);
+  };
+}
+
+function Condition({ variant, show }: SearchProps) {
+  const [answer, setAnswer] = useState("");
+  const find = (condition: string) => {
+    setAnswer("Searching…");
+    searcher.pathWhere(variant, condition).then((path) => {
+      setAnswer(
+        path
+          ? `The shortest way has ${count(path.length, "step")}.`
+          : "No such state can be reached.",
+      );
+      if (path) show(path);
+    }, ({ message }) => setAnswer(message));
+  };
+  return (
+    <form onSubmit={onSubmit(find)}>
+      <label>
+        The shortest way to{" "}
+        <input required spellcheck={false} placeholder="a1.crashed and writer.vdl >= 1" />
+      </label>
+      <button type="submit">Find</button>
+      <small role="status">{answer}</small>
+    </form>
+  );
+}
+
+function FoundState({ states, show }: { states: number } & Pick<SearchProps, "show">) {
+  const [found, setFound] = useState<ReturnType<Engine["foundState"]>>();
+  const look = async (at: number) => {
+    const state = await searcher.foundState(at);
+    setFound(state);
+    show(state.path);
+  };
+  const link = (at: number) =>
+    at < 0
+      ? <small>not found yet</small>
+      : <Button action={() => look(at)}>State {count(at)}</Button>;
+  return (
+    <>
+      <form onSubmit={onSubmit((text) => look(Number(text)))}>
+        <label>
+          State number{" "}
+          <input
+            required
+            type="number"
+            min={0}
+            max={states - 1}
+            placeholder={`0 to ${states - 1}`}
+          />
+        </label>
+        <button type="submit">Look</button>
+      </form>
+      {found && (
+        <div class="neighbours">
+          {found.parent >= 0 && <>{link(found.parent)} →</>}
+          <b>State {count(found.at)}</b>
+          <ul>
+            {found.next.filter(({ to }) => to !== found.at).map(({ move, to }) => (
+              <li key={move}>{move} → {link(to)}</li>
+            ))}
+          </ul>
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,149 @@
+/**
+ * A trace as a space-time diagram: a lane for each node, and a line from cause to effect.
+ *
+ * @module
+ */
+import { scaleLinear } from "d3-scale";
+import { select } from "d3-selection";
+import { zoom, zoomIdentity } from "d3-zoom";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { TraceOverview } from "../frame.ts";
+import { Button, count, Panel } from "./parts.tsx";
+
+interface DiagramProps {
+  readonly trace: TraceOverview;
+  /** The indices of the events that the filter leaves. */
+  readonly shown: readonly number[];
+  readonly at: number;
+  readonly goTo: (at: number) => void;
+}
+
+/** From the number of an event to a pixel. */
+interface Scale {
+  (event: number): number;
+  invert(pixel: number): number;
+  ticks(count: number): number[];
+}
+
+/** Unit: pixels. */
+const LANE = 26;
+/** Further nodes share the last lane. */
+const MAX_LANES = 16;
+/** How many events fill the width at first. */
+const FIRST_SPAN = 60;
+
+function useWidth(element: { current: HTMLElement | null }): number {
+  const [width, setWidth] = useState(1);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(([entry]) => setWidth(entry!.contentRect.width));
+    observer.observe(element.current!);
+    return () => observer.disconnect();
+  }, []);
+  return width;
+}
+
+export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
+  const { events: { length }, lanes, lamps } = trace;
+  const canvas = useRef<HTMLCanvasElement>(null);
+  const width = useWidth(canvas);
+  const [transform, setTransform] = useState(zoomIdentity);
+  const whole = scaleLinear([0, length + 1], [0, width]);
+  const x: Scale = transform.rescaleX(whole);
+  const zoomer = useMemo(
+    () =>
+      zoom().on("zoom", (event: { transform: unknown }) => setTransform(event.transform as never)),
+    [],
+  );
+  const zoomTo = (scale: number) =>
+    select(canvas.current).call(zoomer.scaleTo, scale).call(zoomer.translateTo, whole(at), 0);
+  useLayoutEffect(() => {
+    select(canvas.current).call(
+      zoomer.scaleExtent([1, Math.max(1, length / 4)]).translateExtent([[0, 0], [width, 0]]),
+    );
+    zoomTo(length / Math.min(FIRST_SPAN, width / 16));
+  }, [trace, width]);
+  useLayoutEffect(() => void ((x(at) < 0 || x(at) > width) && zoomTo(transform.k)), [at]);
+  useLayoutEffect(() => draw(canvas.current!, trace, shown, x), [trace, shown, transform, width]);
+  const tools = (
+    <span>
+      <Button label="Zoom in" action={() => zoomTo(transform.k * 3)}>+</Button>{" "}
+      <Button label="Zoom out" action={() => zoomTo(transform.k / 3)}>−</Button>{" "}
+      <Button action={() => zoomTo(1)}>Whole run</Button>
+    </span>
+  );
+  const names = lanes.length > MAX_LANES ? [...lanes.slice(0, MAX_LANES - 1), "others"] : lanes;
+  return (
+    <Panel name="space-time" title="Who did what, in which order" tools={tools}>
+      <div class="diagram">
+        <ul>{names.map((name) => <li key={name}>{name}</li>)}</ul>
+        <div>
+          <canvas
+            ref={canvas}
+            role="img"
+            aria-label={`Space-time diagram of ${count(length, "event")}`}
+            style={{ height: `${(names.length + 1) * LANE}px` }}
+            onClick={({ offsetX }) => goTo(Math.round(x.invert(offsetX)))}
+          />
+          {lamps.map(({ code, violation }) =>
+            violation && (
+              <i key={code} class="finding" style={{ translate: `${x(violation.at)}px` }}>✕</i>
+            )
+          )}
+          <i class="cursor" style={{ translate: `${x(at)}px` }} />
+        </div>
+      </div>
+    </Panel>
+  );
+}
+
+function draw(
+  canvas: HTMLCanvasElement,
+  { events, lanes }: TraceOverview,
+  shown: readonly number[],
+  x: Scale,
+): void {
+  const { clientWidth: width, clientHeight: height } = canvas;
+  Object.assign(canvas, { width: width * devicePixelRatio, height: height * devicePixelRatio });
+  const pen = canvas.getContext("2d")!;
+  const style = getComputedStyle(canvas);
+  const [line, quiet, accent, bad] = ["line", "quiet", "accent", "bad"].map((name) =>
+    style.getPropertyValue(`--${name}`)
+  );
+  const y = (lane: number) => (Math.min(lane, MAX_LANES - 1) + 0.6) * LANE;
+  const [first, last, gap] = [x.invert(0) - 2, x.invert(width), x(1) - x(0)];
+  pen.scale(devicePixelRatio, devicePixelRatio);
+  Object.assign(pen, {
+    font: "11px system-ui, sans-serif",
+    textAlign: "center",
+    strokeStyle: quiet,
+    fillStyle: line,
+    lineWidth: 0.6,
+  });
+  lanes.slice(0, MAX_LANES).forEach((_, lane) => pen.fillRect(0, y(lane), width, 1));
+  pen.fillStyle = quiet!;
+  for (const tick of x.ticks(width / 120).filter(Number.isInteger)) {
+    pen.fillText(count(tick), x(tick), height - 4);
+  }
+  const [messages, dots, faults] = [new Path2D(), new Path2D(), new Path2D()];
+  /** By lane, the last pixel that has a mark: a whole run has many events on each. */
+  const marked: number[] = [];
+  for (const index of shown) {
+    if (index < first || index > last) continue;
+    const { lane, cause, text, isFault } = events[index]!;
+    const [left, top] = [Math.round(x(index + 1)), y(lane)];
+    if (isFault) faults.addPath(new Path2D(`M${left} ${top - 7}l7 12h-14z`));
+    if (marked[lane] === left) continue;
+    marked[lane] = left;
+    if (gap < 4) dots.rect(left, top - 4, 1, 8);
+    else dots.roundRect(left - 3.5, top - 3, 7, 7, 4);
+    if (gap > 60) {
+      pen.fillText(text.replace(/ (seg|by|t)=\S+/g, "").slice(0, gap / 6), left, top - 7);
+    }
+    if (gap < 4 || cause < 0 || events[cause]!.lane === lane) continue;
+    messages.moveTo(x(cause + 1), y(events[cause]!.lane));
+    messages.lineTo(left, top);
+  }
+  pen.stroke(messages);
+  Object.assign(pen, { fillStyle: accent }).fill(dots);
+  Object.assign(pen, { fillStyle: bad }).fill(faults);
+}

@@ -1,0 +1,294 @@
+/**
+ * A walk through a system, told as a story or taken alone. All of it but what was undone stands in
+ * the address.
+ *
+ * @module
+ */
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Trail } from "../../../checker/mod.ts";
+import { addressOf, type WalkPlace } from "../address.ts";
+import type { CatalogueEntry } from "../engine/engine.ts";
+import type { Choice, Frame } from "../frame.ts";
+import { stories, type Story, storyPath } from "../stories.ts";
+import { Charts } from "./charts.tsx";
+import { Cluster } from "./cluster.tsx";
+import { engine, go, opening, searcher, useAnswer, useStepKeys } from "./hooks.ts";
+import { Lamps, violatedOf } from "./lamps.tsx";
+import { Button, count, explained, Panel, Problem } from "./parts.tsx";
+import { SearchPanel } from "./search.tsx";
+
+type Path = readonly string[];
+
+const begins = (path: Path, start: Path) => start.every((move, i) => path[i] === move);
+
+/** Where a walk is, and the ways to go on from there. */
+function useWalk(place: WalkPlace) {
+  const { trail, story } = place;
+  const { system, variant, path } = trail;
+  const furthest = useRef(trail);
+  const known = furthest.current;
+  if (known.system !== system || known.variant !== variant || !begins(known.path, path)) {
+    furthest.current = trail;
+  }
+  const show = (path: Path) =>
+    go(addressOf({ ...place, trail: { ...trail, path } }), { isStep: true });
+  const told = story && !variant
+    ? story.steps.findIndex((_, i) => `${storyPath(story, i + 1)}` === `${path}`) + 1
+    : 0;
+  const ahead = told > 0 && told < story!.steps.length
+    ? storyPath(story!, told + 1)
+    : furthest.current.path.slice(0, path.length + 1);
+  const behind = told > 0 ? storyPath(story!, Math.max(1, told - 1)) : path.slice(0, -1);
+  return {
+    ...place,
+    /** The number of the story's step, from 1; 0 off its path. */
+    told,
+    show,
+    back: behind.length < path.length ? () => show(behind) : undefined,
+    on: ahead.length > path.length ? () => show(ahead) : undefined,
+    /** Starts anew with a mutant, with its shortest counterexample ahead. */
+    async weaken(mutant: string, code?: string) {
+      const weakened: Trail = { system, variant: mutant, path: [] };
+      const path = await searcher.counterexample(weakened, code) ?? [];
+      furthest.current = { ...weakened, path };
+      go(addressOf({ ...place, trail: { ...weakened, path: path.slice(0, 1) } }));
+    },
+  };
+}
+
+type Walker = ReturnType<typeof useWalk>;
+
+export function Walk(
+  { place, catalogue }: { place: WalkPlace; catalogue: readonly CatalogueEntry[] },
+) {
+  const walker = useWalk(place);
+  const { trail, story, show } = walker;
+  const { value, error } = useAnswer(
+    addressOf(place),
+    async () => ({ frame: await engine.frame(trail), of: trail }),
+  );
+  useStepKeys(walker.back, walker.on);
+  if (error) {
+    return (
+      <Problem>
+        {error}. <a href="#">Start again</a>
+      </Problem>
+    );
+  }
+  const narration = <Narration walker={walker} frame={value?.frame} catalogue={catalogue} />;
+  if (!value) return narration;
+  const { frame, of: shown } = value;
+  const take = (move: string) => show([...shown.path, move]);
+  return (
+    <>
+      {narration}
+      <div class="columns">
+        <div>
+          {frame.scene && <Cluster scene={frame.scene} wires={{ choices: frame.choices, take }} />}
+          <Choices choices={frame.choices} take={take} />
+          <Steps steps={frame.steps} trail={shown} show={show} />
+        </div>
+        <div>
+          {frame.lamps.length > 0 && (
+            <Lamps
+              lamps={frame.lamps}
+              featured={story?.weakening.violates}
+              goTo={(at) => show(shown.path.slice(0, at))}
+            />
+          )}
+          <Charts variant={shown} actors={frame.actors} />
+          <SearchPanel key={`${shown.system}/${shown.variant}`} variant={shown} show={show} />
+        </div>
+      </div>
+    </>
+  );
+}
+
+interface NarrationProps {
+  readonly walker: Walker;
+  readonly frame: Frame | undefined;
+  readonly catalogue: readonly CatalogueEntry[];
+}
+
+function Narration({ walker, frame, catalogue }: NarrationProps) {
+  const { trail: { system, variant, path }, story, told, back, on } = walker;
+  const violated = violatedOf(frame?.lamps ?? []).map(({ code }) => code);
+  const lesson = violated.includes(story?.weakening.violates!) && story!.weakening.lesson;
+  const summary = catalogue.find(({ name }) => name === system)?.summary;
+  const sentence = story?.steps[told - 1]?.[1] ??
+    (lesson || frame?.steps.at(-1)?.concat(".") || summary);
+  const mutant = catalogue.flatMap(({ mutants }) => mutants).find(({ name }) => name === variant);
+  return (
+    <section class="narration" aria-label="This step">
+      <div class="choosers">
+        {story
+          ? <StoryChooser story={story} />
+          : <SystemChooser walker={walker} catalogue={catalogue} />}
+        <small>
+          {told > 0
+            ? `Step ${told} of ${story!.steps.length}`
+            : `After ${count(path.length, "step")}`}
+        </small>
+        {story && told === 0 && (
+          <a href={`#${addressOf({ story, trail: { system, path: storyPath(story, 1) } })}`}>
+            Back to the story
+          </a>
+        )}
+        {mutant && <small class="weakened">⚠ Weakened: {explained(mutant.summary)}</small>}
+      </div>
+      <div class="told" role="status">
+        <p class="sentence">{explained(sentence ?? "")}</p>
+        {story && (lesson || told === story.steps.length)
+          ? <Ending story={story} walker={walker} />
+          : (
+            <p class="changes">
+              {violated.length > 0 && <em>Violated: {violated.join(", ")}.</em>}
+              {explained(frame?.changes.join("; ") ?? "")}
+            </p>
+          )}
+      </div>
+      <div class="controls">
+        <Button action={back}>
+          {story ? "Back" : "Undo"} <kbd aria-hidden>←</kbd>
+        </Button>
+        <Button action={on} look="primary">
+          {story || variant ? "Next" : "Redo"} <kbd aria-hidden>→</kbd>
+        </Button>
+      </div>
+    </section>
+  );
+}
+
+function Ending({ story, walker }: { story: Story; walker: Walker }) {
+  const { label, mutant, violates } = story.weakening;
+  const [isSearching, setSearching] = useState(false);
+  const weaken = () => {
+    setSearching(true);
+    walker.weaken(mutant, violates).finally(() => setSearching(false));
+  };
+  const next = stories[stories.indexOf(story) + 1];
+  return (
+    <p class="question">
+      {walker.told > 0 && (
+        <>
+          <b>{explained(story.question)}</b>{" "}
+          <Button look="warning" action={isSearching ? undefined : weaken}>
+            {isSearching ? "Searching…" : label}
+          </Button>
+        </>
+      )}
+      {next && <a href={`#story=${next.id}`}>Next story: {next.title}</a>}
+    </p>
+  );
+}
+
+function StoryChooser({ story }: { story: Story }) {
+  return (
+    <select
+      aria-label="Story"
+      value={story.id}
+      onChange={({ currentTarget }) => go(`story=${currentTarget.value}`)}
+    >
+      {stories.map(({ id, title }, i) => <option key={id} value={id}>{i + 1}. {title}</option>)}
+    </select>
+  );
+}
+
+function SystemChooser({ walker, catalogue }: Omit<NarrationProps, "frame">) {
+  const { system, variant = "" } = walker.trail;
+  const start = (system: string) => go(addressOf({ trail: { system, path: [] } }));
+  const own = catalogue.find(({ name }) => name === system)?.mutants.map(({ name }) => name) ?? [];
+  const mutants = [...new Set([...own, variant])].filter(Boolean);
+  return (
+    <>
+      <select
+        aria-label="System"
+        value={system}
+        onChange={({ currentTarget }) => start(currentTarget.value)}
+      >
+        {catalogue.map(({ name }) => <option key={name}>{name}</option>)}
+      </select>
+      {mutants.length > 0 && (
+        <select
+          aria-label="Weaken a rule"
+          value={variant}
+          onChange={({ currentTarget: { value } }) => value ? walker.weaken(value) : start(system)}
+        >
+          <option value="">No rule weakened</option>
+          {mutants.map((name) => <option key={name}>{name}</option>)}
+        </select>
+      )}
+    </>
+  );
+}
+
+/** An order that no step changes: the writer and its like first, then the numbered nodes. */
+function byName(one: string, other: string): number {
+  return Number(/\d/.test(one)) - Number(/\d/.test(other)) ||
+    Number(one < "a") - Number(other < "a") || one.localeCompare(other);
+}
+
+function Choices({ choices, take }: { choices: readonly Choice[]; take: (move: string) => void }) {
+  const list = useRef<HTMLDListElement>(null);
+  // The button that was pressed is gone after its step: the keyboard must not lose its place.
+  const hadFocus = list.current?.contains(document.activeElement);
+  useLayoutEffect(() => {
+    if (hadFocus && document.activeElement === document.body) {
+      list.current!.querySelector("button")?.focus({ preventScroll: true });
+    }
+  });
+  return (
+    <Panel name="choices" title="What can happen next">
+      {choices.length === 0 && <p class="quiet">Nothing can change any more.</p>}
+      <dl ref={list}>
+        {[...Map.groupBy(choices, ({ who }) => who)].sort(([one], [other]) => byName(one, other))
+          .map(([who, own]) => (
+            <div key={who}>
+              <dt>{who}</dt>
+              <dd>
+                {own.map(({ move, what, isFault }) => (
+                  <button
+                    key={move}
+                    type="button"
+                    class={isFault ? "fault" : ""}
+                    aria-label={`${who} ${what}`}
+                    onClick={() => take(move)}
+                  >
+                    {what}
+                  </button>
+                ))}
+              </dd>
+            </div>
+          ))}
+      </dl>
+    </Panel>
+  );
+}
+
+function Steps({ steps, trail, show }: { steps: Path; trail: Trail; show: (path: Path) => void }) {
+  const command = `${opening.replay} ${addressOf({ trail })}`;
+  const [copied, setCopied] = useState("");
+  const copy = navigator.clipboard &&
+    (() => navigator.clipboard.writeText(command).then(() => setCopied(command)));
+  return (
+    <Panel
+      name="steps"
+      title="The path so far"
+      tools={<Button action={copy}>{copied === command ? "Copied" : "Copy the command"}</Button>}
+    >
+      <ol>
+        {steps.map((step, i) => (
+          <li key={i}>
+            <Button
+              look="link"
+              action={() => show(trail.path.slice(0, i + 1))}
+            >
+              {step}
+            </Button>
+          </li>
+        ))}
+      </ol>
+      <code>{command}</code>
+    </Panel>
+  );
+}

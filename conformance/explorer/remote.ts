@@ -1,0 +1,52 @@
+/**
+ * The methods of an object in a worker, called from the page.
+ *
+ * @module
+ */
+/// <reference lib="dom" />
+
+/** The same methods, each answering later. */
+export type Remote<T> = {
+  [Name in keyof T]: T[Name] extends (...args: infer Args) => infer Result
+    ? (...args: Args) => Promise<Awaited<Result>>
+    : never;
+};
+
+/** In the worker: answers the calls, one after the other. */
+export function serve(target: object): void {
+  let turn = Promise.resolve();
+  addEventListener("message", ({ data: [method, args] }) => {
+    turn = turn.then(async () => {
+      try {
+        postMessage({ result: await Reflect.get(target, method).apply(target, args) });
+      } catch (error) {
+        postMessage({ error: error instanceof Error ? error.message : `${error}` });
+      }
+    });
+  });
+}
+
+/** In the page: the worker whose source is the text of an element. It starts on the first call. */
+export function remote<T>(element: string): Remote<T> {
+  const waiting: PromiseWithResolvers<unknown>[] = [];
+  let worker: Worker | undefined;
+  const start = () => {
+    const source = document.getElementById(element)!.textContent;
+    const worker = new Worker(URL.createObjectURL(new Blob([JSON.parse(source)])));
+    worker.onmessage = ({ data: { result, error } }) => {
+      const { resolve, reject } = waiting.shift()!;
+      if (error === undefined) resolve(result);
+      else reject(new Error(error));
+    };
+    worker.onerror = ({ message }) =>
+      waiting.splice(0).forEach(({ reject }) => reject(new Error(message)));
+    return worker;
+  };
+  return new Proxy({} as Remote<T>, {
+    get: (_, method) => (...args: unknown[]) => {
+      (worker ??= start()).postMessage([method, args]);
+      waiting.push(Promise.withResolvers());
+      return waiting.at(-1)!.promise;
+    },
+  });
+}
