@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { refusingImpurity, unwatched } from "./actors/impurity.ts";
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
 import {
   type Counterexample,
@@ -35,7 +36,9 @@ import { TransitionSystem, withPath } from "./transition_system.ts";
  */
 export function explore(system: System, options: ExploreOptions = {}): Exploration {
   const properties = options.properties ?? noProperties;
-  const found = new BreadthFirstSearch(new TransitionSystem(system), properties, options).run();
+  const found = refusingImpurity(() =>
+    new BreadthFirstSearch(new TransitionSystem(system), properties, options).run()
+  );
   for (const violation of found.violations) confirmByReplay(system, properties, violation);
   return found;
 }
@@ -144,7 +147,9 @@ class BreadthFirstSearch {
     let at = 0;
     for (; at < this.#store.size; at++) {
       const isLast = this.#store.size > maxStates;
-      if (isLast || at % REPORT_EVERY === 0) this.#options.onProgress?.(this.#progress(at));
+      if (isLast || at % REPORT_EVERY === 0) {
+        unwatched(this.#options.onProgress)?.(this.#progress(at));
+      }
       if (isLast) break;
       try {
         this.#expand(at);

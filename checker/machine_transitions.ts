@@ -67,6 +67,11 @@ export class MachineTransitions {
     return this.#states.size;
   }
 
+  /** How large the values of its contexts and events are, in fields and characters. */
+  get valueSize(): number {
+    return this.#values.size;
+  }
+
   get id(): string {
     return this.machine.id;
   }
@@ -249,10 +254,14 @@ function outputsOf({ type, params }: XStateAction): Output[] {
   if (!type.startsWith("xstate.")) return [{ type, params }];
   if (type === EMIT) return [{ type, params: (params as { readonly event: unknown }).event }];
   if (type === "xstate.raise" && (params as { delay?: unknown }).delay !== undefined) {
-    throw new Error("it starts a delay, but time is not modelled: make the end of it a move");
+    throw new Error(
+      "it starts a delay, but time is not modelled: make the end of it a move, " + OR_ALONE,
+    );
   }
   return [];
 }
+
+const OR_ALONE = "or explore the machine by itself with verifyMachine";
 
 /** Microsteps in one step beyond which a machine is taken to go round in circles. */
 const MAX_MICROSTEPS = 1000;
@@ -343,7 +352,7 @@ class PureMachine {
   #assertNoActors({ children }: AnyMachineSnapshot): void {
     if (Object.keys(children).length === 0) return;
     throw new ModelError(
-      `Machine "${this.machine.id}" starts another actor: compose actors in a system instead`,
+      `Machine "${this.machine.id}" starts another actor: compose actors in a system instead, ${OR_ALONE}`,
     );
   }
 

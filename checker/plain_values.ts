@@ -138,6 +138,12 @@ export class ValueTable {
   #ends = new Int32Array(1 << 8);
   readonly #noNames: FieldOrder = { names: [], next: new Map(), shape: undefined };
   readonly #shapes = new Map<string, RecordShape>();
+  #characters = 0;
+
+  /** How much is kept, in fields and characters. */
+  get size(): number {
+    return this.#sequences.size + this.#characters;
+  }
 
   /** The value with a number: frozen, as are all its parts. */
   at(number: number): unknown {
@@ -160,6 +166,7 @@ export class ValueTable {
       if (this.#values[number] !== value) return number;
     } else {
       assertPlain(value);
+      if (typeof value === "string") this.#characters += value.length;
       number = this.#values.push(value) - 1;
     }
     this.#numbers.set(value, number);
@@ -201,7 +208,12 @@ export class ValueTable {
   #then(sequence: number, whole: object, name: string | number): number {
     const parts = whole as Record<string | number, unknown>;
     const part = parts[name];
-    const number = this.of(part);
+    let number: number;
+    try {
+      number = this.of(part);
+    } catch (error) {
+      throw error instanceof TypeError ? inField(error, name) : error;
+    }
     if (typeof part === "object" && part !== this.#values[number] && !Object.isFrozen(whole)) {
       parts[name] = this.#values[number];
     }
@@ -218,6 +230,12 @@ export class ValueTable {
     }
     return shape;
   }
+}
+
+/** The same error, with one more name at the front of the path to the value. */
+function inField({ message }: TypeError, name: string | number): TypeError {
+  const [what, inner] = message.split(", in the field ");
+  return new TypeError(`${what}, in the field ${name}${inner ? `.${inner}` : ""}`);
 }
 
 function withField({ names, next }: FieldOrder, name: string): FieldOrder {

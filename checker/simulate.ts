@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { refusingImpurity, unwatched } from "./actors/impurity.ts";
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
 import {
   type CoverageMark,
@@ -88,7 +89,9 @@ export interface Simulation extends SimulationProgress {
  * @throws {RangeError} for an invalid seed or weight.
  */
 export function simulate(system: System, options: SimulateOptions = {}): Simulation {
-  const found = new RandomWalker(new TransitionSystem(system), options).run();
+  const found = refusingImpurity(() =>
+    new RandomWalker(new TransitionSystem(system), options).run()
+  );
   if (found.violation) confirmByReplay(system, options.properties ?? noProperties, found.violation);
   return found;
 }
@@ -169,8 +172,8 @@ class RandomWalker {
   }
 
   #report(): void {
-    this.#options.onProgress?.(this.#walked);
-    if (this.#options.keepGoing?.() === false) this.#ended ??= "told";
+    unwatched(this.#options.onProgress)?.(this.#walked);
+    if (unwatched(this.#options.keepGoing)?.() === false) this.#ended ??= "told";
   }
 
   #choose(enabled: readonly EnabledTransition[]): EnabledTransition {

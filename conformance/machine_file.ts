@@ -3,8 +3,10 @@
  *
  * @module
  */
+import { Console } from "node:console";
 import { stat } from "node:fs/promises";
 import { basename } from "node:path";
+import process from "node:process";
 import { pathToFileURL } from "node:url";
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 import {
@@ -69,6 +71,7 @@ async function importFile(path: string): Promise<Record<string, unknown>> {
   if (!await stat(path).then((file) => file.isFile(), () => false)) {
     throw new UsageError(`there is no file ${path}`);
   }
+  containUserCode();
   const restore = watchImpureFunctions();
   // What the file prints must not become part of a chart or of JSON on standard output.
   const { log, info, debug, error } = console;
@@ -83,6 +86,22 @@ async function importFile(path: string): Promise<Record<string, unknown>> {
     Object.assign(console, { log, info, debug });
     restore();
   }
+}
+
+/**
+ * What a file starts goes on until the command ends. It prints to standard error, and what it throws
+ * later is a warning: neither may change the report or the exit code.
+ */
+function containUserCode(): void {
+  if (process.listeners("uncaughtException").includes(warn)) return;
+  process.on("uncaughtException", warn).on("unhandledRejection", warn);
+  Object.assign(console, new Console({ stdout: process.stderr, colorMode: false }));
+  process.stdout.write = process.stderr.write.bind(process.stderr);
+}
+
+function warn(error: unknown): void {
+  const reason = error instanceof Error ? error.message : error;
+  console.error("warning: something that the file started has failed:", reason);
 }
 
 function noMachineText(path: string, exports: Record<string, unknown>): string {

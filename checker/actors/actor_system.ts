@@ -18,7 +18,7 @@ import {
 } from "./observed_machine.ts";
 import type { Environment } from "./specification.ts";
 import type { Context } from "./tracked_context.ts";
-import { unknownUses } from "./unknown.ts";
+import { holdsUnknown, unknownUses, watched } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
 
 /** An actor of XState, with its insides. */
@@ -47,6 +47,8 @@ export interface WaitingEvent {
   readonly delay?: number;
   /** By which it can be cancelled. */
   readonly id?: string | undefined;
+  /** True once it cannot be cancelled any more. */
+  readonly isForgotten?: boolean;
 }
 
 /** What XState keeps in an actor between two events. */
@@ -78,6 +80,8 @@ export const SETTLE = "xstate.settle";
 /** The actors of one machine. */
 export class ActorSystem implements Observer {
   record: StepRecord | undefined;
+  keepsUnknown = false;
+  readonly blindRules = new Set<string>();
   readonly skippedActions = new Set<string>();
   /** The machines that were started so far, by their originals. */
   readonly machines = new Map<unknown, ObservedMachine>();
@@ -90,13 +94,18 @@ export class ActorSystem implements Observer {
   /** The actors with a `systemId`. */
   registered: ReadonlyMap<string, Actor> = new Map();
   readonly #logics = new Map<unknown, number>();
-  /** Where the first error of this step arose; null in an actor that is not run. */
-  #failure: Place | null | undefined;
+  /** Where each error of this step arose; nowhere in an actor that is not run. */
+  #failures: { readonly error: unknown; readonly place: Place | undefined }[] = [];
 
   constructor(readonly machine: AnyStateMachine, readonly environment: Environment) {}
 
   get root(): Actor {
     return this.actors[0];
+  }
+
+  /** How many different logics the actors so far have run. */
+  get logics(): number {
+    return this.#logics.size;
   }
 
   /** Starts the machine anew. */
@@ -116,7 +125,7 @@ export class ActorSystem implements Observer {
    * @throws {ModelError} for a rule that is impure, or that throws and thereby ends the machine.
    */
   step(record: StepRecord, happen: () => void): void {
-    [this.record, this.#failure] = [record, undefined];
+    [this.record, this.#failures] = [record, []];
     const seen = unknownUses.seen;
     try {
       listening((sentence, real) => {
@@ -129,7 +138,8 @@ export class ActorSystem implements Observer {
     if (record.refusal) throw record.refusal;
     record.assertPure();
     const { status, error } = this.root._snapshot;
-    if (status !== "error" || !this.#failure) return;
+    const place = this.#failures.find((one) => one.error === error)?.place;
+    if (status !== "error" || !place) return;
     const why = error instanceof Error ? error.message.split("\n").at(-1) : displayed(error);
     const needsInput = record.tracked === undefined && this.environment.input === undefined &&
       typeof this.machine.config.context === "function";
@@ -138,12 +148,12 @@ export class ActorSystem implements Observer {
       : unknownUses.seen > seen
       ? '. It read an unknown value: offer values in "events" or "outcomes"'
       : "";
-    record.refuse(`throws: ${why}${advice}`, this.#failure);
+    record.refuse(`throws: ${why}${advice}`, place);
   }
 
   /** Delivers an event that waited. */
   release(one: WaitingEvent): void {
-    this.waiting = this.waiting.filter((other) => other !== one);
+    this.waiting = forgetting(this.waiting.filter((other) => other !== one), one);
     this.send(one.target, one.event);
   }
 
@@ -182,10 +192,23 @@ export class ActorSystem implements Observer {
     if (context) this.root._snapshot = { ...this.root._snapshot, context };
   }
 
+  /** Lets each read of the unknown value in the present state be counted. */
+  watchUnknown(): void {
+    for (const actor of this.actors) {
+      for (const field of ["context", "output", "error"]) {
+        const value = actor._snapshot[field];
+        if (!holdsUnknown(value)) continue;
+        actor._snapshot = Object.create(actor._snapshot, {
+          [field]: { get: () => watched(value) },
+        });
+      }
+    }
+  }
+
   /** Replaces the parts of XState's system that have a state of their own. */
   #takeOver(system: Untyped): void {
     const cancel = (isMeant: (one: WaitingEvent) => boolean) => {
-      this.waiting = this.waiting.filter((one) => one.id === FORGOTTEN || !isMeant(one));
+      this.waiting = this.waiting.filter((one) => one.isForgotten || !isMeant(one));
     };
     Object.assign(system, {
       _sendInspectionEvent: ({ type, actorRef, _transitions }: Untyped) => {
@@ -212,13 +235,8 @@ export class ActorSystem implements Observer {
       getAll: () => Object.fromEntries(this.registered),
       scheduler: {
         schedule: (source: Actor, target: Actor, event: Event, delay: number, id?: string) => {
-          // As in XState, an older timer with this id goes on, and cannot be cancelled any more.
-          const older = this.waiting.map((one) =>
-            id !== undefined && one.id === id && one.source === source
-              ? { ...one, id: FORGOTTEN }
-              : one
-          );
-          this.waiting = [...older, { source, target, event, delay, id }];
+          const timer = { source, target, event, delay, id };
+          this.waiting = [...forgetting(this.waiting, timer), timer];
         },
         cancel: (source: Actor, id: string) =>
           cancel((one) => one.source === source && one.id === id),
@@ -238,8 +256,9 @@ export class ActorSystem implements Observer {
 
   /** Ids are given again, or a machine that spawns and stops actors would have no end of states. */
   #freeId(): string {
+    const taken = new Set(this.actors.map(({ id }) => id));
     let number = 1;
-    while (this.actors.some(({ id }) => id === `x:${number}`)) number++;
+    while (taken.has(`x:${number}`)) number++;
     return `x:${number}`;
   }
 
@@ -261,10 +280,16 @@ export class ActorSystem implements Observer {
     this.actors.push(actor);
     record.spawned++;
     actor.sessionId = name || actor.id;
-    actor._reportError = () => {
-      if (this.#failure === undefined) this.#failure = isRun ? this.record!.place : null;
-    };
+    this.#noteErrors(actor, isRun);
     if (!isRun) actor.logic = standIn(logic);
+    if (kind === "reducer") {
+      const place = { machine: record.place.machine, rule: `its actor "${name}"` };
+      const transition = (...args: unknown[]) => {
+        this.record!.enter(place);
+        return logic.transition(...args);
+      };
+      actor.logic = { ...logic, transition };
+    }
     if (kind !== "machine") return;
     const machine = logic.config.id ?? (own || record.place.machine);
     if (!this.machines.has(logic)) {
@@ -273,10 +298,33 @@ export class ActorSystem implements Observer {
     actor.logic = this.machines.get(logic)!.copy;
     record.enter({ machine, rule: "its context" });
   }
+
+  #noteErrors(actor: Actor, isRun: boolean): void {
+    actor._reportError = (error: unknown) =>
+      this.#failures.push({ error, place: isRun ? this.record!.place : undefined });
+    // XState reports an error of the first snapshot only at the start, when other rules have run.
+    const { _initState } = actor;
+    actor._initState = () => {
+      _initState.call(actor);
+      if (actor._snapshot.status === "error") actor._reportError(actor._snapshot.error);
+    };
+  }
 }
 
-/** The id of a timer that another one has taken the id of. */
-const FORGOTTEN = "xstate.forgotten";
+/** XState keeps one timer for each id: when one starts or runs out, it loses hold of the others. */
+function forgetting(all: readonly WaitingEvent[], { source, id }: WaitingEvent): WaitingEvent[] {
+  return all.map((one) =>
+    id !== undefined && one.id === id && one.source === source ? { ...one, isForgotten: true } : one
+  );
+}
+
+/** Whether the copy of XState that made a machine tells which transitions it takes. */
+export function isInspectable(machine: Untyped): boolean {
+  const told: string[] = [];
+  createActor(new machine.constructor({}), { inspect: ({ type }) => told.push(type) })
+    .start().send({ type: "any" });
+  return told.includes("@xstate.microstep");
+}
 
 /** XState does not label its kinds of logic: they are told apart by the events that they take. */
 function kindOf(logic: Untyped): ActorKind {

@@ -31,6 +31,7 @@ const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "crypto.randomUUID": RANDOM,
   "setTimeout": LATER,
   "setInterval": LATER,
+  "setImmediate": LATER,
   "queueMicrotask": LATER,
   "fetch": LATER,
   "console.debug": PRINTS,
@@ -69,7 +70,7 @@ export function watchImpureFunctions(): () => void {
 
 function replacementOf(real: Global, path: string, verb: string): object {
   const heard = (call: () => Global): Global => {
-    if (listener === undefined) return call();
+    if (listener === undefined || verb === PRINTS && listener === refuse) return call();
     if (verb !== PRINTS) {
       return listener(
         `${verb} (${path})`,
@@ -93,8 +94,29 @@ export function watchedFunction<F extends object>(rule: F): F {
   return (replacements.get(rule) ?? rule) as F;
 }
 
+function refuse(sentence: string): never {
+  throw new Error(`it ${sentence}. Let an event bring the value`);
+}
+
+/** Runs a search in which each impure function throws, so that the rule that calls it fails. */
+export function refusingImpurity<T>(search: () => T): T {
+  const restore = watchImpureFunctions();
+  try {
+    return listening(refuse, search);
+  } finally {
+    restore();
+  }
+}
+
+/** A callback of a search that is no rule, and may read the clock. */
+export function unwatched<Args extends unknown[], T>(
+  callback: ((...args: Args) => T) | undefined,
+): typeof callback {
+  return callback && ((...args) => listening(undefined, () => callback(...args)));
+}
+
 /** Runs code of the user's, and tells of each impure function that it calls. */
-export function listening<T>(heard: ImpurityListener, run: () => T): T {
+export function listening<T>(heard: ImpurityListener | undefined, run: () => T): T {
   const outer = listener;
   listener = heard;
   try {

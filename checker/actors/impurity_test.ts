@@ -1,6 +1,10 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { assign, enqueueActions } from "xstate";
+import { assign, enqueueActions, fromTransition, sendTo, spawnChild } from "xstate";
+import { explore } from "../breadth_first_search.ts";
+import { livenessChecker } from "../liveness/check_liveness.ts";
+import { ModelError } from "../model_error.ts";
+import { simulate } from "../simulate.ts";
 import { type LooseConfig, machineOf, refusalOf } from "../testing/user_machines.ts";
 import { watchImpureFunctions } from "./impurity.ts";
 import { verifyMachine } from "./verify_machine.ts";
@@ -39,6 +43,19 @@ describe("a rule is refused, whatever its luck, that", () => {
       { actions: enqueueActions(() => void performance.now()) },
       "the enqueueActions of",
     ],
+    "counts outside while it enqueues": [
+      { actions: enqueueActions(({ enqueue }) => enqueue.assign({ id: next++ })) },
+      "the enqueueActions of a --go--> a gives two results for context.id",
+    ],
+    "is a reducer": [
+      {
+        actions: [
+          spawnChild(fromTransition(() => now(), 0), { id: "n" }),
+          sendTo("n", { type: "x" }),
+        ],
+      },
+      'its actor "n" reads the clock',
+    ],
     "counts outside": [{ actions: assign({ id: () => next++ }) }, "two results for context.id"],
   };
   for (const [name, [go, text]] of Object.entries(rules)) {
@@ -72,4 +89,21 @@ describe("the clock", () => {
     refusalOf(going({ actions: assign({ at: Date.now }) }));
     assertEquals(functions(), before);
   });
+});
+
+it("a system is refused by every search if a rule reads the clock, which a report of progress may", () => {
+  const system = (guard: () => boolean) => ({
+    name: "s",
+    actors: { one: going({ guard, actions: assign({ n: 1 }) }) },
+    moves: [{ name: "go", plan: () => [{ to: "one", event: { type: "go" } }] }],
+  });
+  for (const search of [explore, livenessChecker, simulate, verifyMachine]) {
+    const text = 'Machine "m" in state "a" fails on event "go"';
+    const { message } = assertThrows(() => search(system(() => Date.now() > 0)), ModelError, text);
+    assertStringIncludes(message, "reads the clock");
+    search(system(() => true), {
+      onProgress: () => Date.now(),
+      ...search === simulate && { steps: 300 },
+    });
+  }
 });

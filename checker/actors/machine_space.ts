@@ -9,20 +9,21 @@ import { type ChartCoverage, coverageOfMarks, mergeCoverage } from "../coverage.
 import { MemoizedRule, type ReadVariable } from "../memoized_rule.ts";
 import { ModelError } from "../model_error.ts";
 import { PairTable } from "../state_compression.ts";
-import { type Actor, ActorSystem, type Checkpoint, isRunning } from "./actor_system.ts";
+import { type Actor, ActorSystem, type Checkpoint, isRunning, SETTLE } from "./actor_system.ts";
 import { type ActorMove, externalMove, isInternal, movesOf } from "./moves.ts";
-import { StepRecord } from "./observed_machine.ts";
+import { type Place, StepRecord, unstableText } from "./observed_machine.ts";
 import type { Environment } from "./specification.ts";
 import { StateKey } from "./state_key.ts";
 import {
   type ActorDescription,
+  anonymous,
   type LoggedEvent,
   type LoggedStep,
   type StateSpace,
   stateText,
 } from "./state_space.ts";
 import { type Context, TrackedContext } from "./tracked_context.ts";
-import { unknownUses, watchedIfUnknown } from "./unknown.ts";
+import { unknownUses } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
 
 /** The values of one scalar field, numbered. */
@@ -35,6 +36,12 @@ class ScalarField {
     if (!this.#numbers.has(key)) this.#numbers.set(key, this.values.push(value) - 1);
     return this.#numbers.get(key)!;
   }
+}
+
+/** About how many characters a scalar takes. */
+function lengthOf(scalar: unknown): number {
+  if (typeof scalar === "bigint") return scalar.toString(2).length;
+  return typeof scalar === "string" ? scalar.length : 0;
 }
 
 interface Configuration {
@@ -70,12 +77,22 @@ interface NamedMove {
 }
 
 /** What a search may use unless it is given a limit: some seconds, and some hundred megabytes. */
-const BUDGET = { steps: 400_000, characters: 30_000_000, values: 50_000, states: 2_000_000 };
+const BUDGET = {
+  work: 10_000_000,
+  characters: 30_000_000,
+  depth: 300,
+  values: 50_000,
+  states: 2_000_000,
+};
+
+/** The work of each thing, in about microseconds. It is counted, so that every run stops alike. */
+const WORK = { actor: 15, rule: 1, field: 1, character: 0.06, lookup: 0.05 };
 
 /** The states of a machine. Impure functions must be watched while it is used. */
 export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   readonly moves: string[] = [];
   readonly firstEchoes: readonly string[];
+  ignoredOrder = false;
   readonly #namedMoves = new Map<string, NamedMove>();
   readonly #system: ActorSystem;
   readonly #configurations: Configuration[] = [];
@@ -86,12 +103,11 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   readonly #states = new PairTable();
   /** The scalars of the state at hand. */
   #vector = new Int32Array(0);
-  readonly #used = { steps: 0, characters: 0, values: 0 };
+  readonly #used = { work: 0, characters: 0, depth: 0, values: 0 };
   readonly #unknownMoves = new Set<string>();
   readonly #guessedGuards = new Set<string>();
   readonly #externalTypes = new Set<string>();
   readonly #sentTypes = new Set<string>();
-  #isSorted = false;
   #hasRacingTimers = false;
 
   /** @throws {ModelError} for a machine that cannot be started. */
@@ -107,14 +123,28 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     return this.#states.size;
   }
 
-  get isOverBudget(): boolean {
-    const { steps, characters, values } = this.#used;
-    return steps > BUDGET.steps || characters > BUDGET.characters || values > BUDGET.values ||
-      this.size > BUDGET.states;
+  get used(): { time: number; memory: number } {
+    const { work, characters, depth, values } = this.#used;
+    return {
+      time: Math.max(work / BUDGET.work, values / BUDGET.values),
+      memory: Math.max(
+        characters / BUDGET.characters,
+        depth / BUDGET.depth,
+        this.size / BUDGET.states,
+      ),
+    };
+  }
+
+  get doubt(): string | undefined {
+    const [rule] = this.#system.blindRules;
+    return rule && `${rule} chooses by an unknown value: offer values in "events" or "outcomes"`;
   }
 
   expand(at: number, visit: (move: number, to: number) => void): void {
-    for (const { results } of this.#movesOf(this.#load(at))) {
+    const from = this.#load(at);
+    const moves = this.#movesOf(from);
+    this.#used.work += WORK.lookup * moves.length * from.fields.length;
+    for (const { results } of moves) {
       for (const result of results.ask(this.#vector)) visit(result.move, this.#stateAfter(result));
     }
   }
@@ -122,7 +152,10 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   view(at: number): AnyMachineSnapshot {
     const configuration = this.#load(at);
     const context = this.#contextOf(configuration);
-    this.#system.restore(configuration.checkpoint, watchedIfUnknown(context));
+    this.#system.restore(configuration.checkpoint, context);
+    if (this.#unknownMoves.size > 0 || configuration.key.text.includes("unknown")) {
+      this.#system.watchUnknown();
+    }
     return this.#system.root.getSnapshot();
   }
 
@@ -192,9 +225,10 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
         (list) => `custom actions change no state: ${list} (else see "runActions")`,
       ),
       ...this.#hasRacingTimers ? ["timers of different states run out in any order"] : [],
-      ...this.#isSorted
-        ? ['the order within a Map or a Set does not matter (else set "ordered")']
-        : [],
+      ...about(
+        this.#system.blindRules,
+        (list) => `these rules do the same whatever the unknown value is: ${list}`,
+      ),
       ...about(
         unusedEvents,
         (list) => `these "events" are spelled right, though never taken: ${list}`,
@@ -234,14 +268,16 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
 
   isIn(at: number, { state, actor: named }: LoggedEvent): boolean {
     const root = this.view(at);
-    const actor = named && this.#system.actors.find((actor) => this.#isNamed(actor, named));
+    if (!named) return root.matches(state);
+    const actors = this.#system.actors.filter((actor) => this.#isNamed(actor, named));
     // An actor that has ended may be gone.
-    return named ? !actor || actor.getSnapshot().matches(state) : root.matches(state);
+    return actors.length === 0 || actors.some((actor) => actor.getSnapshot().matches?.(state));
   }
 
   #isNamed(actor: Actor, named: string): boolean {
     const { kind, name } = this.#system.facts.get(actor)!;
-    return kind === "machine" && [name || this.name, actor.id].includes(named);
+    return kind === "machine" &&
+      (named === (name || this.name) || anonymous(named) === anonymous(actor.id));
   }
 
   hidden(at: number): LoggedStep[] {
@@ -266,16 +302,14 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     const take = (move: ActorMove) =>
       this.#compute(from, move, () => 0, refusedBy).map((result) => this.#loggedStep(result));
     const { event } = line;
-    const own = this.#movesOf(from).filter(({ move }) => move.types.includes(event.type));
-    if (own.length > 0) {
-      return own.flatMap(({ move }) => take({ ...move, happen: () => move.happen(event) }));
-    }
+    const own = this.#movesOf(from)
+      .filter(({ move }) => move.types.some((type) => anonymous(type) === anonymous(event.type)))
+      .flatMap(({ move }) => take({ ...move, happen: () => move.happen(event) }));
     const receivers = this.#receiversOf(from, line);
     const send = (actor: Actor) => take(externalMove(this.#system, actor, event));
     const first = receivers.slice(0, 1).flatMap(send);
-    return first.length > 0 && receivers[0] === from.key.actors[0]
-      ? first
-      : [...first, ...receivers.slice(1).flatMap(send)];
+    const isForRoot = !line.actor && first.length > 0 && receivers[0] === from.key.actors[0];
+    return [...own, ...first, ...isForRoot ? [] : receivers.slice(1).flatMap(send)];
   }
 
   #receiversOf({ checkpoint }: Configuration, { event, actor: named }: LoggedEvent): Actor[] {
@@ -357,20 +391,20 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     const results: Result[] = [];
     const combinations: boolean[][] = [[]];
     for (const answers of combinations) {
-      const tracked = new TrackedContext(this.#contextOf(from), from.key.scalars);
-      const record = new StepRecord(this.name, answers, tracked);
+      const record = this.#recordFor(from, answers);
       try {
         if (combinations.length > MAX_COMBINATIONS) {
           record.refuse("is one of too many guards on unknown values: offer values");
         }
         const result = this.#attempt(from, move, record);
         if (result) results.push(result);
+        if (result && record.isNew) this.#assertRepeats(from, move, result);
       } catch (error) {
         throw error instanceof ModelError
           ? new ModelError(error.message, { path: [move.name] })
           : error;
       }
-      for (const field of tracked.reads) read(from.key.scalars.indexOf(field));
+      for (const field of record.tracked!.reads) read(from.key.scalars.indexOf(field));
       refusedBy?.push(...record.refusedBy);
       const guesses = [...record.guesses.values()];
       for (let i = answers.length; i < guesses.length; i++) {
@@ -380,18 +414,39 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     return results;
   }
 
+  #recordFor(from: Configuration, answers: readonly boolean[]): StepRecord {
+    const tracked = new TrackedContext(this.#contextOf(from), from.key.scalars);
+    return new StepRecord(this.name, answers, tracked);
+  }
+
+  /** Finds the impure rules that cannot be asked twice by themselves, such as one that spawns. */
+  #assertRepeats(from: Configuration, move: ActorMove, { to, sources, answers }: Result): void {
+    const record = this.#recordFor(from, answers);
+    const { logics } = this.#system;
+    const again = this.#attempt(from, move, record);
+    // A function that makes a child's machine makes another one each time.
+    if (this.#system.logics > logics) return;
+    if (again?.to === to && `${again.sources}` === `${sources}`) return;
+    const fields = to.key.scalars.filter((_, i) => again && again.sources[i] !== sources[i]);
+    record.refuse(
+      unstableText(fields),
+      record.writers.get(fields[0]!) ?? this.#placeOf(from, move),
+    );
+  }
+
+  #placeOf({ checkpoint }: Configuration, move: ActorMove): Place {
+    const state = stateText(checkpoint.actors[0]!.snapshot.value);
+    return { machine: this.name, ...state && { state }, rule: `a rule of the move ${move.name}` };
+  }
+
   #attempt(from: Configuration, move: ActorMove, record: StepRecord): Result | undefined {
     const seen = unknownUses.seen;
-    this.#used.steps++;
+    record.changedField = () => from.key.changedField()?.path;
     this.#system.restore(from.checkpoint, record.tracked!.context);
     this.#system.step(record, move.happen);
-    const changed = from.key.changedField();
-    if (changed) {
-      record.refuse(
-        `changes ${changed.path} in place: assign a changed copy instead`,
-        record.lastAction,
-      );
-    }
+    if (record.changedField()) record.assertUnchanged(this.#placeOf(from, move));
+    this.#used.work += WORK.actor * from.key.actors.length + WORK.character * from.key.text.length +
+      record.rules * (WORK.rule + WORK.field * from.fields.length);
     const guesses = [...record.guesses].map(([guard, answer]) => {
       this.#guessedGuards.add(guard);
       return answer ? guard : `not ${guard}`;
@@ -403,22 +458,26 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     const first = record.delivered.shift()!;
     if (move.isExternal) this.#externalTypes.add(first);
     // The event that brings an outcome is the move itself, and no echo of it.
-    else if (move.types.includes(record.delivered[0]!)) record.delivered.shift();
+    else if (first === SETTLE && move.types.includes(record.delivered[0]!)) {
+      record.delivered.shift();
+    }
     const name = guesses.length === 0 ? move.name : `${move.name} [${guesses.join(", ")}]`;
     return this.#resultOf(name, record, from.key.scalars);
   }
 
   #resultOf(name: string, record: StepRecord, scalarsBefore: readonly string[]): Result {
     const key = new StateKey(this.#system, record);
-    this.#isSorted ||= key.isSorted;
-    this.#used.characters += key.text.length;
+    this.#used.work += WORK.character * key.text.length;
     const { context } = this.#system.root.getSnapshot();
     const { tracked } = record;
     if (tracked) tracked.isCopying = true;
     const to = this.#byKey.get(key.text) ?? this.#addConfiguration(key, { ...context });
+    this.ignoredOrder ||= key.order !== to.key.order;
     const sources = key.scalars.map((field, i) => {
       if (tracked?.isUntouched(context, field)) return scalarsBefore.indexOf(field);
+      const known = to.fields[i]!.values.length;
       const number = to.fields[i]!.numberOf(context[field]);
+      if (number === known) this.#used.characters += lengthOf(context[field]);
       this.#used.values = Math.max(this.#used.values, number);
       return ~number;
     });
@@ -434,6 +493,8 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     });
     const checkpoint = this.#system.save(key.actors);
     const configuration = { id: this.#configurations.length, key, checkpoint, context, fields };
+    this.#used.characters += key.text.length;
+    this.#used.depth = Math.max(this.#used.depth, key.depth);
     this.#configurations.push(configuration);
     this.#byKey.set(key.text, configuration);
     return configuration;

@@ -78,7 +78,9 @@ function actorMoves(system: ActorSystem, actor: Actor): ActorMove[] {
       ? routesOf(actor)
       : events.filter((event) => event.type === type);
     if (offered.length > 0) return offered.map((event) => externalMove(system, actor, event));
-    return [{ ...externalMove(system, actor, withUnknownPayload(type)), isUnknown: true }];
+    // The development build of XState refuses an event named `*`.
+    const event = withUnknownPayload(type === "*" ? "(other)" : type);
+    return [{ ...externalMove(system, actor, event), isUnknown: true }];
   });
 }
 
@@ -190,6 +192,7 @@ function afterOf(
 
 /** How many timers run out before one: those of the same state began at the same time. */
 export function timersBefore(timer: WaitingEvent, all: readonly WaitingEvent[]): number {
+  if (!timer.event.type.startsWith("xstate.after")) return 0;
   const shorter = all.filter(({ source, delay }) =>
     source === timer.source && delay! < timer.delay!
   );

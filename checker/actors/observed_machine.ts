@@ -11,7 +11,7 @@ import { underOtherLuck, watchedFunction } from "./impurity.ts";
 import type { Environment } from "./specification.ts";
 import type { Context, TrackedContext } from "./tracked_context.ts";
 import { holdsUnknown, UNKNOWN, unknownUses, watched, watchedIfUnknown } from "./unknown.ts";
-import { displayed } from "./value_text.ts";
+import { displayed, isScalar } from "./value_text.ts";
 
 /** A guard or an action in any of its forms, or a part of XState that has no public type. */
 // deno-lint-ignore no-explicit-any
@@ -51,11 +51,14 @@ export class StepRecord {
   readonly refusedBy: string[] = [];
   /** The rule that last assigned each field. */
   readonly writers = new Map<string, Place>();
-  /** The last action that was run. */
-  lastAction: Place | undefined;
+  /** Finds a field of the state before the step that has been changed in place. */
+  changedField: (() => string | undefined) | undefined;
+  /** Whether a transition was taken for the first time. */
+  isNew = false;
   /** Whether the unknown value was assigned. */
   assignsUnknown = false;
-  #rules = 0;
+  /** How many rules were run. */
+  rules = 0;
 
   /** @param answers The first guesses; later ones are true. */
   constructor(
@@ -69,10 +72,10 @@ export class StepRecord {
   enter(place: Place): void {
     if (this.refusal) throw this.refusal;
     this.place = place;
-    if (++this.#rules <= MAX_RULES) return;
+    if (++this.rules <= MAX_RULES) return;
     this.assertPure();
     const advice = this.guesses.size > 0 ? ", with a guard on an unknown value: offer values" : "";
-    this.refuse(`is part of a step that never ends${advice}`);
+    this.refuse(`is part of a step that never ends, or not within ${MAX_RULES} rules${advice}`);
   }
 
   refuse(what: string, { machine, state, rule }: Place = this.place): never {
@@ -87,6 +90,12 @@ export class StepRecord {
     this.refuse(`${sentence}${forFields(fields)}. ${PURITY_ADVICE}`, place);
   }
 
+  /** Refuses the machine if the state before the step is not what it was. */
+  assertUnchanged(place: Place): void {
+    const field = this.changedField?.();
+    if (field) this.refuse(inPlaceText(field), place);
+  }
+
   guess(guard: string): boolean {
     if (!this.guesses.has(guard)) this.guesses.set(guard, this.answers[this.guesses.size] ?? true);
     return this.guesses.get(guard)!;
@@ -94,6 +103,10 @@ export class StepRecord {
 }
 
 const PURITY_ADVICE = "Let an event bring the value, or replace the rule with machine.provide()";
+
+function inPlaceText(field: string): string {
+  return `changes ${field} in place: assign a changed copy instead`;
+}
 
 function forFields(fields: readonly string[]): string {
   return fields.length === 0 ? "" : ` for ${fields.map((field) => `context.${field}`).join(", ")}`;
@@ -106,6 +119,10 @@ export interface Observer {
   readonly record: StepRecord | undefined;
   /** The custom actions that were not run. */
   readonly skippedActions: Set<string>;
+  /** The rules that choose by the unknown value, and of which only one choice was followed. */
+  readonly blindRules: Set<string>;
+  /** True once any context has held the unknown value. */
+  keepsUnknown: boolean;
 }
 
 /** Source text by which a custom action shows that it is more than a side effect. */
@@ -173,7 +190,10 @@ export class ObservedMachine {
     const { source, guard, actions, target } = definition;
     const [state, mark] = [stateName(source), { transition }];
     definition.actions = [
-      builtIn(() => void this.marks.add(mark)),
+      builtIn(() => {
+        this.#record.isNew ||= !this.marks.has(mark);
+        return void this.marks.add(mark);
+      }),
       ...this.#actions(actions, state, `of ${transition}`),
     ];
     if (guard === undefined) return;
@@ -190,11 +210,12 @@ export class ObservedMachine {
       const kind = action.resolve ? action.type.replace("xstate.", "") : "action";
       const place = this.#place(state, `${name ? `action "${name}"` : `the ${kind}`} ${where}`);
       const prepared = this.#builtIn(action);
+      const check = builtIn(() => void this.#record.assertUnchanged(place));
+      let calls = 0;
       return builtIn(() => {
         this.#record.enter(place);
         if (!this.#isRun(action)) return undefined;
-        this.#record.lastAction = place;
-        return [prepared];
+        return calls++ < REPEATED_CALLS ? [prepared, check] : [prepared];
       });
     });
   }
@@ -222,12 +243,26 @@ export class ObservedMachine {
     if (action.type !== "xstate.enqueueActions") {
       return changed(action, { delay: knownDelay(action.delay) });
     }
-    const resolve = (...args: unknown[]) => {
+    const resolve = (...args: Untyped[]) => {
+      const [seen, place] = [unknownUses.seen, this.#record.place];
       const [snapshot, params, actions] = action.resolve(...args);
+      if (this.#mayReadUnknown(args[2])) action.resolve(...args.with(2, watchedArguments(args[2])));
+      if (unknownUses.seen > seen) this.#noteBlind(place);
       const run = actions.filter((one: Untyped) => this.#isRun(one));
       return [snapshot, params, run.map((one: Untyped) => this.#builtIn(one))];
     };
     return changed(action, { resolve });
+  }
+
+  #noteBlind({ machine, state = machine, rule }: Place): void {
+    this.#observer.blindRules.add(rule.includes("-->") ? rule : `${rule} of ${state}`);
+  }
+
+  #mayReadUnknown({ event }: Untyped): boolean {
+    const { seen } = unknownUses;
+    const may = this.#observer.keepsUnknown || holdsUnknown(event);
+    unknownUses.seen = seen;
+    return may;
   }
 
   #assign(action: Untyped): Untyped {
@@ -254,7 +289,7 @@ export class ObservedMachine {
     return (...args) => {
       const record = this.#record;
       const effects = () => record.spawned + record.delivered.length;
-      const [before, place] = [effects(), record.place];
+      const [before, place, seen] = [effects(), record.place, unknownUses.seen];
       const run = () => assignedBy(assignment, args);
       // An outer rule that is impure may spawn this actor: that one knows the fields.
       if (record.impurity) return run();
@@ -265,12 +300,33 @@ export class ObservedMachine {
         const fields = isRepeatable ? fieldsThatDependOnLuck(run) : [];
         record.assertPure(fields.length > 0 ? fields : Object.keys(assigned));
       }
-      const unstable = isRepeatable && calls++ < REPEATED_CALLS ? differing(assigned, run()) : [];
-      if (unstable.length > 0) record.refuse(unstableText(unstable));
-      record.assignsUnknown ||= holdsUnknown(assigned);
+      const { context } = args[0];
+      if (isRepeatable && calls++ < REPEATED_CALLS) this.#assertStable(run, assigned, context);
+      const readsUnknown = unknownUses.seen > seen;
+      if (isRepeatable && context && this.#mayReadUnknown(args[0])) {
+        // `===` and `if` do not ask the unknown value: only a watched run shows what they decide.
+        const isCopy = typeof assignment === "function" && hasAllFields(assigned, context);
+        const first = { ...watchedArguments(args[0]), ...isCopy && { context } };
+        const again = assignedBy(assignment, [first, watchedIfUnknown(args[1])]);
+        for (const field in assigned) if (again[field] === UNKNOWN) assigned[field] = UNKNOWN;
+      }
+      if (holdsUnknown(assigned)) record.assignsUnknown = this.#observer.keepsUnknown = true;
+      else if (readsUnknown && isRepeatable) this.#noteBlind(place);
       for (const field in assigned) record.writers.set(field, place);
       return assigned;
     };
+  }
+
+  /** Runs an assignment again, which must give the same and change nothing. */
+  #assertStable(run: () => Context, assigned: Context, context: Context = {}): void {
+    // By descriptors, so that a tracked field does not count as read.
+    const texts = () =>
+      mapValues(Object.getOwnPropertyDescriptors(context), ({ value }) => displayed(value));
+    const before = texts();
+    const unstable = differing(assigned, run());
+    const [changed] = differing(before, texts());
+    if (changed) this.#record.refuse(inPlaceText(`context.${changed}`));
+    if (unstable.length > 0) this.#record.refuse(unstableText(unstable));
   }
 
   readonly #guardNames = new Map<string, unknown[]>();
@@ -300,7 +356,10 @@ export class ObservedMachine {
       if (unknownUses.seen > seen) {
         return record.guess(params === undefined ? name : `${name}(${displayed(params)})`);
       }
-      if (calls++ < REPEATED_CALLS && ask() !== answer) record.refuse(unstableText([]));
+      if (calls++ < REPEATED_CALLS) {
+        record.assertUnchanged(record.place);
+        if (ask() !== answer) record.refuse(unstableText([]));
+      }
       if (!answer) record.refusedBy.push(name);
       return answer;
     };
@@ -311,11 +370,16 @@ function needs(name: string): string {
   return `needs "${name}", which has no implementation: add one with machine.provide()`;
 }
 
-function unstableText(fields: readonly string[]): string {
+/** Why a rule is refused whose result is not a function of its arguments. */
+export function unstableText(fields: readonly string[]): string {
   return `gives two results${
     forFields(fields)
   } when asked twice: it draws at random, counts in a ` +
     `variable outside, or changes its arguments in place. ${PURITY_ADVICE}`;
+}
+
+function watchedArguments(args: Untyped): Untyped {
+  return { ...args, context: watched(args.context), event: watched(args.event) };
 }
 
 /** The fields that an assignment sets. What is computed from the unknown value is unknown. */
@@ -323,18 +387,27 @@ function assignedBy(assignment: Untyped, args: Untyped[]): Context {
   if (typeof assignment !== "function") {
     return mapValues(assignment, (rule) => {
       if (typeof rule !== "function") return rule;
-      const converted = unknownUses.converted;
+      const { seen, converted } = unknownUses;
       const value = watchedFunction(rule)(...args);
-      return unknownUses.converted > converted ? blurred(value) : value;
+      const isDecided = unknownUses.seen > seen && isScalar(value);
+      return isDecided || unknownUses.converted > converted ? blurred(value) : value;
     });
   }
-  const converted = unknownUses.converted;
+  const { seen, converted } = unknownUses;
   const assigned = { ...assignment(...args) };
-  if (unknownUses.converted === converted) return assigned;
-  return mapValues(
-    assigned,
-    (value, field) => value === args[0].context?.[field] ? value : blurred(value),
-  );
+  const isConverted = unknownUses.converted > converted;
+  if (!isConverted && (unknownUses.seen === seen || holdsUnknown(assigned))) return assigned;
+  const { context = {} } = args[0];
+  const isCopy = hasAllFields(assigned, context);
+  return mapValues(assigned, (value, field) => {
+    if (isCopy && value === context[field]) return value;
+    return isConverted || isScalar(value) ? blurred(value) : value;
+  });
+}
+
+/** A rule that returns `...context` reads each field only to copy it. */
+function hasAllFields(assigned: Context, context: Context): boolean {
+  return Object.keys(context).every((field) => field in assigned);
 }
 
 /** Actors are never forgotten: they go on running. */

@@ -6,8 +6,15 @@
 import { ModelError } from "../model_error.ts";
 import type { Machine, System } from "../system.ts";
 import type { Environment } from "./specification.ts";
-import type { ActorDescription, LoggedEvent, LoggedStep, StateSpace } from "./state_space.ts";
-import { withStateSpace } from "./subject.ts";
+import {
+  type ActorDescription,
+  anonymous,
+  type LoggedEvent,
+  type LoggedStep,
+  type StateSpace,
+} from "./state_space.ts";
+import { isSystem, withStateSpace } from "./subject.ts";
+import { displayed } from "./value_text.ts";
 
 /** A move that the log does not show, and that must have happened. */
 export interface HiddenMove {
@@ -59,17 +66,30 @@ export function replayLog(
   log: readonly LoggedEvent[],
   { name, ...environment }: Environment & { readonly name?: string } = {},
 ): LogReport {
-  if (log.length === 0) throw new ModelError("The log has no events");
   const wrong = log.findIndex((line) => typeof line?.event?.type !== "string");
   if (wrong >= 0) {
     throw new ModelError(`Entry ${wrong} of the log must look like { event: { type: "go" } }`);
   }
-  return withStateSpace(machine, environment, name, (space) => {
+  if (!log.some(isMove)) throw new ModelError("The log has no events");
+  const { type, input } = log[0]!.event;
+  const defaults = isSystem(machine)
+    ? {}
+    : { ordered: true, ...type === "xstate.init" && { input } };
+  return withStateSpace(machine, { ...defaults, ...environment }, name, (space) => {
     // A timer that counts has no end of hidden moves: few are tried first.
-    let reached = replayWithin(space, log, 8);
+    let reached = replayWithin(space, log, 8, Infinity);
+    const time = 2 * space.used.time + 1;
     for (let width = 64; reached.events < log.length && reached.isCut; width *= 8) {
-      if (width > MAX_WIDTH || space.isOverBudget) break;
-      reached = replayWithin(space, log, width);
+      if (width > MAX_WIDTH) break;
+      const wider = replayWithin(space, log, width, time);
+      if (wider.isOverBudget) break;
+      reached = wider;
+    }
+    if (reached.isOverBudget) {
+      throw new ModelError(
+        `Machine "${space.name}" allows the first ${reached.events} events, but the states of more ` +
+          `do not fit in memory: ${space.growth()} grows`,
+      );
     }
     const { events, candidates, isCut } = reached;
     const hidden: HiddenMove[] = [];
@@ -90,6 +110,14 @@ export function replayLog(
   });
 }
 
+/** XState's inspection tells of the start of each actor, and of the insides of promises, too. */
+function isMove({ event }: LoggedEvent): boolean {
+  return !/^xstate\.(init|stop|promise\.|observable\.)/.test(event.type);
+}
+
+/** What one pass over a log may use: memory in that of searches, and states beyond ten a line. */
+const BUDGET = { memory: 4, states: 1_000_000 };
+
 /** How many states are kept between two events at most. */
 const MAX_WIDTH = 4096;
 
@@ -109,14 +137,26 @@ interface HiddenMoves {
 
 const costOf = ({ hidden }: Candidate) => hidden?.length ?? 0;
 
-function replayWithin(space: StateSpace<unknown>, log: readonly LoggedEvent[], width: number) {
+function replayWithin(
+  space: StateSpace<unknown>,
+  log: readonly LoggedEvent[],
+  width: number,
+  time: number,
+) {
+  const steps = remembering(space);
   let candidates: Candidate[] = [{ at: 0, echoes: space.firstEchoes, hidden: undefined }];
-  let isCut = false;
+  let [isCut, states] = [false, 0];
   for (const [index, line] of log.entries()) {
+    if (!isMove(line)) continue;
+    const { used } = space;
+    if (used.time > time || used.memory > BUDGET.memory || states > BUDGET.states + 10 * index) {
+      return { events: index, candidates, isCut, isOverBudget: true };
+    }
     try {
-      const all = withHiddenMoves(space, candidates, index, width + 1);
+      const all = withHiddenMoves(steps, candidates, index, width + 1);
       isCut ||= all.length > width;
-      candidates = all.flatMap((one) => followed(space, one, line));
+      states += all.length;
+      candidates = all.flatMap((one) => followed(steps, one, line));
       if (candidates.length === 0) return { events: index, candidates: all, isCut };
     } catch (error) {
       if (!(error instanceof ModelError)) throw error;
@@ -126,9 +166,26 @@ function replayWithin(space: StateSpace<unknown>, log: readonly LoggedEvent[], w
   return { events: log.length, candidates, isCut };
 }
 
-function followed(space: StateSpace<unknown>, one: Candidate, line: LoggedEvent): Candidate[] {
+type Steps = Pick<StateSpace<unknown>, "hidden" | "follow" | "isIn">;
+
+/** A long log comes to the same states with the same events again and again. */
+function remembering(space: Steps): Steps {
+  const known = new Map<string, LoggedStep[]>();
+  const once = (key: string, find: () => LoggedStep[]) => {
+    if (known.size > 100_000) known.clear();
+    return known.get(key) ?? known.set(key, find()).get(key)!;
+  };
+  return {
+    hidden: (at) => once(`${at}`, () => space.hidden(at)),
+    follow: (at, line) =>
+      once(`${at} ${line.actor} ${displayed(line.event)}`, () => space.follow(at, line)),
+    isIn: (at, line) => space.isIn(at, line),
+  };
+}
+
+function followed(space: Steps, one: Candidate, line: LoggedEvent): Candidate[] {
   const echo = line.state === undefined || space.isIn(one.at, line)
-    ? one.echoes.indexOf(line.event.type)
+    ? one.echoes.map(anonymous).indexOf(anonymous(line.event.type))
     : -1;
   const steps = space.follow(one.at, line).filter(({ to }) =>
     line.state === undefined || space.isIn(to, line)
@@ -141,7 +198,7 @@ function followed(space: StateSpace<unknown>, one: Candidate, line: LoggedEvent)
 
 /** The candidates, and where hidden moves lead from them: each state once, the cheapest first. */
 function withHiddenMoves(
-  space: StateSpace<unknown>,
+  space: Steps,
   candidates: readonly Candidate[],
   before: number,
   most: number,
@@ -170,6 +227,9 @@ const MAX_STATES_SHOWN = 5;
 /** How many states are searched for one that allows a refused event. */
 const NEAR_STATES = 2000;
 
+/** What that may use, as a part of what a whole search may. */
+const NEAR_BUDGET = 0.2;
+
 function refusalOf(
   space: StateSpace<unknown>,
   states: readonly number[],
@@ -179,7 +239,9 @@ function refusalOf(
   const paths = new Map<number, readonly string[]>(states.map((at) => [at, []]));
   const obstacle = states.values().map((at) => space.obstacle(at, line)).find(Boolean);
   let missing: readonly string[] | undefined;
+  const { time, memory } = space.used;
   for (const [at, path] of paths) {
+    if (path.length > 0 && space.used.time + space.used.memory > time + memory + NEAR_BUDGET) break;
     try {
       if (
         path.length > 0 && followed(space, { at, echoes: [], hidden: undefined }, line).length > 0

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { assign, fromPromise, sendParent, sendTo } from "xstate";
+import { assign, fromPromise, raise, sendParent, sendTo } from "xstate";
 import { counters } from "../examples/counters.ts";
 import type { Event } from "../system.ts";
 import { counter, machineOf, mustNotRun } from "../testing/user_machines.ts";
@@ -86,6 +86,15 @@ describe("a log", () => {
     });
     assertEquals(replayLog(machine, logOf({ type: "at", n: 30 })).hidden.length, 30);
     assertEquals(replayLog(machine, logOf({ type: "at", n: -1 })).verdict, "unjudged");
+  });
+
+  it("may have an event from outside while a delayed one of that type waits", () => {
+    const machine = machineOf({
+      entry: raise({ type: "tick" }, { delay: 1 }),
+      states: { a: { on: { tick: { guard: ({ event }) => event.isMine, target: "b" } } }, b: {} },
+    });
+    const log = [{ event: { type: "tick", isMine: true }, state: "b" }];
+    assertEquals(replayLog(machine, log).verdict, "holds");
   });
 
   it("of a system names its moves", () => {

@@ -27,8 +27,10 @@ export class StateKey {
   readonly scalars: string[] = [];
   /** The fields that are not. */
   readonly fields: StateField[] = [];
-  /** True if the order within a map or a set was ignored. */
-  isSorted = false;
+  /** The order within maps, sets and objects, where the text ignores it. */
+  order = "";
+  /** How deep its values are nested. */
+  depth = 0;
   readonly #system: ActorSystem;
   readonly #options: TextOptions;
 
@@ -39,7 +41,8 @@ export class StateKey {
     this.#options = {
       ordered: system.environment.ordered,
       other: (value) => system.facts.has(value) ? `@${this.#numberOf(value)}` : undefined,
-      onSorted: () => this.isSorted = true,
+      onOrder: (parts) => this.order += parts.join(),
+      onDepth: (depth) => this.depth = Math.max(this.depth, depth),
     };
     const lines: string[] = [];
     let written = 0;
@@ -51,8 +54,11 @@ export class StateKey {
     writeActors();
     for (const actor of system.actors) if (isRunning(actor)) this.#numberOf(actor);
     const waiting = system.waiting.map((one) => {
-      const { source, target, id, event } = one;
-      const timer = textOf([source, target, id, timersBefore(one, system.waiting)], this.#options);
+      const { source, target, id, isForgotten, event } = one;
+      const timer = textOf(
+        [source, target, id, isForgotten, timersBefore(one, system.waiting)],
+        this.#options,
+      );
       return { one, text: timer + this.#field(source, "a delayed event", event, record) };
     }).sort((one, other) => one.text < other.text ? -1 : 1);
     system.waiting = waiting.map(({ one }) => one);
@@ -64,7 +70,7 @@ export class StateKey {
   /** A field that is not what it was: a rule has changed it in place. */
   changedField(): StateField | undefined {
     const options = {
-      ...this.#options,
+      ordered: this.#options.ordered,
       other: (value: unknown) => `@${this.actors.indexOf(value)}`,
     };
     return this.fields.find(({ value, text }) =>
@@ -86,7 +92,8 @@ export class StateKey {
     } ${actor.observers.size}`;
     if (actor._parent) text += ` of ${this.#numberOf(actor._parent)}`;
     for (const [id, other] of registered) if (other === actor) text += ` as ${id}`;
-    if (kind === "machine") {
+    // A machine that failed before its first state has no chart.
+    if (kind === "machine" && snapshot._nodes) {
       text += ` ${this.#chartText(snapshot)} ${this.#contextText(actor, record)}`;
     }
     const readsInput = typeof environment.outcomes?.[offer!] === "function";

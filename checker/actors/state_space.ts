@@ -42,8 +42,12 @@ export interface StateSpace<State> {
   readonly size: number;
   /** The names of the moves that were found, by number. */
   readonly moves: readonly string[];
-  /** True once so much was computed that the states probably have no end. */
-  readonly isOverBudget: boolean;
+  /** Estimates of what was used so far; at 1 a search takes the states to have no end. */
+  readonly used: { readonly time: number; readonly memory: number };
+  /** True if states were merged that differ by the order within a map, a set or an object. */
+  readonly ignoredOrder?: boolean;
+  /** Why states may be missing though the search has ended. */
+  readonly doubt?: string | undefined;
   /** Finds the transitions of a state. */
   expand(at: number, visit: (move: number, to: number) => void): void;
   /** A state as properties read it: valid until the next call of any method. */
@@ -81,4 +85,9 @@ export function stateText(value: string | object): string {
       return below.length === 0 ? [name] : below.map((path) => `${name}.${path}`);
     });
   return paths(value).join(", ");
+}
+
+/** The id of an actor, or the type of an event about it, without a number that XState made up. */
+export function anonymous(name: string): string {
+  return name.replace(/(?<=^|^xstate\..*\.)x:\d+$/, "x:");
 }

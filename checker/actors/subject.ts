@@ -6,7 +6,8 @@
 import type { AnyStateMachine } from "xstate";
 import { ModelError } from "../model_error.ts";
 import type { GlobalState, Machine, System } from "../system.ts";
-import { watchImpureFunctions } from "./impurity.ts";
+import { isInspectable } from "./actor_system.ts";
+import { refusingImpurity } from "./impurity.ts";
 import { MachineSpace } from "./machine_space.ts";
 import { assertSpecification, type Environment } from "./specification.ts";
 import type { StateSpace } from "./state_space.ts";
@@ -42,13 +43,21 @@ export function withStateSpace<T>(
     if (field) throw new ModelError(`A system takes no "${field}": its moves say what can happen`);
   } else if (!isMachine(subject)) {
     throw new ModelError("Expected a machine of XState 5, or a system with actors and moves");
+  } else if (!isInspectable(subject)) {
+    throw new ModelError(
+      `Machine "${subject.id}" was made by an early XState 5: 5.7 or later is needed`,
+    );
   }
-  const restore = watchImpureFunctions();
   try {
-    if (isSystem(subject)) return use(new SystemSpace(subject));
-    const machine = subject as AnyStateMachine;
-    return use(new MachineSpace(machine, machine.config.id ?? name ?? "machine", environment));
-  } finally {
-    restore();
+    return refusingImpurity(() => {
+      if (isSystem(subject)) return use(new SystemSpace(subject));
+      const machine = subject as AnyStateMachine;
+      return use(new MachineSpace(machine, machine.config.id ?? name ?? "machine", environment));
+    });
+  } catch (cause) {
+    if (!(cause instanceof RangeError)) throw cause;
+    throw new ModelError(`The states are too large (${cause.message}): bound them with "within"`, {
+      cause,
+    });
   }
 }

@@ -24,6 +24,7 @@ export class SystemSpace implements StateSpace<GlobalState> {
   readonly #model: TransitionSystem;
   readonly #store: StateStore;
   readonly #moves: string[] = [];
+  #expanded = 0;
 
   constructor(system: System) {
     this.name = system.name;
@@ -41,11 +42,17 @@ export class SystemSpace implements StateSpace<GlobalState> {
     return moves;
   }
 
-  get isOverBudget(): boolean {
-    return this.size > 2_000_000 || this.#model.machines.some(({ states }) => states > 200_000);
+  get used(): { time: number; memory: number } {
+    const { machines, moves } = this.#model;
+    const local = machines.map(({ states, valueSize }) => states / 200_000 + valueSize / 5_000_000);
+    return {
+      time: this.#expanded * moves / 100_000_000,
+      memory: Math.max(this.size / 2_000_000, ...local),
+    };
   }
 
   expand(at: number, visit: (move: number, to: number) => void): void {
+    this.#expanded++;
     const before = this.#vector(at);
     const after = before.slice();
     for (let move = 0; move < this.#model.moves; move++) {

@@ -74,12 +74,12 @@ export function watchedIfUnknown<T>(data: T): T {
 }
 
 /** Whether a value is unknown, or has a part that is. */
-export function holdsUnknown(value: unknown, above: readonly unknown[] = []): boolean {
-  if (typeof value !== "object" || above.includes(value)) return value === UNKNOWN;
+export function holdsUnknown(value: unknown, visited?: Set<unknown>): boolean {
+  if (typeof value !== "object" || visited?.has(value)) return value === UNKNOWN;
   const isCollection = value instanceof Map || value instanceof Set;
   const parts = isCollection ? [...value] : isPlain(value) ? Object.values(value) : [];
-  const path = [...above, value];
-  return parts.some((part) => holdsUnknown(part, path));
+  (visited ??= new Set()).add(value);
+  return parts.some((part) => holdsUnknown(part, visited));
 }
 
 /** An array, or an object of no class. */

@@ -17,8 +17,10 @@ export interface TextOptions {
   readonly ordered?: boolean | undefined;
   /** The text of a value that is no data, such as an actor; undefined if it has none. */
   readonly other?: (value: unknown) => string | undefined;
-  /** Told of each map or set whose order was changed. */
-  readonly onSorted?: () => void;
+  /** Told of the items of a map or a set, or the names in an object, before they are sorted. */
+  readonly onOrder?: (parts: readonly string[]) => void;
+  /** Told how deep each object lies. */
+  readonly onDepth?: (depth: number) => void;
 }
 
 /**
@@ -34,6 +36,7 @@ export function textOf(value: unknown, options: TextOptions = {}, above: unknown
   if (isScalar(value)) return Object.is(value, -0) ? "-0" : String(value);
   if (above.includes(value)) return `cycle(${above.indexOf(value)})`;
   above.push(value);
+  options.onDepth?.(above.length);
   const text = objectText(value, options, above) ?? options.other?.(value);
   above.pop();
   if (text === undefined) throw new IncomparableError(`a ${kindOf(value)}`);
@@ -71,13 +74,13 @@ function objectText(value: unknown, options: TextOptions, above: unknown[]): str
     const fields = Object.entries(value).map(([name, item]) =>
       `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${part(item, name)}`
     );
+    if (!options.ordered) options.onOrder?.(Object.keys(value));
     return `{${(options.ordered ? fields : fields.sort()).join(", ")}}`;
   }
   if (value instanceof Map || value instanceof Set) {
     const items = [...value].map(part);
-    const inOrder = options.ordered ? items : items.toSorted();
-    if (inOrder.some((item, i) => item !== items[i])) options.onSorted?.();
-    return `${kindOf(value)}(${inOrder.join(", ")})`;
+    if (!options.ordered) options.onOrder?.(items);
+    return `${kindOf(value)}(${(options.ordered ? items : items.sort()).join(", ")})`;
   }
   if (value instanceof Date) return `Date(${value.toJSON()})`;
   if (value instanceof RegExp) return `RegExp(${value}, ${value.lastIndex})`;

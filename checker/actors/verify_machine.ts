@@ -20,8 +20,8 @@ import {
 } from "../liveness/temporal_properties.ts";
 import { asModelError, ModelError } from "../model_error.ts";
 import type { Machine, System } from "../system.ts";
-import { listening } from "./impurity.ts";
-import type { Specification } from "./specification.ts";
+import { listening, unwatched } from "./impurity.ts";
+import type { Environment, Specification } from "./specification.ts";
 import type { ActorDescription, StateSpace } from "./state_space.ts";
 import { type StateOf, withStateSpace } from "./subject.ts";
 import { unknownUses } from "./unknown.ts";
@@ -108,17 +108,53 @@ export function verifyMachine<Subject extends Machine | System>(
   options: VerifyMachineOptions<StateOf<Subject>> = {},
 ): MachineReport {
   const { name, maxStates, onProgress, ...specification } = options;
-  return withStateSpace(machine, specification, name, (space) => {
-    const search = new Search(space, specification as Specification<unknown>);
-    search.run(maxStates, onProgress);
-    return search.report();
-  });
+  const search = (more: Environment, share: number) =>
+    withStateSpace(machine, { ...specification, ...more }, name, (space) => {
+      const search = new Search(space, specification as Specification<unknown>);
+      search.run(share < 1 ? undefined : maxStates, share, onProgress);
+      return { report: search.report(), ignoredOrder: space.ignoredOrder };
+    });
+  const { report, ignoredOrder } = search({}, 1);
+  if (!ignoredOrder) return report;
+  // A set may be a queue. Most are not, and have too many orders for more than a short search.
+  if (specification.ordered === undefined && report.complete) {
+    const ordered = search({ ordered: true }, SHORT_SEARCH).report;
+    const known = new Set(witnessesOf(report));
+    if (witnessesOf(ordered).some((one) => !known.has(one))) {
+      return ordered.complete ? ordered : search({ ordered: true }, 1).report;
+    }
+    if (ordered.complete) return report;
+  }
+  const assumption =
+    'the order within a Map, a Set or an object does not matter (else set "ordered")';
+  return { ...report, assumptions: [...report.assumptions, assumption] };
 }
+
+/** A part of what a search may use. */
+const SHORT_SEARCH = 0.1;
+
+/** What a report shows to be possible. */
+function witnessesOf({ properties, deadEnds, unhandledErrors, charts }: MachineReport): string[] {
+  return [
+    ...properties.filter(({ run }) => run).map(({ kind, name }) => `${kind} ${name}`),
+    ...[...deadEnds, ...unhandledErrors].map(({ run }) => chartStates(run.states.at(-1)!)),
+    ...charts.flatMap(({ machine, taken }) => taken.map((one) => `${machine} ${one}`)),
+  ];
+}
+
+function chartStates(actors: readonly ActorDescription[]): string {
+  return actors.map(({ actor, state }) => `${actor} ${state}`).join();
+}
+
+type Step = { readonly move: number; readonly to: number };
 
 type Condition = (state: unknown) => boolean;
 
 /** What a condition is in a state. It is undecided where it reads the unknown value. */
 const [FALSE, TRUE, UNDECIDED] = [0, 1, 2];
+
+/** How often properties can be asked in the time of a search. */
+const MAX_ANSWERS = 3_000_000;
 
 const PROGRESS_EVERY = 1024;
 
@@ -138,12 +174,25 @@ class Search {
     return this.#graph.expanded === this.#graph.size;
   }
 
-  run(maxStates: number | undefined, onProgress?: (progress: LivenessProgress) => void): void {
-    const { space, specification: { within } } = this;
+  /** @param share The part of the budget that a search without `maxStates` may use. */
+  run(
+    maxStates: number | undefined,
+    share: number,
+    onProgress?: (progress: LivenessProgress) => void,
+  ): void {
+    const { space, specification: { within, always, sometimes, eventually } } = this;
+    const steps: Step[] = [];
     const graph = this.#graph;
     const visit = (move: number, to: number) => {
       this.#transitions++;
       graph.add(move, to);
+      if (eventually) steps.push({ move, to });
+    };
+    const conditions =
+      [always, sometimes, eventually].flatMap((all) => Object.keys(all ?? {})).length;
+    const isOverBudget = () => {
+      const { time, memory } = space.used;
+      return time + space.size * conditions / MAX_ANSWERS > share || memory > share;
     };
     let bounded = 0;
     for (let at = 0; at < space.size; at++) {
@@ -152,18 +201,30 @@ class Search {
       }
       if (this.#outside.has(0)) throw new ModelError('"within" is false in the first state');
       const states = space.size - this.#outside.size;
-      if (maxStates === undefined ? space.isOverBudget : states > maxStates) break;
+      if (maxStates === undefined ? isOverBudget() : states > maxStates) break;
       if (at % PROGRESS_EVERY === 0) {
-        onProgress?.({ states, frontier: space.size - at, transitions: this.#transitions });
+        const progress = { states, frontier: space.size - at, transitions: this.#transitions };
+        unwatched(onProgress)?.(progress);
       }
       try {
         if (!this.#outside.has(at)) space.expand(at, visit);
       } catch (error) {
         throw this.#withPath(error, at);
       }
+      if (eventually) this.#addLoops(at, steps.splice(0));
       graph.endState();
     }
     this.#paths = shortestPaths(graph.close());
+  }
+
+  /** A move that changes nothing is fair to its other outcomes: a retry may fail for ever. */
+  #addLoops(at: number, steps: readonly Step[]): void {
+    for (const { move } of steps.filter(({ to }) => to === at)) {
+      const action = this.space.actionOf(move);
+      if (steps.some((other) => other.to !== at && this.space.actionOf(other.move) === action)) {
+        this.#graph.add(move, at, true);
+      }
+    }
   }
 
   report(): MachineReport {
@@ -239,7 +300,7 @@ class Search {
       ? 'it reads an unknown value: offer values in "events" or "outcomes"'
       : kind !== "always" && doubts.some((at) => this.#outside.has(at))
       ? 'it may become true beyond "within"'
-      : undefined;
+      : this.space.doubt;
     return reason
       ? { verdict: "unjudged", reason }
       : { verdict: kind === "sometimes" ? "violated" : "holds" };
@@ -293,14 +354,14 @@ class Search {
       if (step < offsets[at + 1]! || this.#outside.has(at) || this.space.status(at) !== status) {
         continue;
       }
-      const key = this.space.describe(at).map(({ actor, state }) => `${actor} ${state}`).join();
+      const key = chartStates(this.space.describe(at));
       if (!groups.has(key)) groups.set(key, { states: 0, run: this.#runOf(this.#paths.to(at)) });
       groups.get(key)!.states++;
     }
     return [...groups.values()];
   }
 
-  #runOf(steps: readonly { readonly move: number; readonly to: number }[]): Run {
+  #runOf(steps: readonly Step[]): Run {
     return {
       path: steps.map(({ move }) => this.space.moves[move]!),
       states: [0, ...steps.map(({ to }) => to)].map((at) => this.space.describe(at)),
@@ -325,7 +386,9 @@ class Search {
     if (!(error instanceof ModelError)) return error;
     const steps = shortestPaths(this.#graph.close()).to(at);
     const path = [...steps.map(({ move }) => this.space.moves[move]!), ...error.path ?? []];
-    const where = path.length === 0 ? "in the first state" : `on the path ${path.join(", ")}`;
+    const more = path.length - 20;
+    const shown = more > 1 ? path.toSpliced(10, more, `${more} more`) : path;
+    const where = path.length === 0 ? "in the first state" : `on the path ${shown.join(", ")}`;
     return new ModelError(`${error.message} (${where})`, { cause: error.cause, path });
   }
 }

@@ -13,11 +13,13 @@ import {
   raise,
   sendParent,
   sendTo,
+  spawnChild,
   stateIn,
   stopChild,
 } from "xstate";
 import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
 import { ModelError } from "../model_error.ts";
+import { compareWithXState } from "../testing/random_machines.ts";
 import { counter, loader, machineOf, mustNotRun, refusalOf } from "../testing/user_machines.ts";
 import type { Untyped } from "./observed_machine.ts";
 import { type MachineReport, verifyMachine } from "./verify_machine.ts";
@@ -26,6 +28,16 @@ const deadEnds = ({ deadEnds }: MachineReport) => deadEnds.map(({ run }) => run.
 const verdicts = ({ properties }: MachineReport) => properties.map(({ verdict }) => verdict);
 const unreached = ({ charts }: MachineReport) => charts.flatMap(({ unreached }) => unreached);
 const assumed = ({ assumptions }: MachineReport) => assumptions.join("\n");
+
+it("random machines do what they do in plain XState", async () => {
+  for (const seed of [5, 7]) assertEquals(await compareWithXState(seed), true);
+});
+
+it("a wildcard is taken by an event that the development build of XState allows", () => {
+  assertEquals(deadEnds(verifyMachine(machineOf({ states: { a: { on: { "*": "b" } }, b: {} } }))), [
+    "(other)",
+  ]);
+});
 
 describe("a promise", () => {
   it("ends either way, and is not run", () => {
@@ -78,6 +90,47 @@ describe("the unknown value", () => {
     assertStringIncludes(assumed(report), "the data of type");
   });
 
+  const isYes = ({ event }: Untyped) => event.answer === "yes";
+  const keep = assign({ kept: ({ event }) => event.answer });
+  const choices: Record<string, Untyped> = {
+    "a field": assign({ isSet: isYes }),
+    "an assign": assign((args) => ({ isSet: isYes(args) })),
+    "a later assign": [keep, assign({ isSet: ({ context }) => context.kept === "yes" })],
+    "a spread": assign(({ context, event }) => ({ ...context, ...event.fields })),
+    "enqueueActions": enqueueActions((args) => isYes(args) && args.enqueue.assign({ isSet: true })),
+    "a later enqueueActions": [
+      keep,
+      enqueueActions(({ context, enqueue }) =>
+        context.kept === "yes" && enqueue.assign({ isSet: true })
+      ),
+    ],
+  };
+  for (const [name, actions] of Object.entries(choices)) {
+    it(`proves nothing of what ${name} decides by it`, () => {
+      const machine = machineOf({ context: { isSet: false, kept: null }, on: { go: { actions } } });
+      const always = { unset: ({ context }: Untyped) => !context.isSet };
+      assertEquals(verifyMachine(machine, { always }).verdict, "unjudged");
+    });
+  }
+
+  it("is gone once it is overwritten", () => {
+    const actions = [keep, assign(({ context }) => ({ ...context, kept: null }))];
+    assertEquals(
+      verifyMachine(machineOf({ context: { kept: null }, on: { go: { actions } } })).states,
+      1,
+    );
+  });
+
+  it("proves nothing of a child that keeps it", () => {
+    const machine = machineOf({
+      invoke: { id: "c", src: machineOf({ on: { go: { actions: keep } } }) },
+    });
+    const always = {
+      no: ({ children }: Untyped) => children.c.getSnapshot().context.kept !== "yes",
+    };
+    assertEquals(verifyMachine(machine, { always }).verdict, "unjudged");
+  });
+
   it("makes unknown what is computed from it", () => {
     const actions = assign({ sum: ({ context, event }) => context.sum + event.by });
     assertEquals(
@@ -120,6 +173,18 @@ describe("a delay", () => {
     // As in XState, a second one with the same id puts the first beyond the reach of `cancel`.
     const again = raise({ type: "ring" }, { delay: 5, id: "bell" });
     assertEquals(unreached(reached([again, cancel("bell")])), []);
+  });
+
+  it("cannot be cancelled once an older one with its id has run out", () => {
+    const machine = machineOf({
+      entry: ["first", "second"].map((type) => raise({ type }, { delay: 5, id: "bell" })),
+      states: {
+        a: { on: { first: "b" } },
+        b: { entry: cancel("bell"), on: { second: "c" } },
+        c: {},
+      },
+    });
+    assertEquals(unreached(verifyMachine(machine, { internal: ["*"] })), []);
   });
 });
 
@@ -178,6 +243,14 @@ describe("a child", () => {
       { internal: ["pong"] },
     );
     assertEquals([report.states, report.complete, deadEnds(report)], [2, true, []]);
+  });
+
+  it("may be made by a function, and fail before its first state", () => {
+    const entry = assign({ ref: ({ spawn }) => spawn(machineOf({ context: mustNotRun })) });
+    const machine = machineOf({
+      states: { a: { on: { go: "b" } }, b: { entry, on: { "xstate.error.*": "c" } }, c: {} },
+    });
+    assertEquals(deadEnds(verifyMachine(machine)), ["go"]);
   });
 
   it("may throw to a parent that handles it", () => {
@@ -254,7 +327,20 @@ describe("a state", () => {
       [verifyMachine(machine).states, verifyMachine(machine, { ordered: true }).states],
       [8, 16],
     );
-    assertStringIncludes(assumed(verifyMachine(machine)), "order within");
+    assertStringIncludes(assumed(verifyMachine(machine, { ordered: false })), "order within");
+  });
+
+  it("includes the order of a set or an object that is used as a queue", () => {
+    const queues: Untyped[] = [
+      [new Set(), (all: Set<string>, one: string) => new Set(all).add(one), Array.from],
+      [{}, (all: object, one: string) => ({ ...all, [one]: true }), Object.keys],
+    ];
+    for (const [queue, add, items] of queues) {
+      const actions = assign({ queue: ({ context, event }) => add(context.queue, event.type) });
+      const machine = machineOf({ context: { queue }, on: { a: { actions }, b: { actions } } });
+      const always = { sorted: ({ context }: Untyped) => `${items(context.queue)}` !== "b,a" };
+      assertEquals(verifyMachine(machine, { always }).properties[0]!.run?.path, ["b", "a"]);
+    }
   });
 
   it("includes the order in which regions try their `always`", () => {
@@ -338,6 +424,16 @@ describe("a property", () => {
     );
   });
 
+  it("does not come true where a retry leads back to the very same state", () => {
+    const machine = loader({ onError: { target: "loading", reenter: true } });
+    const eventually = { ready: (state: AnyMachineSnapshot) => state.matches("ready") };
+    assertEquals(verifyMachine(machine, { eventually }).properties[0]!.run?.path, [
+      "go",
+      "load.error",
+    ]);
+    assertEquals(verifyMachine(machine, { eventually, fair: ["load.done"] }).verdict, "holds");
+  });
+
   it("is unjudged where the search is cut short, or it may come true beyond the bounds", () => {
     const far = { far: ({ context }: AnyMachineSnapshot) => context.n > 50 };
     const properties = { always: { any: () => true }, sometimes: far, eventually: far };
@@ -378,6 +474,22 @@ describe("a refusal names the place of", () => {
     "a change in place": [
       on(assign({ list: ({ context }) => (context.list.push(1), context.list) })),
       `${where}changes context.list in place`,
+    ],
+    "a change in place before another action": [
+      on([assign(({ context }) => (context.list[0] = 1, {})), raise({ type: "other" })]),
+      `${where}changes context.list in place`,
+    ],
+    "a change in place of what the same step has assigned": [
+      on([assign({ n: 0 }), assign(({ context }) => (context.n++, {}))]),
+      `${where}changes context.n in place`,
+    ],
+    "a rule that throws while it handles an error": [
+      loader({ onError: { actions: assign(mustNotRun) } }),
+      "the assign of loading --load.error--> loading throws",
+    ],
+    "a child that cannot start": [
+      on([spawnChild(machineOf({ id: "child", context: mustNotRun })), assign({})]),
+      'Machine "child": its context throws',
     ],
     "a rule that throws": [on(assign(mustNotRun)), `${where}throws: it was run (on the path go)`],
     "a step without end": [on(raise({ type: "go" })), "never ends"],

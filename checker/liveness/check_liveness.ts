@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { refusingImpurity } from "../actors/impurity.ts";
 import { ModelError } from "../model_error.ts";
 import type { System } from "../system.ts";
 import {
@@ -105,7 +106,7 @@ export function livenessChecker(
   system: System,
   bounds: LivenessBounds = {},
 ): (question: LivenessQuestion) => LivenessResult {
-  const graph = new ExploredStateGraph(system, bounds);
+  const graph = refusingImpurity(() => new ExploredStateGraph(system, bounds));
   const paths = shortestPaths(graph);
   return (question) => answerQuestion(system, graph, paths, question);
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { unwatched } from "../actors/impurity.ts";
 import { asModelError } from "../model_error.ts";
 import type { StatePredicate } from "../properties.ts";
 import { doubled } from "../state_compression.ts";
@@ -60,9 +61,9 @@ export class GraphBuilder implements StateGraph {
   moves = new Int32Array(1 << 12);
   #steps = 0;
 
-  /** Adds a transition from the first state that is not expanded. */
-  add(move: number, to: number): void {
-    if (to === this.expanded) return;
+  /** Adds a transition from the first state that is not expanded; a loop only if asked to. */
+  add(move: number, to: number, keepsLoop = false): void {
+    if (to === this.expanded && !keepsLoop) return;
     if (to >= this.size) this.size = to + 1;
     if (this.#steps === this.targets.length) {
       this.targets = doubled(this.targets);
@@ -126,7 +127,7 @@ export class ExploredStateGraph extends GraphBuilder {
     this.#vector = new Int32Array(this.#model.width);
     const after = new Int32Array(this.#model.width);
     while (this.expanded < this.size && this.size <= maxStates) {
-      if (this.expanded % PROGRESS_EVERY === 0) onProgress?.(this.#progress());
+      if (this.expanded % PROGRESS_EVERY === 0) unwatched(onProgress)?.(this.#progress());
       try {
         this.#expand(this.expanded, after);
       } catch (error) {

@@ -129,15 +129,11 @@ async function verifyLog(
     );
   }
   const { name, machine, specification } = machines[0]!;
-  const all = await readLog(path, io);
-  // XState's inspection tells of the start of each actor, and of the insides of promises, too.
-  const lines = all.filter(({ event }) =>
-    !/^xstate\.(init|stop|promise\.|observable\.)/.test(event.type)
-  );
+  const lines = await readLog(path, io);
   if (lines.length === 0) {
     throw new UsageError(`${path} has no events; expected lines such as ${EXAMPLE}`);
   }
-  const { type, input } = all[0]!.event;
+  const { type, input } = lines[0]!.event;
   const isLogged = type === "xstate.init" && input !== undefined && values.input === undefined;
   const report = replayLog(machine, lines, { ...specification, ...isLogged && { input }, name });
   if (values.json) {
@@ -159,8 +155,12 @@ async function readLog(path: string, io: Io): Promise<(LogLine & LoggedEvent)[]>
     if (text === "") return [];
     const where = `${path}:${index + 1}`;
     const value = Object(parsedJson(text, where));
+    // Of all that XState's `inspect` tells, only events are input.
+    if (/^@xstate\.(?!event$)/.test(value.type)) return [];
     const isEvent = "type" in value && value.type !== "@xstate.event";
-    const { event: named, actor, state } = isEvent ? { event: value } as typeof value : value;
+    const { event: named, actorRef, actor = actorRef?.id, state } = isEvent
+      ? { event: value } as typeof value
+      : value;
     const event = typeof named === "string" ? { type: named } : named;
     const isState = state === undefined || typeof state === "string" || Object(state) === state;
     if (typeof event?.type !== "string" || typeof (actor ?? "") !== "string" || !isState) {

@@ -1,5 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { createActor, createMachine } from "xstate";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
 /** Verifies a module of this text; `LOG` among the arguments is a file with that text. */
@@ -60,6 +61,30 @@ describe("verify FILE", () => {
       "did you mean go?",
     );
   });
+
+  it("reads all that XState's inspect tells", async () => {
+    const lines: string[] = [];
+    createActor(createMachine({}), { inspect: (one) => lines.push(JSON.stringify(one)) })
+      .start().send({ type: "go" });
+    const { code, out } = await verify(DOOR, ["--log", "LOG", "--json"], lines.join("\n"));
+    assertEquals([code, JSON.parse(out).state[0].state], [0, "b"]);
+  });
+
+  it("keeps its report and exit code apart from what the file prints and throws", () =>
+    inTempFolder(async (folder) => {
+      await Deno.writeTextFile(
+        `${folder}/m.js`,
+        `import { createMachine } from "xstate"; ${DOOR}
+        console.table(["hello"]); process.stdout.write("hello");
+        setInterval(() => { throw new Error("late"); }, 1); Promise.reject(new Error("lost"));
+        await new Promise((resolve) => setTimeout(resolve, 5));`,
+      );
+      const cli = new URL("../cli.ts", import.meta.url).pathname;
+      const args = ["run", "--allow-read", cli, "verify", `${folder}/m.js`, "--json"];
+      const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+      assertEquals([code, (await new Response(stdout).json())[0].verdict], [0, "holds"]);
+      assertStringIncludes(await new Response(stderr).text(), "has failed: late");
+    }));
 
   const errors: readonly (readonly [string, ...Parameters<typeof verify>])[] = [
     ["exports no machine, only a", "export const a = 1;"],

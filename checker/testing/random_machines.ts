@@ -1,0 +1,229 @@
+/**
+ * Random machines with children, and the comparison of their state spaces with what XState does
+ * when nothing of it is replaced.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import * as x from "xstate";
+import { isRunning } from "../actors/actor_system.ts";
+import { MachineSpace } from "../actors/machine_space.ts";
+import type { Untyped } from "../actors/observed_machine.ts";
+import { replayLog } from "../actors/replay_log.ts";
+import type { LoggedEvent } from "../actors/state_space.ts";
+import { textOf } from "../actors/value_text.ts";
+import { ModelError } from "../model_error.ts";
+import { Random } from "../simulate.ts";
+
+const EVENTS = [{ type: "a" }, { type: "b" }];
+const ENVIRONMENT = {
+  events: EVENTS,
+  internal: ["c", "d"],
+  outcomes: { job: { done: [1], error: [0] }, child: { done: [1], error: [0] } },
+};
+
+/** How each promise is ended, by its actor. */
+const promises = new WeakMap<object, PromiseWithResolvers<number>>();
+const job = x.fromPromise(({ self }) =>
+  promises.set(self, Promise.withResolvers()).get(self)!.promise
+);
+
+class Generator extends Random {
+  pick<T>(...items: T[]): T {
+    return items[this.next() % items.length]!;
+  }
+
+  oneIn(times: number, make: () => object): object {
+    return this.next() % times === 0 ? make() : {};
+  }
+
+  machine(levels: number): x.AnyStateMachine {
+    return x.createMachine({
+      ...this.#parent(1),
+      context: ({ input }: Untyped) => ({ n: input ?? 0, m: 0, list: [], ref: null }),
+      output: ({ context }: Untyped) => context.n,
+      on: { "xstate.error.*": { actions: this.#action() } },
+    }, { actors: { job, child: levels > 0 ? this.machine(levels - 1) : job } });
+  }
+
+  #parent(depth: number): object {
+    const region = () => ({
+      initial: "p",
+      states: {
+        p: this.#state(depth),
+        q: this.#state(depth),
+        r: this.pick({ type: "final" }, this.#state(0)),
+        h: { type: "history", history: this.pick("deep", "shallow"), target: "q" },
+      },
+    });
+    return this.pick(true, true, false)
+      ? region()
+      : { type: "parallel", states: { left: region(), right: region() } };
+  }
+
+  #state(depth: number): object {
+    const go = () => ({
+      target: this.pick("p", "q", "r", "h", undefined),
+      actions: [this.#action(), this.#action()].slice(this.pick(0, 1)),
+      reenter: this.pick(true, false, false),
+      ...this.oneIn(3, () => ({ guard: this.#guard() })),
+    });
+    const inner: Untyped = depth > 0 && this.oneIn(3, () => this.#parent(depth - 1));
+    return {
+      ...inner?.states && { ...inner, onDone: go() },
+      ...inner?.initial && { initial: this.pick("p", "h") },
+      on: { a: [go(), go()], [this.pick("b", "c")]: go(), [this.pick("b", "d")]: go() },
+      ...this.oneIn(4, () => ({ [this.pick("entry", "exit")]: this.#action() })),
+      ...this.oneIn(5, () => ({ after: { 1: go() } })),
+      ...this.oneIn(6, () => ({ always: { ...go(), target: "r", guard: this.#guard() } })),
+      ...this.oneIn(4, () => ({
+        invoke: {
+          src: this.pick("job", "child"),
+          input: ({ context }: Untyped) => context.m,
+          [this.pick("onDone", "onDone", "onError", "onSnapshot")]: go(),
+        },
+      })),
+    };
+  }
+
+  #guard(): Untyped {
+    return this.pick<(args: Untyped, params: Untyped) => boolean>(
+      ({ context }) => context.n === 1,
+      ({ context }) => context.m > 0 && context.n < 2,
+      ({ context }) => context.list[0] === 1,
+      ({ context }) => context.ref?.getSnapshot().context?.n === 1,
+      ({ event }) => event.type === "b",
+    );
+  }
+
+  #action(): Untyped {
+    const [event, guard] = [{ type: this.pick("c", "d") }, this.#guard()];
+    const [src, delay] = [this.pick("job", "child"), this.pick({}, {}, { delay: 1 })];
+    const enqueued = (collect: (args: Untyped) => void) => x.enqueueActions(collect);
+    const sendTo = (find: (args: Untyped) => unknown) =>
+      enqueued((args) => find(args) && args.enqueue.sendTo(find(args), event, delay));
+    return this.pick<unknown>(
+      x.assign({ n: ({ context }) => (context.n + 1) % 3 }),
+      x.assign(({ context }) => context.n > 0 ? { m: context.n, n: context.m } : {}),
+      x.assign({ m: ({ event }) => event.output ?? 0 }),
+      x.assign({ list: ({ context }) => [context.n] }),
+      x.assign({ ref: ({ context, spawn }) => context.ref ?? spawn(src) }),
+      x.raise(event),
+      x.raise({ type: this.pick("a", "c") }, { delay: 1, id: "timer" }),
+      x.cancel("timer"),
+      x.stopChild("kid"),
+      sendTo(({ self }) => self._parent),
+      sendTo(({ context }) => context.ref),
+      sendTo(({ system }) => system.get("kid")),
+      enqueued(({ enqueue, check }) => check(guard) && enqueue.assign({ n: 0 })),
+      enqueued(({ enqueue, system }) =>
+        system.get("kid") ?? enqueue.spawnChild(src, { id: "kid", systemId: "kid" })
+      ),
+      enqueued(({ enqueue, context }) => {
+        enqueue.stopChild(context.ref);
+        enqueue.assign({ ref: null });
+      }),
+    );
+  }
+}
+
+/** What a property can see of a snapshot, without the ids that XState makes up. */
+function seenOf({ status, value, context, output, children = {} }: Untyped): string {
+  const other = (actor: Untyped) => seenOf(actor.getSnapshot());
+  return textOf([status, value, context, output], { other }) +
+    `(${Object.values(children).map(other).sort()})`;
+}
+
+/** Runs a machine from its start, with a clock and promises that are driven by hand. */
+async function plainRun(machine: x.AnyStateMachine, choices: readonly number[]) {
+  const [actors, log, timers] = [[] as Untyped[], [] as LoggedEvent[], new Set<() => void>()];
+  const root = x.createActor(machine, {
+    clock: {
+      setTimeout: (run) => (timers.add(run), run),
+      clearTimeout: (run) => timers.delete(run),
+    },
+    inspect(one) {
+      if (one.type === "@xstate.actor") actors.push(one.actorRef);
+      if (one.type === "@xstate.event") {
+        log.push({ event: one.event, actor: (one.actorRef as Untyped).id });
+      }
+    },
+  });
+  root.subscribe({ error() {} });
+  root.start();
+  const moves = () =>
+    !isRunning(root) ? [] : [
+      ...[...timers].map((run) => () => (timers.delete(run), run())),
+      ...actors.filter(isRunning).flatMap((actor) => {
+        const promise = promises.get(actor);
+        if (promise) return [() => promise.resolve(1), () => promise.reject(0)];
+        return EVENTS.map((event) => () => {
+          const before = actor.getSnapshot();
+          const isTaken = before.can(event);
+          actor.send(event);
+          if (!isTaken && actor.getSnapshot() === before) {
+            log.splice(log.findLastIndex((one) => one.event === event));
+          }
+        });
+      }),
+    ];
+  for (const choice of choices) await moves()[choice]!();
+  return { seen: seenOf(root.getSnapshot()), moves: moves().length, log };
+}
+
+/** The successors of a state. The end of a child is no move of its own in XState. */
+function successors(space: MachineSpace, at: number): number[] {
+  const next: number[] = [];
+  space.expand(at, (_, to) => next.push(to));
+  return next.map((to) => settled(space, to));
+}
+
+function settled(space: MachineSpace, at: number): number {
+  const end = space.hidden(at).find(({ move }) => move.endsWith(".done"));
+  return end ? settled(space, end.to) : at;
+}
+
+async function compareWalk(machine: x.AnyStateMachine, space: MachineSpace, random: Random) {
+  const seenAt = (at: number) => seenOf(space.view(at));
+  const setOf = (texts: string[]) => [...new Set(texts)].sort().join("\n");
+  const choices: number[] = [];
+  let states = [settled(space, 0)];
+  let run = await plainRun(machine, choices);
+  // Timers cannot be seen, so several of our states may fit the run.
+  while (choices.length < 12 && states.length < 6 && run.moves > 0) {
+    // Ours first: it refuses a step without end, in which XState would hang.
+    const ours = states.map((at) => [at, ...successors(space, at)]);
+    const theirs = [];
+    for (let i = 0; i < run.moves; i++) theirs.push(await plainRun(machine, [...choices, i]));
+    const expected = setOf([run, ...theirs].map(({ seen }) => seen));
+    const alike = ours.filter((next) => setOf(next.map(seenAt)) === expected);
+    assertEquals(setOf((alike[0] ?? ours[0]!).map(seenAt)), expected, `after ${choices}`);
+    choices.push(random.next() % run.moves);
+    run = theirs[choices.at(-1)!]!;
+    states = [...new Set(alike.flat())].filter((at) => seenAt(at) === run.seen);
+  }
+  if (run.log.every(({ event }) => event.type === "xstate.init")) return;
+  const { verdict, events } = replayLog(machine, run.log, ENVIRONMENT);
+  assert(verdict !== "violated", `XState's own log is refused at event ${events}`);
+}
+
+/**
+ * Walks through the machine of a seed. Each state must have the successors that XState gives it, and
+ * XState's log of the walk must be allowed.
+ *
+ * @returns False for a machine with a step that throws or never ends.
+ */
+export async function compareWithXState(seed: number): Promise<boolean> {
+  const random = new Generator(seed);
+  const machine = random.machine(2);
+  try {
+    const space = new MachineSpace(machine, "m", ENVIRONMENT);
+    // So that the walks come to states that were first reached on other paths.
+    for (let at = 0; at < Math.min(space.size, 30); at++) space.expand(at, () => {});
+    for (let walk = 0; walk < 2; walk++) await compareWalk(machine, space, random);
+    return true;
+  } catch (cause) {
+    if (cause instanceof ModelError && /never ends|throws/.test(cause.message)) return false;
+    throw new Error(`The machine of seed ${seed} differs`, { cause });
+  }
+}
