@@ -18,7 +18,7 @@ import {
 } from "./observed_machine.ts";
 import type { Environment } from "./specification.ts";
 import type { Context } from "./tracked_context.ts";
-import { holdsUnknown, unknownUses, watched } from "./unknown.ts";
+import { holdsUnknown, isComputedFromUnknown, unknownUses, watched } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
 
 /** An actor of XState, with its insides. */
@@ -145,6 +145,8 @@ export class ActorSystem implements Observer {
       typeof this.machine.config.context === "function";
     const advice = needsInput
       ? '. It was started without an "input": give it one'
+      : why?.includes("#_parent")
+      ? ". It has no parent: explore a machine that invokes it"
       : unknownUses.seen > seen
       ? '. It read an unknown value: offer values in "events" or "outcomes"'
       : "";
@@ -198,9 +200,8 @@ export class ActorSystem implements Observer {
       for (const field of ["context", "output", "error"]) {
         const value = actor._snapshot[field];
         if (!holdsUnknown(value)) continue;
-        actor._snapshot = Object.create(actor._snapshot, {
-          [field]: { get: () => watched(value) },
-        });
+        const get = () => watched(value);
+        actor._snapshot = Object.defineProperty({ ...actor._snapshot }, field, { get });
       }
     }
   }
@@ -235,6 +236,7 @@ export class ActorSystem implements Observer {
       getAll: () => Object.fromEntries(this.registered),
       scheduler: {
         schedule: (source: Actor, target: Actor, event: Event, delay: number, id?: string) => {
+          if (!this.facts.has(target)) return;
           const timer = { source, target, event, delay, id };
           this.waiting = [...forgetting(this.waiting, timer), timer];
         },
@@ -286,7 +288,10 @@ export class ActorSystem implements Observer {
       const place = { machine: record.place.machine, rule: `its actor "${name}"` };
       const transition = (...args: unknown[]) => {
         this.record!.enter(place);
-        return logic.transition(...args);
+        const before = { ...unknownUses };
+        const next = logic.transition(...args);
+        if (isComputedFromUnknown(next, before)) this.blindRules.add(place.rule);
+        return next;
       };
       actor.logic = { ...logic, transition };
     }

@@ -17,6 +17,7 @@ const PRINTS = "prints";
 const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "Date.now": CLOCK,
   "Date": CLOCK,
+  "Date.prototype.constructor": CLOCK,
   "performance.now": CLOCK,
   "process.hrtime.bigint": CLOCK,
   "process.hrtime": CLOCK,
@@ -61,7 +62,7 @@ export function watchImpureFunctions(): () => void {
     const real = owner?.[name];
     if (typeof real !== "function" || replacements.get(real) === real) return [];
     const own = Object.getOwnPropertyDescriptor(owner, name);
-    const value = replacementOf(real, path, verb);
+    const value = replacements.get(real) ?? replacementOf(real, path, verb);
     Object.defineProperty(owner, name, { value, configurable: true, writable: true });
     return [() => own ? Object.defineProperty(owner, name, own) : delete owner[name]];
   });

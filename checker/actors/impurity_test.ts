@@ -83,6 +83,11 @@ describe("the clock", () => {
     assertEquals(verifyMachine(going({ actions })).states, 2);
   });
 
+  it("is still the constructor of dates", () => {
+    const guard = () => new Date(5).constructor === Date;
+    assertEquals(verifyMachine(going({ guard, target: "a" })).transitions, 1);
+  });
+
   it("is the real one again after a refusal", () => {
     const functions = () => [Date, Date.now, Math.random, performance.now, setTimeout];
     const before = functions();

@@ -159,6 +159,10 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     return this.#system.root.getSnapshot();
   }
 
+  changedField(at: number): string | undefined {
+    return this.#load(at).key.changedField()?.path;
+  }
+
   status(at: number): "active" | "done" | "error" {
     return this.#load(at).checkpoint.actors[0]!.snapshot.status;
   }

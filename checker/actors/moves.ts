@@ -164,7 +164,9 @@ function outcomeMoves(system: ActorSystem, actor: Actor): ActorMove[] {
 /** Any promise may fail. Other actors are taken to fail only where their parent expects it. */
 function outcomesOf(system: ActorSystem, actor: Actor): Outcomes {
   const { kind, offer } = system.facts.get(actor)!;
-  const isErrorExpected = actor._parent.logic.events?.includes(`xstate.error.actor.${actor.id}`);
+  const error = { type: `xstate.error.actor.${actor.id}` };
+  const isErrorExpected = actor._parent.logic.events
+    ?.some((pattern: string) => pattern !== "*" && matchesEventType(pattern, error));
   const offered = offer === undefined ? {} : system.environment.outcomes![offer]!;
   return {
     next: kind === "observable" ? [UNKNOWN] : [],

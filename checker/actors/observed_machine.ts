@@ -10,7 +10,14 @@ import { ModelError } from "../model_error.ts";
 import { underOtherLuck, watchedFunction } from "./impurity.ts";
 import type { Environment } from "./specification.ts";
 import type { Context, TrackedContext } from "./tracked_context.ts";
-import { holdsUnknown, UNKNOWN, unknownUses, watched, watchedIfUnknown } from "./unknown.ts";
+import {
+  holdsUnknown,
+  isComputedFromUnknown,
+  UNKNOWN,
+  unknownUses,
+  watched,
+  watchedIfUnknown,
+} from "./unknown.ts";
 import { displayed, isScalar } from "./value_text.ts";
 
 /** A guard or an action in any of its forms, or a part of XState that has no public type. */
@@ -59,6 +66,7 @@ export class StepRecord {
   assignsUnknown = false;
   /** How many rules were run. */
   rules = 0;
+  readonly #firstTypes = new Map<string, string>();
 
   /** @param answers The first guesses; later ones are true. */
   constructor(
@@ -96,7 +104,10 @@ export class StepRecord {
     if (field) this.refuse(inPlaceText(field), place);
   }
 
-  guess(guard: string): boolean {
+  /** A guard keeps its answer within a step, unless it is asked about another event. */
+  guess(name: string, type: string): boolean {
+    if (!this.#firstTypes.has(name)) this.#firstTypes.set(name, type);
+    const guard = this.#firstTypes.get(name) === type ? name : `${name} on ${type}`;
     if (!this.guesses.has(guard)) this.guesses.set(guard, this.answers[this.guesses.size] ?? true);
     return this.guesses.get(guard)!;
   }
@@ -170,7 +181,9 @@ export class ObservedMachine {
       node.type === "final" ? "its output" : node.invoke.length > 0 ? "its invoke" : "its entry",
     );
     const missing = [node.config.invoke ?? []].flat()
-      .find(({ src }) => typeof src === "string" && !this.original.implementations.actors[src]);
+      .find(({ src }) => this.#isMissing(src));
+    for (const one of node.invoke) one.input = this.#blurring(one.input);
+    node.output = this.#blurring(node.output);
     const isSeen = (then: () => void) => builtIn(() => void then());
     node.entry = [
       ...this.#actions(node.entry, state, "on entry"),
@@ -207,7 +220,12 @@ export class ObservedMachine {
   #actions(actions: readonly Untyped[], state: string, where: string): Untyped[] {
     return actions.map((action) => {
       const name = nameOf(action);
-      const kind = action.resolve ? action.type.replace("xstate.", "") : "action";
+      const isAfter = action.event?.type?.startsWith("xstate.after");
+      const kind = isAfter
+        ? "delay"
+        : action.resolve
+        ? action.type.replace("xstate.", "")
+        : "action";
       const place = this.#place(state, `${name ? `action "${name}"` : `the ${kind}`} ${where}`);
       const prepared = this.#builtIn(action);
       const check = builtIn(() => void this.#record.assertUnchanged(place));
@@ -224,6 +242,7 @@ export class ObservedMachine {
   #isRun(action: Untyped): boolean {
     const name = nameOf(action);
     const code: Untyped = name ? this.original.implementations.actions[name] : action;
+    if (code?.resolve && this.#isMissing(code.src)) this.#record.refuse(needs(code.src));
     if (code?.resolve) return code.type !== "xstate.log";
     const { environment: { runActions }, skippedActions } = this.#observer;
     if (code && (runActions === true || runActions && runActions.includes(name!))) return true;
@@ -238,15 +257,23 @@ export class ObservedMachine {
   }
 
   #builtIn(action: Untyped): Untyped {
-    if (!action?.resolve) return action;
+    if (!action?.resolve) return this.#withParams(action);
     if (action.type === "xstate.assign") return this.#assign(action);
     if (action.type !== "xstate.enqueueActions") {
-      return changed(action, { delay: knownDelay(action.delay) });
+      return changed(action, {
+        delay: knownDelay(action.delay),
+        input: this.#blurring(action.input),
+        event: this.#blurring(action.event, (event) => {
+          if (action.type !== "xstate.emit") this.#noteBlind(this.#record.place);
+          return event;
+        }),
+      });
     }
     const resolve = (...args: Untyped[]) => {
       const [seen, place] = [unknownUses.seen, this.#record.place];
       const [snapshot, params, actions] = action.resolve(...args);
-      if (this.#mayReadUnknown(args[2])) action.resolve(...args.with(2, watchedArguments(args[2])));
+      const again = (...both: unknown[]) => action.resolve(...args.toSpliced(2, 2, ...both));
+      this.#watchedRun(again, args[2], args[3]);
       if (unknownUses.seen > seen) this.#noteBlind(place);
       const run = actions.filter((one: Untyped) => this.#isRun(one));
       return [snapshot, params, run.map((one: Untyped) => this.#builtIn(one))];
@@ -254,13 +281,42 @@ export class ObservedMachine {
     return changed(action, { resolve });
   }
 
+  #isMissing(src: unknown): boolean {
+    return typeof src === "string" && !this.original.implementations.actors[src];
+  }
+
+  #withParams(rule: Untyped): Untyped {
+    return rule?.params ? { ...rule, params: this.#blurring(rule.params) } : rule;
+  }
+
+  /** A function for params, an input or the like: what it computes from the unknown value is unknown. */
+  #blurring(rule: Untyped, blur = blurred): Untyped {
+    if (typeof rule !== "function") return rule;
+    return (args: Untyped, params: unknown) => {
+      const before = { ...unknownUses };
+      const value = rule(args, params);
+      this.#watchedRun(rule, args, params);
+      return isComputedFromUnknown(value, before) ? blur(value) : value;
+    };
+  }
+
+  /** `===` and `if` do not ask the unknown value: only a run on watched data shows that it is read. */
+  #watchedRun(rule: Untyped, args: Untyped, params: unknown): Untyped {
+    if (!this.#mayReadUnknown(args, params)) return undefined;
+    try {
+      return rule(watchedArguments(args), watchedIfUnknown(params));
+    } catch {
+      return undefined; // Such as `structuredClone`, which takes no proxy.
+    }
+  }
+
   #noteBlind({ machine, state = machine, rule }: Place): void {
     this.#observer.blindRules.add(rule.includes("-->") ? rule : `${rule} of ${state}`);
   }
 
-  #mayReadUnknown({ event }: Untyped): boolean {
+  #mayReadUnknown({ event }: Untyped, params?: unknown): boolean {
     const { seen } = unknownUses;
-    const may = this.#observer.keepsUnknown || holdsUnknown(event);
+    const may = this.#observer.keepsUnknown || holdsUnknown(event) || holdsUnknown(params);
     unknownUses.seen = seen;
     return may;
   }
@@ -300,21 +356,27 @@ export class ObservedMachine {
         const fields = isRepeatable ? fieldsThatDependOnLuck(run) : [];
         record.assertPure(fields.length > 0 ? fields : Object.keys(assigned));
       }
-      const { context } = args[0];
-      if (isRepeatable && calls++ < REPEATED_CALLS) this.#assertStable(run, assigned, context);
-      const readsUnknown = unknownUses.seen > seen;
-      if (isRepeatable && context && this.#mayReadUnknown(args[0])) {
-        // `===` and `if` do not ask the unknown value: only a watched run shows what they decide.
-        const isCopy = typeof assignment === "function" && hasAllFields(assigned, context);
-        const first = { ...watchedArguments(args[0]), ...isCopy && { context } };
-        const again = assignedBy(assignment, [first, watchedIfUnknown(args[1])]);
-        for (const field in assigned) if (again[field] === UNKNOWN) assigned[field] = UNKNOWN;
+      if (isRepeatable && calls++ < REPEATED_CALLS) {
+        this.#assertStable(run, assigned, args[0].context);
       }
+      const readsUnknown = unknownUses.seen > seen;
+      if (isRepeatable) this.#blurDecided(assignment, args, assigned);
       if (holdsUnknown(assigned)) record.assignsUnknown = this.#observer.keepsUnknown = true;
       else if (readsUnknown && isRepeatable) this.#noteBlind(place);
       for (const field in assigned) record.writers.set(field, place);
       return assigned;
     };
+  }
+
+  /** Makes unknown the fields that an assignment has decided by the unknown value. */
+  #blurDecided(assignment: Untyped, [args, params]: Untyped[], assigned: Context): void {
+    const { context = {} } = args;
+    const run = (first: object, second: unknown) => {
+      const isCopy = typeof assignment === "function" && hasAllFields(assigned, context);
+      return assignedBy(assignment, [isCopy ? { ...first, context } : first, second]);
+    };
+    const again = this.#watchedRun(run, args, params);
+    for (const field in again) if (again[field] === UNKNOWN) assigned[field] = UNKNOWN;
   }
 
   /** Runs an assignment again, which must give the same and change nothing. */
@@ -334,7 +396,7 @@ export class ObservedMachine {
   /** A guard that reads the unknown value has both answers: each is a move of its own. */
   #guard(guard: Untyped, label: string): Untyped {
     if (typeof guard !== "function") {
-      if (nameOf(guard)! in this.original.implementations.guards) return guard;
+      if (nameOf(guard)! in this.original.implementations.guards) return this.#withParams(guard);
       return () => this.#record.refuse(needs(nameOf(guard)!));
     }
     if (guard.check) {
@@ -349,12 +411,16 @@ export class ObservedMachine {
     return ({ context, event }: Untyped, params: unknown) => {
       const { record } = this.#observer;
       const seen = unknownUses.seen;
-      const args = { context: watched(context), event: watched(event) };
+      const plain = { context, event };
+      const args = this.#mayReadUnknown(plain) ? watchedArguments(plain) : plain;
       const ask = () => Boolean(watchedFunction(guard)(args, watchedIfUnknown(params)));
       const answer = ask();
       if (record === undefined || record.impurity) return answer;
       if (unknownUses.seen > seen) {
-        return record.guess(params === undefined ? name : `${name}(${displayed(params)})`);
+        return record.guess(
+          params === undefined ? name : `${name}(${displayed(params)})`,
+          event.type,
+        );
       }
       if (calls++ < REPEATED_CALLS) {
         record.assertUnchanged(record.place);
@@ -384,17 +450,21 @@ function watchedArguments(args: Untyped): Untyped {
 
 /** The fields that an assignment sets. What is computed from the unknown value is unknown. */
 function assignedBy(assignment: Untyped, args: Untyped[]): Context {
+  const call = (rule: Untyped) => {
+    if (rule.length > 1 && args[1] === UNKNOWN) unknownUses.seen++;
+    return watchedFunction(rule)(...args);
+  };
   if (typeof assignment !== "function") {
     return mapValues(assignment, (rule) => {
       if (typeof rule !== "function") return rule;
       const { seen, converted } = unknownUses;
-      const value = watchedFunction(rule)(...args);
+      const value = call(rule);
       const isDecided = unknownUses.seen > seen && isScalar(value);
       return isDecided || unknownUses.converted > converted ? blurred(value) : value;
     });
   }
   const { seen, converted } = unknownUses;
-  const assigned = { ...assignment(...args) };
+  const assigned = { ...call(assignment) };
   const isConverted = unknownUses.converted > converted;
   if (!isConverted && (unknownUses.seen === seen || holdsUnknown(assigned))) return assigned;
   const { context = {} } = args[0];

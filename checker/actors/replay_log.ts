@@ -14,6 +14,7 @@ import {
   type StateSpace,
 } from "./state_space.ts";
 import { isSystem, withStateSpace } from "./subject.ts";
+import { isPlain } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
 
 /** A move that the log does not show, and that must have happened. */
@@ -66,9 +67,13 @@ export function replayLog(
   log: readonly LoggedEvent[],
   { name, ...environment }: Environment & { readonly name?: string } = {},
 ): LogReport {
-  const wrong = log.findIndex((line) => typeof line?.event?.type !== "string");
+  const wrong = log.findIndex((line) =>
+    typeof line?.event?.type !== "string" || !isStateValue(line.state ?? "")
+  );
   if (wrong >= 0) {
-    throw new ModelError(`Entry ${wrong} of the log must look like { event: { type: "go" } }`);
+    throw new ModelError(
+      `Entry ${wrong} of the log must look like { event: { type: "go" }, state: "busy" }`,
+    );
   }
   if (!log.some(isMove)) throw new ModelError("The log has no events");
   const { type, input } = log[0]!.event;
@@ -108,6 +113,10 @@ export function replayLog(
       refused: { index: events, ...refusalOf(space, states, log[events]!) },
     };
   });
+}
+
+function isStateValue(value: unknown): boolean {
+  return typeof value === "string" || isPlain(value) && Object.values(value).every(isStateValue);
 }
 
 /** XState's inspection tells of the start of each actor, and of the insides of promises, too. */
@@ -259,8 +268,11 @@ function refusalOf(
       if (!(error instanceof ModelError)) throw error;
     }
   }
+  // States that differ by timers only look alike.
+  const described = states.slice(0, MAX_STATES_SHOWN).map((at) => space.describe(at));
+  const shown = new Map(described.map((one) => [displayed(one), one]));
   return {
-    states: states.slice(0, MAX_STATES_SHOWN).map((at) => space.describe(at)),
+    states: [...shown.values()],
     possible: [...possible],
     ...obstacle && { obstacle },
     ...missing && { missing },

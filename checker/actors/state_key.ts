@@ -138,7 +138,10 @@ export class StateKey {
       this.fields.push({ actor, path, value, text });
       return text;
     } catch (error) {
-      if (!(error instanceof IncomparableError)) throw error;
+      if (error instanceof RangeError) throw error;
+      if (!(error instanceof IncomparableError)) {
+        return record.refuse(`has a getter in ${path} that fails: ${(error as Error).message}`);
+      }
       const whole = [path, ...error.fields].join(".");
       const machine = actor.logic.config?.id ?? record.place.machine;
       const first = path.startsWith("context") ? { machine, rule: "its context" } : record.place;

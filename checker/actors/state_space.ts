@@ -52,6 +52,8 @@ export interface StateSpace<State> {
   expand(at: number, visit: (move: number, to: number) => void): void;
   /** A state as properties read it: valid until the next call of any method. */
   view(at: number): State;
+  /** A field of a state that has been changed in place since. */
+  changedField?(at: number): string | undefined;
   status(at: number): "active" | "done" | "error";
   describe(at: number): ActorDescription[];
   /** The state after a path, without anything that was remembered; undefined if it is impossible. */

@@ -82,6 +82,12 @@ export function holdsUnknown(value: unknown, visited?: Set<unknown>): boolean {
   return parts.some((part) => holdsUnknown(part, visited));
 }
 
+/** Whether a rule has read the unknown value since `before`, and done more than to pass it on. */
+export function isComputedFromUnknown(result: unknown, before: typeof unknownUses): boolean {
+  return unknownUses.converted > before.converted ||
+    unknownUses.seen > before.seen && !holdsUnknown(result);
+}
+
 /** An array, or an object of no class. */
 export function isPlain(value: unknown): value is object {
   if (typeof value !== "object" || value === null) return false;

@@ -27,7 +27,7 @@ export interface TextOptions {
  * Writes all of a value.
  *
  * @throws {IncomparableError} for a function, a symbol, or an instance of a class other than `Map`,
- * `Set`, `Date`, `RegExp`, `URL`, `Error` and typed arrays.
+ * `Set`, `Date`, `RegExp`, `URL`, `Error`, typed arrays and snapshots.
  */
 export function textOf(value: unknown, options: TextOptions = {}, above: unknown[] = []): string {
   if (value === UNKNOWN) return "unknown";
@@ -69,6 +69,12 @@ function objectText(value: unknown, options: TextOptions, above: unknown[]): str
     }
   };
   if (Array.isArray(value)) return `[${value.map(part).join(", ")}]`;
+  if (isPlain(value) && "_nodes" in value && "machine" in value) {
+    const { value: state, status, context, output, children } = value as Record<string, unknown>;
+    return `Snapshot(${
+      textOf({ value: state, status, context, output, children }, options, above)
+    })`;
+  }
   if (isPlain(value)) {
     Object.getOwnPropertySymbols(value).forEach((symbol) => part(symbol, symbol.toString()));
     const fields = Object.entries(value).map(([name, item]) =>

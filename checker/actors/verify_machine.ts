@@ -156,6 +156,9 @@ const [FALSE, TRUE, UNDECIDED] = [0, 1, 2];
 /** How often properties can be asked in the time of a search. */
 const MAX_ANSWERS = 3_000_000;
 
+/** In so many states a property is checked for changing them, as by `sort()`. */
+const GUARDED_STATES = 1000;
+
 const PROGRESS_EVERY = 1024;
 
 class Search {
@@ -314,7 +317,10 @@ class Search {
         listening((sentence) => {
           throw new Error(`it ${sentence}`);
         }, () => condition(state)));
-      if (unknownUses.seen > seen) return UNDECIDED;
+      const isUndecided = unknownUses.seen > seen;
+      const changed = at < GUARDED_STATES && this.space.changedField?.(at);
+      if (changed) throw new ModelError(`${what} changes ${changed} in place: work on a copy`);
+      if (isUndecided) return UNDECIDED;
       if (typeof answer === "boolean") return Number(answer);
       throw new ModelError(
         `${what} must return true or false, not ${answer === null ? answer : typeof answer}`,

@@ -4,6 +4,7 @@ import {
   type AnyMachineSnapshot,
   assign,
   cancel,
+  createActor,
   emit,
   enqueueActions,
   fromCallback,
@@ -20,7 +21,14 @@ import {
 import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
 import { ModelError } from "../model_error.ts";
 import { compareWithXState } from "../testing/random_machines.ts";
-import { counter, loader, machineOf, mustNotRun, refusalOf } from "../testing/user_machines.ts";
+import {
+  counter,
+  loader,
+  type LooseConfig,
+  machineOf,
+  mustNotRun,
+  refusalOf,
+} from "../testing/user_machines.ts";
 import type { Untyped } from "./observed_machine.ts";
 import { type MachineReport, verifyMachine } from "./verify_machine.ts";
 
@@ -96,6 +104,10 @@ describe("the unknown value", () => {
     "a field": assign({ isSet: isYes }),
     "an assign": assign((args) => ({ isSet: isYes(args) })),
     "a later assign": [keep, assign({ isSet: ({ context }) => context.kept === "yes" })],
+    "a function for params": { type: "setIf", params: isYes },
+    "a reader of params": { type: "setIf", params: ({ event }: Untyped) => event.answer },
+    "a raise": raise((args: Untyped) => ({ type: isYes(args) ? "set" : "other" })),
+    "a reducer": sendTo("reducer", ({ event }) => event),
     "a spread": assign(({ context, event }) => ({ ...context, ...event.fields })),
     "enqueueActions": enqueueActions((args) => isYes(args) && args.enqueue.assign({ isSet: true })),
     "a later enqueueActions": [
@@ -107,11 +119,27 @@ describe("the unknown value", () => {
   };
   for (const [name, actions] of Object.entries(choices)) {
     it(`proves nothing of what ${name} decides by it`, () => {
-      const machine = machineOf({ context: { isSet: false, kept: null }, on: { go: { actions } } });
+      const machine = machineOf({
+        context: { isSet: false, kept: null },
+        invoke: { id: "reducer", src: fromTransition((_, event) => isYes({ event }), false) },
+        on: { go: { actions } },
+      })
+        .provide({
+          actions: { setIf: assign({ isSet: (_, params: unknown) => params === true }) },
+        });
       const always = { unset: ({ context }: Untyped) => !context.isSet };
       assertEquals(verifyMachine(machine, { always }).verdict, "unjudged");
     });
   }
+
+  it("is another one in another event of the same step", () => {
+    const actions = raise(({ event }: Untyped) => ({ type: "next", answer: event.second }));
+    const on = { go: { guard: "isYes", actions }, next: { guard: not("isYes"), target: "b" } };
+    const machine = machineOf({ states: { a: { on }, b: {} } }).provide({ guards: { isYes } });
+    assertEquals(deadEnds(verifyMachine(machine, { internal: ["next"] })), [
+      "go [isYes, not isYes on next]",
+    ]);
+  });
 
   it("is gone once it is overwritten", () => {
     const actions = [keep, assign(({ context }) => ({ ...context, kept: null }))];
@@ -458,6 +486,32 @@ describe("a property", () => {
   });
 });
 
+describe("a machine is explored that", () => {
+  const states: Record<string, LooseConfig> = {
+    "keeps the snapshot of a child": {
+      invoke: {
+        src: counter(1),
+        onSnapshot: { target: "b", actions: assign({ last: ({ event }) => event.snapshot }) },
+      },
+    },
+    "clones its context in a guard": {
+      on: { go: { guard: ({ context }) => structuredClone(context), target: "b" } },
+    },
+    "sends to an actor outside, later": {
+      on: {
+        go: { target: "b", actions: sendTo(createActor(counter(1)), { type: "up" }, { delay: 1 }) },
+      },
+    },
+    "expects any error": {
+      invoke: { src: fromCallback(mustNotRun) },
+      on: { "xstate.error.*": "b" },
+    },
+  };
+  for (const [name, a] of Object.entries(states)) {
+    it(name, () => assertEquals(unreached(verifyMachine(machineOf({ states: { a, b: {} } }))), []));
+  }
+});
+
 describe("a refusal names the place of", () => {
   const on = (actions: Untyped) =>
     machineOf({ context: { list: [] }, states: { a: { on: { go: { actions } } } } });
@@ -494,6 +548,20 @@ describe("a refusal names the place of", () => {
     "a rule that throws": [on(assign(mustNotRun)), `${where}throws: it was run (on the path go)`],
     "a step without end": [on(raise({ type: "go" })), "never ends"],
     "a missing guard": [machineOf({ on: { go: { guard: "isOk", actions: "a" } } }), 'needs "isOk"'],
+    "a missing child": [on(spawnChild("kid")), 'needs "kid"'],
+    "a missing parent": [on(sendParent({ type: "x" })), "It has no parent"],
+    "a getter that throws": [
+      machineOf({
+        context: {
+          o: {
+            get n() {
+              return mustNotRun();
+            },
+          },
+        },
+      }),
+      "a getter in context.o",
+    ],
     "a missing actor": [loader({ src: "fetch" }), 'state "loading": its invoke needs "fetch"'],
     "a rule that trips over the unknown value": [
       on(assign(({ context, event }) => context.list[event.at].fields)),
@@ -507,6 +575,11 @@ describe("a refusal names the place of", () => {
   for (const [name, [machine, text]] of Object.entries(refusals)) {
     it(name, () => assertStringIncludes(refusalOf(machine), text));
   }
+
+  it("a property that changes the state", () => {
+    const always = { a: ({ context }: Untyped) => context.list.push(1) > 0 };
+    assertStringIncludes(refusalOf(on([]), { always }), 'always "a" changes context.list in place');
+  });
 
   it("a specification that would check nothing", () => {
     assertStringIncludes(refusalOf(counter(1), { allways: {} }), 'There is no "allways"');

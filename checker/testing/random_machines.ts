@@ -137,12 +137,14 @@ function seenOf({ status, value, context, output, children = {} }: Untyped): str
 /** Runs a machine from its start, with a clock and promises that are driven by hand. */
 async function plainRun(machine: x.AnyStateMachine, choices: readonly number[]) {
   const [actors, log, timers] = [[] as Untyped[], [] as LoggedEvent[], new Set<() => void>()];
+  let taken = 0;
   const root = x.createActor(machine, {
     clock: {
       setTimeout: (run) => (timers.add(run), run),
       clearTimeout: (run) => timers.delete(run),
     },
     inspect(one) {
+      if (one.type === "@xstate.microstep") taken += one._transitions.length;
       if (one.type === "@xstate.actor") actors.push(one.actorRef);
       if (one.type === "@xstate.event") {
         log.push({ event: one.event, actor: (one.actorRef as Untyped).id });
@@ -158,12 +160,10 @@ async function plainRun(machine: x.AnyStateMachine, choices: readonly number[]) 
         const promise = promises.get(actor);
         if (promise) return [() => promise.resolve(1), () => promise.reject(0)];
         return EVENTS.map((event) => () => {
-          const before = actor.getSnapshot();
-          const isTaken = before.can(event);
+          const [{ length }, before] = [log, taken];
           actor.send(event);
-          if (!isTaken && actor.getSnapshot() === before) {
-            log.splice(log.findLastIndex((one) => one.event === event));
-          }
+          // An event that XState drops would be a finding.
+          if (taken === before) log.length = length;
         });
       }),
     ];

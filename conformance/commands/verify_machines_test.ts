@@ -94,6 +94,7 @@ describe("verify FILE", () => {
     ["--mutant is for scopes", DOOR, ["--mutant", "x"]],
     ["log:2 is no JSON", DOOR, ["--log", "LOG"], '{"type":"go"}\n{'],
     ["log:1 is no event", DOOR, ["--log", "LOG"], "null"],
+    ["must look like", DOOR, ["--log", "LOG"], '{"event":"go","state":{"a":null}}'],
     ["has no events", DOOR, ["--log", "LOG"], '{"type":"xstate.init"}'],
   ];
   for (const [text, ...args] of errors) {
