@@ -142,7 +142,7 @@ export class ActorSystem implements Observer {
     if (status !== "error" || !place) return;
     const why = error instanceof Error ? error.message.split("\n").at(-1) : displayed(error);
     const needsInput = record.tracked === undefined && this.environment.input === undefined &&
-      typeof this.machine.config.context === "function";
+      (typeof this.machine.config.context === "function" || error instanceof TypeError);
     const advice = needsInput
       ? '. It was started without an "input": give it one'
       : why?.includes("#_parent")

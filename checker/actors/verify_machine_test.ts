@@ -567,6 +567,10 @@ describe("a refusal names the place of", () => {
       on(assign(({ context, event }) => context.list[event.at].fields)),
       "offer values",
     ],
+    "a missing input of the first event": [
+      machineOf({ entry: assign(({ event }) => event.input.all) }),
+      'without an "input"',
+    ],
     "a missing input": [
       machineOf({ context: ({ input }) => ({ n: input.n }) }),
       'without an "input"',
