@@ -94,7 +94,8 @@ describe("a log", () => {
       states: { a: { on: { tick: { guard: ({ event }) => event.isMine, target: "b" } } }, b: {} },
     });
     const log = [{ event: { type: "tick", isMine: true }, state: "b" }];
-    assertEquals(replayLog(machine, log).verdict, "holds");
+    const { verdict, hidden } = replayLog(machine, log);
+    assertEquals([verdict, hidden], ["holds", []]);
   });
 
   it("of a system names its moves", () => {

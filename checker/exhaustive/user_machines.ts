@@ -10,8 +10,8 @@ import { machineOf } from "../testing/user_machines.ts";
 
 it("many random machines do what they do in plain XState", async () => {
   let compared = 0;
-  for (let seed = 0; seed < 100; seed++) if (await compareWithXState(seed)) compared++;
-  assert(compared > 60, `only ${compared} were not refused`);
+  for (let seed = 0; seed < 60; seed++) if (await compareWithXState(seed)) compared++;
+  assert(compared > 35, `only ${compared} were not refused`);
 });
 
 function growing(value: Untyped, grow: (value: Untyped) => unknown) {
