@@ -86,7 +86,7 @@ const BUDGET = {
 };
 
 /** The work of each thing, in about microseconds. It is counted, so that every run stops alike. */
-const WORK = { actor: 15, rule: 1, field: 1, character: 0.06, lookup: 0.05 };
+const WORK = { actor: 15, node: 1, rule: 1, field: 1, character: 0.06, lookup: 0.05 };
 
 /** The states of a machine. Impure functions must be watched while it is used. */
 export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
@@ -450,6 +450,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     this.#system.step(record, move.happen);
     if (record.changedField()) record.assertUnchanged(this.#placeOf(from, move));
     this.#used.work += WORK.actor * from.key.actors.length + WORK.character * from.key.text.length +
+      WORK.node * from.checkpoint.actors[0]!.snapshot._nodes.length +
       record.rules * (WORK.rule + WORK.field * from.fields.length);
     const guesses = [...record.guesses].map(([guard, answer]) => {
       this.#guessedGuards.add(guard);
