@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { refusingImpurity, unwatched } from "./actors/impurity.ts";
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
 import {
   type Counterexample,
@@ -34,9 +35,11 @@ import { TransitionSystem, withPath } from "./transition_system.ts";
  * @throws {Error} if a counterexample cannot be replayed through XState alone.
  */
 export function explore(system: System, options: ExploreOptions = {}): Exploration {
-  const search = startSearch(system, options);
-  search.advance(Infinity);
-  return search.result();
+  return refusingImpurity(() => {
+    const search = startSearch(system, options);
+    search.advance(Infinity);
+    return search.result();
+  });
 }
 
 /** An exploration that goes on when it is told to. States are numbered as they are found. */
@@ -173,7 +176,9 @@ class BreadthFirstSearch implements Search {
     const end = at + states;
     for (; at < this.#store.size && at < end; at++) {
       const isLast = this.#store.size > maxStates;
-      if (isLast || at % REPORT_EVERY === 0) this.#options.onProgress?.(this.#progress(at));
+      if (isLast || at % REPORT_EVERY === 0) {
+        unwatched(this.#options.onProgress)?.(this.#progress(at));
+      }
       if (isLast) break;
       try {
         this.#expand(at);

@@ -17,6 +17,7 @@ const PRINTS = "prints";
 const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "Date.now": CLOCK,
   "Date": CLOCK,
+  "Date.prototype.constructor": CLOCK,
   "performance.now": CLOCK,
   "process.hrtime.bigint": CLOCK,
   "process.hrtime": CLOCK,
@@ -31,6 +32,7 @@ const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "crypto.randomUUID": RANDOM,
   "setTimeout": LATER,
   "setInterval": LATER,
+  "setImmediate": LATER,
   "queueMicrotask": LATER,
   "fetch": LATER,
   "console.debug": PRINTS,
@@ -60,7 +62,7 @@ export function watchImpureFunctions(): () => void {
     const real = owner?.[name];
     if (typeof real !== "function" || replacements.get(real) === real) return [];
     const own = Object.getOwnPropertyDescriptor(owner, name);
-    const value = replacementOf(real, path, verb);
+    const value = replacements.get(real) ?? replacementOf(real, path, verb);
     Object.defineProperty(owner, name, { value, configurable: true, writable: true });
     return [() => own ? Object.defineProperty(owner, name, own) : delete owner[name]];
   });
@@ -69,7 +71,7 @@ export function watchImpureFunctions(): () => void {
 
 function replacementOf(real: Global, path: string, verb: string): object {
   const heard = (call: () => Global): Global => {
-    if (listener === undefined) return call();
+    if (listener === undefined || verb === PRINTS && listener === refuse) return call();
     if (verb !== PRINTS) {
       return listener(
         `${verb} (${path})`,
@@ -93,8 +95,29 @@ export function watchedFunction<F extends object>(rule: F): F {
   return (replacements.get(rule) ?? rule) as F;
 }
 
+function refuse(sentence: string): never {
+  throw new Error(`it ${sentence}. Let an event bring the value`);
+}
+
+/** Runs a search in which each impure function throws, so that the rule that calls it fails. */
+export function refusingImpurity<T>(search: () => T): T {
+  const restore = watchImpureFunctions();
+  try {
+    return listening(refuse, search);
+  } finally {
+    restore();
+  }
+}
+
+/** A callback of a search that is no rule, and may read the clock. */
+export function unwatched<Args extends unknown[], T>(
+  callback: ((...args: Args) => T) | undefined,
+): typeof callback {
+  return callback && ((...args) => listening(undefined, () => callback(...args)));
+}
+
 /** Runs code of the user's, and tells of each impure function that it calls. */
-export function listening<T>(heard: ImpurityListener, run: () => T): T {
+export function listening<T>(heard: ImpurityListener | undefined, run: () => T): T {
   const outer = listener;
   listener = heard;
   try {

@@ -78,7 +78,9 @@ function actorMoves(system: ActorSystem, actor: Actor): ActorMove[] {
       ? routesOf(actor)
       : events.filter((event) => event.type === type);
     if (offered.length > 0) return offered.map((event) => externalMove(system, actor, event));
-    return [{ ...externalMove(system, actor, withUnknownPayload(type)), isUnknown: true }];
+    // The development build of XState refuses an event named `*`.
+    const event = withUnknownPayload(type === "*" ? "(other)" : type);
+    return [{ ...externalMove(system, actor, event), isUnknown: true }];
   });
 }
 
@@ -162,7 +164,9 @@ function outcomeMoves(system: ActorSystem, actor: Actor): ActorMove[] {
 /** Any promise may fail. Other actors are taken to fail only where their parent expects it. */
 function outcomesOf(system: ActorSystem, actor: Actor): Outcomes {
   const { kind, offer } = system.facts.get(actor)!;
-  const isErrorExpected = actor._parent.logic.events?.includes(`xstate.error.actor.${actor.id}`);
+  const error = { type: `xstate.error.actor.${actor.id}` };
+  const isErrorExpected = actor._parent.logic.events
+    ?.some((pattern: string) => pattern !== "*" && matchesEventType(pattern, error));
   const offered = offer === undefined ? {} : system.environment.outcomes![offer]!;
   return {
     next: kind === "observable" ? [UNKNOWN] : [],
@@ -190,6 +194,7 @@ function afterOf(
 
 /** How many timers run out before one: those of the same state began at the same time. */
 export function timersBefore(timer: WaitingEvent, all: readonly WaitingEvent[]): number {
+  if (!timer.event.type.startsWith("xstate.after")) return 0;
   const shorter = all.filter(({ source, delay }) =>
     source === timer.source && delay! < timer.delay!
   );

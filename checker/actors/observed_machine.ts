@@ -10,8 +10,15 @@ import { ModelError } from "../model_error.ts";
 import { underOtherLuck, watchedFunction } from "./impurity.ts";
 import type { Environment } from "./specification.ts";
 import type { Context, TrackedContext } from "./tracked_context.ts";
-import { holdsUnknown, UNKNOWN, unknownUses, watched, watchedIfUnknown } from "./unknown.ts";
-import { displayed } from "./value_text.ts";
+import {
+  holdsUnknown,
+  isComputedFromUnknown,
+  UNKNOWN,
+  unknownUses,
+  watched,
+  watchedIfUnknown,
+} from "./unknown.ts";
+import { displayed, isScalar } from "./value_text.ts";
 
 /** A guard or an action in any of its forms, or a part of XState that has no public type. */
 // deno-lint-ignore no-explicit-any
@@ -51,11 +58,15 @@ export class StepRecord {
   readonly refusedBy: string[] = [];
   /** The rule that last assigned each field. */
   readonly writers = new Map<string, Place>();
-  /** The last action that was run. */
-  lastAction: Place | undefined;
+  /** Finds a field of the state before the step that has been changed in place. */
+  changedField: (() => string | undefined) | undefined;
+  /** Whether a transition was taken for the first time. */
+  isNew = false;
   /** Whether the unknown value was assigned. */
   assignsUnknown = false;
-  #rules = 0;
+  /** How many rules were run. */
+  rules = 0;
+  readonly #firstTypes = new Map<string, string>();
 
   /** @param answers The first guesses; later ones are true. */
   constructor(
@@ -69,10 +80,10 @@ export class StepRecord {
   enter(place: Place): void {
     if (this.refusal) throw this.refusal;
     this.place = place;
-    if (++this.#rules <= MAX_RULES) return;
+    if (++this.rules <= MAX_RULES) return;
     this.assertPure();
     const advice = this.guesses.size > 0 ? ", with a guard on an unknown value: offer values" : "";
-    this.refuse(`is part of a step that never ends${advice}`);
+    this.refuse(`is part of a step that never ends, or not within ${MAX_RULES} rules${advice}`);
   }
 
   refuse(what: string, { machine, state, rule }: Place = this.place): never {
@@ -87,13 +98,26 @@ export class StepRecord {
     this.refuse(`${sentence}${forFields(fields)}. ${PURITY_ADVICE}`, place);
   }
 
-  guess(guard: string): boolean {
+  /** Refuses the machine if the state before the step is not what it was. */
+  assertUnchanged(place: Place): void {
+    const field = this.changedField?.();
+    if (field) this.refuse(inPlaceText(field), place);
+  }
+
+  /** A guard keeps its answer within a step, unless it is asked about another event. */
+  guess(name: string, type: string): boolean {
+    if (!this.#firstTypes.has(name)) this.#firstTypes.set(name, type);
+    const guard = this.#firstTypes.get(name) === type ? name : `${name} on ${type}`;
     if (!this.guesses.has(guard)) this.guesses.set(guard, this.answers[this.guesses.size] ?? true);
     return this.guesses.get(guard)!;
   }
 }
 
 const PURITY_ADVICE = "Let an event bring the value, or replace the rule with machine.provide()";
+
+function inPlaceText(field: string): string {
+  return `changes ${field} in place: assign a changed copy instead`;
+}
 
 function forFields(fields: readonly string[]): string {
   return fields.length === 0 ? "" : ` for ${fields.map((field) => `context.${field}`).join(", ")}`;
@@ -106,6 +130,10 @@ export interface Observer {
   readonly record: StepRecord | undefined;
   /** The custom actions that were not run. */
   readonly skippedActions: Set<string>;
+  /** The rules that choose by the unknown value, and of which only one choice was followed. */
+  readonly blindRules: Set<string>;
+  /** True once any context has held the unknown value. */
+  keepsUnknown: boolean;
 }
 
 /** Source text by which a custom action shows that it is more than a side effect. */
@@ -153,7 +181,9 @@ export class ObservedMachine {
       node.type === "final" ? "its output" : node.invoke.length > 0 ? "its invoke" : "its entry",
     );
     const missing = [node.config.invoke ?? []].flat()
-      .find(({ src }) => typeof src === "string" && !this.original.implementations.actors[src]);
+      .find(({ src }) => this.#isMissing(src));
+    for (const one of node.invoke) one.input = this.#blurring(one.input);
+    node.output = this.#blurring(node.output);
     const isSeen = (then: () => void) => builtIn(() => void then());
     node.entry = [
       ...this.#actions(node.entry, state, "on entry"),
@@ -173,7 +203,10 @@ export class ObservedMachine {
     const { source, guard, actions, target } = definition;
     const [state, mark] = [stateName(source), { transition }];
     definition.actions = [
-      builtIn(() => void this.marks.add(mark)),
+      builtIn(() => {
+        this.#record.isNew ||= !this.marks.has(mark);
+        return void this.marks.add(mark);
+      }),
       ...this.#actions(actions, state, `of ${transition}`),
     ];
     if (guard === undefined) return;
@@ -187,14 +220,20 @@ export class ObservedMachine {
   #actions(actions: readonly Untyped[], state: string, where: string): Untyped[] {
     return actions.map((action) => {
       const name = nameOf(action);
-      const kind = action.resolve ? action.type.replace("xstate.", "") : "action";
+      const isAfter = action.event?.type?.startsWith("xstate.after");
+      const kind = isAfter
+        ? "delay"
+        : action.resolve
+        ? action.type.replace("xstate.", "")
+        : "action";
       const place = this.#place(state, `${name ? `action "${name}"` : `the ${kind}`} ${where}`);
       const prepared = this.#builtIn(action);
+      const check = builtIn(() => void this.#record.assertUnchanged(place));
+      let calls = 0;
       return builtIn(() => {
         this.#record.enter(place);
         if (!this.#isRun(action)) return undefined;
-        this.#record.lastAction = place;
-        return [prepared];
+        return calls++ < REPEATED_CALLS ? [prepared, check] : [prepared];
       });
     });
   }
@@ -203,6 +242,7 @@ export class ObservedMachine {
   #isRun(action: Untyped): boolean {
     const name = nameOf(action);
     const code: Untyped = name ? this.original.implementations.actions[name] : action;
+    if (code?.resolve && this.#isMissing(code.src)) this.#record.refuse(needs(code.src));
     if (code?.resolve) return code.type !== "xstate.log";
     const { environment: { runActions }, skippedActions } = this.#observer;
     if (code && (runActions === true || runActions && runActions.includes(name!))) return true;
@@ -217,17 +257,68 @@ export class ObservedMachine {
   }
 
   #builtIn(action: Untyped): Untyped {
-    if (!action?.resolve) return action;
+    if (!action?.resolve) return this.#withParams(action);
     if (action.type === "xstate.assign") return this.#assign(action);
     if (action.type !== "xstate.enqueueActions") {
-      return changed(action, { delay: knownDelay(action.delay) });
+      return changed(action, {
+        delay: knownDelay(action.delay),
+        input: this.#blurring(action.input),
+        event: this.#blurring(action.event, (event) => {
+          if (action.type !== "xstate.emit") this.#noteBlind(this.#record.place);
+          return event;
+        }),
+      });
     }
-    const resolve = (...args: unknown[]) => {
+    const resolve = (...args: Untyped[]) => {
+      const [seen, place] = [unknownUses.seen, this.#record.place];
       const [snapshot, params, actions] = action.resolve(...args);
+      const again = (...both: unknown[]) => action.resolve(...args.toSpliced(2, 2, ...both));
+      this.#watchedRun(again, args[2], args[3]);
+      if (unknownUses.seen > seen) this.#noteBlind(place);
       const run = actions.filter((one: Untyped) => this.#isRun(one));
       return [snapshot, params, run.map((one: Untyped) => this.#builtIn(one))];
     };
     return changed(action, { resolve });
+  }
+
+  #isMissing(src: unknown): boolean {
+    return typeof src === "string" && !this.original.implementations.actors[src];
+  }
+
+  #withParams(rule: Untyped): Untyped {
+    return rule?.params ? { ...rule, params: this.#blurring(rule.params) } : rule;
+  }
+
+  /** A function for params, an input or the like: what it computes from the unknown value is unknown. */
+  #blurring(rule: Untyped, blur = blurred): Untyped {
+    if (typeof rule !== "function") return rule;
+    return (args: Untyped, params: unknown) => {
+      const before = { ...unknownUses };
+      const value = rule(args, params);
+      this.#watchedRun(rule, args, params);
+      return isComputedFromUnknown(value, before) ? blur(value) : value;
+    };
+  }
+
+  /** `===` and `if` do not ask the unknown value: only a run on watched data shows that it is read. */
+  #watchedRun(rule: Untyped, args: Untyped, params: unknown): Untyped {
+    if (!this.#mayReadUnknown(args, params)) return undefined;
+    try {
+      return rule(watchedArguments(args), watchedIfUnknown(params));
+    } catch {
+      return undefined; // Such as `structuredClone`, which takes no proxy.
+    }
+  }
+
+  #noteBlind({ machine, state = machine, rule }: Place): void {
+    this.#observer.blindRules.add(rule.includes("-->") ? rule : `${rule} of ${state}`);
+  }
+
+  #mayReadUnknown({ event }: Untyped, params?: unknown): boolean {
+    const { seen } = unknownUses;
+    const may = this.#observer.keepsUnknown || holdsUnknown(event) || holdsUnknown(params);
+    unknownUses.seen = seen;
+    return may;
   }
 
   #assign(action: Untyped): Untyped {
@@ -254,7 +345,7 @@ export class ObservedMachine {
     return (...args) => {
       const record = this.#record;
       const effects = () => record.spawned + record.delivered.length;
-      const [before, place] = [effects(), record.place];
+      const [before, place, seen] = [effects(), record.place, unknownUses.seen];
       const run = () => assignedBy(assignment, args);
       // An outer rule that is impure may spawn this actor: that one knows the fields.
       if (record.impurity) return run();
@@ -265,12 +356,39 @@ export class ObservedMachine {
         const fields = isRepeatable ? fieldsThatDependOnLuck(run) : [];
         record.assertPure(fields.length > 0 ? fields : Object.keys(assigned));
       }
-      const unstable = isRepeatable && calls++ < REPEATED_CALLS ? differing(assigned, run()) : [];
-      if (unstable.length > 0) record.refuse(unstableText(unstable));
-      record.assignsUnknown ||= holdsUnknown(assigned);
+      if (isRepeatable && calls++ < REPEATED_CALLS) {
+        this.#assertStable(run, assigned, args[0].context);
+      }
+      const readsUnknown = unknownUses.seen > seen;
+      if (isRepeatable) this.#blurDecided(assignment, args, assigned);
+      if (holdsUnknown(assigned)) record.assignsUnknown = this.#observer.keepsUnknown = true;
+      else if (readsUnknown && isRepeatable) this.#noteBlind(place);
       for (const field in assigned) record.writers.set(field, place);
       return assigned;
     };
+  }
+
+  /** Makes unknown the fields that an assignment has decided by the unknown value. */
+  #blurDecided(assignment: Untyped, [args, params]: Untyped[], assigned: Context): void {
+    const { context = {} } = args;
+    const run = (first: object, second: unknown) => {
+      const isCopy = typeof assignment === "function" && hasAllFields(assigned, context);
+      return assignedBy(assignment, [isCopy ? { ...first, context } : first, second]);
+    };
+    const again = this.#watchedRun(run, args, params);
+    for (const field in again) if (again[field] === UNKNOWN) assigned[field] = UNKNOWN;
+  }
+
+  /** Runs an assignment again, which must give the same and change nothing. */
+  #assertStable(run: () => Context, assigned: Context, context: Context = {}): void {
+    // By descriptors, so that a tracked field does not count as read.
+    const texts = () =>
+      mapValues(Object.getOwnPropertyDescriptors(context), ({ value }) => displayed(value));
+    const before = texts();
+    const unstable = differing(assigned, run());
+    const [changed] = differing(before, texts());
+    if (changed) this.#record.refuse(inPlaceText(`context.${changed}`));
+    if (unstable.length > 0) this.#record.refuse(unstableText(unstable));
   }
 
   readonly #guardNames = new Map<string, unknown[]>();
@@ -278,7 +396,7 @@ export class ObservedMachine {
   /** A guard that reads the unknown value has both answers: each is a move of its own. */
   #guard(guard: Untyped, label: string): Untyped {
     if (typeof guard !== "function") {
-      if (nameOf(guard)! in this.original.implementations.guards) return guard;
+      if (nameOf(guard)! in this.original.implementations.guards) return this.#withParams(guard);
       return () => this.#record.refuse(needs(nameOf(guard)!));
     }
     if (guard.check) {
@@ -293,14 +411,21 @@ export class ObservedMachine {
     return ({ context, event }: Untyped, params: unknown) => {
       const { record } = this.#observer;
       const seen = unknownUses.seen;
-      const args = { context: watched(context), event: watched(event) };
+      const plain = { context, event };
+      const args = this.#mayReadUnknown(plain) ? watchedArguments(plain) : plain;
       const ask = () => Boolean(watchedFunction(guard)(args, watchedIfUnknown(params)));
       const answer = ask();
       if (record === undefined || record.impurity) return answer;
       if (unknownUses.seen > seen) {
-        return record.guess(params === undefined ? name : `${name}(${displayed(params)})`);
+        return record.guess(
+          params === undefined ? name : `${name}(${displayed(params)})`,
+          event.type,
+        );
       }
-      if (calls++ < REPEATED_CALLS && ask() !== answer) record.refuse(unstableText([]));
+      if (calls++ < REPEATED_CALLS) {
+        record.assertUnchanged(record.place);
+        if (ask() !== answer) record.refuse(unstableText([]));
+      }
       if (!answer) record.refusedBy.push(name);
       return answer;
     };
@@ -311,30 +436,48 @@ function needs(name: string): string {
   return `needs "${name}", which has no implementation: add one with machine.provide()`;
 }
 
-function unstableText(fields: readonly string[]): string {
+/** Why a rule is refused whose result is not a function of its arguments. */
+export function unstableText(fields: readonly string[]): string {
   return `gives two results${
     forFields(fields)
   } when asked twice: it draws at random, counts in a ` +
     `variable outside, or changes its arguments in place. ${PURITY_ADVICE}`;
 }
 
+function watchedArguments(args: Untyped): Untyped {
+  return { ...args, context: watched(args.context), event: watched(args.event) };
+}
+
 /** The fields that an assignment sets. What is computed from the unknown value is unknown. */
 function assignedBy(assignment: Untyped, args: Untyped[]): Context {
+  const call = (rule: Untyped) => {
+    if (rule.length > 1 && args[1] === UNKNOWN) unknownUses.seen++;
+    return watchedFunction(rule)(...args);
+  };
   if (typeof assignment !== "function") {
     return mapValues(assignment, (rule) => {
       if (typeof rule !== "function") return rule;
-      const converted = unknownUses.converted;
-      const value = watchedFunction(rule)(...args);
-      return unknownUses.converted > converted ? blurred(value) : value;
+      const { seen, converted } = unknownUses;
+      const value = call(rule);
+      const isDecided = unknownUses.seen > seen && isScalar(value);
+      return isDecided || unknownUses.converted > converted ? blurred(value) : value;
     });
   }
-  const converted = unknownUses.converted;
-  const assigned = { ...assignment(...args) };
-  if (unknownUses.converted === converted) return assigned;
-  return mapValues(
-    assigned,
-    (value, field) => value === args[0].context?.[field] ? value : blurred(value),
-  );
+  const { seen, converted } = unknownUses;
+  const assigned = { ...call(assignment) };
+  const isConverted = unknownUses.converted > converted;
+  if (!isConverted && (unknownUses.seen === seen || holdsUnknown(assigned))) return assigned;
+  const { context = {} } = args[0];
+  const isCopy = hasAllFields(assigned, context);
+  return mapValues(assigned, (value, field) => {
+    if (isCopy && value === context[field]) return value;
+    return isConverted || isScalar(value) ? blurred(value) : value;
+  });
+}
+
+/** A rule that returns `...context` reads each field only to copy it. */
+function hasAllFields(assigned: Context, context: Context): boolean {
+  return Object.keys(context).every((field) => field in assigned);
 }
 
 /** Actors are never forgotten: they go on running. */

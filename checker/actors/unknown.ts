@@ -74,12 +74,18 @@ export function watchedIfUnknown<T>(data: T): T {
 }
 
 /** Whether a value is unknown, or has a part that is. */
-export function holdsUnknown(value: unknown, above: readonly unknown[] = []): boolean {
-  if (typeof value !== "object" || above.includes(value)) return value === UNKNOWN;
+export function holdsUnknown(value: unknown, visited?: Set<unknown>): boolean {
+  if (typeof value !== "object" || visited?.has(value)) return value === UNKNOWN;
   const isCollection = value instanceof Map || value instanceof Set;
   const parts = isCollection ? [...value] : isPlain(value) ? Object.values(value) : [];
-  const path = [...above, value];
-  return parts.some((part) => holdsUnknown(part, path));
+  (visited ??= new Set()).add(value);
+  return parts.some((part) => holdsUnknown(part, visited));
+}
+
+/** Whether a rule has read the unknown value since `before`, and done more than to pass it on. */
+export function isComputedFromUnknown(result: unknown, before: typeof unknownUses): boolean {
+  return unknownUses.converted > before.converted ||
+    unknownUses.seen > before.seen && !holdsUnknown(result);
 }
 
 /** An array, or an object of no class. */

@@ -17,15 +17,17 @@ export interface TextOptions {
   readonly ordered?: boolean | undefined;
   /** The text of a value that is no data, such as an actor; undefined if it has none. */
   readonly other?: (value: unknown) => string | undefined;
-  /** Told of each map or set whose order was changed. */
-  readonly onSorted?: () => void;
+  /** Told of the items of a map or a set, or the names in an object, before they are sorted. */
+  readonly onOrder?: (parts: readonly string[]) => void;
+  /** Told how deep each object lies. */
+  readonly onDepth?: (depth: number) => void;
 }
 
 /**
  * Writes all of a value.
  *
  * @throws {IncomparableError} for a function, a symbol, or an instance of a class other than `Map`,
- * `Set`, `Date`, `RegExp`, `URL`, `Error` and typed arrays.
+ * `Set`, `Date`, `RegExp`, `URL`, `Error`, typed arrays and snapshots.
  */
 export function textOf(value: unknown, options: TextOptions = {}, above: unknown[] = []): string {
   if (value === UNKNOWN) return "unknown";
@@ -34,6 +36,7 @@ export function textOf(value: unknown, options: TextOptions = {}, above: unknown
   if (isScalar(value)) return Object.is(value, -0) ? "-0" : String(value);
   if (above.includes(value)) return `cycle(${above.indexOf(value)})`;
   above.push(value);
+  options.onDepth?.(above.length);
   const text = objectText(value, options, above) ?? options.other?.(value);
   above.pop();
   if (text === undefined) throw new IncomparableError(`a ${kindOf(value)}`);
@@ -66,18 +69,24 @@ function objectText(value: unknown, options: TextOptions, above: unknown[]): str
     }
   };
   if (Array.isArray(value)) return `[${value.map(part).join(", ")}]`;
+  if (isPlain(value) && "_nodes" in value && "machine" in value) {
+    const { value: state, status, context, output, children } = value as Record<string, unknown>;
+    return `Snapshot(${
+      textOf({ value: state, status, context, output, children }, options, above)
+    })`;
+  }
   if (isPlain(value)) {
     Object.getOwnPropertySymbols(value).forEach((symbol) => part(symbol, symbol.toString()));
     const fields = Object.entries(value).map(([name, item]) =>
       `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${part(item, name)}`
     );
+    if (!options.ordered) options.onOrder?.(Object.keys(value));
     return `{${(options.ordered ? fields : fields.sort()).join(", ")}}`;
   }
   if (value instanceof Map || value instanceof Set) {
     const items = [...value].map(part);
-    const inOrder = options.ordered ? items : items.toSorted();
-    if (inOrder.some((item, i) => item !== items[i])) options.onSorted?.();
-    return `${kindOf(value)}(${inOrder.join(", ")})`;
+    if (!options.ordered) options.onOrder?.(items);
+    return `${kindOf(value)}(${(options.ordered ? items : items.sort()).join(", ")})`;
   }
   if (value instanceof Date) return `Date(${value.toJSON()})`;
   if (value instanceof RegExp) return `RegExp(${value}, ${value.lastIndex})`;
