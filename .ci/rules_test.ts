@@ -30,6 +30,16 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     ],
     accepts: [["model/z.ts", "// if a copy is late, wait; then ask (it may know)."]],
   },
+  runsInAnyProject: {
+    refuses: [["conformance/z.ts", "Deno.exit(1);"], [
+      "conformance/z.ts",
+      `out("deno task demo");`,
+    ]],
+    accepts: [["conformance/z_test.ts", "Deno.test(it);"], [
+      "conformance/z.ts",
+      "// deno task docs",
+    ]],
+  },
   namesNoMachine: {
     refuses: [["README.md", "see /ho~me/kim/traces"], ["model/z.ts", `"/Us~ers/kim"`]],
     accepts: [["README.md", "PostgreSQL lives in /usr/lib/postgresql"]],

@@ -36,6 +36,15 @@ const hasNoDeadCode: TextRule = (path, text) =>
     )(path, text)
     : [];
 
+/** What is packed runs on Node.js 22, too, and advises commands that its user has. */
+const runsInAnyProject: TextRule = (path, text) =>
+  /^conformance\/(?!(testing|exhaustive)\/|(reference|installation|.*_test)\.ts$).*\.ts$/.test(path)
+    ? forbidPattern(
+      /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.toHex\(|deno task)/,
+      "only for Deno: use a node: module, or redoubt() for a command",
+    )(path, text)
+    : [];
+
 /** A file works on every machine. */
 const namesNoMachine: TextRule = forbidPattern(
   /(^|[^\w.])(\/home\/|\/Users\/|\/root\/|\/work\/|[A-Z]:\\Users)/,
@@ -74,6 +83,7 @@ export const textRules: Readonly<Record<string, TextRule>> = {
   isSnakeCase,
   saysWhyItIsLeft,
   hasNoDeadCode,
+  runsInAnyProject,
   namesNoMachine,
   namesNoRegistry,
   namesNoIssue,

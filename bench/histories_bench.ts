@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { checkTrace } from "../conformance/mod.ts";
+import { checkTrace } from "../package/judge.ts";
 
 declare function gc(): void;
 

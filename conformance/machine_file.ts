@@ -4,8 +4,9 @@
  * @module
  */
 import { Console } from "node:console";
+import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
-import { basename } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
 import type { AnyStateMachine, AnyStateNode } from "xstate";
@@ -77,10 +78,12 @@ async function importFile(path: string): Promise<Record<string, unknown>> {
   const { log, info, debug, error } = console;
   Object.assign(console, { log: error, info: error, debug: error });
   try {
-    return await import(pathToFileURL(path).href);
+    return await exportsOf(resolve(path));
   } catch (error) {
     throw new UsageError(
-      `cannot import ${path}: ${error instanceof Error ? error.message : error}`,
+      `cannot import ${path}: ${
+        error instanceof Error ? error.message.split("\nRequire stack:")[0] : error
+      }`,
     );
   } finally {
     Object.assign(console, { log, info, debug });
@@ -102,6 +105,32 @@ function containUserCode(): void {
 function warn(error: unknown): void {
   const reason = error instanceof Error ? error.message : error;
   console.error("warning: something that the file started has failed:", reason);
+}
+
+/**
+ * Deno imports TypeScript itself, with its import map. Projects for Node.js need jiti, which finds
+ * files as bundlers do: without extensions, by the paths of `tsconfig.json`, in `node_modules`.
+ */
+async function exportsOf(path: string): Promise<Record<string, unknown>> {
+  const url = pathToFileURL(path).href;
+  if (process.versions.deno && !isInNodeProject(dirname(path))) return await import(url);
+  const { createJiti } = await import("jiti");
+  const options = {
+    fsCache: false,
+    interopDefault: false,
+    jsx: true,
+    tryNative: false,
+    tsconfigPaths: true,
+  };
+  const exports = await createJiti(url, options).import<Record<string, unknown>>(path);
+  return isMachine(exports) ? { default: exports } : exports; // module.exports = machine
+}
+
+function isInNodeProject(folder: string): boolean {
+  const has = (name: string) => existsSync(resolve(folder, name));
+  if (has("deno.json") || has("deno.jsonc")) return false;
+  return has("node_modules/xstate") ||
+    dirname(folder) !== folder && isInNodeProject(dirname(folder));
 }
 
 function noMachineText(path: string, exports: Record<string, unknown>): string {

@@ -1,10 +1,10 @@
-import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type Invariant, invariants } from "../spec/mod.ts";
 import { unbreakable } from "../spec/testing/one_line_changes.ts";
 import { parse } from "../traces/mod.ts";
 import { checkTrace } from "./judge.ts";
-import { judgedSteps, stepsOf, testTrace } from "./test_trace.ts";
+import { conforms, invariantSteps } from "./test_trace.ts";
 import { assertFileIsCurrent, isUpdating } from "./testing/commands.ts";
 
 /** `traces/conforming/` tells stories in which every promise is kept. */
@@ -108,21 +108,18 @@ for (const invariant of invariants) {
 
 const tracesFolder = new URL("../traces/", import.meta.url);
 
-// A trace as a test: these two register tests of their own.
-testTrace(new URL("conforming/first_commit.trace", tracesFolder), { name: "the first commit" });
-testTrace(
-  await Deno.readTextFile(new URL("conforming/two_groups_ordered_commit.trace", tracesFolder)),
-  {
-    name: "an ordered commit",
-    only: ["C1", "L4"],
-    strict: true,
-  },
-);
+Deno.test("conforms fails for a violation, for what is named and unjudged, and for a missing file", async () => {
+  const good = "traces/conforming/first_commit.trace";
+  await conforms(good);
+  await assertRejects(() => conforms("docs/examples/first_broken.trace"), Error, "VIOLATED  D1");
+  await assertRejects(() => conforms(good, { only: ["L5", "G1"] }), Error, "is unjudged");
+  await assertRejects(() => conforms("no.trace"), Error, "there is no file no.trace");
+});
 
 describe("a violated step", () => {
   const broken = new URL("violating/c2_ack_leaves_no_lower_record_behind.trace", tracesFolder);
   const argument = async (source: string | URL) => {
-    const [step] = await judgedSteps(source, { name: "a name", only: ["C2"] });
+    const [step] = await invariantSteps(source, { only: ["C2"] });
     return assertThrows(step!.fn, Error, "VIOLATED  C2").message;
   };
 
@@ -137,12 +134,9 @@ describe("a violated step", () => {
   });
 });
 
-describe("stepsOf", () => {
-  const steps = async (name: string, options = {}) => {
-    const text = await Deno.readTextFile(new URL(name, tracesFolder));
-    const { files: [file] } = await checkTrace(text, options);
-    return stepsOf(file!, options);
-  };
+describe("invariantSteps", () => {
+  const steps = (name: string, options = {}) =>
+    invariantSteps(new URL(name, tracesFolder), options);
 
   it("gives each invariant a step that says how often it was checked", async () => {
     const [step] = await steps("conforming/first_commit.trace", { only: ["L5"] });
@@ -165,9 +159,8 @@ describe("stepsOf", () => {
   });
 
   it("refuses a trace that cannot be read and one that shows nothing", async () => {
-    const unreadable = await checkTrace("heal\n");
-    assertThrows(() => stepsOf(unreadable.files[0]!), Error, "trace:1:1");
-    const empty = await checkTrace("trace version=1 clock=order\n");
-    assertThrows(() => stepsOf(empty.files[0]!), Error, "nothing in trace can be judged");
+    await assertRejects(() => invariantSteps("heal\n"), Error, "trace:1:1");
+    const empty = "trace version=1 clock=order\n";
+    await assertRejects(() => invariantSteps(empty), Error, "nothing in trace can be judged");
   });
 });

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { checkTrace } from "../../conformance/mod.ts";
+import { checkTrace } from "../../package/judge.ts";
 import { assertRunsAsShown, codeBlocks, consoleBlocks, pages, runDeno } from "../console_blocks.ts";
 import { ROOT } from "../text_rules.ts";
 

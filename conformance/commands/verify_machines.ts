@@ -13,7 +13,7 @@ import {
 } from "../../checker/mod.ts";
 import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../command.ts";
 import { type ExportedMachine, loadMachines } from "../machine_file.ts";
-import { type LogLine, logText, machineText } from "../reports/machine.ts";
+import { hasFindings, type LogLine, logText, machineText } from "../reports/machine.ts";
 import { countOf, type Io, pageFor, printable, statusLine, wrap } from "../terminal.ts";
 
 /** The options of `verify` that are about a file. */
@@ -108,11 +108,6 @@ function explored(
   } finally {
     status.done();
   }
-}
-
-function hasFindings({ complete, deadEnds, unhandledErrors, charts }: MachineReport): boolean {
-  const unused = complete ? charts.flatMap(({ unreached, never }) => [...unreached, ...never]) : [];
-  return deadEnds.length + unhandledErrors.length + unused.length > 0;
 }
 
 async function verifyLog(

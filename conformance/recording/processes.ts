@@ -11,6 +11,7 @@ import {
 } from "node:child_process";
 import process from "node:process";
 import type { Readable, Writable } from "node:stream";
+import { promisify } from "node:util";
 
 export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"> {
   readonly args: readonly string[];
@@ -95,17 +96,19 @@ export class ChildProcess {
 }
 
 /** Runs a program and gives what it printed. One that cannot be started has no success. */
-export function runToEnd(
+export async function runToEnd(
   program: string,
   args: readonly string[],
   options: ExecFileOptions = {},
 ): Promise<{ readonly success: boolean; readonly stdout: string; readonly stderr: string }> {
-  return new Promise((resolve) => {
+  try {
     const asText = { ...options, encoding: "utf8", maxBuffer: Infinity } as const;
-    execFile(program, args, asText, (error, stdout, stderr) => {
-      resolve({ success: error === null, stdout, stderr: stderr || (error?.message ?? "") });
-    });
-  });
+    return { success: true, ...await promisify(execFile)(program, args, asText) };
+  } catch (error) {
+    const { name, message, stdout = "", stderr } = error as Error & Record<string, string>;
+    if (name === "NotCapable") throw error;
+    return { success: false, stdout, stderr: stderr || message };
+  }
 }
 
 // Has a signal to stop taken effect?

@@ -5,6 +5,7 @@ import {
   Interrupted,
   isStopped,
   RecordingError,
+  runToEnd,
   sleep,
   Timeouts,
 } from "./processes.ts";
@@ -49,6 +50,12 @@ Deno.test("a child that was asked to end is no failure", async () => {
   const timeouts = new Timeouts();
   await shell("exec sleep 60", timeouts).end();
   timeouts.check();
+});
+
+Deno.test("a program that cannot be started has no success", async () => {
+  for (const program of ["", "no-such-program", "deno.json/x"]) {
+    assertEquals((await runToEnd(program, [])).success, false);
+  }
 });
 
 Deno.test("a wait ends when what it waits for has come true", async () => {

@@ -17,12 +17,22 @@ import { countOf, formatCount, labelled, type Page, printable, type Style } from
 /** A page, and whether lists are printed whole. */
 export interface ListingPage extends Page {
   readonly all?: boolean | undefined;
+  /** True: advice names the options of a function, not those of the command. */
+  readonly isTest?: boolean;
 }
 
 type State = readonly ActorDescription[];
 
 /** How many items of a list are shown, unless all are asked for. */
 const SHOWN = 8;
+
+/** Whether there is a finding that needs no property, such as a dead end. */
+export function hasFindings(
+  { complete, deadEnds, unhandledErrors, charts }: MachineReport,
+): boolean {
+  const unused = complete ? charts.flatMap(({ unreached, never }) => [...unreached, ...never]) : [];
+  return deadEnds.length + unhandledErrors.length + unused.length > 0;
+}
 
 /** The counts, the verdicts and the findings of one machine, then each counterexample. */
 export function machineText(report: MachineReport, page: ListingPage): string {
@@ -35,7 +45,9 @@ export function machineText(report: MachineReport, page: ListingPage): string {
     );
   const stopped =
     `before the end${growing ? `: ${growing} grows` : ""}. Bound the search, such as ` +
-    "with export const within = ({ context }) => ..., or raise --max-states";
+    (page.isTest
+      ? "with within: ({ context }) => ..., or raise maxStates"
+      : "with export const within = ({ context }) => ..., or raise --max-states");
   const isAllUsed = unused("unreached").length + unused("never").length === 0;
   return [
     `${page.style.strong(printable(machine))}  ${countOf(states, "state")}, ${

@@ -1,0 +1,92 @@
+/**
+ * `deno task pack [FOLDER]`: makes the package for npm. `deno pack` gives the types and the pages.
+ * Its JavaScript keeps `using` and imports of text, which Node.js 22 lacks, so esbuild makes that.
+ *
+ * @module
+ */
+import { execFileSync } from "node:child_process";
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { build, stop } from "esbuild";
+import { commands } from "../conformance/cli.ts";
+import { temporaryFolder } from "../conformance/file_system.ts";
+import manifest from "../deno.json" with { type: "json" };
+
+const { "./cli": command, ...libraries } = manifest.exports;
+const bundleOf = (entry: string) => entry.slice(2) || "judge";
+
+const versionsOf = (...names: (keyof typeof manifest.imports)[]) =>
+  Object.fromEntries(names.map((name) => [name, manifest.imports[name].split("@").at(-1)]));
+
+const npmManifest = {
+  name: manifest.name,
+  version: manifest.version,
+  description: "Judges recorded runs of replicated storage, and checks any XState machine",
+  license: manifest.license,
+  type: "module",
+  engines: { node: ">=22" },
+  bin: { redoubt: "dist/redoubt.js" },
+  exports: Object.fromEntries(
+    Object.entries(libraries).map(([entry, source]) => [entry, {
+      types: source.replace(/\.ts$/, ".d.ts"),
+      default: `./dist/${bundleOf(entry)}.js`,
+    }]),
+  ),
+  dependencies: versionsOf("elkjs", "jiti", "ohm-js", "pg", "xstate"),
+  // Any version, so that a project with a DuckDB of its own can still install the package.
+  peerDependencies: { "@duckdb/node-api": "*" },
+  peerDependenciesMeta: { "@duckdb/node-api": { optional: true } },
+};
+
+/** Writes the entry points and their shared parts into one folder, with the grammars inside. */
+async function bundle(outdir: string): Promise<void> {
+  await build({
+    entryPoints: [
+      ...Object.entries(libraries).map(([entry, source]) => ({ in: source, out: bundleOf(entry) })),
+      { in: command, out: "redoubt" },
+      { in: "./conformance/postgres/node.ts", out: "node" },
+    ],
+    outdir,
+    bundle: true,
+    splitting: true,
+    format: "esm",
+    platform: "node",
+    target: "node22",
+    packages: "external",
+    define: { "import.meta.main": "false" },
+  });
+  await stop();
+}
+
+/** A page with the commands as they are typed in a project that has the package. */
+function forProjects(page: string): string {
+  const names = commands.map(({ name }) => name).join("|");
+  return page.replace(
+    new RegExp(`deno task ((?:${names}|COMMAND)\\b[^\`\n]*)`, "g"),
+    (_, args: string) =>
+      `npx redoubt ${args.replace(/ (?=(docs|traces)\/)/g, ` node_modules/${manifest.name}/`)}`,
+  );
+}
+
+await using temporary = await temporaryFolder();
+const [archive, folder] = [join(temporary.path, "types.tgz"), join(temporary.path, "package")];
+const run = (program: string, args: string[], cwd = ".") =>
+  execFileSync(program, args, { cwd, encoding: "utf8", stdio: "pipe" }).trim();
+const filesLike = (pattern: string) =>
+  globSync(pattern, { cwd: folder }).map((path) => join(folder, path));
+
+run(Deno.execPath(), ["pack", "--allow-dirty", "--output", archive]);
+run("tar", ["-xzf", archive], temporary.path);
+// The types of events are inferred from this table, where `deno pack` gives up and writes `any`.
+run("npx", [
+  ...["--yes", "--package", "typescript@5.9.3", "tsc", "traces/vocabulary.ts", "--noCheck"],
+  ...["--declaration", "--emitDeclarationOnly", "--outDir", join(folder, "traces")],
+]);
+for (const file of filesLike("**/*.js")) rmSync(file);
+for (const file of filesLike("**/*.md")) {
+  writeFileSync(file, forProjects(readFileSync(file, "utf8")));
+}
+await bundle(join(folder, "dist"));
+writeFileSync(join(folder, "package.json"), `${JSON.stringify(npmManifest, null, 2)}\n`);
+const destination = resolve(Deno.args[0] ?? ".");
+console.log(join(destination, run("npm", ["pack", "--pack-destination", destination], folder)));

@@ -1,0 +1,30 @@
+import { assert, assertEquals } from "@std/assert";
+import manifest from "../deno.json" with { type: "json" };
+import recorded from "./public_names.json" with { type: "json" };
+
+/** What a module exports, types included. `export *` shows as `*`. */
+function namesOf(source: string): string[] {
+  const statements = /^export (?:(?:type )?\{([^}]*)\}|(?:async )?\w+\*? (\w+)|(\S+))/gm;
+  return [...source.matchAll(statements)]
+    .flatMap(([, list, name, other]) => (list ?? name ?? other!).split(","))
+    .flatMap((item) => item.match(/\S+(?=\s*$)/) ?? []).sort();
+}
+
+Deno.test("the public names are those on record: CHANGELOG.md has to tell of a change", () => {
+  const found = Object.entries(manifest.exports)
+    .map(([entry, path]) => [entry, namesOf(Deno.readTextFileSync(path))]);
+  assertEquals(Object.fromEntries(found), recorded);
+});
+
+Deno.test("every public name is on the page of its entry point", () => {
+  for (const [entry, names] of Object.entries(recorded)) {
+    const page = `docs/library/${entry.slice(2) || "judge"}.md`;
+    for (const name of names) {
+      assert(Deno.readTextFileSync(page).includes(`\`${name}\``), `${page} lacks ${name}`);
+    }
+  }
+});
+
+Deno.test("the newest version in CHANGELOG.md is that of the package", () => {
+  assertEquals(/^## (\d\S+)/m.exec(Deno.readTextFileSync("CHANGELOG.md"))?.[1], manifest.version);
+});

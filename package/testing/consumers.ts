@@ -1,0 +1,199 @@
+/**
+ * The packed file, installed in a fresh project outside the repository, and used as people use it.
+ *
+ * @module
+ */
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { dirname, join } from "node:path";
+import { codeBlocks } from "../../.ci/console_blocks.ts";
+import { temporaryFolder } from "../../conformance/file_system.ts";
+import manifest from "../../deno.json" with { type: "json" };
+
+/** The project has an older XState than the package. */
+const TOOLS = "xstate@5.19.4 typescript@5.9.3 @types/node@22 vitest@5.1.2";
+const INSTALLED = `node_modules/${manifest.name}`;
+const [NPX, DENO_RUN] = ["npx redoubt", `deno run -A npm:${manifest.name}`];
+
+const examples = ["judge", "checker", "model", "traces", "charts"].flatMap((page) => {
+  const example = codeBlocks(Deno.readTextFileSync(`docs/library/${page}.md`))[0]!.lines.join("\n");
+  return [
+    [`test/${page}.test.mts`, example],
+    [`vitest/${page}.test.mts`, example.replace("node:test", "vitest")],
+  ];
+});
+
+const FILES: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(examples),
+  "package.json": '{ "private": true, "type": "commonjs" }',
+  "tsconfig.json": JSON.stringify({
+    compilerOptions: {
+      strict: true,
+      noEmit: true,
+      module: "nodenext",
+      types: ["node"],
+      paths: { "@/*": ["./src/*"] },
+    },
+    include: ["test"],
+  }),
+  "run.trace": Deno.readTextFileSync("docs/examples/first_broken.trace"),
+  "test/types.mts": `
+    import { createMachine } from "xstate";
+    import { assertMachine } from "@redoubt/redoubt/checker";
+    import { print } from "@redoubt/redoubt/traces";
+    // @ts-expect-error an LSN is a bigint
+    print({ kind: "store", seg: "a1", lsn: "7" });
+    // @ts-expect-error the context has no such field
+    assertMachine(createMachine({ context: { n: 0 } }), { within: ({ context }) => context.m });`,
+  "plain.js": `require("@redoubt/redoubt").conforms("run.trace");`,
+  "plain.mjs": `import { conforms } from "@redoubt/redoubt"; await conforms("run.trace");`,
+  "loads.mjs": `
+    import { registerHooks } from "node:module";
+    registerHooks({ resolve(name, context, next) {
+      if (/^(xstate|pg|elkjs|jiti|@duckdb)/.test(name)) console.log(name);
+      return next(name, context);
+    } });
+    for (const entry of process.argv.slice(2)) await import("@redoubt/redoubt" + entry);`,
+  "src/steps/index.ts": `export enum Step { Idle = "idle", Busy = "busy" }`,
+  "src/limit.ts": "export const limit: number = Number(process.env.LIMIT);",
+  "src/machine.ts": `
+    import { assign, createMachine, fromPromise } from "xstate";
+    import { limit } from "@/limit";
+    import { Step } from "./steps";
+    export default createMachine({ context: { n: 0 }, initial: Step.Idle, states: {
+      idle: { on: { go: { guard: ({ context }) => context.n < limit, target: Step.Busy } } },
+      busy: {
+        entry: assign({ n: ({ context }) => context.n + 1 }),
+        invoke: { src: fromPromise(async () => {}), onDone: Step.Idle, onError: Step.Idle },
+      },
+    } });`,
+  "src/common.js":
+    `exports.door = require("xstate").createMachine({ initial: "a", states: { a: {} } });`,
+};
+
+/** Runs a line of bash in the project, asserts its exit code, and gives all that it printed. */
+type Shell = (line: string, code?: number) => Promise<string>;
+
+function shellIn(cwd: string): Shell {
+  // What an `npx deno` around these tests has set would steer the npx of the project.
+  const inherited = Object.entries(Deno.env.toObject())
+    .filter(([name]) => !/^(INIT_CWD|npm_config_(yes|local_prefix))$/.test(name));
+  const env = {
+    ...Object.fromEntries(inherited),
+    NO_COLOR: "1",
+    PATH: `${Deno.env.get("PATH")}:${dirname(Deno.execPath())}`,
+  };
+  return async (line, code = 0) => {
+    const args = ["-o", "pipefail", "-c", `exec 2>&1; ${line}`];
+    const ended = await new Deno.Command("bash", { args, cwd, env, clearEnv: true }).output();
+    const printed = new TextDecoder().decode(ended.stdout);
+    assertEquals(ended.code, code, `${line}\n${printed}`);
+    return printed;
+  };
+}
+
+Deno.test("the packed file in a fresh project", async (t) => {
+  await using project = await temporaryFolder();
+  const sh = shellIn(project.path);
+  assert(parseInt(await sh("node -p process.versions.node")) >= 22, "needs Node.js 22 or newer");
+  await writeFiles(project.path, FILES);
+  await shellIn(".")(`deno task pack ${project.path}`);
+  await sh(`npm install --save-dev --no-audit ./*.tgz ${TOOLS}`);
+
+  await t.step("is small, and has no tests", async () => {
+    assert(Number(await sh("wc -c < *.tgz")) < 1_500_000);
+    assertEquals(
+      (await sh("tar -tzf *.tgz")).match(/.*(_test\.|testing|testdata|exhaustive).*/g),
+      null,
+    );
+  });
+  await testLibraries(t, sh);
+  for (const redoubt of [NPX, DENO_RUN]) await t.step(redoubt, (t) => testCommand(t, sh, redoubt));
+  await testHeavyCommands(t, sh);
+});
+
+Deno.test("a clone verifies a file of no project, with its imports and its environment", async () => {
+  await using folder = await temporaryFolder();
+  await writeFiles(folder.path, {
+    ...FILES,
+    "src/machine.ts": FILES["src/machine.ts"]!.replace("@/", "./"),
+    "package.json": "{}",
+  });
+  const line = `LIMIT=2 deno task --quiet verify ${folder.path}/src/machine.ts`;
+  assertMatch(await shellIn(".")(line), /^machine {2}5 states/m);
+});
+
+async function writeFiles(folder: string, files: typeof FILES): Promise<void> {
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.mkdir(dirname(join(folder, name)), { recursive: true });
+    await Deno.writeTextFile(join(folder, name), text);
+  }
+}
+
+async function testLibraries(t: Deno.TestContext, sh: Shell): Promise<void> {
+  for (
+    const [line, passed] of [
+      ["node --test --test-reporter=tap test/*.test.mts", /# pass \d\d/],
+      ["npx vitest run --dir vitest --testTimeout 0", /Tests +\d\d passed/],
+      ["deno test --no-check test", /ok \| \d\d passed/],
+      ["npx tsc", /^$/],
+    ] as const
+  ) {
+    await t.step(`the examples pass ${line}`, async () => assertMatch(await sh(line), passed));
+  }
+  await t.step("plain JavaScript fails with the argument, and a command that works", async () => {
+    for (const line of ["node plain.js", "node plain.mjs", "deno run --allow-read plain.mjs"]) {
+      const [, again] = /VIOLATED {2}D1[^]*?Again +(.*)/.exec(await sh(line, 1))!;
+      assertStringIncludes(await sh(again!, 1), "VIOLATED  D1");
+    }
+  });
+  await t.step("no entry point loads a heavy part, and the judge no XState", async () => {
+    assertEquals(await sh("node loads.mjs '' /traces /charts"), "");
+    assertEquals(await sh("node loads.mjs /checker /model | sort -u"), "xstate\n");
+  });
+}
+
+async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Promise<void> {
+  await t.step("tells its version", async () => {
+    assertEquals(await sh(`${redoubt} --version`), `${manifest.version}\n`);
+  });
+  await t.step("advises commands and pages that the project has", async () => {
+    await sh(/^Example +(.*)/m.exec(await sh(`${redoubt} --help`))![1]!);
+    const found = await sh(`${redoubt} verify --mutant ack-at-three --only D1`, 1);
+    assertStringIncludes(found, `${redoubt} verify --replay`);
+    const [page] = /\S+\.md/.exec(await sh(`echo nonsense | ${redoubt} check -`, 3))!;
+    assertEquals(`${found}${await sh(`cat ${page}`)}`.match(/deno task (check|verify).*/g), null);
+    assertStringIncludes(
+      await sh(`${redoubt} import --suggest run.trace`, 3),
+      "import needs DuckDB",
+    );
+  });
+  await t.step("loads the project's machines", async () => {
+    assertMatch(
+      await sh(`LIMIT=2 ${redoubt} verify src/machine.ts src/common.js`),
+      /machine {2}5 states[^]*door {2}1 state/,
+    );
+    assertMatch(await sh(`${redoubt} chart src/machine.ts --format svg`), /^<svg /);
+  });
+  await t.step("copes with a full disk, and with a reader that is slow or has left", async () => {
+    const long = `${redoubt} check ${INSTALLED}/traces/violating --json`;
+    assertStringIncludes(await sh(`${redoubt} --help > /dev/full`, 3), "output: no space left");
+    assertEquals(await sh(`${long} | head -c 1`, 1), "{");
+    // npx makes its standard error a pipe that does not block.
+    const slowly = await sh(`${long} 2>&1 | (read -r first; echo "$first"; sleep 0.2; cat)`, 1);
+    assertEquals(JSON.parse(slowly).verdict, "violated");
+  });
+}
+
+async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> {
+  await t.step("Node.js imports logs, once the advice on DuckDB is followed", async () => {
+    const logs = `${INSTALLED}/docs/examples/zookeeper`;
+    const line = `${NPX} import ${logs}/mapping.sql ${logs} --out logs.trace.gz`;
+    await sh(/npm install .*/.exec(await sh(line, 3))![0]);
+    assertMatch(await sh(`${line} && zcat logs.trace.gz`), /^commit-acked /m);
+  });
+  for (const recorder of ["record:postgres --standbys 1", "record:etcd"]) {
+    await t.step(`Node.js runs ${recorder}`, async () => {
+      await sh(`${NPX} ${recorder} --out live.trace && ${NPX} check live.trace --only D1 --strict`);
+    });
+  }
+}

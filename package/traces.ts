@@ -1,0 +1,16 @@
+/**
+ * The language of traces: typed events, and their lines. See `docs/library/traces.md`.
+ *
+ * @module
+ */
+export {
+  type EventKind,
+  type EventOf,
+  type Located,
+  parse,
+  print,
+  printJson,
+  readTrace,
+  TraceError,
+  type TraceEvent,
+} from "../traces/mod.ts";
