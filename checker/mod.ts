@@ -157,3 +157,4 @@ export {
 } from "./system.ts";
 export { memoizeRule, memoizeTransitionRule } from "./transition_system.ts";
 export { displayed } from "./actors/value_text.ts";
+export { type MachineWalk, MachineWalker, type Snapshots } from "./actors/machine_walker.ts";

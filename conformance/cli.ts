@@ -59,6 +59,14 @@ export const commands: readonly Command[] = [
     load: () => import("./commands/chart.ts"),
   },
   {
+    name: "explore",
+    summary:
+      "Opens a page on which to step through the model, a recorded run, or the XState machines of a file.",
+    usage: "[SCOPE|FILE] [options]",
+    example: "explore --out redoubt.html",
+    load: () => import("./commands/explore.ts"),
+  },
+  {
     name: "import",
     summary:
       "Turns logs of any system (JSON, CSV, Parquet, text) into a trace, through a mapping in " +

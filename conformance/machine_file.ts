@@ -25,6 +25,8 @@ import { unknownName, UsageError } from "./command.ts";
 export interface ExportedMachine {
   /** The name of the export; of the default one, that of the file. */
   readonly name: string;
+  /** The name by which it is imported. */
+  readonly key: string;
   readonly machine: Machine | System;
   /** What stands beside it in `{ machine, always, ... }`; absent for a bare machine. */
   readonly specification?: Specification<unknown>;
@@ -56,9 +58,9 @@ export async function loadMachines(path: string, only?: string): Promise<Machine
       Object.values(exports).filter((one) => one === value).length > 1;
     const name = key === "default" ? basename(path).replace(/\.\w+$/, "") : key;
     if (isAlias) return [];
-    if (isMachine(value) || isSystem(value)) return [{ name, machine: value }];
+    if (isMachine(value) || isSystem(value)) return [{ name, key, machine: value }];
     const { machine, ...specification } = Object(value);
-    return isMachine(machine) || isSystem(machine) ? [{ name, machine, specification }] : [];
+    return isMachine(machine) || isSystem(machine) ? [{ name, key, machine, specification }] : [];
   });
   if (all.length === 0) throw new UsageError(noMachineText(path, exports));
   if (only === undefined) return { machines: outermost(all), specification };

@@ -9,6 +9,7 @@ import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { build, stop } from "esbuild";
 import { commands } from "../conformance/cli.ts";
+import { bundledParts } from "../conformance/explorer/bundle.ts";
 import { temporaryFolder } from "../conformance/file_system.ts";
 import manifest from "../deno.json" with { type: "json" };
 
@@ -32,7 +33,7 @@ const npmManifest = {
       default: `./dist/${bundleOf(entry)}.js`,
     }]),
   ),
-  dependencies: versionsOf("elkjs", "jiti", "ohm-js", "pg", "xstate"),
+  dependencies: versionsOf("elkjs", "esbuild", "jiti", "ohm-js", "pg", "xstate"),
   // Any version, so that a project with a DuckDB of its own can still install the package.
   peerDependencies: { "@duckdb/node-api": "*" },
   peerDependenciesMeta: { "@duckdb/node-api": { optional: true } },
@@ -87,6 +88,7 @@ for (const file of filesLike("**/*.md")) {
   writeFileSync(file, forProjects(readFileSync(file, "utf8")));
 }
 await bundle(join(folder, "dist"));
+writeFileSync(join(folder, "dist/explorer.json"), JSON.stringify(await bundledParts()));
 writeFileSync(join(folder, "package.json"), `${JSON.stringify(npmManifest, null, 2)}\n`);
 const destination = resolve(Deno.args[0] ?? ".");
 console.log(join(destination, run("npm", ["pack", "--pack-destination", destination], folder)));

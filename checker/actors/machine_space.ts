@@ -167,6 +167,15 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     return this.#load(at).checkpoint.actors[0]!.snapshot.status;
   }
 
+  snapshots(at: number): Record<string, AnyMachineSnapshot> {
+    this.view(at);
+    const { actors, facts } = this.#system;
+    const machines = actors.filter((actor) => facts.get(actor)!.kind === "machine");
+    return Object.fromEntries(
+      machines.map((actor) => [facts.get(actor)!.name, actor.getSnapshot()]),
+    );
+  }
+
   describe(at: number): ActorDescription[] {
     this.view(at);
     const { actors, facts } = this.#system;

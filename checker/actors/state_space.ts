@@ -5,7 +5,7 @@
  * @module
  */
 import type { ChartCoverage } from "../coverage.ts";
-import type { Event } from "../system.ts";
+import type { Event, LocalState } from "../system.ts";
 
 /** One actor in one state, for people. */
 export interface ActorDescription {
@@ -55,6 +55,8 @@ export interface StateSpace<State> {
   /** A field of a state that has been changed in place since. */
   changedField?(at: number): string | undefined;
   status(at: number): "active" | "done" | "error";
+  /** The snapshot of each machine, by the name of its actor. */
+  snapshots(at: number): Record<string, LocalState>;
   describe(at: number): ActorDescription[];
   /** The state after a path, without anything that was remembered; undefined if it is impossible. */
   play(path: readonly string[]): State | undefined;

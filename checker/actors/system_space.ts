@@ -6,7 +6,7 @@
 import { type ChartCoverage, chartCoverageOf } from "../coverage.ts";
 import { replay } from "../replay.ts";
 import { StateStore } from "../state_store.ts";
-import type { Delivery, GlobalState, System } from "../system.ts";
+import type { Delivery, GlobalState, LocalState, System } from "../system.ts";
 import { TransitionSystem } from "../transition_system.ts";
 import {
   type ActorDescription,
@@ -69,6 +69,11 @@ export class SystemSpace implements StateSpace<GlobalState> {
     return this.#model.actors.every((one) => state.local(one).status === "done")
       ? "done"
       : "active";
+  }
+
+  snapshots(at: number): Record<string, LocalState> {
+    const state = this.view(at);
+    return Object.fromEntries(this.#model.actors.map((actor) => [actor, state.local(actor)]));
   }
 
   describe(at: number): ActorDescription[] {

@@ -59,7 +59,7 @@ export const options = {
   json: {
     type: "boolean",
     summary: "Prints the report as one JSON document",
-    besides: ["list", "junit", "merge", "separate", "only", "except", "strict"],
+    besides: ["list", "html", "junit", "merge", "separate", "only", "except", "strict"],
   },
   merge: {
     type: "boolean",
@@ -70,11 +70,17 @@ export const options = {
   separate: { type: "boolean", summary: "Judges each trace on its own, whatever it looks like" },
   only: { type: "list", value: "CODE,...", summary: "Judges only these invariants, by code or id" },
   except: { type: "list", value: "CODE,...", summary: "Leaves these invariants out" },
+  html: {
+    type: "string",
+    value: "FILE",
+    summary:
+      "Writes the explorer with the traces inside, opened at the violation; it judges by every invariant",
+  },
   junit: { type: "string", value: "FILE", summary: "Writes the report as JUnit XML, too" },
   tap: {
     type: "boolean",
     summary: "Prints the report in the Test Anything Protocol",
-    besides: ["junit", "merge", "separate", "only", "except", "strict"],
+    besides: ["html", "junit", "merge", "separate", "only", "except", "strict"],
   },
   strict: { type: "boolean", summary: "Exits with 2 if any invariant is unjudged" },
   shrink: {
@@ -98,8 +104,8 @@ const FORMAT_PAGE = shipped("traces/README.md");
 /** Judges what `args` name and gives the exit code. Throws a {@link UsageError} for wrong arguments. */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
-  const { junit } = values;
-  const io = junit === undefined ? terminal : reportingBeside([junit], terminal);
+  const { junit, html } = values;
+  const io = (junit ?? html) === undefined ? terminal : reportingBeside([junit, html], terminal);
   const asked = selectInvariants(values);
   if (values.list) {
     io.out(values.json ? listJson(asked) : invariantListText(asked, pageFor(io)));
@@ -107,7 +113,11 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   }
   if (positionals.length === 0) throw new UsageError("no trace is named: a file, a folder or -");
   if (junit !== undefined) await tryOutput(junit, "JUnit report");
-  const named = await findTraces(positionals, io);
+  const inputs = await findTraces(positionals, io);
+  const page = html === undefined
+    ? undefined
+    : await (await import("../explorer/write.ts")).tracePage(html, inputs);
+  const named = page?.traces ?? inputs;
   if (values.merge && values.separate) {
     throw new UsageError("--merge and --separate cannot be given together");
   }
@@ -127,6 +137,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   if (values.json) io.out(`${JSON.stringify(report, null, 2)}\n`);
   else if (!values.quiet && !values.tap) printSummary(report, args, values, io);
   if (values.tap || junit !== undefined) await writeTestCases(report, values, some, io);
+  await page?.write(files, io);
   if (report.verdict === "unjudged") {
     for (const file of files.filter(({ verdict }) => verdict === "unjudged")) {
       io.err(`error: ${nothingJudgedText(file, pageFor(io).width)}\n`);

@@ -5,6 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { readdirSync, readFileSync, statSync } from "node:fs";
+import { encodeTrail } from "../../checker/mod.ts";
 import type { Mutant } from "../../spec/mod.ts";
 import {
   largeScopes,
@@ -80,7 +81,7 @@ export const options = {
     type: "string",
     value: "PATH",
     summary: "Plays one path instead, step by step: SCOPE/MOVE,... or SCOPE/MUTANT/MOVE,...",
-    besides: ["json", "mutant", "only", "out"],
+    besides: ["input", "json", "machine", "mutant", "only", "out"],
   },
   out: {
     type: "string",
@@ -88,6 +89,11 @@ export const options = {
     multiple: true,
     summary: "Where a counterexample is written: .trace, .jsonl, or .mmd for a sequence diagram; " +
       "may be given again",
+  },
+  html: {
+    type: "string",
+    value: "FILE",
+    summary: "Writes the explorer, opened at the counterexample",
   },
   large: {
     type: "boolean",
@@ -121,7 +127,7 @@ export const names = scopeNames;
 type VerifyValues = OptionValues<typeof options>;
 
 const FOR_FILES = ["machine", "input", "log", "strict"];
-const FOR_BOTH = ["all", "json", "max-states"];
+const FOR_BOTH = ["all", "json", "max-states", "replay"];
 
 /** Explores the scopes or the files that `args` name, or all scopes, and gives the exit code. */
 export async function run(args: string[], io: Io): Promise<ExitCode> {
@@ -144,7 +150,7 @@ async function verifyScopes(
   positionals: readonly string[],
   terminal: Io,
 ): Promise<ExitCode> {
-  const io = reportingBeside([...values.out ?? [], values.ledger], terminal);
+  const io = reportingBeside([...values.out ?? [], values.ledger, values.html], terminal);
   await tryExports(values.out);
   if (values.replay !== undefined) {
     return await replayArgument(values.replay, values, positionals, io);
@@ -164,7 +170,8 @@ async function verifyScopes(
     symmetry: !values["no-symmetry"],
     maxStates: values["max-states"],
   };
-  const { ledger } = values;
+  const { ledger, html } = values;
+  if (html !== undefined) await tryOutput(html, "page of the explorer");
   if (ledger !== undefined) await tryOutput(ledger, "ledger of scopes");
   const runs: TimedVerification[] = [];
   const written: string[] = [];
@@ -188,16 +195,34 @@ async function verifyScopes(
   reportWritten(written, io);
   requireChecks(runs);
   const code = verifyExitCode(runs);
-  if (ledger && code === EXIT.holds) {
-    await writeOutput(
-      ledger,
-      "ledger of scopes",
-      ledgerText(recordedRuns, await recordsOf(runs)),
-      io,
-    );
-    reportWritten([ledger], io);
-  }
+  if (html !== undefined) await writeExplorer(html, runs, io);
+  if (ledger && code === EXIT.holds) await writeLedger(ledger, runs, io);
   return code;
+}
+
+async function writeLedger(
+  file: string,
+  runs: readonly TimedVerification[],
+  io: Io,
+): Promise<void> {
+  await writeOutput(file, "ledger of scopes", ledgerText(recordedRuns, await recordsOf(runs)), io);
+  reportWritten([file], io);
+}
+
+/** The page opens at the first counterexample, or else at the start of the first scope. */
+async function writeExplorer(
+  file: string,
+  runs: readonly TimedVerification[],
+  io: Io,
+): Promise<void> {
+  const { scope, mutant, exploration: { violation } } =
+    runs.find(({ exploration }) => exploration.violation) ?? runs[0]!;
+  const start = encodeTrail({
+    system: scope,
+    ...mutant && { variant: mutant.name },
+    path: violation?.path ?? [],
+  });
+  await (await import("../explorer/write.ts")).writePage(file, { start }, io);
 }
 
 /** What several scopes show together, and the command that tells more. */

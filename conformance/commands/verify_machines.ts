@@ -7,20 +7,23 @@ import { readFile } from "node:fs/promises";
 import {
   type LoggedEvent,
   type MachineReport,
+  MachineWalker,
   ModelError,
   replayLog,
   verifyMachine,
 } from "../../checker/mod.ts";
 import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../command.ts";
 import { type ExportedMachine, loadMachines } from "../machine_file.ts";
-import { hasFindings, type LogLine, logText, machineText } from "../reports/machine.ts";
+import { hasFindings, type LogLine, logText, machineText, walkText } from "../reports/machine.ts";
 import { countOf, type Io, pageFor, printable, statusLine, wrap } from "../terminal.ts";
+import { parseTrail } from "./replay.ts";
 
 /** The options of `verify` that are about a file. */
 export interface MachineValues {
   readonly machine?: string;
   readonly input?: string;
   readonly log?: string;
+  readonly replay?: string;
   readonly strict?: boolean;
   readonly all?: boolean;
   readonly json?: boolean;
@@ -34,6 +37,7 @@ export async function verifyFiles(
   io: Io,
 ): Promise<ExitCode> {
   const machines: ExportedMachine[] = [];
+  if (values.replay !== undefined) return await replayOnMachine(paths, values.replay, values, io);
   for (const path of paths) machines.push(...await specifiedMachines(path, values));
   if (values.log !== undefined) return await verifyLog(machines, values.log, values, io);
   const results: unknown[] = [];
@@ -71,7 +75,10 @@ export async function verifyFiles(
 }
 
 /** The machines of a file, each with all that the file and the options say about it. */
-async function specifiedMachines(path: string, values: MachineValues): Promise<ExportedMachine[]> {
+export async function specifiedMachines(
+  path: string,
+  values: MachineValues,
+): Promise<ExportedMachine[]> {
   const { machines, specification } = await loadMachines(path, values.machine);
   const [shared] = Object.keys(specification);
   if (shared !== undefined && machines.filter((one) => !one.specification).length > 1) {
@@ -108,6 +115,27 @@ function explored(
   } finally {
     status.done();
   }
+}
+
+async function replayOnMachine(
+  paths: readonly string[],
+  trail: string,
+  values: MachineValues,
+  io: Io,
+): Promise<ExitCode> {
+  const { system, path } = parseTrail(trail);
+  const [one, other] = await specifiedMachines(paths[0]!, {
+    ...values,
+    ...system && { machine: system },
+  });
+  if (other || paths.length > 1) {
+    throw new UsageError("a path is of one machine: write MACHINE/MOVE,...");
+  }
+  const walk = new MachineWalker(one!.machine, one!.specification!, one!.name).walk(path);
+  io.out(
+    values.json ? resultsAsJson({ ...walk, snapshots: undefined }) : walkText(walk, pageFor(io)),
+  );
+  return walk.properties.some(({ verdict }) => verdict === "violated") ? EXIT.violated : EXIT.holds;
 }
 
 async function verifyLog(

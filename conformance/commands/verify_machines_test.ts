@@ -55,6 +55,15 @@ describe("verify FILE", () => {
     assertStringIncludes(out, 'VIOLATED  always "shut"');
   });
 
+  it("replays one path, and refuses a move that cannot happen", async () => {
+    const source = `${DOOR} export const always = { shut: (s) => s.matches("a") };`;
+    const codes = [];
+    for (const path of ["door/", "door/go", "go,go"]) {
+      codes.push((await verify(source, ["--replay", path])).code);
+    }
+    assertEquals(codes, [0, 1, 3]);
+  });
+
   it("offers the event that a log probably meant", async () => {
     assertStringIncludes(
       (await verify(DOOR, ["--log", "LOG"], '\n{"type":"GO"}')).out,

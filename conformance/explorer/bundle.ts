@@ -3,9 +3,13 @@
  *
  * @module
  */
-import { createRequire } from "node:module";
+import { createRequire, isBuiltin } from "node:module";
+import { basename, isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, type Plugin, stop } from "esbuild";
+import { build, type BuildFailure, type BuildOptions, type Plugin, stop } from "esbuild";
+import { specificationFields } from "../../checker/mod.ts";
+import { UsageError } from "../command.ts";
+import type { ExportedMachine } from "../machine_file.ts";
 import type { Parts } from "./html.ts";
 
 const ENTRIES: Parts = {
@@ -15,42 +19,96 @@ const ENTRIES: Parts = {
   layout: "engine/layout_worker.ts",
 };
 
-/** Packages are where the runtime finds them. What reads files is never called in a page. */
+/**
+ * Finds packages in `node_modules`, else where the runtime has them. The modules of Node.js are
+ * empty: what reads files is never called in a page.
+ */
 const packages: Plugin = {
   name: "packages",
   setup(builder) {
-    builder.onResolve(
-      { filter: /^(node:|web-worker$)/ },
-      ({ path }) => ({ path, namespace: "absent" }),
-    );
     builder.onLoad(
       { filter: /./, namespace: "absent" },
       () => ({ contents: "module.exports = {}" }),
     );
-    builder.onResolve({ filter: /^[@a-z]/ }, async ({ path, importer }) => {
-      if (!/\.tsx?$/.test(importer)) return { path: createRequire(importer).resolve(path) };
-      // Deno downloads a package when it is first imported.
-      await import(path);
-      return { path: fileURLToPath(import.meta.resolve(path)) };
-    });
+    builder.onResolve(
+      { filter: /^[@a-z]/ },
+      async ({ path, importer, kind, resolveDir, pluginData: isNested }) => {
+        if (isNested) return undefined;
+        if (isBuiltin(path) || path === "web-worker") return { path, namespace: "absent" };
+        const found = await builder.resolve(path, { kind, resolveDir, pluginData: true });
+        if (found.errors.length === 0) return { path: found.path };
+        try {
+          return { path: createRequire(importer).resolve(path) };
+        } catch {
+          // Deno downloads a package when it is first imported.
+          await import(path);
+          return { path: fileURLToPath(import.meta.resolve(path)) };
+        }
+      },
+    );
   },
 };
 
-export async function bundledParts(): Promise<Parts> {
-  const bundled = async ([name, entry]: [string, string]) => {
-    const { outputFiles } = await build({
-      entryPoints: [fileURLToPath(new URL(entry, import.meta.url))],
-      ...{ bundle: true, write: false, logLevel: "silent" },
-      ...{ jsx: "automatic", jsxImportSource: "preact", plugins: [packages] },
-      // Charts tell `and` from `or` by the names of XState's functions.
-      ...{ minifyWhitespace: true, minifySyntax: true, minifyIdentifiers: name !== "engine" },
-      define: { "import.meta.url": '"file:///"' },
+/**
+ * A script that sets `ownMachines` to the machines of a user's file. The environment is left out:
+ * a page is passed on.
+ *
+ * @param input JSON.
+ * @throws {UsageError} for a file that cannot be bundled.
+ */
+export async function bundledMachines(
+  path: string,
+  machines: readonly ExportedMachine[],
+  input?: string,
+): Promise<string> {
+  const json = JSON.stringify;
+  const entries = machines.map(({ name, key }) => `${json(name)}: specified(file[${json(key)}])`);
+  const contents = `import * as file from ${json(resolve(path))};
+    const fields = ${json(specificationFields)}.filter((name) => !file[name]?.provide);
+    const specified = (value) => ({
+      ...Object.fromEntries(fields.map((name) => [name, file[name]])),
+      ...value.machine ? value : { machine: value },
+      ${input === undefined ? "" : `input: ${input}`}
     });
-    return [name, outputFiles![0]!.text];
-  };
+    globalThis.ownMachines = { ${entries.join(", ")} };`;
   try {
-    return Object.fromEntries(await Promise.all(Object.entries(ENTRIES).map(bundled)));
+    return await bundled({
+      stdin: { contents, resolveDir: resolve() },
+      define: { "process.env": "{}", "import.meta.env": "{}" },
+    });
+  } catch (error) {
+    const [{ text } = { text: `${error}` }] = (error as BuildFailure).errors ?? [];
+    throw new UsageError(`cannot bundle ${path} for a browser: ${text}`);
   } finally {
     await stop();
   }
+}
+
+/** The parts of the page. */
+export async function bundledParts(): Promise<Parts> {
+  const parts = Object.entries(ENTRIES).map(async ([name, entry]) => [
+    name,
+    await bundled({
+      entryPoints: [fileURLToPath(new URL(entry, import.meta.url))],
+      ...{ jsx: "automatic", jsxImportSource: "preact", tsconfigRaw: {} },
+      // Charts tell `and` from `or` by the names of XState's functions.
+      ...{ minifyWhitespace: true, minifySyntax: true, minifyIdentifiers: name !== "engine" },
+      define: { "import.meta.url": '"file:///"' },
+    }),
+  ]);
+  try {
+    return Object.fromEntries(await Promise.all(parts));
+  } finally {
+    await stop();
+  }
+}
+
+/** esbuild labels modules with their paths, which are nothing for a page that is passed on. */
+async function bundled(options: BuildOptions): Promise<string> {
+  const { outputFiles, metafile } = await build({
+    ...{ bundle: true, write: false, metafile: true, logLevel: "silent", plugins: [packages] },
+    ...options,
+  });
+  return Object.keys(metafile!.inputs).filter((path) => path.startsWith("../") || isAbsolute(path))
+    .reduce((text, path) => text.replaceAll(path, basename(path)), outputFiles![0]!.text);
 }

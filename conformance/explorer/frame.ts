@@ -14,6 +14,8 @@ export interface Opening {
   readonly traces: readonly { readonly name: string; readonly files: readonly TextFile[] }[];
   /** The command line that replays a path, without the path. */
   readonly replay: string;
+  /** True for the page of a user's machines: it shows nothing of the storage. */
+  readonly isOwn?: boolean;
 }
 
 export interface TextFile {

@@ -8,6 +8,7 @@ import type {
   Ending,
   LogReport,
   MachineReport,
+  MachineWalk,
   PropertyVerdict,
   Run,
 } from "../../checker/mod.ts";
@@ -172,7 +173,7 @@ function runLines({ path, states }: Run, page: ListingPage): readonly string[] {
 }
 
 /** A state, or what is new in it. */
-function stateText(state: State, before: State = []): string {
+export function stateText(state: State, before: State = []): string {
   return state.flatMap(({ actor, state, context }) => {
     const old = before.find((one) => one.actor === actor);
     const fields = Object.entries(context).filter(([name, text]) => old?.context[name] !== text)
@@ -180,6 +181,24 @@ function stateText(state: State, before: State = []): string {
     const text = [old?.state === state ? "" : state, ...fields].filter(Boolean).join(" ");
     return text === "" ? [] : [actor === "" ? text : `${actor}: ${text}`];
   }).join("; ");
+}
+
+/** One path, the verdicts on it, and the moves that can follow. */
+export function walkText({ run, properties, possible }: MachineWalk, page: Page): string {
+  const whole = { ...page, all: true };
+  const having = (verdict: string) =>
+    properties.filter((one) => one.verdict === verdict).map(({ kind, name, run, reason }) =>
+      `${kind} "${name}": ${reason ?? (run ? `at step ${run.path.length}` : "on this path")}`
+    );
+  return [
+    ...runLines(run, whole),
+    "",
+    ...listed("holds", having("holds"), whole, "good"),
+    ...listed("unjudged", having("unjudged"), whole, "unsure"),
+    ...listed("VIOLATED", having("violated"), whole, "bad"),
+    ...listed("Possible", [possible.join(", ") || "nothing"], whole),
+    "",
+  ].join("\n");
 }
 
 /** A line of a log file that has an event. */

@@ -191,6 +191,13 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
     await sh(/npm install .*/.exec(await sh(line, 3))![0]);
     assertMatch(await sh(`${line} && zcat logs.trace.gz`), /^commit-acked /m);
   });
+  await t.step("the explorer is written, with a trace and with a machine", async () => {
+    await sh(`${NPX} check ${INSTALLED}/docs/examples/first_broken.trace --html report.html`, 1);
+    await sh(
+      `cp ${INSTALLED}/docs/examples/machines/checkout.ts . && ${NPX} explore checkout.ts --out own.html`,
+    );
+    await sh("grep -q first_broken report.html && grep -q forgetCharge own.html");
+  });
   for (const recorder of ["record:postgres --standbys 1", "record:etcd"]) {
     await t.step(`Node.js runs ${recorder}`, async () => {
       await sh(`${NPX} ${recorder} --out live.trace && ${NPX} check live.trace --only D1 --strict`);

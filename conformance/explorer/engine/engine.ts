@@ -7,6 +7,7 @@ import type { Trail } from "../../../checker/mod.ts";
 import { checkableInvariants, mutants, scopes, verify } from "../../../spec/verification.ts";
 import type { Chart } from "../../chart/mod.ts";
 import type { Finding, Frame, Scene, SearchStatus, TextFile, TraceOverview } from "../frame.ts";
+import { MachineSubject, type OwnMachine } from "./machine_subject.ts";
 import { ModelSubject } from "./model_subject.ts";
 import { OpenTrace } from "./open_trace.ts";
 import { type Subject, type SubjectSearch, termsOf } from "./subject.ts";
@@ -29,7 +30,12 @@ export class Engine {
   #search: SubjectSearch | undefined;
   #trace: OpenTrace | undefined;
 
+  /** @param own A user's machines, which stand in place of the scopes. */
+  constructor(readonly own?: Readonly<Record<string, OwnMachine>>) {}
+
   catalogue(): CatalogueEntry[] {
+    const summary = "It has started. Choose what happens next.";
+    if (this.own) return Object.keys(this.own).map((name) => ({ name, summary, mutants: [] }));
     return Object.entries(scopes).map(([name, { summary }]) => ({
       name,
       summary,
@@ -89,6 +95,8 @@ export class Engine {
   #subject({ system, variant }: Variant): Subject {
     const key = `${system}/${variant ?? ""}`;
     if (this.#subjects.has(key)) return this.#subjects.get(key)!;
+    const own = this.own?.[system];
+    if (own) return this.#subjects.set(key, new MachineSubject(system, own)).get(key)!;
     const mutant = mutants.find(({ name }) => name === variant);
     if (!Object.hasOwn(scopes, system)) throw new Error(`There is no scope ${system}`);
     if (variant !== undefined && !mutant) throw new Error(`There is no mutant ${variant}`);

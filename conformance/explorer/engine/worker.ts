@@ -6,4 +6,5 @@
 import { serve } from "../remote.ts";
 import { Engine } from "./engine.ts";
 
-serve(new Engine());
+// The bundle of a user's file, if there is one, stands before this one.
+serve(new Engine(Reflect.get(globalThis, "ownMachines")));

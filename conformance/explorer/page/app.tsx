@@ -23,9 +23,14 @@ function App() {
     <>
       <header class="top">
         <h1>
-          Redoubt <small>storage in which the log is the database</small>
+          Redoubt{" "}
+          <small>
+            {opening.isOwn
+              ? "your machines, step by step"
+              : "storage in which the log is the database"}
+          </small>
         </h1>
-        <nav>
+        <nav hidden={opening.isOwn}>
           {Object.entries(VIEWS).map(([name, address]) => (
             <a key={name} href={`#${address}`} aria-current={name === view && "page"}>{name}</a>
           ))}

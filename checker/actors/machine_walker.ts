@@ -1,0 +1,166 @@
+/**
+ * A user's machine, one path or a few states at a time: for replays, and for people who explore it.
+ *
+ * @module
+ */
+import type { Search } from "../breadth_first_search.ts";
+import { asModelError, ModelError } from "../model_error.ts";
+import type { LocalState, Machine, System } from "../system.ts";
+import { refusingImpurity } from "./impurity.ts";
+import type { Specification } from "./specification.ts";
+import type { StateSpace } from "./state_space.ts";
+import { withStateSpace } from "./subject.ts";
+import { unknownUses } from "./unknown.ts";
+import type { PropertyVerdict, Run } from "./verify_machine.ts";
+
+/** The snapshot of each machine, by the name of its actor; the root has the empty name. */
+export type Snapshots = Readonly<Record<string, LocalState>>;
+
+/** What one path shows. */
+export interface MachineWalk {
+  /** Its moves and states. */
+  readonly run: Run;
+  /** The moves that can follow. */
+  readonly possible: readonly string[];
+  /** The last state but one, and the last. */
+  readonly snapshots: readonly [Snapshots, Snapshots];
+  /** The verdicts on this path alone; `run` ends where a property is decided. */
+  readonly properties: readonly PropertyVerdict[];
+}
+
+/** Walks along paths, and searches breadth-first when it is told to. */
+export class MachineWalker {
+  /** How many states the search has found at each distance from the first. */
+  readonly levels: number[] = [1];
+  /** How many transitions it has tried. */
+  transitions = 0;
+  readonly #space: StateSpace<unknown>;
+  readonly #specification: Specification<unknown>;
+  /** The states of the search in their order. A walk numbers them otherwise in the space. */
+  readonly #found = [{ at: 0, parent: -1, move: "", depth: 0 }];
+  readonly #numbers = new Map([[0, 0]]);
+  #expanded = 0;
+
+  /** Starts the machine. This and all methods throw a {@link ModelError} where it is refused. */
+  constructor(machine: Machine | System, specification: Specification<unknown>, name: string) {
+    this.#specification = specification;
+    this.#space = withStateSpace(machine, specification, name, (space) => space);
+  }
+
+  /** How many states the search has found. */
+  get states(): number {
+    return this.#found.length;
+  }
+
+  /** Follows a path. A move that cannot happen is a {@link ModelError}, too. */
+  walk(path: readonly string[]): MachineWalk {
+    const space = this.#space;
+    const states = [0];
+    const stepsFromLast = () => refusingImpurity(() => this.#stepsFrom(states.at(-1)!));
+    for (const move of path) {
+      const steps = stepsFromLast();
+      if (!steps.has(move)) {
+        throw new ModelError(
+          `Step ${states.length}, ${move}, cannot happen there; possible: ${
+            [...steps.keys()].join(", ") || "nothing"
+          }`,
+        );
+      }
+      states.push(steps.get(move)!);
+    }
+    const run = { path, states: states.map((at) => space.describe(at)) };
+    return {
+      run,
+      possible: [...stepsFromLast().keys()],
+      snapshots: [space.snapshots(states.at(-2) ?? 0), space.snapshots(states.at(-1)!)],
+      properties: (["always", "sometimes", "eventually"] as const).flatMap((kind) =>
+        Object.entries(this.#specification[kind] ?? {}).map(([name, condition]) =>
+          verdictOn(run, kind, name, states.map((at) => this.#answer(name, condition, at)))
+        )
+      ),
+    };
+  }
+
+  /** Expands at most this many more states. False once there are no more. */
+  advance(states: number): boolean {
+    const { within } = this.#specification;
+    return refusingImpurity(() => {
+      for (let i = 0; i < states && this.#expanded < this.states; i++) {
+        const parent = this.#expanded++;
+        const depth = this.#found[parent]!.depth + 1;
+        for (const [move, at] of this.#stepsFrom(this.#found[parent]!.at)) {
+          this.transitions++;
+          if (this.#numbers.has(at) || within && this.#answer("within", within, at) === false) {
+            continue;
+          }
+          this.#numbers.set(at, this.#found.push({ at, parent, move, depth }) - 1);
+          this.levels[depth] = (this.levels[depth] ?? 0) + 1;
+        }
+      }
+      return this.#expanded < this.states;
+    });
+  }
+
+  /** A state that the search has found. */
+  snapshots(state: number): Snapshots {
+    return this.#space.snapshots(this.#found[state]!.at);
+  }
+
+  /** A shortest path to it. */
+  pathTo(state: number): string[] {
+    const path = [];
+    for (let one = this.#found[state]!; one.parent >= 0; one = this.#found[one.parent]!) {
+      path.push(one.move);
+    }
+    return path.reverse();
+  }
+
+  /** As in a {@link Search}. */
+  neighbours(state: number): ReturnType<Search["neighbours"]> {
+    const { at, parent } = this.#found[state]!;
+    const steps = refusingImpurity(() => this.#stepsFrom(at));
+    return {
+      parent,
+      next: [...steps].map(([move, to]) => ({ move, to: this.#numbers.get(to) ?? -1 })),
+    };
+  }
+
+  #stepsFrom(at: number): Map<string, number> {
+    const steps = new Map<string, number>();
+    this.#space.expand(at, (move, to) => steps.set(this.#space.moves[move]!, to));
+    return steps;
+  }
+
+  /** Undefined where it reads the unknown value. */
+  #answer(name: string, condition: (state: unknown) => boolean, at: number): boolean | undefined {
+    const state = this.#space.view(at);
+    const seen = unknownUses.seen;
+    const answer = asModelError(() => `"${name}" fails`, () => condition(state));
+    return unknownUses.seen > seen || typeof answer !== "boolean" ? undefined : answer;
+  }
+}
+
+function verdictOn(
+  { path, states }: Run,
+  kind: PropertyVerdict["kind"],
+  name: string,
+  answers: readonly (boolean | undefined)[],
+): PropertyVerdict {
+  const isAlways = kind === "always";
+  const at = answers.indexOf(!isAlways);
+  if (at >= 0) {
+    return {
+      kind,
+      name,
+      verdict: isAlways ? "violated" : "holds",
+      run: { path: path.slice(0, at), states: states.slice(0, at + 1) },
+    };
+  }
+  if (isAlways && !answers.includes(undefined)) return { kind, name, verdict: "holds" };
+  return {
+    kind,
+    name,
+    verdict: "unjudged",
+    reason: answers.includes(undefined) ? "its answer is unknown" : "not true yet on this path",
+  };
+}

@@ -1,0 +1,95 @@
+/**
+ * `explore`: writes the explorer, and opens it in a browser.
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { mkdtemp } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { pathToFileURL } from "node:url";
+import { encodeTrail, MachineWalker } from "../../checker/mod.ts";
+import {
+  EXIT,
+  type ExitCode,
+  isFileName,
+  type Options,
+  type OptionValues,
+  readArguments,
+  UsageError,
+} from "../command.ts";
+import { type PageContent, writePage } from "../explorer/write.ts";
+import { tryOutput } from "../files.ts";
+import { redoubt } from "../installation.ts";
+import { shellQuoted } from "../reports/explain.ts";
+import type { Io } from "../terminal.ts";
+import { scopesNamed } from "./scopes.ts";
+import { specifiedMachines } from "./verify_machines.ts";
+
+/** The options of `explore`. */
+export const options = {
+  out: { type: "string", value: "FILE", summary: "Writes the page there, and opens nothing" },
+  machine: { type: "string", value: "NAME", summary: "Of a FILE: only this export" },
+  input: { type: "string", value: "JSON", summary: "Of a FILE: the input of its machines" },
+} as const satisfies Options;
+
+/** Writes the page. Throws a {@link UsageError} for wrong arguments. */
+export async function run(args: string[], io: Io): Promise<ExitCode> {
+  const { values, positionals: [name, other] } = readArguments(args, options);
+  if (other !== undefined) {
+    throw new UsageError(`one scope or file at a time, not ${name} and ${other}`);
+  }
+  if (values.out !== undefined) await tryOutput(values.out, "page of the explorer");
+  const content = await contentFor(name, values);
+  const path = values.out ?? join(await mkdtemp(join(tmpdir(), "redoubt-")), "explorer.html");
+  await writePage(path, content, io);
+  if (values.out === undefined) {
+    const { href } = pathToFileURL(path);
+    io.out(`If no browser shows it, open ${href}\n`);
+    await openInBrowser(href);
+  }
+  return EXIT.holds;
+}
+
+async function contentFor(
+  name: string | undefined,
+  values: OptionValues<typeof options>,
+): Promise<PageContent> {
+  const flags = (["machine", "input"] as const).flatMap((flag) =>
+    values[flag] === undefined ? [] : [`--${flag}`, values[flag]]
+  );
+  if (name === undefined || !isFileName(name)) {
+    if (flags.length > 0) throw new UsageError(`${flags[0]} is for a file of machines`);
+    return name === undefined ? {} : { start: `${scopesNamed([name], undefined)[0]}/` };
+  }
+  if (!/\.[cm]?[jt]sx?$/.test(name)) {
+    throw new UsageError(
+      `${name} is no file of machines; for a trace: ${
+        redoubt(`check ${shellQuoted(name)} --html report.html`)
+      }`,
+    );
+  }
+  const machines = await specifiedMachines(name, values);
+  // A machine that cannot start is an error here, and not only in the browser.
+  const [{ name: system, machine, specification = {} }] = machines as [typeof machines[0]];
+  if (machines.length === 1) new MachineWalker(machine, specification, system);
+  const { bundledMachines } = await import("../explorer/bundle.ts");
+  return {
+    start: encodeTrail({ system, path: [] }),
+    replay: redoubt(`verify ${[name, ...flags].map(shellQuoted).join(" ")} --replay`),
+    machines: await bundledMachines(name, machines, values.input),
+    isOwn: true,
+  };
+}
+
+const OPENERS: Readonly<Record<string, string>> = { darwin: "open", win32: "explorer" };
+
+/** Failing is no error: the address is printed. */
+function openInBrowser(address: string): Promise<unknown> {
+  const program = process.env.BROWSER || (OPENERS[process.platform] ?? "xdg-open");
+  const child = spawn(program, [address], { detached: true, stdio: "ignore" });
+  return new Promise((resolve) =>
+    child.on("error", resolve).on("spawn", () => resolve(child.unref()))
+  );
+}

@@ -1,0 +1,93 @@
+/**
+ * Writes the explorer to a file, opened at what a command has found.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { inflated } from "../../traces/mod.ts";
+import { UsageError } from "../command.ts";
+import { type InputTrace, reportWritten, tryOutput, writeOutput } from "../files.ts";
+import { redoubt, ROOT } from "../installation.ts";
+import type { FileReport } from "../report.ts";
+import type { Io } from "../terminal.ts";
+import { addressOf } from "./address.ts";
+import type { Opening, TextFile } from "./frame.ts";
+import { explorerHtml, type Parts } from "./html.ts";
+
+/** What a page has besides the model and the examples. */
+export interface PageContent extends Partial<Opening> {
+  /** The bundled file of a user's machines. */
+  readonly machines?: string;
+}
+
+const EXAMPLES = {
+  "PostgreSQL: a lagging standby is promoted": "docs/examples/postgresql/lagging_promoted.trace",
+  "PostgreSQL: the furthest standby is promoted": "traces/postgresql/furthest_promoted.trace",
+  "etcd: five members, killed, frozen and wiped": "traces/etcd/five_members.trace",
+  "etcd: a new cluster is forced": "traces/etcd/forced_new_cluster.trace",
+};
+
+/** @throws {UsageError} for a file that cannot be written. */
+export async function writePage(path: string, content: PageContent, io: Io): Promise<void> {
+  const { machines = "", traces = [], ...opening } = content;
+  const read = (file: string) => readFile(new URL(file, ROOT), "utf8");
+  const examples = Object.entries(EXAMPLES).map(async ([name, file]) => ({
+    name,
+    files: [{ name: file, text: await read(file) }],
+  }));
+  // The package has no sources, and brings them bundled.
+  const parts: Parts = import.meta.url.endsWith(".js")
+    ? JSON.parse(await read("dist/explorer.json"))
+    : await (await import("./bundle.ts")).bundledParts();
+  const html = explorerHtml({ ...parts, engine: machines + parts.engine }, {
+    replay: redoubt("verify --replay"),
+    ...opening,
+    traces: [...traces, ...await Promise.all(examples)],
+  });
+  await writeOutput(path, "page of the explorer", html, io);
+  reportWritten([path], io);
+}
+
+/** What a browser can be trusted to hold. Unit: bytes. */
+const MAX_TEXT = 100_000_000;
+
+/** The page of `check`, before the traces are judged. */
+export interface TracePage {
+  /** The same traces, which can now be read again, even standard input. */
+  readonly traces: readonly InputTrace[];
+  /** Writes it, given a report on each trace, or one on all of them merged. */
+  write(reports: readonly FileReport[], io: Io): Promise<void>;
+}
+
+/** @throws {UsageError} for a file that cannot be written, and for traces too long for a page. */
+export async function tracePage(path: string, inputs: readonly InputTrace[]): Promise<TracePage> {
+  await tryOutput(path, "page of the explorer");
+  const traces = await inMemory(inputs);
+  const files = traces.map(({ name, text }) => ({ name, text }));
+  const write = (reports: readonly FileReport[], io: Io) => {
+    const { file: trace } = reports.find(({ verdict }) => verdict === "violated") ?? reports[0]!;
+    const runs = reports.map(({ file: name }, i) => ({
+      name,
+      files: reports.length === 1 ? files : [files[i]!],
+    }));
+    return writePage(path, { start: addressOf({ trace }), traces: runs }, io);
+  };
+  return { traces, write };
+}
+
+async function inMemory(traces: readonly InputTrace[]): Promise<(InputTrace & TextFile)[]> {
+  const all = [];
+  let length = 0;
+  for (const trace of traces) {
+    const chunks: Uint8Array<ArrayBuffer>[] = [];
+    for await (const chunk of inflated(await trace.open())) {
+      if ((length += chunk.length) > MAX_TEXT) {
+        throw new UsageError("a page holds 100 MB of traces at most; --shrink makes a short one");
+      }
+      chunks.push(Uint8Array.from(chunk));
+    }
+    const blob = new Blob(chunks);
+    all.push({ ...trace, text: await blob.text(), open: () => Promise.resolve(blob.stream()) });
+  }
+  return all;
+}
