@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { STDIN } from "../files.ts";
-import { checkTrace } from "../mod.ts";
+import { checkTrace } from "../judge.ts";
 import type { FileReport, InvariantReport, ReportedViolation } from "../report.ts";
 import { COLORED, PLAIN, printable } from "../terminal.ts";
 import { excerpt, explain, fieldRange, orderBasis } from "./explain.ts";
