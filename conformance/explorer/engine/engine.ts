@@ -48,10 +48,10 @@ export class Engine {
     return this.#subject(variant).chart(key);
   }
 
-  /** A shortest path on which a mutant violates an invariant; undefined if it keeps it. */
-  counterexample({ system, variant }: Variant, code?: string): readonly string[] | undefined {
+  /** A shortest path on which a mutant violates its invariant; undefined if it keeps it. */
+  counterexample({ system, variant }: Variant): readonly string[] | undefined {
     const mutant = mutants.find(({ name }) => name === variant)!;
-    const invariants = checkableInvariants.filter((one) => one.code === (code ?? mutant.caughtBy));
+    const invariants = checkableInvariants.filter((one) => one.code === mutant.caughtBy);
     return verify(system, { mutant, invariants }).exploration.violation?.path;
   }
 

@@ -9,7 +9,7 @@ import type { Trail } from "../../../checker/mod.ts";
 import { addressOf, type WalkPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
 import type { Choice, Frame } from "../frame.ts";
-import { stories, type Story, storyPath } from "../stories.ts";
+import { stories, type Story, storyPath, tellingOf } from "../stories.ts";
 import { Charts } from "./charts.tsx";
 import { Cluster } from "./cluster.tsx";
 import { engine, go, opening, searcher, useAnswer, useStepKeys } from "./hooks.ts";
@@ -32,24 +32,25 @@ function useWalk(place: WalkPlace) {
   }
   const show = (path: Path) =>
     go(addressOf({ ...place, trail: { ...trail, path } }), { isStep: true });
-  const told = story && !variant
-    ? story.steps.findIndex((_, i) => `${storyPath(story, i + 1)}` === `${path}`) + 1
-    : 0;
-  const ahead = told > 0 && told < story!.steps.length
-    ? storyPath(story!, told + 1)
+  const telling = story ? tellingOf(story, variant) : { steps: [] };
+  const { steps } = telling;
+  const told = steps.findIndex((_, i) => `${storyPath(telling, i + 1)}` === `${path}`) + 1;
+  const ahead = told > 0 && told < steps.length
+    ? storyPath(telling, told + 1)
     : furthest.current.path.slice(0, path.length + 1);
-  const behind = told > 0 ? storyPath(story!, Math.max(1, told - 1)) : path.slice(0, -1);
+  const behind = told > 0 ? storyPath(telling, Math.max(1, told - 1)) : path.slice(0, -1);
   return {
     ...place,
     /** The number of the story's step, from 1; 0 off its path. */
     told,
+    steps,
     show,
     back: behind.length < path.length ? () => show(behind) : undefined,
     on: ahead.length > path.length ? () => show(ahead) : undefined,
     /** Starts anew with a mutant, with its shortest counterexample ahead. */
-    async weaken(mutant: string, code?: string) {
+    async weaken(mutant: string) {
       const weakened: Trail = { system, variant: mutant, path: [] };
-      const path = await searcher.counterexample(weakened, code) ?? [];
+      const path = await searcher.counterexample(weakened) ?? [];
       furthest.current = { ...weakened, path };
       go(addressOf({ ...place, trail: { ...weakened, path: path.slice(0, 1) } }));
     },
@@ -111,12 +112,10 @@ interface NarrationProps {
 }
 
 function Narration({ walker, frame, catalogue }: NarrationProps) {
-  const { trail: { system, variant, path }, story, told, back, on } = walker;
+  const { trail: { system, variant, path }, story, steps, told, back, on } = walker;
   const violated = violatedOf(frame?.lamps ?? []).map(({ code }) => code);
-  const lesson = violated.includes(story?.weakening.violates!) && story!.weakening.lesson;
   const summary = catalogue.find(({ name }) => name === system)?.summary;
-  const sentence = story?.steps[told - 1]?.[1] ??
-    (lesson || frame?.steps.at(-1)?.concat(".") || summary);
+  const sentence = steps[told - 1]?.[1] ?? frame?.steps.at(-1)?.concat(".") ?? summary;
   const mutant = catalogue.flatMap(({ mutants }) => mutants).find(({ name }) => name === variant);
   return (
     <section class="narration" aria-label="This step">
@@ -125,11 +124,9 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
           ? <StoryChooser story={story} />
           : <SystemChooser walker={walker} catalogue={catalogue} />}
         <small>
-          {told > 0
-            ? `Step ${told} of ${story!.steps.length}`
-            : `After ${count(path.length, "step")}`}
+          {told > 0 ? `Step ${told} of ${steps.length}` : `After ${count(path.length, "step")}`}
         </small>
-        {story && told === 0 && (
+        {story && (told === 0 || variant) && (
           <a href={`#${addressOf({ story, trail: { system, path: storyPath(story, 1) } })}`}>
             Back to the story
           </a>
@@ -138,7 +135,7 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
       </div>
       <div class="told" role="status">
         <p class="sentence">{explained(sentence ?? "")}</p>
-        {story && (lesson || told === story.steps.length)
+        {story && told > 0 && told === steps.length
           ? <Ending story={story} walker={walker} />
           : (
             <p class="changes">
@@ -160,20 +157,20 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
 }
 
 function Ending({ story, walker }: { story: Story; walker: Walker }) {
-  const { label, mutant, violates } = story.weakening;
-  const [isSearching, setSearching] = useState(false);
-  const weaken = () => {
-    setSearching(true);
-    walker.weaken(mutant, violates).finally(() => setSearching(false));
+  const { label, mutant, lesson } = story.weakening;
+  const trail = {
+    system: story.scope,
+    variant: mutant,
+    path: storyPath(tellingOf(story, mutant), 1),
   };
   const next = stories[stories.indexOf(story) + 1];
   return (
     <p class="question">
-      {walker.told > 0 && (
+      {walker.trail.variant ? <b>{explained(lesson)}</b> : (
         <>
           <b>{explained(story.question)}</b>{" "}
-          <Button look="warning" action={isSearching ? undefined : weaken}>
-            {isSearching ? "Searching…" : label}
+          <Button look="warning" action={() => go(addressOf({ story, trail }))}>
+            {label}
           </Button>
         </>
       )}
