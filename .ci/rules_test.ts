@@ -292,7 +292,7 @@ describe("a circle of imports", () => {
   });
 
   it("is nowhere in the repository", () => {
-    const files = repository.filter(({ path }) => path.endsWith(".ts"));
+    const files = repository.filter(({ path }) => /\.tsx?$/.test(path));
     const graph = importGraph(files.map(({ path, text }) => [path, text]));
     assert([...graph.values()].flat().length > files.length);
     assertEquals(findCircle(graph), undefined);

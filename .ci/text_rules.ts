@@ -11,7 +11,7 @@ export type TextRule = (path: string, text: string) => string[];
 /** A file holds one idea: that takes up to about 600 lines, and never more than 750. */
 const isOneIdea: TextRule = (path, text) => {
   const lines = text.trimEnd().split("\n").length;
-  return path.endsWith(".ts") && lines > 750 ? [`${lines} lines: more than one idea`] : [];
+  return /\.tsx?$/.test(path) && lines > 750 ? [`${lines} lines: more than one idea`] : [];
 };
 
 /** A file is named in snake_case; some names are not ours to choose. */
@@ -29,7 +29,7 @@ const saysWhyItIsLeft: TextRule = forbidPattern(
 
 /** A comment is prose: code that is not run is deleted. */
 const hasNoDeadCode: TextRule = (path, text) =>
-  path.endsWith(".ts")
+  /\.tsx?$/.test(path)
     ? forbidPattern(
       /^\s*\/\/ ?\s*((const|let|var|return|await|throw|import|export|if|for|while)\b.*[;{]|\}.*|.*\);|\w[\w.]* [+-]?= .*;)\s*$/,
       "code in a comment",
@@ -65,7 +65,7 @@ const namesNoIssue: TextRule = forbidPattern(
 
 /** One word for one thing. */
 const saysLsn: TextRule = (path, text) =>
-  path.endsWith(".ts")
+  /\.tsx?$/.test(path)
     ? forbidPattern(/\b(seqN(o|um)|sequenceN[u]mber|logP[o]sition)\b/i, "the word is LSN")(
       path,
       text,

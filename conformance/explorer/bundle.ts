@@ -26,6 +26,12 @@ const ENTRIES: Parts = {
 const packages: Plugin = {
   name: "packages",
   setup(builder) {
+    // ELK is half of the page: it is put in as it is installed, and not packed a second time.
+    builder.onResolve({ filter: /^elkjs\// }, ({ path }) => ({ path, namespace: "global" }));
+    builder.onLoad(
+      { filter: /./, namespace: "global" },
+      () => ({ contents: "export default ELK" }),
+    );
     builder.onLoad(
       { filter: /./, namespace: "absent" },
       () => ({ contents: "module.exports = {}" }),
@@ -34,7 +40,7 @@ const packages: Plugin = {
       { filter: /^[@a-z]/ },
       async ({ path, importer, kind, resolveDir, pluginData: isNested }) => {
         if (isNested) return undefined;
-        if (isBuiltin(path) || path === "web-worker") return { path, namespace: "absent" };
+        if (isBuiltin(path)) return { path, namespace: "absent" };
         const found = await builder.resolve(path, { kind, resolveDir, pluginData: true });
         if (found.errors.length === 0) return { path: found.path };
         try {

@@ -39,13 +39,23 @@ export async function writePage(path: string, content: PageContent, io: Io): Pro
   const parts: Parts = import.meta.url.endsWith(".js")
     ? JSON.parse(await read("dist/explorer.json"))
     : await (await import("./bundle.ts")).bundledParts();
-  const html = explorerHtml({ ...parts, engine: machines + parts.engine }, {
+  const html = explorerHtml({
+    ...parts,
+    engine: machines + parts.engine,
+    layout: `${await elkSource()};${parts.layout}`,
+  }, {
     replay: redoubt("verify --replay"),
     ...opening,
     traces: [...traces, ...await Promise.all(examples)],
   });
   await writeOutput(path, "page of the explorer", html, io);
   reportWritten([path], io);
+}
+
+async function elkSource(): Promise<string> {
+  // Deno downloads a package when it is first imported.
+  await import("elkjs/lib/elk-api.js");
+  return await readFile(new URL(import.meta.resolve("elkjs/lib/elk.bundled.js")), "utf8");
 }
 
 /** What a browser can be trusted to hold. Unit: bytes. */
