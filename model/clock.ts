@@ -29,6 +29,11 @@ export const clock = (last: Tick) =>
     },
   }).createMachine({
     id: "clock",
+    meta: {
+      guards: {
+        hasTime: "Time ends at the last tick of the scope (a bound of the model).",
+      },
+    },
     context: { now: 0, since: 0 },
     on: {
       tick: { guard: "hasTime", actions: "advance" },

@@ -97,6 +97,15 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
     },
   }).createMachine({
     id: "backtrack",
+    meta: {
+      guards: {
+        mayBegin: "The volume is rewound only so often (a bound of the model).",
+        mayBreakOff: "A backtrack breaks off only so often (a bound of the model).",
+        isFenced: "A backtrack first fences a write quorum (a choice of the model).",
+        isTold:
+          "The volume opens once a write quorum knows what is undone (a choice of the model).",
+      },
+    },
     initial: "idle",
     context: {
       epoch: FIRST_EPOCH,

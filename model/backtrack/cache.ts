@@ -47,6 +47,12 @@ export const cache = setup({
   },
 }).createMachine({
   id: "cache",
+  meta: {
+    guards: {
+      isAbsent: "Storage is asked only for a page that is not cached (S17 §4.2.3).",
+      isCached: "The page must be in the cache (a choice of the model).",
+    },
+  },
   context: { pages: {} },
   on: {
     fetch: { guard: "isAbsent", actions: "requestPage" },

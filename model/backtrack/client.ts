@@ -73,6 +73,13 @@ export const client = (workload: readonly TransactionPlan[]) =>
     },
   }).createMachine({
     id: "client",
+    meta: {
+      guards: {
+        isIdle:
+          "The client runs the transactions of the scope one at a time (a bound of the model).",
+        isBusy: "The client must be in a transaction (a choice of the model).",
+      },
+    },
     context: { at: 0, written: 0, isOpen: false, committed: [] },
     on: {
       begin: { guard: "isIdle", actions: "open" },

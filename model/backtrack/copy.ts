@@ -135,6 +135,16 @@ export const copy = setup({
   },
 }).createMachine({
   id: "copy",
+  meta: {
+    guards: {
+      isNewer: "A copy enters only a newer epoch (a choice of the model).",
+      isFenced: "A copy learns what is undone once, after it is fenced (a choice of the model).",
+      mayServe:
+        "A copy serves only if it has missed no backtrack and no record (a choice of the model).",
+      isBehind: "A copy learns only from a peer that knows more (a choice of the model).",
+      isAhead: "Only what is not collected yet is collected (a choice of the model).",
+    },
+  },
   initial: "here",
   context: {
     epoch: FIRST_EPOCH,

@@ -207,6 +207,13 @@ export const history = (window: MtrCount) =>
     },
   }).createMachine({
     id: "history",
+    meta: {
+      guards: {
+        isInWindow:
+          "The target lies neither before the window nor in the future (User Guide: Backtracking).",
+        mayShrink: "An empty window cannot shrink (a choice of the model).",
+      },
+    },
     initial: "absent",
     context: { log: [], discarded: [], highest: NO_LSN, now: 0, earliest: 0, cutOff: [] },
     on: ignoring("create write read abort shrink tellFloor pause rewind goTo"),

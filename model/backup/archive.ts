@@ -202,6 +202,16 @@ export const archive = ({ retention }: ArchiveConfig) =>
     },
   }).createMachine({
     id: "archive",
+    meta: {
+      guards: {
+        hasWindow:
+          "Nothing can be restored before the log of some time is staged (a choice of the model).",
+        isStaged: "A snapshot is complete once all of its log is staged (a choice of the model).",
+        isInWindow:
+          "A restore leads to a time from the earliest to the latest restorable one (User Guide: Restoring to a specified time).",
+        hasSnapshot: "Only a snapshot that exists is restored (a choice of the model).",
+      },
+    },
     initial: "staging",
     context: { base: EMPTY_IMAGE, baseTime: 0, log: [], snapshots: {}, staged: {} },
     on: {

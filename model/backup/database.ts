@@ -93,7 +93,6 @@ function restoredPages(
 export const database = setup({
   types: { context: {} as DatabaseContext, events: {} as DatabaseEvent },
   guards: {
-    // Never: a restore makes a new volume. A mutant lets it overwrite one.
     mayBeOverwritten: () => false,
   },
   actions: {
@@ -130,6 +129,12 @@ export const database = setup({
   },
 }).createMachine({
   id: "database",
+  meta: {
+    guards: {
+      mayBeOverwritten:
+        "Never: a restore makes a new volume (User Guide: Restoring from a snapshot).",
+    },
+  },
   initial: "absent",
   context: { ...EMPTY_IMAGE, log: [], written: 0 },
   on: ignoring("create write stop start restore tellMarks snapshot"),

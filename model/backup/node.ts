@@ -28,7 +28,6 @@ export const node = setup({
   types: { context: {} as NodeContext, events: {} as NodeEvent },
   guards: {
     isAhead: ({ context, event }) => endOf(event) > context.staged,
-    // A record that is collected before it is staged is in no backup.
     isStaged: ({ context, event }) => endOf(event) <= context.staged,
   },
   actions: {
@@ -43,6 +42,12 @@ export const node = setup({
   },
 }).createMachine({
   id: "node",
+  meta: {
+    guards: {
+      isAhead: "Only what is not staged yet is staged (a choice of the model).",
+      isStaged: "A record is collected only once it is in the backup (S18 §2.1).",
+    },
+  },
   context: { staged: NO_LSN, collected: NO_LSN },
   on: {
     stage: { guard: "isAhead", actions: ["sendLog", "noteStaged"] },

@@ -84,7 +84,6 @@ export const branch = setup({
     isIncomplete: ({ context: { log, vcl } }) => nextAfter(log, vcl) !== undefined,
     isDurable: ({ context }) => nextToCoalesce(context) !== undefined,
     isApplied: ({ context }) => nextToCoalesce(context) === undefined,
-    // What was before the fork belongs to the volume that it was cloned from.
     isAfterBirth: ({ context: { fork }, event }) =>
       event.type === "rewind" && event.to >= (fork?.at ?? NO_LSN),
   },
@@ -122,6 +121,14 @@ export const branch = setup({
   },
 }).createMachine({
   id: "branch",
+  meta: {
+    guards: {
+      isIncomplete: "There must be a record above VCL (a choice of the model).",
+      isDurable: "Only a durable record is applied to its page (a choice of the model).",
+      isApplied: "Every durable record must be applied first (a choice of the model).",
+      isAfterBirth: "A clone is not rewound to before it was made (User Guide: Backtracking).",
+    },
+  },
   initial: "absent",
   context: { log: [], vcl: NO_LSN, vdl: NO_LSN, applied: NO_LSN },
   on: ignoring("create fork clone read allocate complete apply rewind delete"),

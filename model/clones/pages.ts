@@ -209,6 +209,15 @@ export const pages = (sharing: number) =>
     },
   }).createMachine({
     id: "pages",
+    meta: {
+      guards: {
+        isNew: "The volume must not have the page yet (a choice of the model).",
+        isShared: "A page that volumes share is copied on write (User Guide: Cloning a volume).",
+        mayShare:
+          "Only so many clones share pages; the next is a full copy (User Guide: Cloning a volume).",
+        isUnreferenced: "A page is freed only when no volume points to it (a choice of the model).",
+      },
+    },
     context: { pointers: {}, contents: {}, sources: {}, charged: {} },
     on: {
       create: { actions: ["beginTable", "charge"] },

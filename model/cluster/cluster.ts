@@ -45,10 +45,8 @@ export const cluster = (config: ClusterConfig) =>
         event.type === "retier" && context.tiers[event.instance] !== event.tier,
       isUnchosen: ({ context }) => context.targets.length === 0,
       isLowestTier: ({ context, event }) => isFirstByTier(context, instanceOf(event)),
-      // Among equals any may be chosen: the sources name no order.
       isLargest: ({ context, event }) => isFirstBySize(context, config, instanceOf(event)),
       hasNoReader: ({ context }) => candidates(context).length === 0,
-      // An instance that opens the volume with a new epoch has fenced the writer before it.
       isFenced: ({ context, event }) => event.type === "promote" && event.epoch > context.epoch,
       isWriterElsewhere: ({ context: { writer, writerEndpoint } }) =>
         writerEndpoint.join() !== writer,
@@ -119,6 +117,28 @@ export const cluster = (config: ClusterConfig) =>
     },
   }).createMachine({
     id: "cluster",
+    meta: {
+      guards: {
+        isWriter: "The instance must be the writer (a choice of the model).",
+        isReader: "The instance must be a reader (a choice of the model).",
+        isMissing: "Only an instance that was lost comes back (a choice of the model).",
+        isOtherTier: "The new tier must differ from the old one (a choice of the model).",
+        isUnchosen: "One instance takes over at a time (a choice of the model).",
+        isLowestTier:
+          "A reader with the lowest tier number takes over (User Guide: High availability).",
+        isLargest:
+          "Within a tier the largest takes over, and of equals any (User Guide: High availability).",
+        hasNoReader:
+          "The writer is made anew only if no reader can take over (User Guide: High availability).",
+        isFenced: "A new writer needs a new epoch, which fences the one before it (S18 §2.4).",
+        isWriterElsewhere:
+          "The endpoint moves only if it does not lead to the writer (a choice of the model).",
+        isReaderElsewhere:
+          "The endpoint moves only if the readers have changed (a choice of the model).",
+        isCustomElsewhere:
+          "The endpoint moves only if its instances have changed (a choice of the model).",
+      },
+    },
     initial: "creating",
     context: {
       tiers: Object.fromEntries(

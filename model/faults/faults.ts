@@ -56,6 +56,14 @@ export const faults = (budget: FaultBudget) =>
     },
   }).createMachine({
     id: "faults",
+    meta: {
+      guards: {
+        mayCrash: "Only a running copy crashes, and only so many at once (a bound of the model).",
+        mayRestart: "A copy restarts if it has crashed and its AZ is up (a choice of the model).",
+        mayLoseAz: "Only so many AZs are down at once (a bound of the model).",
+        isLost: "Only an AZ that is down comes back (a choice of the model).",
+      },
+    },
     context: { azs: {}, copies: {} },
     on: {
       crash: { guard: "mayCrash", actions: "noteCrash" },

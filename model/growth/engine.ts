@@ -52,7 +52,6 @@ export const engine = (pagesPerGroup: number) => {
       events: {} as EngineEvent,
     },
     guards: {
-      // After a crash nobody would find what was written to a group that no epoch has.
       isPlaced: ({ context, event }) => groupIndex(event) < context.groups,
       isFound: ({ context, event }) => groupIndex(event) < context.groups,
       hasSeen: ({ context, event }) => "presents" in event && event.presents <= context.epoch,
@@ -87,6 +86,16 @@ export const engine = (pagesPerGroup: number) => {
     },
   }).createMachine({
     id: "engine",
+    meta: {
+      guards: {
+        isPlaced:
+          "A group is written only once an epoch has it, or no recovery would find it (derived from S18 §4.1).",
+        isFound:
+          "A page is read only from a group that the instance knows (a choice of the model).",
+        hasSeen: "A request names an epoch that the instance has seen (a choice of the model).",
+        isNewer: "Only a newer geometry replaces the known one (derived from S18 §4.1).",
+      },
+    },
     initial: "closed",
     context: { epoch: 0, groups: 0, log: [], found: null },
     on: {

@@ -35,7 +35,6 @@ export const geometry = (
         | GeometryContext & { readonly type: "open" | "learn" },
     },
     guards: {
-      // Compare and swap: a request that comes twice adds one group.
       isCurrentEpoch: ({ context, event }) =>
         "presents" in event && event.presents === context.epoch,
       isFull: ({ context }) => context.groups >= limit,
@@ -51,6 +50,13 @@ export const geometry = (
     },
   }).createMachine({
     id: "geometry",
+    meta: {
+      guards: {
+        isCurrentEpoch:
+          "A request names the epoch, so that it adds one group if it comes twice (a choice of the model).",
+        isFull: "A volume grows up to its size limit (S17 §2.2).",
+      },
+    },
     initial: "absent",
     context: { epoch: FIRST_EPOCH, groups },
     on: { ...ignoring("create grow"), tellGeometry: { actions: "sendGeometry" } },

@@ -120,12 +120,9 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
       areAllRunning: ({ context: { members, running } }) =>
         Object.keys(members).every((name) => name in running),
       areAllHalted: ({ context }) => Object.keys(context.running).length === 0,
-      // The writer stops last: otherwise a reader would take over.
       isNextToHalt: ({ context, event }) =>
         !context.writer.includes(instanceOf(event)) || readersIn(context).length === 0,
-      // Three rules without exception, named so that a mutant can break them: after seven days a
-      // stopped cluster is started, for its maintenance; until then nothing in it is changed; and
-      // nothing is decrypted without its key.
+      // Three rules without exception, named so that a mutant can break them.
       isStartedByItself: () => true,
       mayBeChanged: () => false,
       mayBeDecrypted: () => false,
@@ -167,6 +164,35 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
     },
   }).createMachine({
     id: "lifecycle",
+    meta: {
+      guards: {
+        isMigration: "The cluster must be made by a restore (a choice of the model).",
+        isClone: "The cluster must be a clone (a choice of the model).",
+        isReplica: "The cluster must take part in a replication (a choice of the model).",
+        isOtherProtection:
+          "The new protection must differ from the old one (a choice of the model).",
+        isUnprotected: "A protected cluster is not deleted (User Guide: Deleting clusters).",
+        hasNoInstances: "A cluster is deleted after its instances (User Guide: Deleting clusters).",
+        isNew: "The instance must not be in the cluster yet (a choice of the model).",
+        isMember: "The instance must be in the cluster (a choice of the model).",
+        isRunning: "The instance must be running (a choice of the model).",
+        isHalted: "The instance must not be running (a choice of the model).",
+        isWriter: "The instance must be the writer (a choice of the model).",
+        hasReaders: "There must be a reader (a choice of the model).",
+        isUnbound:
+          "A cluster that replicates, or is global, is not stopped (User Guide: Stopping and starting).",
+        areAllRunning: "A cluster is available once all its instances run (a choice of the model).",
+        areAllHalted: "A cluster is stopped once all its instances are (a choice of the model).",
+        isNextToHalt:
+          "The writer stops last, or a reader would take over (User Guide: Stopping and starting).",
+        isStartedByItself:
+          "Always: a stopped cluster starts after seven days (User Guide: Stopping and starting).",
+        mayBeChanged:
+          "Never: nothing in a stopped cluster is changed (User Guide: Stopping and starting).",
+        mayBeDecrypted:
+          "Never: nothing is decrypted without its key (User Guide: Encrypting Aurora resources).",
+      },
+    },
     on: ignoring(
       "make settle fail protect snapshot delete loseKey stop start sevenDays",
       "add join remove attend write takeOver halt halted run running",

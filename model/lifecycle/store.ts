@@ -51,7 +51,6 @@ function snapshotIn(event: StoreEvent): string | undefined {
 export const store = setup({
   types: { context: {} as StoreContext, events: {} as StoreEvent },
   guards: {
-    // No snapshot is overwritten.
     isFree: ({ context, event }) => {
       const name = snapshotIn(event);
       return name === undefined || context.snapshots[name] === undefined;
@@ -77,6 +76,11 @@ export const store = setup({
   },
 }).createMachine({
   id: "store",
+  meta: {
+    guards: {
+      isFree: "No snapshot is overwritten (a choice of the model).",
+    },
+  },
   initial: "absent",
   context: {
     end: NO_LSN,

@@ -58,29 +58,23 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       events: {} as MembershipEvent,
     },
     guards: {
-      // Compare and swap: a monitor with an older configuration would undo later changes.
       isCurrentEpoch: ({ context, event }) =>
         "presents" in event && event.presents === context.epoch,
-      // Otherwise a read quorum with the newcomer could miss a durable record.
       isHydrated: ({ context, event }) =>
         event.type === "complete" && areHydrated(event.to, context),
-      // Any two of the four that are left must find each record.
       isSpread: ({ context, event }) =>
         event.type === "complete" && isSpreadOver(event.to, context, placement),
-      // Otherwise the new membership could accept records of an older writer, or annulled ones.
       isFenced: ({ context, event }) =>
         event.type === "complete" && isFencedAmong(event.to, context, placement),
       isReturned: ({ context, event }) =>
         event.type === "complete" && areHydrated(event.to, context),
       isAwaited: ({ context: { proposal, entered }, event }) =>
         event.type === "entered" && event.membership === proposal?.epoch && !entered[event.from],
-      // From then on no request of an older membership epoch can complete a write.
       isWritten: ({ context: { configuration, entered, proposal } }) => {
         const { write, members } = groupFor(configuration, placement);
         return meets(write, Object.keys(entered), members) &&
           Object.keys(proposal?.awaited ?? {}).every((segment) => entered[segment]);
       },
-      // A suspected segment may be taken back, and a newcomer may be needed, until the change ends.
       isRepaired: ({ context: { configuration: { memberships }, proposal }, event }) =>
         event.type === "discard" && proposal === null &&
         memberships.length === 1 && !memberships[0]![event.segment],
@@ -128,6 +122,32 @@ export const membership = ({ members, placement }: MembershipConfig) => {
     },
   }).createMachine({
     id: "membership",
+    meta: {
+      guards: {
+        isCurrentEpoch:
+          "A change must name the current epoch, or it could undo a later one (S18 §4.1).",
+        isHydrated:
+          "A newcomer must have every durable record, or a read quorum could miss one (derived from S18 §4.1).",
+        isSpread:
+          "Any two of the four copies that are left must find each record (derived from S18 §4.1).",
+        isFenced:
+          "The new members must refuse older writers and annulled records (derived from S18 §2.4).",
+        isReturned:
+          "Copies that were away count again once they have caught up (derived from S18 §4.1).",
+        isAwaited: "Each copy counts once, for the epoch that is proposed (a choice of the model).",
+        isWritten:
+          "A change holds once a write quorum has its epoch, and so stops older writes (S18 §4.1).",
+        isRepaired:
+          "No copy is discarded before the change ends: it may still be needed (S18 §4.1).",
+        isLatest: "Only the current or the proposed epoch is sent (a choice of the model).",
+        toStable: "The proposal leaves one full membership (a choice of the model).",
+        toJoint: "The proposal leaves one replacement under way (a choice of the model).",
+        toJointTwice: "The proposal leaves two replacements under way (a choice of the model).",
+        toLeaving: "The proposal begins to give up an AZ (a choice of the model).",
+        toDegraded: "The proposal leaves the group without an AZ (a choice of the model).",
+        toReturning: "The proposal begins to take an AZ back (a choice of the model).",
+      },
+    },
     initial: "stable",
     context: {
       epoch: FIRST_EPOCH,
@@ -151,7 +171,6 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       tellMembers: { actions: "sendMembers" },
       reported: { actions: "noteReport" },
     },
-    // A transition takes effect once a write quorum of the group has entered its epoch.
     states: {
       stable: {
         on: { ...ENTER, ...DISCARD, suspect: PROPOSE, giveUp: PROPOSE },

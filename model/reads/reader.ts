@@ -140,14 +140,11 @@ export const reader = setup({
       event.type === "look" && view !== null && view.left.includes(event.page),
     isCached: ({ context, event }) => "page" in event && isCached(context, event.page),
     isAbsent: ({ context, event }) => "page" in event && !isCached(context, event.page),
-    // A thread that waits for a page does nothing else. Source: S18 §3.
     isIdle: ({ context }) => !isWaiting(context),
     hasAsked: ({ context, event }) => "page" in event && context.request?.page === event.page,
-    // The first answer wins; one to an older request, or to the same, is late.
     isAwaited: ({ context: { request }, event }) =>
       event.type === "answer" && request !== null && !request.isAnswered &&
       event.page === request.page && event.at === request.at,
-    // The page is read again as of VDL, so records above that would be missing.
     isDurable: ({ context, event }) =>
       event.type === "evict" && cachedLsn(context, event.page) <= event.vdl,
     hasPages: ({ context, event }) =>
@@ -215,6 +212,23 @@ export const reader = setup({
   },
 }).createMachine({
   id: "reader",
+  meta: {
+    guards: {
+      hasNoView: "One read view is open at a time (a bound of the model).",
+      isUnread: "A read view reads each of its pages once (a bound of the model).",
+      isCached: "The page must be in the cache (a choice of the model).",
+      isAbsent: "Storage is asked only for a page that is not cached (S17 §4.2.3).",
+      isIdle: "A thread that waits for a page does nothing else (S18 §3).",
+      hasAsked: "Only a page that was asked for is served (a choice of the model).",
+      isAwaited: "The first answer to the latest request wins (S18 §3.1).",
+      isDurable:
+        "A page is read again as of VDL, so it stays cached while it has later changes (S18 §3.1).",
+      hasPages: "A page is changed in the cache, or on its way there (a choice of the model).",
+      isAllRead: "A read view closes when it has read its pages (a choice of the model).",
+      hasNews:
+        "The lowest read point is announced only while it is below VDL (a choice of the model).",
+    },
+  },
   initial: "closed",
   context: NEW_READER,
   on: ignoring("reopen openView ask tellRequest answer look evict apply announce closeView close"),
@@ -235,7 +249,6 @@ export const reader = setup({
         answer: { guard: "isAwaited", actions: "keepPage" },
         look: { guard: and(["isUnread", "isCached"]), actions: "readPage" },
         evict: { guard: and(["isCached", "isDurable"]), actions: "dropPage" },
-        // A page can be changed if it is in the cache, or on its way there.
         apply: { guard: "hasPages", actions: "applyOwn" },
         announce: { guard: "hasNews", actions: "advanceLowest" },
         closeView: { guard: "isAllRead", actions: "dropView" },

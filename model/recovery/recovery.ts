@@ -60,18 +60,14 @@ export const recovery = (config: RecoveryConfig) => {
       events: {} as RecoveryEvent,
     },
     guards: {
-      // Once a write quorum is fenced, no older writer can complete a write.
       isFenced: ({ context }) => areQuorum("write", context.fenced, context),
-      // The answer may be to a recovery that crashed.
       isOfThisEpoch: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
       isUnanswered: ({ context, event }) =>
         event.type === "answer" && context.answers[event.from] === undefined,
       hasReadQuorum: ({ context }) => areQuorum("read", context.answers, context),
-      // A newcomer may lack records that were durable before it joined.
       isHydrated: ({ context: { answers, quorumConfig }, event }) =>
         event.type === "compute" && (event.newMembers === undefined || quorumConfig === null ||
           isReadable(answers, quorumConfig, event.newMembers, config.placement!)),
-      // The next recovery could miss a record that is on fewer segments than a write quorum.
       isWrittenBack: ({ context: { recovered, recordsBySegment, quorumConfig } }) =>
         recovered.records.every(({ lsn, pg }) => {
           const { write, members } = currentGroups(config, quorumConfig)[pg]!;
@@ -167,6 +163,28 @@ export const recovery = (config: RecoveryConfig) => {
     },
   }).createMachine({
     id: "recovery",
+    meta: {
+      guards: {
+        isFenced:
+          "First a write quorum is fenced, so that no older writer can complete a write (derived from S18 §2.4).",
+        isOfThisEpoch:
+          "An answer to a recovery that crashed does not count (a choice of the model).",
+        isUnanswered: "Each copy answers once (a choice of the model).",
+        hasReadQuorum: "A read quorum of every group must have answered (S18 §2.4).",
+        isHydrated:
+          "A newcomer counts only with the records that were durable before it joined (derived from S18 §4.1).",
+        isWrittenBack:
+          "What is kept must be on a write quorum, or the next recovery could miss it (derived from S18 §2.4).",
+        hasBegun:
+          "A copy hears of an epoch only after its recovery has begun (a choice of the model).",
+        isLacking:
+          "Only a record that is kept is sent, to a copy not known to have it (a choice of the model).",
+        isDecided: "A copy hears of a truncation only after it is decided (a choice of the model).",
+        isClean: "Unfinished transactions are undone after the volume opens (S17 §4.3).",
+        isTruncated:
+          "The volume opens once a write quorum knows what is annulled (derived from S17 §4.3).",
+      },
+    },
     initial: "closed",
     context: {
       ...AFTER_CRASH,

@@ -161,11 +161,9 @@ export const replica = setup({
     emitted: {} as PageAnswer | ReadPointReport | { readonly type: "join" | "serve" },
   },
   guards: {
-    // The stream comes in the order of the log.
     isNext: ({ context, event }) =>
       event.type === "stream" && (event.records[0]?.lsn ?? NO_LSN) > context.received,
     isHigher: ({ context, event }) => event.type === "learn" && event.vdl > context.vdl,
-    // Whoever sees a commit must see its records.
     isVisible: ({ context, event }) => event.type === "note" && event.scn <= context.vdl,
     isAbsent: ({ context, event }) => event.type === "fetch" && !(event.page in context.pages),
     isAwaited: ({ context, event }) =>
@@ -261,6 +259,19 @@ export const replica = setup({
   },
 }).createMachine({
   id: "replica",
+  meta: {
+    guards: {
+      isNext: "The stream comes in the order of the log (S18 §3.3).",
+      isHigher: "The VDL of a replica only rises (derived from S18 §3.4).",
+      isVisible: "Whoever sees a commit must see its records (derived from S18 §3.4).",
+      isAbsent: "Storage is asked only for a page that is not cached (S17 §4.2.3).",
+      isAwaited: "Only the answer to the open request is taken (a choice of the model).",
+      isCached: "The page must be in the cache (a choice of the model).",
+      isNew: "Each read view is opened once (a bound of the model).",
+      isOpen: "Only an open read view is closed (a choice of the model).",
+      isReadable: "A read needs an open read view and a cached page (a choice of the model).",
+    },
+  },
   initial: "detached",
   context: NEW_REPLICA,
   on: ignoring(

@@ -47,7 +47,6 @@ export const segment = setup({
     emitted: {} as SegmentReply | { readonly type: "fetchBaseline" | "fetchBlock" },
   },
   guards: {
-    // A segment that knows the epoch, but not what it annulled, could take an annulled record.
     isCurrent: ({ context, event }) =>
       "epoch" in event && event.epoch === context.epoch &&
       context.truncationEpoch === context.epoch,
@@ -57,12 +56,9 @@ export const segment = setup({
     isNoOlderEpoch: ({ context, event }) => event.type === "fence" && event.epoch >= context.epoch,
     isNoOlderTruncation: ({ context, event }) =>
       event.type === "truncate" && event.epoch >= context.epoch,
-    // Without the truncation of its epoch, a segment could apply or stage what that annulled.
     knowsItsEpoch: ({ context }) => context.truncationEpoch === context.epoch,
-    // Records of a peer that knows a later truncation may link to LSNs that are annulled here.
     isUnderstood: ({ context, event }) =>
       "truncationEpoch" in event && event.truncationEpoch <= context.truncationEpoch,
-    // A request may be the first to tell of a newer membership epoch.
     isOfThisMembership: ({ context, event }) =>
       ("membership" in event ? event.membership : FIRST_EPOCH) >= context.membership,
     isNewMembership: ({ context, event }) =>
@@ -75,16 +71,13 @@ export const segment = setup({
       !context.incoming.some(({ lsn }) => lsn === event.record.lsn),
     hasGotAsFar: ({ context, event }) => event.type === "fetchBlock" && context.scl >= event.at,
     isMissing: ({ context, event }) => "record" in event && !holds(context, event.record.lsn),
-    // The peer must have all records up to the point, and must still have blocks as of it.
     isWholeThere: ({ event }) => event.type === "hydrate" && canServeBaseline(event),
-    // Nobody may read below the point of a baseline, since it has no older versions of blocks.
     isBelowReadPoints: ({ event }) => event.type === "hydrate" && event.upto <= event.pgmrpl,
     isBehind: ({ context, event }) => event.type === "askForBaseline" && context.scl < event.upto,
     hasIncoming: ({ context }) => context.incoming.length > 0,
     hasUnsorted: ({ context }) => context.updateQueue.length > 0,
     hasUnapplied: ({ context }) => nextToApply(context) !== undefined,
     hasUnstaged: ({ context }) => context.staged < context.scl,
-    // The PGMRPL of a later epoch may lie above annulled records that this segment still has.
     isCurrentPgmrpl: ({ context, event }) =>
       event.type === "collect" && (event.epoch ?? FIRST_EPOCH) === context.epoch,
     isCurrentRead: ({ context, event }) =>
@@ -188,6 +181,53 @@ export const segment = setup({
   },
 }).createMachine({
   id: "segment",
+  meta: {
+    guards: {
+      isCurrent:
+        "A copy takes writes of its own epoch only, once it knows what that annulled (derived from S18 §2.4).",
+      isOfThisEpoch:
+        "A copy answers a recovery only after that has fenced it (derived from S18 §2.4).",
+      isOfThisRecovery:
+        "A copy takes records only from the recovery of its epoch (derived from S18 §2.4).",
+      isNoOlderEpoch: "A copy never goes back to an older epoch (S18 §2.4).",
+      isNoOlderTruncation: "The truncation of an older epoch is refused (derived from S17 §4.3).",
+      knowsItsEpoch:
+        "A copy must know what its epoch annulled, or it could use such a record (derived from S18 §2.4).",
+      isUnderstood:
+        "A peer must know no later truncation: its records could link across it (a choice of the model).",
+      isOfThisMembership:
+        "A request may bring a newer membership epoch, but no older one (derived from S18 §4.1).",
+      isNewMembership: "A copy enters each membership epoch once (a choice of the model).",
+      isAlive: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
+      isNew: "A record that comes twice is taken once (a choice of the model).",
+      hasGotAsFar:
+        "A block is repaired from a peer that is complete up to it (a choice of the model).",
+      isMissing: "A copy fetches only what it lacks (a choice of the model).",
+      isWholeThere:
+        "The peer must have all records up to the baseline, and blocks as of it (a choice of the model).",
+      isBelowReadPoints:
+        "A baseline has no older versions of blocks, so nobody may read below it (derived from S18 §3.4).",
+      isBehind: "A copy asks only for a baseline above its SCL (a choice of the model).",
+      hasIncoming: "A record is received before it is written to disk (S17 §3.3).",
+      hasUnsorted: "A record is on disk before it is sorted into the log (S17 §3.3).",
+      hasUnapplied: "Records are applied in order, once each, up to SCL (a choice of the model).",
+      hasUnstaged: "The log is staged once, up to SCL (a choice of the model).",
+      isCurrentPgmrpl:
+        "The PGMRPL of another epoch is refused: annulled records may lie below it (a choice of the model).",
+      isCurrentRead:
+        "A copy serves reads of its own epoch only, once it knows what that annulled (derived from S18 §2.4).",
+      isComplete:
+        "A copy serves a read only if it lacks no record up to the read point (S17 §4.2.3).",
+      isKept: "No read is served below what is collected (S18 §3.4).",
+      isIntact: "A block with a wrong checksum is not served (derived from S17 §3.3).",
+      isMade: "The block must exist on this copy (a choice of the model).",
+      isUndamaged: "A damaged block is not damaged again (a bound of the model).",
+      isUnsuspected: "A block that waits for repair is not scrubbed again (a choice of the model).",
+      isSuspected:
+        "A block is repaired after a scrub has found it damaged (derived from S17 §3.3).",
+      isGoodSource: "A block is repaired from an intact one only (derived from S17 §3.3).",
+    },
+  },
   initial: "online",
   context: NEW_SEGMENT,
   states: {

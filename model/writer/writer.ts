@@ -98,7 +98,6 @@ export const writer = (config: WriterConfig) =>
       emitted: {} as WriterMessage,
     },
     guards: {
-      // A segment that acknowledged in an older membership epoch may have been replaced since.
       isOfThisMembership: ({ context, event }) =>
         event.type === "ack" && (event.membership ?? FIRST_EPOCH) === context.membership,
       isNewMembership: ({ context, event }) =>
@@ -193,6 +192,26 @@ export const writer = (config: WriterConfig) =>
     },
   }).createMachine({
     id: "writer",
+    meta: {
+      guards: {
+        isOfThisMembership:
+          "Only acks of this membership epoch count: a copy may have been replaced (derived from S18 §4.1).",
+        isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
+        isRecovered: "The volume is opened by a recovery (a choice of the model).",
+        hasBatch: "The writer writes only the changes of the scope (a bound of the model).",
+        isWithinLal: "No LSN is given more than LAL above VDL (S17 §4.2.1).",
+        hasCompensation: "There must be a change left to undo (a choice of the model).",
+        isUndoWithinLal:
+          "Undo, too, gets no LSN more than LAL above VDL (derived from S17 §4.2.1).",
+        hasRoom: "A volume has at most 15 replicas (S17 §4.2.4).",
+        isNewReadPoint: "A read point is noted only if it has changed (a choice of the model).",
+        hasRecord: "Only a record that was written can arrive (a choice of the model).",
+        hasMtr: "Only an MTR that was written reaches a replica (a choice of the model).",
+        hasReached: "A replica hears only of a VDL that the writer has reached (S18 §3.4).",
+        isNextCommit:
+          "A replica hears of acknowledged commits, in their order (a choice of the model).",
+      },
+    },
     initial: "closed",
     context: {
       start: NEW_VOLUME,
