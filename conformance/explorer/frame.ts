@@ -44,7 +44,13 @@ export interface Choice {
   readonly what: string;
   readonly isFault?: boolean;
   /** The message that arrives by it, on the wire of a copy. */
-  readonly message?: { readonly copy: string; readonly isReply: boolean; readonly label: string };
+  readonly message?: {
+    readonly copy: string;
+    readonly isReply: boolean;
+    readonly label: string;
+    /** The copy that it comes from, if it is gossip. */
+    readonly peer?: string;
+  };
 }
 
 /** One machine, and what is lit on its chart. */
@@ -92,7 +98,13 @@ export interface Lamp {
 export interface Scene {
   readonly volumes: readonly VolumeScene[];
   /** For each page of related volumes, the physical page that each volume points to. */
-  readonly pages: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  readonly pages: Readonly<Record<string, Readonly<Record<string, PageScene>>>>;
+}
+
+export interface PageScene {
+  readonly physical: string;
+  /** The last record in it. */
+  readonly lsn: string | undefined;
 }
 
 export interface VolumeScene {
@@ -101,19 +113,24 @@ export interface VolumeScene {
   /** Readers, and writers that were replaced. */
   readonly others: readonly Node[];
   readonly commits: readonly { readonly txn: string; readonly state: CommitState }[];
+  /** What a client has just read, in words. */
+  readonly read: string | undefined;
   /** The last records of the log: the columns of every strip. */
   readonly records: readonly RecordScene[];
+  /** Empty where nothing is told of what copies hold. */
   readonly groups: readonly GroupScene[];
   /** True once a backtrack has made the log a tree. */
   readonly isBranched: boolean;
 }
 
-export type CommitState = "waits" | "committed" | "failed" | "gets no answer";
+export type CommitState = "waits" | "committed" | "failed" | "gets no answer" | "lost" | "undone";
 
 /** An instance or a copy. */
 export interface Node {
   readonly name: string;
   readonly isDown: boolean;
+  /** True if it is out of reach, and may be running. */
+  readonly isCutOff: boolean;
   /** Such as `epoch 2` or `reader`. */
   readonly notes: readonly string[];
 }
@@ -123,9 +140,11 @@ export interface RecordScene {
   readonly pg: string;
   /** The transaction that it commits. */
   readonly commits: string | undefined;
+  /** The page that it changes. */
+  readonly page: string | undefined;
   /** The column of the record before it; -1 if that is not shown. */
   readonly parent: number;
-  readonly state: "pending" | "durable" | "annulled";
+  readonly state: "pending" | "durable" | "annulled" | "undone";
   /** The points that stand on it: PGCL, VCL, VDL. */
   readonly points: readonly string[];
 }
@@ -140,8 +159,16 @@ export interface GroupScene {
   readonly copies: readonly CopyScene[];
 }
 
-/** What a copy has of a record. A hole is missing below one that is there. */
-export type Cell = "other" | "missing" | "hole" | "stored" | "acked";
+/** What a copy has of a record. A hole is missing below one that is there; stale is annulled. */
+export type Cell =
+  | "other"
+  | "missing"
+  | "hole"
+  | "refused"
+  | "stored"
+  | "fetched"
+  | "acked"
+  | "stale";
 
 export interface CopyScene extends Node {
   readonly az: string | undefined;

@@ -24,10 +24,11 @@ import {
 } from "../../../spec/verification.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { type Chart, chartOf } from "../../chart/chart.ts";
-import { changedFacts, factsAbout } from "../../violation_context.ts";
-import type { Choice, Frame, Lamp, RefusingGuard } from "../frame.ts";
-import { SceneFollower } from "./scene.ts";
+import type { Choice, Frame, Lamp } from "../frame.ts";
+import { refusingGuards } from "./guards.ts";
+import { type Insight, SceneFollower } from "./scene.ts";
 import { activeIn, MAX_STATES, type Subject, type SubjectSearch, type Term } from "./subject.ts";
+import { changesBy, sentenceOf, wordsOf } from "./words.ts";
 
 export class ModelSubject implements Subject {
   readonly #system: ObservableSystem;
@@ -47,17 +48,16 @@ export class ModelSubject implements Subject {
     }
     const follower = new SceneFollower(checkableInvariants);
     for (const event of headerOf(system)) follower.take(event);
-    const changes = transitions.map((step, i) =>
-      system.eventsOf(step).flatMap((event) => changesBy(event, follower, i + 1))
-    );
+    const events = transitions.map((step) => system.eventsOf(step));
+    events.forEach((ofStep, i) => ofStep.forEach((event) => follower.take(event, i + 1)));
     const { steps, refusals } = played.outlook();
     if (steps.every(({ move }) => move.fault)) follower.take({ kind: "end" }, path.length);
     const { before = start, after = start, deliveries = [] } = transitions.at(-1) ?? {};
     const { segments } = follower.checker.view.config;
     return {
-      scene: follower.scene(),
+      scene: follower.scene(insightOf(transitions, refusals)),
       steps: path.map(sentenceOf),
-      changes: [...new Set(changes.at(-1))],
+      changes: path.slice(-1).flatMap((move) => changesBy(move, events.at(-1)!)),
       choices: steps.map((step) => choiceOf(step, system.eventsOf(step), segments)),
       actors: Object.entries(system.actors).map(([name, { id }]) => ({
         name,
@@ -65,7 +65,14 @@ export class ModelSubject implements Subject {
         active: activeIn(after.local(name)),
         before: activeIn(before.local(name)),
         events: deliveries.filter(({ to }) => to === name).map(({ event }) => event.type),
-        refusing: refusingGuards(refusals.filter(({ to }) => to === name)),
+        refusing: refusingGuards(
+          after.local(name) as AnyMachineSnapshot,
+          refusals.filter(({ to }) => to === name).map(({ state, event, move }) => ({
+            state: state as AnyMachineSnapshot,
+            event,
+            move: sentenceOf(move),
+          })),
+        ),
         context: Object.fromEntries(
           Object.entries(after.local(name).context).map((
             [field, value],
@@ -123,13 +130,24 @@ export class ModelSubject implements Subject {
   }
 }
 
-function changesBy(event: TraceEvent, follower: SceneFollower, step: number): string[] {
-  const view = follower.viewOf(event.volume);
-  const before = factsAbout(view, event);
-  follower.take(event, step);
-  return changedFacts(before, factsAbout(view, event)).map(({ of, fact, from, to }) =>
-    `${of}: ${fact} ${from} → ${to}`
+/** What no event of a trace tells of a copy. */
+function insightOf(
+  transitions: readonly ReplayedTransition[],
+  refusals: readonly Refusal[],
+): Insight {
+  const heard = transitions.flatMap(({ deliveries }) => deliveries).filter(({ to }) =>
+    to === "recovery"
+  ).map(({ event }) => event);
+  const current = heard.slice(
+    heard.findLastIndex(({ type }) => type === "open" || type === "crash") + 1,
   );
+  return {
+    hasAnswered: (copy) => current.some(({ type, from }) => type === "answer" && from === copy),
+    fencesOff: (copy, lsn) =>
+      refusals.some(({ to, event, state }) =>
+        to === copy && Object(event.record).lsn === lsn && Number(event.epoch) < state.context.epoch
+      ),
+  };
 }
 
 function lampOf({ invariant: { code, statement, source }, verdict, checks, found }: Verdict): Lamp {
@@ -143,32 +161,6 @@ function lampOf({ invariant: { code, statement, source }, verdict, checks, found
   };
 }
 
-/** The names of moves are sentences with dots; a few need more words. */
-const WORDINGS: readonly (readonly [RegExp, string])[] = [
-  [/^(stores|receives|learns|acks|takes back|goes back to|is to be as of) (\d)/, "$1 LSN $2"],
-  [/^acks/, "acknowledges"],
-  [/^learns LSN/, "fetches LSN"],
-  [/^takes back LSN (\d+)/, "gets LSN $1 from the recovery"],
-  [/^allocates$/, "writes its next change"],
-  [/^creates$/, "is created"],
-  [/^answers$/, "reports what it has"],
-  [/^computes$/, "decides where the log ends"],
-  [/^opens$/, "opens the volume"],
-];
-
-function wordsOf(move: string): Pick<Choice, "who" | "what"> {
-  const [who, ...words] = move.split(".");
-  return {
-    who: who!.replace(/^[A-Z]$/, "AZ $&"),
-    what: WORDINGS.reduce((text, [from, to]) => text.replace(from, to), words.join(" ")),
-  };
-}
-
-function sentenceOf(move: string): string {
-  const { who, what } = wordsOf(move);
-  return `${who} ${what}`;
-}
-
 function choiceOf(
   step: ReplayedTransition,
   events: readonly TraceEvent[],
@@ -179,13 +171,23 @@ function choiceOf(
   return { move, ...wordsOf(move), isFault, ...message && { message } };
 }
 
-/** What travels between a copy and an instance in a step. */
+/** The requests whose events have a name that says too little. */
+const REQUESTS: Readonly<Record<string, string>> = {
+  report: "ask",
+  enter: "members",
+  serve: "read",
+};
+
+/** What travels to or from a copy in a step. */
 function messageOf(
   { deliveries }: ReplayedTransition,
   [first]: readonly TraceEvent[],
   copies: ReadonlySet<string>,
 ): Choice["message"] {
   if (first?.kind === "ack") return { copy: first.seg, isReply: true, label: `${first.lsn}` };
+  if (first?.kind === "gossip" && first.from) {
+    return { copy: first.seg, isReply: false, label: `${first.lsn}`, peer: first.from };
+  }
   const [request, another] = deliveries.filter(({ to, event: { from } }) =>
     copies.has(to) && typeof from === "string" && !copies.has(from)
   );
@@ -194,32 +196,6 @@ function messageOf(
   return {
     copy: request.to,
     isReply: false,
-    label: isRecord ? `${first.lsn}` : request.event.type,
+    label: isRecord ? `${first.lsn}` : REQUESTS[request.event.type] ?? request.event.type,
   };
-}
-
-function refusingGuards(refusals: readonly Refusal[]): RefusingGuard[] {
-  const pairs = refusals.flatMap((refusal) =>
-    falseGuards(refusal).map((guard) => ({ guard, ...refusal }))
-  );
-  return [...Map.groupBy(pairs, ({ guard }) => guard)].map(([guard, all]) => {
-    const rule = (all[0]!.state as AnyMachineSnapshot).machine.root.meta?.guards?.[guard];
-    return { guard, rule, moves: [...new Set(all.map(({ move }) => sentenceOf(move)))] };
-  });
-}
-
-/** Of each transition for an event, the first named guard that is false. */
-function falseGuards({ state, event }: Refusal): string[] {
-  const { _nodes: nodes, machine, context } = state as AnyMachineSnapshot;
-  const namesIn = (guard: unknown): string[] => {
-    const { guards = [] } = Object(guard);
-    return typeof guard === "string" ? [guard] : guards.length > 1 ? guards.flatMap(namesIn) : [];
-  };
-  return nodes.flatMap(({ transitions }) => transitions.get(event.type) ?? []).flatMap((
-    { guard },
-  ) =>
-    namesIn(guard).find((name) =>
-      !machine.implementations.guards[name]!({ context, event }, undefined)
-    ) ?? []
-  );
 }

@@ -5,7 +5,7 @@
  */
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Variant } from "../engine/engine.ts";
-import type { ActorFrame } from "../frame.ts";
+import type { ActorFrame, RefusingGuard } from "../frame.ts";
 import { engine, layout, useAnswer } from "./hooks.ts";
 import { explained, Panel, Problem } from "./parts.tsx";
 
@@ -24,6 +24,9 @@ async function drawingOf(variant: Variant, key: string): Promise<string> {
   }
   return drawings.get(key)!;
 }
+
+/** The rules of the protocol come before the bookkeeping of the model. */
+const rank = ({ rule = "" }: RefusingGuard) => Number(rule.endsWith("of the model)."));
 
 export function Charts({ variant, actors }: { variant: Variant; actors: readonly ActorFrame[] }) {
   const [pinned, pin] = useState("");
@@ -48,7 +51,9 @@ export function Charts({ variant, actors }: { variant: Variant; actors: readonly
       {drawing.error && <Problem>{drawing.error}</Problem>}
       <div class="sheet" ref={sheet} tabIndex={0} aria-busy={drawing.key !== actor.chart} />
       <ul class="refusing">
-        {actor.refusing.map(({ guard, rule = "", moves }) => (
+        {actor.refusing.toSorted((one, other) => rank(one) - rank(other)).map((
+          { guard, rule = "", moves },
+        ) => (
           <li key={guard}>
             <s>{guard}</s>{" "}
             refuses “{moves[0]}”{moves.length > 1 && ` and ${moves.length - 1} more`}.{" "}
@@ -96,7 +101,9 @@ function light(sheet: HTMLElement, { active, before, events, refusing }: ActorFr
     "refuses",
     (text) =>
       active.includes(sourceOf(text)) &&
-      refusing.some(({ guard }) => text.textContent.split(/\W+/).includes(guard)),
+      refusing.some(({ guard }) =>
+        text.textContent.split(/\W+/).includes(guard.replace(/^not /, ""))
+      ),
   );
   const focus = sheet.querySelector("tspan.taken") ?? [...sheet.querySelectorAll(".active")].at(-1);
   if (!focus) return;

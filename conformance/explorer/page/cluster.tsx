@@ -22,44 +22,51 @@ interface Wires {
 }
 
 export function Cluster({ scene: { volumes, pages }, wires }: { scene: Scene; wires?: Wires }) {
-  const hint = wires?.choices.some(({ message }) => message) && (
+  const hint = volumes[0]?.groups[0] && wires?.choices.some(({ message }) => message) && (
     <small>Click a message to deliver it</small>
   );
   return (
     <Panel name="cluster" title="The cluster" tools={hint}>
       {volumes.length === 0 && <p class="quiet">There is no volume yet.</p>}
-      {Object.keys(pages).length > 0 && <SharedPages pages={pages} />}
       {volumes.map((volume) => <Volume key={volume.name} volume={volume} wires={wires} />)}
+      {Object.keys(pages).length > 0 && <SharedPages pages={pages} />}
     </Panel>
   );
 }
 
-const COMMIT_SIGNS = { "waits": "…", "committed": "✓", "failed": "✕", "gets no answer": "?" };
+const COMMIT_SIGNS = {
+  "waits": "…",
+  "committed": "✓",
+  "failed": "✕",
+  "gets no answer": "?",
+  "lost": "✕",
+  "undone": "↶",
+};
 
 function Volume({ volume, wires }: { volume: VolumeScene; wires: Wires | undefined }) {
   const { name, writer, others, commits, records, groups } = volume;
-  const isWired = wires && name === "";
+  const isWired = wires && groups.length > 0;
   return (
     <div
       class={`volume ${isWired ? "wired" : ""}`}
-      style={{ "--columns": Math.max(wires ? 3 : 8, records.length) }}
+      style={{ "--columns": Math.max(isWired ? 2 : wires ? 5 : 8, records.length) }}
     >
       <p class="chips">
         <b>{name ? `Volume ${name}` : "Clients"}</b>
         {commits.map(({ txn, state }) => (
-          <span key={txn} class={`chip ${state}`}>{COMMIT_SIGNS[state]} {txn} {state}</span>
-        ))}
-        {others.map((node) => (
-          <span key={node.name} class="chip instance">
-            <Name node={node} />
+          <span key={txn} class={`chip ${state}`}>
+            {COMMIT_SIGNS[state]} {txn} {state === "lost" ? "committed, and lost" : state}
           </span>
         ))}
+        {volume.read && <span class="chip shared">{volume.read}</span>}
       </p>
       <div class={`row writer ${writer.isDown ? "down" : ""}`}>
         <span class="name" data-tip="The database instance that writes the log">
           <Name node={writer} />
         </span>
-        {records.map((record) => <WrittenRecord key={record.lsn} record={record} />)}
+        {records.map((record, column) => (
+          <WrittenRecord key={column} record={record} showsPage={groups.length === 0} />
+        ))}
       </div>
       {groups.map((group) => (
         <Group
@@ -69,15 +76,26 @@ function Volume({ volume, wires }: { volume: VolumeScene; wires: Wires | undefin
           wires={wires}
         />
       ))}
+      <p class="instances">
+        {others.map((node) => (
+          <span key={node.name} class={node.isDown ? "down" : ""}>
+            <Name node={node} />
+          </span>
+        ))}
+      </p>
       {volume.isBranched && <Branches records={records} />}
     </div>
   );
 }
 
-function Name({ node: { name, notes, isDown } }: { node: Node }) {
+function Name({ node: { name, notes, isDown, isCutOff } }: { node: Node }) {
   return (
     <>
-      <b>{name}</b> <small>{isDown && <em>✕ down</em>}{explained(notes.join(", "))}</small>
+      <b>{name}</b>{" "}
+      <small>
+        {isDown && <em>✕ {isCutOff ? "cut off" : "down"}</em>}
+        {notes.map((note) => <span key={note} class="tag">{explained(note)}</span>)}
+      </small>
     </>
   );
 }
@@ -87,7 +105,12 @@ function short(lsn: string): string {
   return lsn.length > 5 ? `…${lsn.slice(-4)}` : lsn;
 }
 
-function WrittenRecord({ record: { lsn, commits, state, points } }: { record: RecordScene }) {
+function WrittenRecord(
+  { record: { lsn, commits, page, state, points }, showsPage }: {
+    record: RecordScene;
+    showsPage: boolean;
+  },
+) {
   const tip = `Log record ${lsn}${commits ? `, the commit of ${commits}` : ""}: ${
     state === "pending" ? "not durable yet" : state
   }`;
@@ -95,7 +118,7 @@ function WrittenRecord({ record: { lsn, commits, state, points } }: { record: Re
     <span class="slot">
       <span class={`cell record ${state}`} role="img" aria-label={tip} data-tip={tip}>
         {short(lsn)}
-        <small>{commits}</small>
+        <small>{[showsPage && page, commits].filter(Boolean).join(" · ")}</small>
       </span>
       <span class="points">{explained(points.join(" "))}</span>
     </span>
@@ -136,23 +159,28 @@ function Group({ group, records, wires }: StripProps & { group: GroupScene }) {
           </span>
         </span>
         {records.map((record, column) => (
-          <Quorum key={record.lsn} group={group} record={record} column={column} />
+          <Quorum key={column} group={group} record={record} column={column} />
         ))}
       </div>
     </>
   );
 }
 
-const CELL_WORDS: Readonly<Record<Cell, string>> = {
-  other: "has no use for record #",
-  missing: "does not have record #",
-  hole: "has a hole: it lacks record #, and has a later one",
-  stored: "has record # on disk",
-  acked: "has record # on disk, and the writer knows",
+/** What stands in a cell, and what it says of its copy; `#` is the LSN. */
+const CELL_WORDS: Readonly<Record<Cell, readonly [string, string]>> = {
+  other: ["", "has no use for record #"],
+  missing: ["", "does not have record #"],
+  hole: ["hole", "has a hole: it lacks record #, and has a later one"],
+  refused: ["✕ refuses", "refuses record #: its writer has an older epoch"],
+  stored: ["#", "has record # on disk"],
+  fetched: ["# ⇄", "has record # on disk, by gossip from a peer"],
+  acked: ["# ✓", "has record # on disk, and the writer knows"],
+  stale: ["#", "is not known to have dropped record #, which is annulled"],
 };
 
 function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
-  const inFlight = wires?.choices.filter(({ message }) => message?.copy === copy.name) ?? [];
+  const arriving = wires?.choices.filter(({ message }) => message?.copy === copy.name) ?? [];
+  const inFlight = arriving.filter(({ message }) => !message!.peer);
   return (
     <div class={`row copy ${copy.isDown ? "down" : ""}`}>
       <span class="wire">
@@ -171,18 +199,29 @@ function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
         <Name node={copy} />
       </span>
       {copy.cells.map((cell, column) => {
-        const { lsn } = records[column]!;
-        const tip = `${copy.name} ${CELL_WORDS[cell].replace("#", lsn)}`;
-        const text = {
-          other: "",
-          missing: "",
-          hole: "hole",
-          stored: short(lsn),
-          acked: `${short(lsn)} ✓`,
-        }[cell];
+        const { lsn, state } = records[column]!;
+        const [text, words] = CELL_WORDS[cell];
+        const tip = `${copy.name} ${words.replace("#", lsn)}`;
+        // Gossip is nearly always possible: it is drawn where a copy has fallen behind.
+        const gossip = (cell === "hole" || cell === "missing" && state === "durable") &&
+          arriving.find(({ message }) => message!.peer && message!.label === lsn);
         return (
-          <span key={lsn} class="slot">
-            <span class={`cell ${cell}`} role="img" aria-label={tip} data-tip={tip}>{text}</span>
+          <span key={column} class="slot">
+            {gossip
+              ? (
+                <Button
+                  look={`cell ${cell}`}
+                  label={`Gossip: ${gossip.who} ${gossip.what}`}
+                  action={() => wires!.take(gossip.move)}
+                >
+                  {text} ⇄ {gossip.message!.peer}
+                </Button>
+              )
+              : (
+                <span class={`cell ${cell}`} role="img" aria-label={tip} data-tip={tip}>
+                  {text.replace("#", short(lsn))}
+                </span>
+              )}
             {column === copy.scl && <span class="scl">{explained("SCL")}</span>}
           </span>
         );
@@ -200,16 +239,16 @@ function Quorum(
   },
 ) {
   if (record.pg !== pg) return <span />;
-  if (record.state === "annulled") return <span class="slot quiet">annulled</span>;
-  const holders = copies.filter(({ cells }) => /stored|acked/.test(cells[column]!));
+  if (/annulled|undone/.test(record.state)) return <span class="slot">{record.state}</span>;
+  const holders = copies.filter(({ cells }) => /stored|fetched|acked/.test(cells[column]!));
   const pips: string[] = holders.map(({ isDown }) => isDown ? "gone" : "held").sort().reverse();
   const left = pips.filter((pip) => pip === "held").length;
   while (pips.length < needed) pips.push("needed");
-  const isDurable = record.state === "durable";
+  const isDurable = record.state === "durable" && holders.length >= needed;
   const isOut = left === 0 && holders.length > 0;
   return (
     <span
-      class={`slot ${isOut ? "out" : record.state}`}
+      class={`slot ${isOut ? "out" : isDurable ? "durable" : "pending"}`}
       data-tip={`Record ${record.lsn} is on ${holders.length} copies, ${left} of them up`}
     >
       <span class="pips">{pips.map((pip, i) => <i key={i} class={pip} />)}</span>
@@ -231,7 +270,7 @@ function Branches({ records }: { records: readonly RecordScene[] }) {
     if (parent !== column - 1) y += 34;
     places.push({ x: (places[parent] ?? root).x + 52, y });
   });
-  const told = records.map(({ lsn, state }) => `${lsn}${state === "annulled" ? " (undone)" : ""}`);
+  const told = records.map(({ lsn, state }) => `${lsn}${state === "undone" ? " (undone)" : ""}`);
   return (
     <figure>
       <figcaption>The history, with the branches that were undone</figcaption>
@@ -244,7 +283,7 @@ function Branches({ records }: { records: readonly RecordScene[] }) {
         {records.map(({ lsn, parent, state }, column) => {
           const [from, to] = [places[parent] ?? root, places[column]!];
           return (
-            <g key={lsn} class={state}>
+            <g key={column} class={state}>
               <path d={`M${from.x + 13} ${from.y}h12V${to.y}H${to.x - 13}`} />
               <circle cx={to.x} cy={to.y} r={13} />
               <text x={to.x} y={to.y + 4}>{short(lsn)}</text>
@@ -259,23 +298,26 @@ function Branches({ records }: { records: readonly RecordScene[] }) {
 /** Each stored version of a page once, with the volumes that point to it. */
 function SharedPages({ pages }: Pick<Scene, "pages">) {
   return (
-    <figure>
-      <figcaption>Pages on disk, and the volumes that use them</figcaption>
+    <figure class="pages">
+      <figcaption>Pages on disk, and the volumes that point to them</figcaption>
       {Object.entries(pages).map(([page, pointers]) => (
-        <p key={page} class="chips">
-          <b>Page {page}</b>
-          {[...Map.groupBy(Object.keys(pointers), (volume) => pointers[volume])].map((
-            [physical, volumes],
-          ) => (
-            <span
-              key={physical}
-              class={`chip ${volumes.length > 1 ? "shared" : ""}`}
-              data-tip={`Physical page ${physical}`}
-            >
-              {volumes.length > 1 ? `shared by ${volumes.join(" and ")}` : `${volumes} alone`}
-            </span>
-          ))}
-        </p>
+        <div key={page}>
+          {[...Map.groupBy(Object.keys(pointers), (volume) => pointers[volume]!.physical)].map(
+            ([physical, volumes]) => {
+              const lsns = new Set(volumes.flatMap((volume) => pointers[volume]!.lsn ?? []));
+              return (
+                <p key={physical} data-tip={`Physical page ${physical}`}>
+                  {volumes.map((volume) => <b key={volume} class="pointer">{volume}</b>)}
+                  <span class={volumes.length > 1 ? "shared" : ""}>
+                    <b>{page}</b>
+                    {lsns.size > 0 && <small>record {[...lsns].join(" → ")}</small>}
+                    <small>{volumes.length > 1 ? "shared" : "not shared"}</small>
+                  </span>
+                </p>
+              );
+            },
+          )}
+        </div>
       ))}
     </figure>
   );

@@ -1,0 +1,39 @@
+import { assertEquals } from "@std/assert";
+import { and, createMachine, initialTransition, not, or } from "xstate";
+import { scopes, systemOfScope } from "../../../spec/verification.ts";
+import { refusingGuards } from "./guards.ts";
+
+function refusing(idle: object) {
+  const [state] = initialTransition(createMachine(
+    { meta: { guards: { no: "Never." } }, initial: "idle", states: { idle, done: {} } },
+    { guards: { yes: () => true, no: () => false, never: () => false } },
+  ));
+  return refusingGuards(state, [{ state, event: { type: "go" }, move: "it goes" }]);
+}
+
+Deno.test("of a combined guard, only the parts that are in the way refuse", () => {
+  const names = (guard: unknown) => refusing({ on: { go: { guard } } }).map(({ guard }) => guard);
+  assertEquals(names(and(["yes", "no", "never"])), ["no"]);
+  assertEquals(names(or(["no", "never"])), ["no", "never"]);
+  assertEquals(names(and([or(["no", "yes"]), not("no"), { type: "never" }])), ["never"]);
+  assertEquals(names(not(or(["no", "yes"]))), ["not yes"]);
+  assertEquals(names(not(and(["yes", not("no")]))), ["not yes", "no"]);
+});
+
+Deno.test("the guard of an always refuses without an event", () => {
+  assertEquals(refusing({ always: { guard: "no", target: "done" } }), [
+    { guard: "no", rule: "Never.", moves: ["go on to done"] },
+  ]);
+});
+
+Deno.test("every guard of the model has a sentence with its source, and no sentence lacks its guard", () => {
+  const source =
+    / \((a (bound|choice) of the model|(derived from )?S1[78] §[\d.]+|User Guide: .+)\)\.$/;
+  for (const scope of Object.keys(scopes)) {
+    for (const { id, root, implementations } of Object.values(systemOfScope(scope).actors)) {
+      const rules = root.meta?.guards ?? {};
+      const told = Object.keys(rules).filter((name) => source.test(rules[name]));
+      assertEquals(told, Object.keys(implementations.guards), id);
+    }
+  }
+});

@@ -1,0 +1,69 @@
+/**
+ * The moves of the model, and what they change, in plain words.
+ *
+ * @module
+ */
+import type { EventKind, EventOf, TraceEvent } from "../../../traces/mod.ts";
+import type { Choice } from "../frame.ts";
+
+/** The names of moves are sentences with dots; a few need more words. */
+const WORDINGS: readonly (readonly [RegExp, string])[] = [
+  [/^(stores|receives|learns|acks|takes back|goes back to|is to be as of) (\d)/, "$1 LSN $2"],
+  [/^acks/, "acknowledges"],
+  [/^learns LSN/, "fetches LSN"],
+  [/^takes back LSN (\d+)/, "gets LSN $1 from the recovery"],
+  [/^allocates$/, "writes its next change"],
+  [/^creates$/, "is created"],
+  [/^answers$/, "reports what it has"],
+  [/^computes$/, "decides where the log ends"],
+  [/^opens$/, "opens the volume"],
+];
+
+export function wordsOf(move: string): Pick<Choice, "who" | "what"> {
+  const [who, ...words] = move.split(".");
+  return {
+    who: who!.replace(/^[A-Z]$/, "AZ $&"),
+    what: WORDINGS.reduce((text, [from, to]) => text.replace(from, to), words.join(" ")),
+  };
+}
+
+export function sentenceOf(move: string): string {
+  const { who, what } = wordsOf(move);
+  return `${who} ${what}`;
+}
+
+const PHRASES: { readonly [K in EventKind]?: (event: EventOf<K>) => string } = {
+  write: ({ lsn }) => `record ${lsn} is written`,
+  receive: ({ seg, lsn }) => `${seg} has record ${lsn} in memory`,
+  store: ({ seg, lsn }) => `${seg} has record ${lsn} on disk`,
+  gossip: ({ seg, lsn, from }) => `${seg} has record ${lsn} from ${from}`,
+  ack: ({ seg, lsn }) => `the writer knows that ${seg} has record ${lsn}`,
+  scl: ({ seg, lsn }) => `${seg} is complete up to ${lsn} (SCL)`,
+  vdl: ({ lsn }) => `the log counts as durable up to ${lsn} (VDL)`,
+  "commit-requested": ({ txn }) => `${txn} waits`,
+  "commit-acked": ({ txn }) => `${txn} is committed`,
+  crash: ({ node }) => `${node} is down`,
+  restart: ({ node }) => `${node} is up`,
+  partition: ({ nodes }) => `${nodes.join(", ")} is cut off`,
+  "az-down": ({ az }) => `AZ ${az} is down`,
+  "az-up": ({ az }) => `AZ ${az} is up`,
+  "volume-epoch": ({ seg, vepoch }) => `${seg ?? "the volume"} is in epoch ${vepoch}`,
+  "membership-epoch": ({ seg, instance, mepoch }) =>
+    `${seg ?? instance ?? "the group"} is in membership ${mepoch}`,
+  group: ({ members }) => `the copies are ${members.map(({ segment }) => segment).join(", ")}`,
+  truncate: ({ seg, from, to }) => `${seg} knows that LSNs ${from + 1n} to ${to} are annulled`,
+  recovery: ({ vdl }) => vdl ? `the log ends at record ${vdl}` : "the log is empty",
+  open: ({ instance, role }) => `${instance} ${role === "writer" ? "writes" : "reads"} the volume`,
+  endpoint: ({ role, instances }) =>
+    `the ${role} endpoint leads to ${instances?.join(", ") || "nobody"}`,
+  read: ({ page, lsn }) => `page ${page} is read${lsn ? ` as record ${lsn} left it` : ""}`,
+  backtrack: ({ actual }) => `the volume is as of LSN ${actual}`,
+  page: ({ volume, page }) => `page ${page} of ${volume} is stored`,
+  clone: ({ of, as }) => `${as} is a clone of ${of}`,
+};
+
+/** What a step changed: by its events, or by its name where those have no phrase. */
+export function changesBy(move: string, events: readonly TraceEvent[]): string[] {
+  const phrases = events.flatMap((event) => PHRASES[event.kind]?.(event as never) ?? []);
+  return phrases.length > 0 ? [...new Set(phrases)] : [sentenceOf(move)];
+}
