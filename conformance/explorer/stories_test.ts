@@ -23,3 +23,27 @@ for (const { id, weakening: { violates } } of stories) {
     assert(violated.includes(violates), `it violates only [${violated}]`);
   });
 }
+
+const volumeIn = (...at: Parameters<typeof frameOf>) => frameOf(...at).scene!.volumes[0]!;
+const stripsIn = (...at: Parameters<typeof frameOf>) =>
+  volumeIn(...at).groups[0]!.copies.map(({ cells }) => cells.join(" "));
+
+Deno.test("a hole, gossip and a fence are in the picture", () => {
+  assertEquals(stripsIn("gossip", { step: 6 }).at(-1), "hole acked");
+  assertEquals(stripsIn("gossip", { step: 7 }).at(-1), "fetched acked");
+  assertEquals(stripsIn("fence", { step: 6 }), ["acked", "refused", "refused"]);
+});
+
+Deno.test("an annulled record stays on a copy until that hears of the truncation", () => {
+  assertEquals(stripsIn("crash", { step: 9 }).at(-1), "other stale");
+  assertEquals(stripsIn("crash").at(-1), "other other");
+});
+
+Deno.test("a commit shows as lost after a wrong recovery, and as undone while it is rewound", () => {
+  assertEquals(volumeIn("fence", { isWeakened: true }).commits, [{ txn: "T1", state: "lost" }]);
+  assertEquals([5, 7, 10].map((step) => volumeIn("backtrack", { step }).commits[1]!.state), [
+    "undone",
+    "committed",
+    "undone",
+  ]);
+});

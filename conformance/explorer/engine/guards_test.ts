@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { and, createMachine, initialTransition, not, or } from "xstate";
+import { and, type AnyStateMachine, createMachine, initialTransition, not, or } from "xstate";
 import { scopes, systemOfScope } from "../../../spec/verification.ts";
 import { refusingGuards } from "./guards.ts";
 
@@ -30,7 +30,11 @@ Deno.test("every guard of the model has a sentence with its source, and no sente
   const source =
     / \((a (bound|choice) of the model|(derived from )?S1[78] §[\d.]+|User Guide: .+)\)\.$/;
   for (const scope of Object.keys(scopes)) {
-    for (const { id, root, implementations } of Object.values(systemOfScope(scope).actors)) {
+    for (
+      const { id, root, implementations } of Object.values(
+        systemOfScope(scope).actors,
+      ) as AnyStateMachine[]
+    ) {
       const rules = root.meta?.guards ?? {};
       const told = Object.keys(rules).filter((name) => source.test(rules[name]));
       assertEquals(told, Object.keys(implementations.guards), id);

@@ -90,7 +90,7 @@ export class SceneFollower {
     if (known) followCopies(known, event);
     if (known) {
       known.read = kind === "read" && event.lsn
-        ? `read: page ${event.page} of record ${written(this.viewOf(volume), event.lsn)}`
+        ? `read: page ${event.page} as of record ${written(this.viewOf(volume), event.lsn)}`
         : undefined;
     }
     if (kind === "delete-volume") this.#volumes.delete(event.name);
@@ -249,7 +249,9 @@ function recordScene(view: View, { records, isBranched }: Recent, column: number
   const gone = (staleOn || isGone(view, record)) &&
     (isBranched && !staleOn ? "undone" : "annulled");
   const isDurable = showsCopies(view) ? view.isDurable(lsn) : lsn <= vdl;
-  const points = gone ? {} : { PGCL: view.points.pgcl(pg), VCL: vcl, VDL: vdl };
+  const points = gone
+    ? {}
+    : { PGCL: view.points.pgcl(pg), VCL: view.isVisible("vcl") && vcl, VDL: vdl };
   return {
     ...{ lsn: written(view, lsn), pg, commits, page },
     parent: records.findLastIndex(({ record }, at) => at < column && record.lsn === parent),

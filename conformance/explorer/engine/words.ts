@@ -10,7 +10,7 @@ import type { Choice } from "../frame.ts";
 const WORDINGS: readonly (readonly [RegExp, string])[] = [
   [/^(stores|receives|learns|acks|takes back|goes back to|is to be as of) (\d)/, "$1 LSN $2"],
   [/^acks/, "acknowledges"],
-  [/^learns LSN/, "fetches LSN"],
+  [/^learns (LSN \d+) from/, "gets $1 sent by"],
   [/^takes back LSN (\d+)/, "gets LSN $1 from the recovery"],
   [/^allocates$/, "writes its next change"],
   [/^creates$/, "is created"],
@@ -56,7 +56,7 @@ const PHRASES: { readonly [K in EventKind]?: (event: EventOf<K>) => string } = {
   open: ({ instance, role }) => `${instance} ${role === "writer" ? "writes" : "reads"} the volume`,
   endpoint: ({ role, instances }) =>
     `the ${role} endpoint leads to ${instances?.join(", ") || "nobody"}`,
-  read: ({ page, lsn }) => `page ${page} is read${lsn ? ` as record ${lsn} left it` : ""}`,
+  read: ({ page, lsn }) => `page ${page} is read${lsn ? ` as of record ${lsn}` : ""}`,
   backtrack: ({ actual }) => `the volume is as of LSN ${actual}`,
   page: ({ volume, page }) => `page ${page} of ${volume} is stored`,
   clone: ({ of, as }) => `${as} is a clone of ${of}`,
@@ -64,6 +64,8 @@ const PHRASES: { readonly [K in EventKind]?: (event: EventOf<K>) => string } = {
 
 /** What a step changed: by its events, or by its name where those have no phrase. */
 export function changesBy(move: string, events: readonly TraceEvent[]): string[] {
-  const phrases = events.flatMap((event) => PHRASES[event.kind]?.(event as never) ?? []);
+  const phrases = events.flatMap((event) =>
+    PHRASES[event.kind as EventKind]?.(event as never) ?? []
+  );
   return phrases.length > 0 ? [...new Set(phrases)] : [sentenceOf(move)];
 }

@@ -12,13 +12,17 @@ import { explained, Panel, Problem } from "./parts.tsx";
 const drawings = new Map<string, string>();
 
 async function drawingOf(variant: Variant, key: string): Promise<string> {
-  // The page has the style of charts already, and its policy admits no other.
+  // The page has the style of charts already, and its policy admits no other. Each word of a
+  // guard gets an element, so that only the part that refuses is struck.
   if (!drawings.has(key)) {
     drawings.set(
       key,
       (await layout.toSvg(await engine.chart(variant, key))).replace(
         /<(style|title)>.*?<\/\1>/gs,
         "",
+      ).replace(
+        /(?<=<tspan class="guard">)[^<]+/g,
+        (text) => text.replace(/(?<![&\w])\w+/g, "<tspan>$&</tspan>"),
       ),
     );
   }
@@ -97,13 +101,11 @@ function light(sheet: HTMLElement, { active, before, events, refusing }: ActorFr
     return arrow ? isTaken(arrow) : stays && events.includes(text.textContent);
   });
   mark(
-    "tspan.guard",
+    ".guard > tspan",
     "refuses",
     (text) =>
       active.includes(sourceOf(text)) &&
-      refusing.some(({ guard }) =>
-        text.textContent.split(/\W+/).includes(guard.replace(/^not /, ""))
-      ),
+      refusing.some(({ guard }) => guard.split(/\W+/).includes(text.textContent)),
   );
   const focus = sheet.querySelector("tspan.taken") ?? [...sheet.querySelectorAll(".active")].at(-1);
   if (!focus) return;

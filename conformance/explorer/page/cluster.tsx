@@ -48,14 +48,14 @@ function Volume({ volume, wires }: { volume: VolumeScene; wires: Wires | undefin
   const isWired = wires && groups.length > 0;
   return (
     <div
-      class={`volume ${isWired ? "wired" : ""}`}
+      class={`volume ${isWired ? "wired" : wires ? "" : "recorded"}`}
       style={{ "--columns": Math.max(isWired ? 2 : wires ? 5 : 8, records.length) }}
     >
       <p class="chips">
         <b>{name ? `Volume ${name}` : "Clients"}</b>
         {commits.map(({ txn, state }) => (
           <span key={txn} class={`chip ${state}`}>
-            {COMMIT_SIGNS[state]} {txn} {state === "lost" ? "committed, and lost" : state}
+            {COMMIT_SIGNS[state]} {txn} {state === "lost" && wires ? "committed, and lost" : state}
           </span>
         ))}
         {volume.read && <span class="chip shared">{volume.read}</span>}
@@ -130,7 +130,17 @@ interface StripProps {
   readonly wires: Wires | undefined;
 }
 
+/** A rule whose lines break between its sets only. */
+function unbroken(rule: string): string {
+  return rule.replace(/\d+ of \{.{0,20}?\}/g, (set) => set.replaceAll(" ", "\u00a0"));
+}
+
 function Group({ group, records, wires }: StripProps & { group: GroupScene }) {
+  // What a peer sent before it went down may still arrive, but is not drawn as if it could be asked.
+  const choices =
+    wires?.choices.filter(({ message }) =>
+      !group.copies.some(({ name, isDown }) => isDown && name === message?.peer)
+    ) ?? [];
   return (
     <>
       {[...Map.groupBy(group.copies, ({ az }) => az)].map(([az, copies]) => (
@@ -141,7 +151,7 @@ function Group({ group, records, wires }: StripProps & { group: GroupScene }) {
               key={copy.name}
               copy={copy}
               records={records}
-              wires={wires}
+              wires={wires && { ...wires, choices }}
             />
           ))}
         </div>
@@ -152,10 +162,10 @@ function Group({ group, records, wires }: StripProps & { group: GroupScene }) {
           data-tip={`A record of ${group.pg} is durable on a write quorum. A recovery asks a read quorum.`}
         >
           <span>
-            write quorum <b>{group.write}</b>
+            write quorum <b>{unbroken(group.write)}</b>
           </span>{" "}
           <span>
-            read quorum <b>{group.read}</b>
+            read quorum <b>{unbroken(group.read)}</b>
           </span>
         </span>
         {records.map((record, column) => (
@@ -171,7 +181,7 @@ const CELL_WORDS: Readonly<Record<Cell, readonly [string, string]>> = {
   other: ["", "has no use for record #"],
   missing: ["", "does not have record #"],
   hole: ["hole", "has a hole: it lacks record #, and has a later one"],
-  refused: ["✕ refuses", "refuses record #: its writer has an older epoch"],
+  refused: ["refuses", "refuses record #: its writer has an older epoch"],
   stored: ["#", "has record # on disk"],
   fetched: ["# ⇄", "has record # on disk, by gossip from a peer"],
   acked: ["# ✓", "has record # on disk, and the writer knows"],
@@ -214,7 +224,7 @@ function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
                   label={`Gossip: ${gossip.who} ${gossip.what}`}
                   action={() => wires!.take(gossip.move)}
                 >
-                  {text} ⇄ {gossip.message!.peer}
+                  {text ? `${text} ⇄` : `⇄ ${gossip.message!.peer}`}
                 </Button>
               )
               : (
@@ -276,7 +286,7 @@ function Branches({ records }: { records: readonly RecordScene[] }) {
       <figcaption>The history, with the branches that were undone</figcaption>
       <svg
         class="branches"
-        viewBox={`0 0 460 ${y + 18}`}
+        viewBox={`0 0 ${Math.max(280, ...places.map(({ x }) => x + 16))} ${y + 18}`}
         role="img"
         aria-label={`Records ${told.join(", ")}`}
       >
