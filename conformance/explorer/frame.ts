@@ -180,6 +180,10 @@ export interface CopyScene extends Node {
 /** A whole trace, judged. */
 export interface TraceOverview {
   readonly system: string | undefined;
+  /** What the reader must know to trust the verdict, such as a log that is missing. */
+  readonly warnings: readonly string[];
+  /** The number of the event to show where nothing is violated: the first commit, or the last event. */
+  readonly start: number;
   readonly lamps: readonly Lamp[];
   /** The nodes, each a lane of the space-time diagram. */
   readonly lanes: readonly string[];
@@ -190,8 +194,10 @@ export interface TraceOverview {
 }
 
 export interface TraceRow {
-  readonly line: number;
+  /** The number of its line or, in merged logs, `file:line`. */
+  readonly place: string;
   readonly text: string;
+  /** -1 for a line of the header, which happens nowhere. */
   readonly lane: number;
   readonly txn: string | undefined;
   /** The index of the event in which the message was sent that arrives here; else -1. */

@@ -26,8 +26,11 @@ export function serve(target: object): void {
   });
 }
 
-/** In the page: the worker whose source is the text of an element. It starts on the first call. */
-export function remote<T>(element: string): Remote<T> {
+/**
+ * In the page: the worker whose source is the text of an element. It starts on the first call, and
+ * ends with the signal: what was asked is then never answered.
+ */
+export function remote<T>(element: string, signal?: AbortSignal): Remote<T> {
   const waiting: PromiseWithResolvers<unknown>[] = [];
   let worker: Worker | undefined;
   const start = () => {
@@ -40,6 +43,7 @@ export function remote<T>(element: string): Remote<T> {
     };
     worker.onerror = ({ message }) =>
       waiting.splice(0).forEach(({ reject }) => reject(new Error(message)));
+    signal?.addEventListener("abort", () => worker.terminate());
     return worker;
   };
   return new Proxy({} as Remote<T>, {

@@ -9,7 +9,7 @@ import type { Chart } from "../../chart/mod.ts";
 import type { Finding, Frame, Scene, SearchStatus, TextFile, TraceOverview } from "../frame.ts";
 import { MachineSubject, type OwnMachine } from "./machine_subject.ts";
 import { ModelSubject } from "./model_subject.ts";
-import { OpenTrace } from "./open_trace.ts";
+import { OpenTrace, runsAmong } from "./open_trace.ts";
 import { type Subject, type SubjectSearch, termsOf } from "./subject.ts";
 
 /** A system, or a mutant of one. */
@@ -83,6 +83,8 @@ export class Engine {
   foundState(at: number): ReturnType<SubjectSearch["neighbours"]> & { at: number; path: string[] } {
     return { at, path: this.#search!.pathTo(at), ...this.#search!.neighbours(at) };
   }
+
+  readonly runsAmong = runsAmong;
 
   async openTrace(files: readonly TextFile[]): Promise<TraceOverview> {
     return (this.#trace = await OpenTrace.of(files)).overview();

@@ -4,10 +4,18 @@
  * @module
  */
 import { invariants } from "../../../spec/mod.ts";
-import { type Located, readTrace, recorderOf, type TraceEvent } from "../../../traces/mod.ts";
+import {
+  HEADER_KINDS,
+  type Located,
+  readTrace,
+  recorderOf,
+  type TraceEvent,
+} from "../../../traces/mod.ts";
+import { UsageError } from "../../command.ts";
+import type { InputTrace } from "../../files.ts";
 import { judgeBatches } from "../../judge.ts";
-import { mergedTrace } from "../../merge.ts";
-import type { FileReport } from "../../report.ts";
+import { areLogsOfOneRun, mergedTrace } from "../../merge.ts";
+import type { FileReport, Outcome } from "../../report.ts";
 import { hasHexLsns } from "../../violation_context.ts";
 import type { Lamp, Scene, TextFile, TraceOverview, TraceRow } from "../frame.ts";
 import { SceneFollower } from "./scene.ts";
@@ -18,11 +26,55 @@ const OVERVIEW_SCENES = 500;
 /** A view cannot go back: so many scenes before the one that is asked for are kept. */
 const KEPT_SCENES = 200;
 
+function inputOf({ name, text }: TextFile): InputTrace {
+  return { name, size: text.length, open: () => Promise.resolve(new Blob([text]).stream()) };
+}
+
+/** The logs of one run. One of several runs has its verdict. */
+export interface Run {
+  readonly name: string;
+  readonly files: readonly TextFile[];
+  readonly verdict?: Outcome;
+}
+
+const WORST_FIRST: readonly Outcome[] = ["violated", "unreadable", "unjudged", "holds"];
+
+/**
+ * The files as one run or as a run each, the worst first. Without `isOneRun` it is decided as by
+ * `check`, and undefined where that asks for `--merge` or `--separate`.
+ */
+export async function runsAmong(
+  files: readonly TextFile[],
+  isOneRun?: boolean,
+): Promise<Run[] | undefined> {
+  const { name } = files[0]!;
+  if (files.length === 1) return [{ name, files }];
+  try {
+    isOneRun ??= await areLogsOfOneRun(files.map(inputOf));
+  } catch (error) {
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  }
+  if (isOneRun) return [{ name: `${name} and ${files.length - 1} more`, files }];
+  const runs: Run[] = [];
+  for (const one of files) {
+    const { name: file, open } = inputOf(one);
+    const { verdict } = await judgeBatches(readTrace(await open(), { file }), invariants, { file });
+    runs.push({ name: file, files: [one], verdict });
+  }
+  return WORST_FIRST.flatMap((outcome) => runs.filter(({ verdict }) => verdict === outcome));
+}
+
 export class OpenTrace {
   #follower: SceneFollower | undefined;
   readonly #kept = new Map<number, Scene>();
 
-  private constructor(readonly lines: readonly Located[], readonly report: FileReport) {}
+  private constructor(
+    readonly lines: readonly Located[],
+    readonly report: FileReport,
+    readonly isMerged: boolean,
+    readonly warnings: readonly string[],
+  ) {}
 
   /**
    * Reads one trace, or merges the logs of the nodes of one run.
@@ -30,11 +82,11 @@ export class OpenTrace {
    * @throws {Error} with the place and what was expected, for a trace that cannot be read.
    */
   static async of(files: readonly TextFile[]): Promise<OpenTrace> {
-    const inputs = files.map(({ name, text }) => ({
-      name,
-      open: () => Promise.resolve(new Blob([text]).stream()),
-    }));
-    const { name: file, open } = inputs.length === 1 ? inputs[0]! : mergedTrace(inputs, () => {});
+    const warnings: string[] = [];
+    const isMerged = files.length > 1;
+    const { name: file, open, placed } = isMerged
+      ? mergedTrace(files.map(inputOf), (note) => warnings.push(note))
+      : inputOf(files[0]!);
     const lines: Located[] = [];
     async function* batches() {
       for await (const batch of readTrace(await open(), { file })) {
@@ -42,9 +94,10 @@ export class OpenTrace {
         yield batch;
       }
     }
-    const report = await judgeBatches(batches(), invariants, { file });
+    const judged = await judgeBatches(batches(), invariants, { file });
+    const report = placed?.(judged) ?? judged;
     if (report.error) throw new Error(report.error.message);
-    return new OpenTrace(lines, report);
+    return new OpenTrace(lines, report, isMerged, warnings);
   }
 
   overview(): TraceOverview {
@@ -58,7 +111,10 @@ export class OpenTrace {
     return {
       system: this.report.system,
       lamps: this.#lamps(),
-      ...lanesOf(this.lines),
+      warnings: this.warnings,
+      start: this.lines.findIndex(({ event }) => event.kind === "commit-acked") + 1 ||
+        this.lines.length,
+      ...lanesOf(this.lines, this.isMerged),
       scenes,
       stride,
     };
@@ -111,23 +167,44 @@ const FAULTS: ReadonlySet<string> = new Set([
   "disk-loss",
 ]);
 
+/** What stands between a merged line and its place. */
+const PLACE_COMMENT = "  # ";
+
+/** In the order in which a commit passes them: clients, writers, copies; then all others. */
+function nodesOf(lines: readonly Located[]): string[] {
+  const events = lines.map(({ event }) => event);
+  const all = new Set(events.map(laneOf));
+  const copies = new Set(
+    events.flatMap((event) =>
+      event.kind === "group" ? event.members.map(({ segment }) => segment) : []
+    ),
+  );
+  const writers = events.filter(({ kind }) => kind === "write").map(laneOf).filter((name) =>
+    !copies.has(name)
+  );
+  return [...new Set([all.has("clients") ? "clients" : "", ...writers, ...copies, ...all])].filter(
+    Boolean,
+  );
+}
+
 /** Each event on the lane of its node, with the event that sent what it receives. */
-function lanesOf(lines: readonly Located[]): Pick<TraceOverview, "lanes" | "events"> {
-  const lanes = new Map([["clients", 0]]);
+function lanesOf(
+  lines: readonly Located[],
+  isMerged: boolean,
+): Pick<TraceOverview, "lanes" | "events"> {
+  const lanes = new Map(nodesOf(lines).map((name, lane) => [name, lane]));
   const sent = new Map<string, number>();
   const events: TraceRow[] = [];
   for (const { event, line, text } of lines) {
-    const node = laneOf(event);
-    const members = event.kind === "group" ? event.members.map(({ segment }) => segment) : [];
-    for (const name of [node, ...members]) if (!lanes.has(name)) lanes.set(name, lanes.size);
+    const comment = text.lastIndexOf(PLACE_COMMENT);
     const [receives, ...sends] = messagesOf(event);
     const cause = sent.get(`${event.volume} ${receives}`) ?? -1;
     for (const message of sends) sent.set(`${event.volume} ${message}`, events.length);
     const txn = "txn" in event ? event.txn : events[cause]?.txn;
     events.push({
-      line,
-      text,
-      lane: lanes.get(node)!,
+      place: isMerged ? comment < 0 ? "" : text.slice(comment + PLACE_COMMENT.length) : `${line}`,
+      text: isMerged && comment >= 0 ? text.slice(0, comment) : text,
+      lane: lanes.get(laneOf(event)) ?? -1,
       txn,
       cause,
       isFault: FAULTS.has(event.kind),
@@ -136,8 +213,10 @@ function lanesOf(lines: readonly Located[]): Pick<TraceOverview, "lanes" | "even
   return { lanes: [...lanes.keys()], events };
 }
 
-/** Where an event happens, which need not be who logged it. */
+/** Where an event happens, which need not be who logged it; empty for nowhere. */
 function laneOf(event: TraceEvent): string {
+  const isAboutRun = HEADER_KINDS.has(event.kind) || /^(trace$|declares$|end$|x-)/.test(event.kind);
+  if (isAboutRun) return event.by ?? "";
   if (/^(begin|commit-(?!noted))/.test(event.kind)) return "clients";
   if ("node" in event) return event.node;
   const isOnCopy = "seg" in event && event.kind !== "ack" && event.kind !== "ship";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { toSvg } from "../../chart/svg.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Opening } from "../frame.ts";
@@ -16,11 +16,24 @@ export const engine = remote<Engine>("engine");
 export const searcher = remote<Engine>("engine");
 export const layout = remote<{ toSvg: typeof toSvg }>("layout");
 
+/** An engine that ends, whatever it is doing, when the key changes or the component goes. */
+export function useOwnEngine(key?: unknown): typeof engine {
+  const life = useMemo(() => new AbortController(), [key]);
+  useLayoutEffect(() => () => life.abort(), [life]);
+  return useMemo(() => remote<Engine>("engine", life.signal), [life]);
+}
+
 /** The last answer to a question, and the key of the question that it belongs to. */
 export interface Answer<T> {
   readonly key?: unknown;
   readonly value?: T;
   readonly error?: string;
+}
+
+/** How many answers are awaited stands on the body, for programs that drive the page. */
+function countQuestions(more: number): void {
+  const { dataset } = document.body;
+  dataset.questions = `${Number(dataset.questions ?? 0) + more}`;
 }
 
 /**
@@ -33,8 +46,10 @@ export function useAnswer<T>(key: unknown, ask: () => Promise<T>): Answer<T> {
   useLayoutEffect(() => {
     if (isAsking.current || answer.key === key) return;
     isAsking.current = true;
+    countQuestions(1);
     ask().then((value) => ({ value }), ({ message }) => ({ error: message })).then((found) => {
       isAsking.current = false;
+      countQuestions(-1);
       setAnswer({ key, ...found });
     });
   });
@@ -44,7 +59,7 @@ export function useAnswer<T>(key: unknown, ask: () => Promise<T>): Answer<T> {
 /** What stands behind the `#`. */
 export function useAddress(): string {
   const [hash, setHash] = useState(location.hash);
-  useEffect(() => addEventListener("hashchange", () => setHash(location.hash)), []);
+  useLayoutEffect(() => addEventListener("hashchange", () => setHash(location.hash)), []);
   return hash.slice(1);
 }
 
@@ -60,9 +75,10 @@ export function useStepKeys(back: (() => void) | undefined, on: (() => void) | u
     const listener = (event: KeyboardEvent) => {
       const { key, altKey, ctrlKey, metaKey, target } = event;
       const step = { ArrowLeft: back, k: back, ArrowRight: on, j: on }[key];
-      if (!step || altKey || ctrlKey || metaKey || (target as Element).matches("input, select")) {
-        return;
-      }
+      const fields = key.length > 1
+        ? "input, select"
+        : "input:not([type=range], [type=radio]), select";
+      if (!step || altKey || ctrlKey || metaKey || (target as Element).matches(fields)) return;
       event.preventDefault();
       step();
     };

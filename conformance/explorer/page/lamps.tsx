@@ -21,25 +21,43 @@ interface LampsProps {
   /** The code of the one to argue, where several are violated. */
   readonly featured?: string | undefined;
   readonly goTo: (at: number) => void;
+  /** Are those that nothing puts to the test shown only on request? */
+  readonly folds?: boolean;
 }
 
-export function Lamps({ lamps, featured, goTo }: LampsProps) {
+export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
+  const [isFolded, setFolded] = useState(folds);
   const violated = violatedOf(lamps);
-  const [choice, choose] = useState({ code: "", violations: 0 });
-  const chosen = choice.violations === violated.length &&
+  // A choice lasts until there is something new to argue.
+  const occasion = `${violated.length} ${featured}`;
+  const [choice, choose] = useState({ code: "", occasion });
+  const chosen = choice.occasion === occasion &&
     lamps.find(({ code }) => code === choice.code);
   const shown = chosen || violated.find(({ code }) => code === featured) || violated[0];
   const holding = lamps.filter(({ verdict }) => verdict === "holds").length;
+  const untested = `${lamps.length - holding - violated.length} not put to the test`;
+  const listed = lamps.filter(({ verdict }) => !isFolded || verdict !== "unjudged");
   const summary = (
     <small>
       {violated.length > 0 && <em>{violated.length} violated,</em>}
-      {holding} hold, {lamps.length - holding - violated.length} not put to the test
+      {holding} hold, {folds
+        ? (
+          <button
+            type="button"
+            class="link"
+            aria-expanded={!isFolded}
+            onClick={() => setFolded(!isFolded)}
+          >
+            {untested}
+          </button>
+        )
+        : untested}
     </small>
   );
   return (
     <Panel name="lamps" title="Invariants" tools={summary}>
       <div class="lamp-row" role="radiogroup" aria-label="The invariant that is explained">
-        {lamps.map(({ code, verdict, statement, checks }) => (
+        {listed.map(({ code, verdict, statement, checks }) => (
           <label key={code} class={`lamp ${verdict}`} data-tip={statement}>
             <input
               type="radio"
@@ -47,7 +65,7 @@ export function Lamps({ lamps, featured, goTo }: LampsProps) {
               aria-label={`${code} ${verdict}`}
               checked={code === shown?.code}
               onChange={() =>
-                choose({ code, violations: violated.length })}
+                choose({ code, occasion })}
             />
             {SIGNS[verdict]} {code}{" "}
             <small>
@@ -56,7 +74,7 @@ export function Lamps({ lamps, featured, goTo }: LampsProps) {
           </label>
         ))}
       </div>
-      <div class="argument" tabIndex={0}>
+      <div class="argument">
         {shown ? <Argument lamp={shown} goTo={goTo} /> : (
           <p class="quiet">
             Each lamp is a promise, checked at every step. Choose one to read it.

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { Engine, Variant } from "../engine/engine.ts";
 import type { Finding, SearchStatus } from "../frame.ts";
-import { searcher } from "./hooks.ts";
+import { useOwnEngine } from "./hooks.ts";
 import { Button, count, explained, Panel, Problem } from "./parts.tsx";
 
 interface SearchProps {
@@ -26,7 +26,7 @@ function useSearch(variant: Variant) {
   const [run, setRun] = useState<Run>({ findings: [] });
   const isWanted = useRef(false);
   const stop = () => void (isWanted.current = false);
-  useEffect(() => stop, []);
+  const searcher = useOwnEngine();
   const search = async () => {
     let { status, seconds = 0 } = run;
     isWanted.current = true;
@@ -43,12 +43,15 @@ function useSearch(variant: Variant) {
   return {
     run,
     stop,
+    foundState: searcher.foundState,
     start: () => search().catch(({ message }) => setRun({ error: message, findings: [] })),
   };
 }
 
 export function SearchPanel({ variant, show }: SearchProps) {
-  const { run: { status, seconds = 0, findings, error }, start, stop } = useSearch(variant);
+  const { run: { status, seconds = 0, findings, error }, start, stop, foundState } = useSearch(
+    variant,
+  );
   const button = (
     <Button action={!findings ? stop : status?.isOver ? undefined : start}>
       {!findings ? "Stop" : status && !status.isOver ? "Go on" : "Search every state"}
@@ -70,7 +73,7 @@ export function SearchPanel({ variant, show }: SearchProps) {
             {seconds.toFixed(1)} s. <span role="status">{findings && outcome}</span>
           </p>
           <Levels levels={status.levels} />
-          {findings && <FoundState states={status.states} show={show} />}
+          {findings && <FoundState foundState={foundState} states={status.states} show={show} />}
         </>
       )}
       <ul class="findings">
@@ -123,10 +126,15 @@ function onSubmit(use: (text: string) => void) {
   };
 }
 
+const SEARCHING = "Searching…";
+
 function Condition({ variant, show }: SearchProps) {
   const [answer, setAnswer] = useState("");
+  const [stops, setStops] = useState(0);
+  const searcher = useOwnEngine(stops);
   const find = (condition: string) => {
-    setAnswer("Searching…");
+    setAnswer(answer === SEARCHING ? "Given up." : SEARCHING);
+    if (answer === SEARCHING) return setStops(stops + 1);
     searcher.pathWhere(variant, condition).then((path) => {
       setAnswer(
         path
@@ -142,16 +150,26 @@ function Condition({ variant, show }: SearchProps) {
         The shortest way to{" "}
         <input required spellcheck={false} placeholder="a1.crashed and writer.vdl >= 1" />
       </label>
-      <button type="submit">Find</button>
+      <button type="submit">{answer === SEARCHING ? "Give up" : "Find"}</button>
       <small role="status">{answer}</small>
     </form>
   );
 }
 
-function FoundState({ states, show }: { states: number } & Pick<SearchProps, "show">) {
-  const [found, setFound] = useState<ReturnType<Engine["foundState"]>>();
+type Found = ReturnType<Engine["foundState"]>;
+
+interface FoundProps extends Pick<SearchProps, "show"> {
+  readonly states: number;
+  readonly foundState: (at: number) => Promise<Found>;
+}
+
+function FoundState({ states, foundState, show }: FoundProps) {
+  const here = useRef<HTMLElement>(null);
+  const [found, setFound] = useState<Found>();
   const look = async (at: number) => {
-    const state = await searcher.foundState(at);
+    const state = await foundState(at);
+    // The button that led here may be gone.
+    here.current?.focus({ preventScroll: true });
     setFound(state);
     show(state.path);
   };
@@ -177,10 +195,10 @@ function FoundState({ states, show }: { states: number } & Pick<SearchProps, "sh
       {found && (
         <div class="neighbours">
           {found.parent >= 0 && <>{link(found.parent)} →</>}
-          <b>State {count(found.at)}</b>
+          <b ref={here} tabIndex={-1}>State {count(found.at)}</b>
           <ul>
             {found.next.filter(({ to }) => to !== found.at).map(({ move, to }) => (
-              <li key={move}>{move} → {link(to)}</li>
+              <li key={move}>{link(to)} {move}</li>
             ))}
           </ul>
         </div>

@@ -31,11 +31,25 @@ const LANE = 26;
 const MAX_LANES = 16;
 /** How many events fill the width at first. */
 const FIRST_SPAN = 60;
+/** Messages that arrive up to so many events beyond the right edge are drawn. */
+const LOOK_AHEAD = 200;
+
+/** The place of the first of some ascending indices that is not below a number. */
+export function rankIn(indices: readonly number[], index: number): number {
+  let [low, high] = [0, indices.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (indices[middle]! < index) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
 
 function useWidth(element: { current: HTMLElement | null }): number {
   const [width, setWidth] = useState(1);
   useLayoutEffect(() => {
-    const observer = new ResizeObserver(([entry]) => setWidth(entry!.contentRect.width));
+    setWidth(element.current!.clientWidth);
+    const observer = new ResizeObserver(([entry]) => setWidth(entry!.target.clientWidth || 1));
     observer.observe(element.current!);
     return () => observer.disconnect();
   }, []);
@@ -51,7 +65,9 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
   const x: Scale = transform.rescaleX(whole);
   const zoomer = useMemo(
     () =>
-      zoom().on("zoom", (event: { transform: unknown }) => setTransform(event.transform as never)),
+      // The wheel alone scrolls the page.
+      zoom().filter(({ type, ctrlKey, button }: MouseEvent) => type === "wheel" ? ctrlKey : !button)
+        .on("zoom", (event: { transform: unknown }) => setTransform(event.transform as never)),
     [],
   );
   const zoomTo = (scale: number) =>
@@ -63,7 +79,14 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
     zoomTo(length / Math.min(FIRST_SPAN, width / 16));
   }, [trace, width]);
   useLayoutEffect(() => void ((x(at) < 0 || x(at) > width) && zoomTo(transform.k)), [at]);
-  useLayoutEffect(() => draw(canvas.current!, trace, shown, x), [trace, shown, transform, width]);
+  useLayoutEffect(() => {
+    const redraw = () => draw(canvas.current!, trace, shown, x);
+    const theme = matchMedia("(prefers-color-scheme: dark)");
+    redraw();
+    theme.addEventListener("change", redraw);
+    return () => theme.removeEventListener("change", redraw);
+  }, [trace, shown, transform, width]);
+  const [pointed, point] = useState(0);
   const tools = (
     <span>
       <Button label="Zoom in" action={() => zoomTo(transform.k * 3)}>+</Button>{" "}
@@ -73,7 +96,7 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
   );
   const names = lanes.length > MAX_LANES ? [...lanes.slice(0, MAX_LANES - 1), "others"] : lanes;
   return (
-    <Panel name="space-time" title="Who did what, in which order" tools={tools}>
+    <Panel name="space-time" title="Who did what" tools={tools}>
       <div class="diagram">
         <ul>{names.map((name) => <li key={name}>{name}</li>)}</ul>
         <div>
@@ -82,6 +105,8 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
             role="img"
             aria-label={`Space-time diagram of ${count(length, "event")}`}
             style={{ height: `${(names.length + 1) * LANE}px` }}
+            onPointerMove={({ offsetX }) => point(Math.round(x.invert(offsetX)))}
+            onPointerLeave={() => point(0)}
             onClick={({ offsetX }) => goTo(Math.round(x.invert(offsetX)))}
           />
           {lamps.map(({ code, violation }) =>
@@ -92,8 +117,22 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
           <i class="cursor" style={{ translate: `${x(at)}px` }} />
         </div>
       </div>
+      <p class="changes">
+        {trace.events[pointed - 1]?.text ??
+          "● event, ▲ fault. Drag to move; pinch or Ctrl + wheel to zoom."}
+      </p>
     </Panel>
   );
+}
+
+/** The kind of an event, in either encoding, and as many of its fields as fit in so many letters. */
+function labelOf(line: string, letters: number): string {
+  const text = line.startsWith("{")
+    ? line.replace(/"kind":|["{}]/g, "").replaceAll(":", "=").replaceAll(",", " ")
+    : line;
+  const words = text.split(" ", 8).filter((word) => !/^(by|t)=/.test(word));
+  while (words.length > 1 && words.join(" ").length > letters) words.pop();
+  return words.join(" ");
 }
 
 function draw(
@@ -121,24 +160,24 @@ function draw(
   });
   lanes.slice(0, MAX_LANES).forEach((_, lane) => pen.fillRect(0, y(lane), width, 1));
   pen.fillStyle = quiet!;
-  for (const tick of x.ticks(width / 120).filter(Number.isInteger)) {
-    pen.fillText(count(tick), x(tick), height - 4);
+  for (const tick of x.ticks(width / 120)) {
+    if (x(tick) > 20 && x(tick) < width - 20) {
+      pen.fillText(events[tick - 1]?.place ?? "", x(tick), height - 4);
+    }
   }
   const [messages, dots, faults] = [new Path2D(), new Path2D(), new Path2D()];
   /** By lane, the last pixel that has a mark: a whole run has many events on each. */
   const marked: number[] = [];
-  for (const index of shown) {
-    if (index < first || index > last) continue;
+  for (const index of shown.slice(rankIn(shown, first), rankIn(shown, last + LOOK_AHEAD))) {
     const { lane, cause, text, isFault } = events[index]!;
+    if (lane < 0) continue;
     const [left, top] = [Math.round(x(index + 1)), y(lane)];
     if (isFault) faults.addPath(new Path2D(`M${left} ${top - 7}l7 12h-14z`));
     if (marked[lane] === left) continue;
     marked[lane] = left;
     if (gap < 4) dots.rect(left, top - 4, 1, 8);
     else dots.roundRect(left - 3.5, top - 3, 7, 7, 4);
-    if (gap > 60) {
-      pen.fillText(text.replace(/ (seg|by|t)=\S+/g, "").slice(0, gap / 6), left, top - 7);
-    }
+    if (gap > 40) pen.fillText(labelOf(text, gap / 6), left, top - 7, gap - 4);
     if (gap < 4 || cause < 0 || events[cause]!.lane === lane) continue;
     messages.moveTo(x(cause + 1), y(events[cause]!.lane));
     messages.lineTo(left, top);

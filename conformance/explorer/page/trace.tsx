@@ -3,19 +3,19 @@
  *
  * @module
  */
-import type { ComponentChildren } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { addressOf, type TracePlace } from "../address.ts";
-import type { Opening, TraceOverview } from "../frame.ts";
+import type { Run } from "../engine/open_trace.ts";
+import type { TraceOverview } from "../frame.ts";
 import { Cluster } from "./cluster.tsx";
 import { engine, go, useAnswer, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
 import { Button, count, Panel, Problem } from "./parts.tsx";
-import { SpaceTime } from "./space_time.tsx";
+import { rankIn, SpaceTime } from "./space_time.tsx";
 
 interface TraceProps {
   readonly place: TracePlace;
-  readonly traces: Opening["traces"];
+  readonly traces: readonly Run[];
   readonly open: (files: readonly File[]) => void;
 }
 
@@ -26,86 +26,90 @@ export function TraceView({ place, traces, open }: TraceProps) {
     async () => chosen && await engine.openTrace(chosen.files),
   );
   const chooser = (
-    <div class="choosers">
+    <div class="choosers sources">
       <select
         aria-label="Trace"
-        value={chosen?.name}
+        value={chosen?.name ?? ""}
         onChange={({ currentTarget }) => go(addressOf({ trace: currentTarget.value }))}
       >
-        {traces.map(({ name }) => <option key={name}>{name}</option>)}
+        {traces.map(({ name, verdict }) => (
+          <option key={name} value={name}>{name}{verdict && ` (${verdict})`}</option>
+        ))}
       </select>
       <label class="button">
-        Open your own…<input
+        Open files…<input
           type="file"
           multiple
-          onChange={({ currentTarget }) => open([...currentTarget.files!])}
+          onChange={({ currentTarget }) => {
+            open([...currentTarget.files!]);
+            // The same file may be chosen again, after it was changed.
+            currentTarget.value = "";
+          }}
         />
       </label>
       <small>or drop a .trace, a .jsonl or a folder of logs here. Nothing leaves this page.</small>
     </div>
   );
-  if (chosen && key === chosen && value) {
-    return <Player trace={value} place={{ ...place, trace: chosen.name }}>{chooser}</Player>;
-  }
   const problem = chosen
     ? key === chosen && error
-    : `${place.trace} is not inside this page: drop it here.`;
+    : `${place.trace || "A trace"} is not inside this page: drop it here.`;
   return (
-    <section class="narration">
+    <>
       {chooser}
-      {problem ? <Problem>{problem}</Problem> : <p class="sentence" role="status">Judging…</p>}
-    </section>
+      {problem
+        ? <Problem>{problem}</Problem>
+        : chosen && key === chosen && value
+        ? <Player trace={value} place={{ ...place, trace: chosen.name }} />
+        : <p class="panel sentence" role="status">Judging…</p>}
+    </>
   );
 }
 
 /** Between two events that are played, and before the address follows. Unit: milliseconds. */
 const BEAT = 200;
 
-/** The place of the first index that is not below a number. */
-function rankIn(indices: readonly number[], index: number): number {
-  const rank = indices.findIndex((one) => one >= index);
-  return rank < 0 ? indices.length : rank;
-}
-
 function usePosition(
-  { events, lamps }: TraceOverview,
+  { events, lamps, start: first }: TraceOverview,
   place: TracePlace,
   shown: readonly number[],
 ) {
   const within = (at: number) => Math.max(1, Math.min(events.length, at));
   const start = within(
     place.at ?? violatedOf(lamps)[0]?.violation?.at ??
-      events.findIndex(({ text }) => text.includes("commit-acked")) + 1,
+      first,
   );
   const [at, setAt] = useState(start);
   const [isPlaying, setPlaying] = useState(false);
   const toIndex = (index?: number) => index === undefined ? undefined : () => setAt(index + 1);
   const [back, on] = [toIndex(shown[rankIn(shown, at - 1) - 1]), toIndex(shown[rankIn(shown, at)])];
-  useEffect(() => setAt(start), [start]);
-  useEffect(() => {
-    const remember = () => history.replaceState(null, "", `#${addressOf({ ...place, at })}`);
+  useLayoutEffect(() => setAt(start), [start, place.at]);
+  useLayoutEffect(() => {
+    const { hash } = location;
+    // Browsers limit how often an address may change. One that was entered meanwhile stands.
+    const remember = () =>
+      location.hash === hash && go(addressOf({ ...place, at }), { isStep: true });
     const timer = setTimeout(isPlaying ? on ?? (() => setPlaying(false)) : remember, BEAT);
     return () => clearTimeout(timer);
-  }, [at, isPlaying]);
+  }, [at, isPlaying, place.at]);
   useStepKeys(back, on);
   return {
     at,
     back,
     on,
     isPlaying,
-    play: () => setPlaying(!isPlaying),
+    play() {
+      if (!on && !isPlaying) toIndex(shown[0])?.();
+      setPlaying(!isPlaying);
+    },
     goTo: (at: number) => setAt(within(at)),
   };
 }
 
 function Player(
-  { trace, place, children }: {
-    trace: TraceOverview;
-    place: TracePlace;
-    children: ComponentChildren;
-  },
+  { trace, place }: { trace: TraceOverview; place: TracePlace },
 ) {
   const { events, lanes, lamps, scenes, stride } = trace;
+  const [asked, ask] = useState("");
   const [filter, setFilter] = useState("");
   const shown = useMemo(
     () =>
@@ -120,13 +124,13 @@ function Player(
     scenes[Math.floor(at / stride)]!;
   const violated = violatedOf(lamps);
   const here = violated.filter(({ violation }) => violation!.at === at);
+  const featured = here.find(({ code }) => code === asked) ?? here[0];
   const verdict = lamps.some(({ verdict }) => verdict === "holds")
     ? "No invariant is violated."
     : "Nothing could be judged.";
   return (
     <>
       <section class="narration" aria-label="This event">
-        {children}
         <div class="told">
           <p class="sentence">
             {count(events.length, "event")}. {violated.length === 0 ? verdict : <em>Violated:</em>}
@@ -134,12 +138,17 @@ function Player(
               <Button
                 key={code}
                 look="warning"
-                action={() => goTo(violation!.at)}
+                action={() => {
+                  ask(code);
+                  goTo(violation!.at);
+                }}
               >
-                {code} at line {count(events[violation!.at - 1]!.line)}
+                {code} at {events[violation!.at - 1]!.place.replace(/^\d+$/, "line $&") ||
+                  `event ${violation!.at}`}
               </Button>
             ))}
           </p>
+          {trace.warnings.map((warning) => <p key={warning} class="why">⚠ Note: {warning}.</p>)}
           <input
             type="range"
             aria-label="Event"
@@ -149,7 +158,7 @@ function Player(
             onInput={({ currentTarget }) => goTo(currentTarget.valueAsNumber)}
           />
           <p class="unseen" role="status">
-            {!isPlaying && events[at - 1]!.text} {here[0]?.violation?.why}
+            {!isPlaying && events[at - 1]!.text} {featured?.violation?.why}
           </p>
         </div>
         <div class="controls">
@@ -158,14 +167,14 @@ function Player(
           <Button action={on} label="Next event">→</Button>
         </div>
       </section>
-      <div class="columns">
+      <div class="columns player">
         <div>
-          <Cluster scene={scene} />
           <SpaceTime trace={trace} shown={shown} at={at} goTo={goTo} />
+          <Cluster scene={scene} />
         </div>
         <div>
           <Events trace={trace} shown={shown} at={at} goTo={goTo} setFilter={setFilter} />
-          <Lamps lamps={lamps} featured={here[0]?.code} goTo={goTo} />
+          <Lamps lamps={lamps} featured={featured?.code} folds goTo={goTo} />
         </div>
       </div>
     </>
@@ -180,7 +189,7 @@ interface EventsProps {
   readonly setFilter: (name: string) => void;
 }
 
-const ROWS = 9;
+const ROWS = 7;
 
 function Events(
   { trace: { events, lanes, lamps, system }, shown, at, goTo, setFilter }: EventsProps,
@@ -201,12 +210,16 @@ function Events(
     </>
   );
   return (
-    <Panel name="events" title="Events" tools={filter}>
+    <Panel
+      name="events"
+      title={system ? `Events of ${system.replace(/ \(.*/, "")}` : "Events"}
+      tools={filter}
+    >
       <div class="lines">
         {shown.length === 0 && <p class="quiet">No node or transaction has this name.</p>}
         {shown.slice(first, first + ROWS).map((index) => {
           const isViolation = lamps.some(({ violation }) => violation?.at === index + 1);
-          const { line, text } = events[index]!;
+          const { place, text } = events[index]!;
           return (
             <button
               key={index}
@@ -216,12 +229,12 @@ function Events(
               data-tip={text}
               onClick={() => goTo(index + 1)}
             >
-              <small>{isViolation && "✕ "}{line}</small> {text}
+              <small>{isViolation && "✕ "}{place}</small> {text}
             </button>
           );
         })}
       </div>
-      <small>{system}</small>
+      <code class="whole-line" tabIndex={0}>{events[at - 1]!.text}</code>
     </Panel>
   );
 }

@@ -1,0 +1,93 @@
+/**
+ * The traces inside the page, and the files and folders that the reader adds.
+ *
+ * @module
+ */
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { addressOf } from "../address.ts";
+import type { Run } from "../engine/open_trace.ts";
+import type { TextFile } from "../frame.ts";
+import { engine, go, opening } from "./hooks.ts";
+import { Button, count, Problem } from "./parts.tsx";
+
+export function useTraces() {
+  const [traces, setTraces] = useState<readonly Run[]>(opening.traces);
+  const [notice, setNotice] = useState<ComponentChildren>();
+  const add = async (files: readonly TextFile[], isOneRun?: boolean) => {
+    setNotice(<p class="panel" role="status">Reading {count(files.length, "file")}…</p>);
+    const runs = await engine.runsAmong(files, isOneRun);
+    setNotice(
+      !runs && (
+        <p class="panel question" role="alert">
+          Some of these traces look like logs of single nodes, but not all like those of one run.
+          <Button action={() => add(files, true)}>Judge them as one run</Button>
+          <Button action={() => add(files, false)}>Judge each on its own</Button>
+        </p>
+      ),
+    );
+    if (!runs) return;
+    const names = new Set(runs.map(({ name }) => name));
+    setTraces((known) => [...runs, ...known.filter(({ name }) => !names.has(name))]);
+    go(addressOf({ trace: runs[0]!.name }));
+  };
+  const open = async (chosen: readonly (File | FileSystemEntry)[]) => {
+    if (chosen.length === 0) return;
+    try {
+      const files = (await Promise.all(chosen.map(tracesIn))).flat();
+      if (files.length === 0) throw new Error("there is no .trace or .jsonl file in it");
+      await add(files.sort((one, other) => one.name < other.name ? -1 : 1));
+    } catch (error) {
+      setNotice(
+        <Problem>
+          That cannot be opened: {(error as Error).message}.{" "}
+          <Button action={() => setNotice(undefined)}>Dismiss</Button>
+        </Problem>,
+      );
+    }
+  };
+  useLayoutEffect(() => {
+    addEventListener("dragover", (event) => event.preventDefault());
+    addEventListener("drop", (event) => {
+      event.preventDefault();
+      open([...event.dataTransfer!.items].flatMap<File | FileSystemEntry>((item) => {
+        const entry = item.webkitGetAsEntry();
+        return entry?.isDirectory ? entry : item.getAsFile() ?? [];
+      }));
+    });
+  }, []);
+  return { traces, open, notice };
+}
+
+const TRACE_NAME = /\.(trace|jsonl)(\.gz)?$/;
+
+/** A file that was named, whatever it is called; of a folder, the traces by their paths. */
+async function tracesIn(entry: File | FileSystemEntry): Promise<TextFile[]> {
+  if (entry instanceof File) return [await textOf(entry, entry.name)];
+  if (entry.isFile) {
+    if (!TRACE_NAME.test(entry.name)) return [];
+    const file = await new Promise<File>((...settle) =>
+      (entry as FileSystemFileEntry).file(...settle)
+    );
+    return [await textOf(file, entry.fullPath.slice(1))];
+  }
+  const reader = (entry as FileSystemDirectoryEntry).createReader();
+  const files: TextFile[] = [];
+  while (true) {
+    const entries = await new Promise<FileSystemEntry[]>((...settle) =>
+      reader.readEntries(...settle)
+    );
+    if (entries.length === 0) return files;
+    for (const inner of entries) files.push(...await tracesIn(inner));
+  }
+}
+
+async function textOf(file: File, name: string): Promise<TextFile> {
+  if (!name.endsWith(".gz")) return { name, text: await file.text() };
+  try {
+    const bytes = file.stream().pipeThrough(new DecompressionStream("gzip"));
+    return { name, text: await new Response(bytes).text() };
+  } catch {
+    throw new Error(`${name} is not one whole gzip stream; unpack it first`);
+  }
+}

@@ -1,0 +1,417 @@
+/**
+ * The explorer, used in a real Chromium as a person uses it.
+ *
+ * @module
+ */
+import { gzipSync } from "node:zlib";
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import axe from "axe-core";
+import type { Page } from "playwright-core";
+import { verify } from "../../../spec/verification.ts";
+import { printJson, readTrace } from "../../../traces/mod.ts";
+import { addressOf } from "../address.ts";
+import { stories } from "../stories.ts";
+import {
+  button,
+  click,
+  drop,
+  ETCD,
+  launchExplorer,
+  POSTGRESQL,
+  settled,
+  SIZES,
+  visit,
+} from "./chromium.ts";
+import { VIEWS, weaken } from "./views.ts";
+
+type Explorer = Awaited<ReturnType<typeof launchExplorer>>;
+type Tests = Record<string, (page: Page, explorer: Explorer) => Promise<void>>;
+
+const HEADER = `trace version=1 clock=order
+declares kinds=write,store,commit-acked
+group pg=p0 members=a1,b1,c1 write=2/all read=2/all
+`;
+/** Line 7, the sixth event, acknowledges what one copy has. */
+const EARLY = `${HEADER}# One commit.
+write lsn=1 pg=p0 prev=0 txn=t1 cpl commit
+store seg=a1 lsn=1
+commit-acked txn=t1 scn=1
+store seg=b1 lsn=1
+`;
+const SOUND = EARLY.replace("\ncommit-acked", "\nstore seg=c1 lsn=1$&");
+const LOGS = {
+  "primary.trace":
+    `${HEADER}write lsn=1 pg=p0 prev=0 txn=t1 cpl commit\ncommit-acked txn=t1 scn=1\nend\n`,
+  "a1.trace": `${HEADER}store seg=a1 lsn=1\nend\n`,
+  "b1.trace": `${HEADER}end\n`,
+  "notes.txt": "No trace.",
+};
+const MARKUP = "<u id=marked>&amp;";
+const MARKED = EARLY.replace("clock=order", `$& system="</script><!--${MARKUP}"`).replace(
+  "scn=1",
+  `$& # ${MARKUP}`,
+);
+const LIT = ".lines [aria-current=true]";
+
+/** Waits for a text; a failure tells what stands there instead. */
+async function sees(page: Page, selector: string, hasText: string | RegExp): Promise<void> {
+  try {
+    await page.locator(selector, { hasText }).first().waitFor({ state: "attached" });
+  } catch {
+    throw new Error(
+      `${selector} lacks ${hasText}: ${await page.locator(selector).allTextContents()}`,
+    );
+  }
+}
+
+const textOf = (page: Page, selector: string) => page.locator(selector).first().innerText();
+const addressIn = (page: Page) => page.evaluate(() => location.hash.slice(1));
+const pixelsOf = (page: Page) =>
+  page.locator("canvas").evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
+const topsOf = (page: Page) =>
+  page.locator(".panel, .controls").evaluateAll((all) =>
+    all.map((one) => Math.round(one.getBoundingClientRect().top))
+  );
+
+async function press(page: Page, ...keys: string[]): Promise<void> {
+  for (const key of keys) {
+    await page.keyboard.press(key);
+    await settled(page);
+  }
+}
+
+async function tabTo(page: Page, selector: string): Promise<void> {
+  for (let presses = 0; await page.locator(`${selector}:focus`).count() === 0; presses++) {
+    assert(presses < 100, `Tab does not reach ${selector}`);
+    await page.keyboard.press("Tab");
+  }
+}
+
+const STORIES: Tests = Object.fromEntries(stories.map((story) => [
+  `the story "${story.title}" is clicked to its end, and weakened`,
+  async (page: Page) => {
+    await visit(page, `story=${story.id}`);
+    for (const [step, [, sentence]] of story.steps.entries()) {
+      if (step > 0) await page.locator(".controls .primary").click({ force: true });
+      await sees(page, "[role=status]", sentence);
+    }
+    await settled(page);
+    assertEquals(await page.locator(".lamp.violated, .problem").count(), 0);
+    await weaken(page, story);
+    await sees(page, ".lamp.violated", story.weakening.violates);
+    await sees(page, ".narration", story.weakening.lesson);
+  },
+]));
+
+const WALKS: Tests = {
+  async "a step is undone and redone, and its address shows the same in another window"(
+    page,
+    { open },
+  ) {
+    await visit(page, "tiny/volume.creates,writer.allocates");
+    const before = await textOf(page, ".cluster");
+    await click(page, "a1 stores LSN 1");
+    const after = await textOf(page, ".cluster");
+    assertNotEquals(after, before);
+    await click(page, "Undo");
+    assertEquals(await textOf(page, ".cluster"), before);
+    await click(page, "Redo");
+    assertEquals(await textOf(page, ".cluster"), after);
+    await using other = await open(await addressIn(page));
+    assertEquals(await textOf(other, ".cluster"), after);
+  },
+  async "the keyboard alone takes steps, changes the trace and moves in it"(page) {
+    await visit(page, "tiny/volume.creates");
+    await tabTo(page, ".choices button");
+    await press(page, "Enter", "Enter", "Enter", "k", "ArrowLeft", "j");
+    assertEquals((await addressIn(page)).split(",").length, 3);
+    await tabTo(page, "nav a:last-child");
+    await press(page, "Enter");
+    await sees(page, LIT, "567");
+    await tabTo(page, ".sources select");
+    await press(page, "ArrowDown");
+    await sees(page, ".events h2", "etcd");
+    await press(page, "ArrowUp");
+    await tabTo(page, "[type=range]");
+    await press(page, "j", "ArrowRight");
+    await sees(page, LIT, /^569 /);
+  },
+  async "no panel moves between the steps of a commit, or along a trace"(page) {
+    for (const address of ["story=", addressOf({ trace: ETCD, at: 5 })]) {
+      await visit(page, address);
+      await page.evaluate(() => scrollTo(0, 0));
+      const tops = await topsOf(page);
+      for (let step = 1; step < 8; step++) {
+        await press(page, "j");
+        assertEquals(await topsOf(page), tops, `${address}, step ${step}`);
+      }
+    }
+  },
+  async "a wrong address is explained"(page) {
+    for (
+      const address of [
+        "nowhere/",
+        "tiny/nowhere",
+        "tiny/nowhere/",
+        "story=nowhere",
+        "trace=nowhere",
+      ]
+    ) {
+      await visit(page, address);
+      await sees(page, ".problem", "nowhere");
+    }
+  },
+};
+
+const TRACES: Tests = {
+  async "a dropped trace opens at its violation, in each encoding"(page, { folderOf }) {
+    const lines = (await Array.fromAsync(readTrace(new Blob([EARLY]).stream(), { file: "" })))
+      .flat();
+    const json = lines.map(({ event }) => `${printJson(event)}\n`).join("");
+    const folder = folderOf({ "x.trace": EARLY, "y.jsonl": json, "z.trace.gz": gzipSync(EARLY) });
+    for (const [name, line] of Object.entries({ "x.trace": 7, "y.jsonl": 6, "z.trace.gz": 7 })) {
+      await drop(page, [`${folder}/${name}`], name);
+      await sees(page, LIT, RegExp(`^✕ ${line} .*commit-acked`));
+      await sees(page, ".argument .why", "t1");
+    }
+  },
+  async "a file that was mended is judged again, and opens at its first commit"(
+    page,
+    { folderOf },
+  ) {
+    await visit(page, "trace=");
+    for (const [text, lit] of [[EARLY, /^✕ 7 /], [SOUND, /^8 commit-acked/]] as const) {
+      await page.getByLabel("Open files").setInputFiles(
+        `${folderOf({ "own.trace": text })}/own.trace`,
+      );
+      await sees(page, LIT, lit);
+    }
+  },
+  async "a folder of node logs is one run, told by file and line"(page, { folderOf }) {
+    await drop(page, [folderOf(LOGS)], "and 2 more");
+    await sees(page, LIT, "✕ primary.trace:5 commit-acked");
+    await sees(page, ".narration", /at primary.trace:5.*no log is of c1/);
+    assertEquals(await page.locator(".diagram li").allTextContents(), [
+      "clients",
+      "primary",
+      "a1",
+      "b1",
+      "c1",
+    ]);
+  },
+  async "a folder of unrelated traces is a run each, the violated first"(page, { folderOf }) {
+    await drop(
+      page,
+      [folderOf({ "a/run.trace": SOUND, "b/run.trace": EARLY })],
+      "logs/a/run.trace (holds)",
+    );
+    await sees(page, "option:checked", "logs/b/run.trace (violated)");
+  },
+  async "the reader decides about a folder that is neither"(page, { folderOf }) {
+    await drop(
+      page,
+      [folderOf({ ...LOGS, "other/run.trace": SOUND })],
+      "not all like those of one run",
+    );
+    await click(page, "Judge each on its own");
+    await sees(page, "option", "other/run.trace (holds)");
+  },
+  async "what cannot be read is explained with its place"(page, { folderOf }) {
+    const folder = folderOf({
+      "bad.trace": `${HEADER}store lsn=x\n`,
+      "empty.trace": "",
+      "cut.gz": gzipSync(EARLY).slice(0, 40),
+      "none/x.txt": "",
+    });
+    const problems = {
+      "bad.trace": "bad.trace:4:11",
+      "empty.trace": "empty.trace:",
+      "cut.gz": "gzip",
+      none: "no .trace",
+    };
+    for (const [name, problem] of Object.entries(problems)) {
+      await drop(page, [`${folder}/${name}`], problem);
+      await sees(page, ".problem", problem);
+    }
+    await click(page, "Dismiss");
+  },
+  async "markup in a trace and in its name stays text, dropped or inside the page"(
+    page,
+    { folderOf },
+  ) {
+    const name = `${MARKUP}  100%.trace`;
+    for (
+      const show of [
+        () => visit(page, addressOf({ trace: MARKUP })),
+        () => drop(page, [`${folderOf({ [name]: MARKED })}/${name}`], name),
+      ]
+    ) {
+      await show();
+      await page.locator(LIT).hover();
+      for (const place of [LIT, ".tip", "h2", "option:checked"]) await sees(page, place, MARKUP);
+      assertEquals(await page.locator("#marked").count(), 0);
+    }
+  },
+  async "the address follows the event, and the event the address"(page) {
+    const address = addressOf({ trace: POSTGRESQL, at: 100 });
+    await visit(page, address);
+    await click(page, "Next event");
+    await page.waitForURL(/&101$/);
+    await visit(page, address);
+    await sees(page, LIT, /^100 /);
+    await visit(page, `${address}000`);
+    await sees(page, LIT, /^776 /);
+  },
+  async "each finding leads to its own argument, and unjudged invariants are folded"(page) {
+    await visit(page, addressOf({ trace: POSTGRESQL, at: 1 }));
+    for (const code of ["R7", "D1"]) {
+      await click(page, `${code} at line 567`);
+      await sees(page, ".argument b", code);
+      await sees(page, LIT, "✕ 567");
+    }
+    assertEquals(await page.locator(".lamp.unjudged").count(), 0);
+    await click(page, /not put to the test/);
+    await sees(page, ".lamp.unjudged", "B1");
+  },
+  async "a trace is played, zoomed, redrawn in the dark, and filtered"(page) {
+    await visit(page, addressOf({ trace: POSTGRESQL, at: 774 }));
+    await click(page, "Play");
+    await page.waitForURL(/&776$/);
+    await click(page, "Whole run");
+    await page.locator("canvas").click();
+    await sees(page, LIT, /^3(8[6-9]|90) /);
+    const light = await pixelsOf(page);
+    await page.emulateMedia({ colorScheme: "dark" });
+    await page.evaluate(() => new Promise(requestAnimationFrame));
+    assert(await pixelsOf(page) !== light);
+    for (const [name, field] of [["b2", /=b2/], ["768", /txn=768|0\/E0B/]] as const) {
+      await page.getByLabel("Only this node").fill(name);
+      const rows = await page.locator(".lines button").allTextContents();
+      assert(rows.length > 0 && rows.every((row) => field.test(row)), rows.join("\n"));
+    }
+  },
+};
+
+const ENDLESS = "outage-of-six-apart/";
+
+async function find(page: Page, condition: string): Promise<void> {
+  await page.getByLabel("The shortest way to").fill(condition);
+  await click(page, "Find");
+}
+
+const SEARCHES: Tests = {
+  async "a search stops and goes on; another scope ends it, and counts as verify does"(page) {
+    await visit(page, ENDLESS);
+    let states = 0;
+    for (const start of ["Search every state", "Go on"]) {
+      await click(page, start);
+      await click(page, "Stop");
+      await sees(page, ".counts", "Stopped");
+      const now = Number((await textOf(page, ".counts b")).replace(/\D/g, ""));
+      assert(now > states);
+      states = now;
+    }
+    await click(page, "Go on");
+    await find(page, "writer.vdl > 99");
+    await page.getByLabel("System").selectOption("tiny");
+    await click(page, "Search every state");
+    await sees(
+      page,
+      ".counts",
+      RegExp(`^${verify("tiny").exploration.states} states.*all of them`),
+    );
+  },
+  async "any state is shown, with its neighbours"(page) {
+    await VIEWS.search!(page);
+    const steps = (await addressIn(page)).split(",").length;
+    const parent = await textOf(page, ".neighbours > button");
+    await click(page, parent);
+    await sees(page, ".neighbours b", RegExp(`${parent}$`));
+    assertEquals((await addressIn(page)).split(",").length, steps - 1);
+    await click(page, "State 12");
+    await sees(page, ".neighbours b", "State 12");
+  },
+  async "a search finds the violation of a mutant"(page) {
+    await visit(page, "small/ack-at-three/");
+    await click(page, "Search every state");
+    await page.locator(".findings .why button").first().click();
+    await sees(page, ".lamp.violated", "✕");
+  },
+  async "a condition is reached, out of reach, wrong, or given up"(page) {
+    await visit(page, "tiny/");
+    const answers = {
+      "writer.vdl >= 1": "has 6 steps",
+      "writer.vdl > 9": "No such state",
+      "a1.asleep": "has no state asleep",
+      "z9.crashed": "z9",
+      "what": "Expected",
+    };
+    for (const [condition, answer] of Object.entries(answers)) {
+      await find(page, condition);
+      await sees(page, ".search form [role=status]", answer);
+    }
+    await sees(page, ".cluster", "T1 committed");
+    await visit(page, ENDLESS);
+    await find(page, "writer.vdl > 99");
+    await click(page, "Give up");
+    await button(page, "Find").waitFor();
+  },
+};
+
+/** What axe-core finds: by all its rules, or by these. */
+async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {
+  return await page.evaluate(async (runOnly) => {
+    scrollTo(0, 0);
+    const { run }: typeof axe = Reflect.get(globalThis, "axe");
+    const { violations } = await run({ resultTypes: ["violations"], ...runOnly && { runOnly } });
+    return violations.map(({ id, nodes: [node] }) =>
+      `${id}: ${node!.html} ${node!.failureSummary}`
+    );
+  }, runOnly);
+}
+
+const LOOKS: Tests = Object.fromEntries(
+  Object.entries(VIEWS).map(([name, show]) => [
+    `the view ${name} is accessible, on a light laptop and on a dark phone`,
+    async (page: Page) => {
+      await show(page);
+      const found = await findingsOf(page);
+      await page.emulateMedia({ colorScheme: "dark" });
+      await page.setViewportSize(SIZES.phone);
+      found.push(...await findingsOf(page, ["color-contrast", "scrollable-region-focusable"]));
+      assertEquals(found, []);
+      const { excess, ground } = await page.locator("html").evaluate((html) => ({
+        excess: html.scrollWidth - html.clientWidth,
+        ground: getComputedStyle(document.body).backgroundColor,
+      }));
+      assert(excess <= 0, `it scrolls sideways by ${excess} pixels`);
+      assert(ground.match(/\d+/g)!.every((part) => Number(part) < 64), `${ground} is not dark`);
+    },
+  ]),
+);
+
+Deno.test("the explorer, which throws nothing and requests nothing", async (test) => {
+  await using explorer = await launchExplorer([{
+    name: MARKUP,
+    files: [{ name: MARKUP, text: MARKED }],
+  }]);
+  await test.step("is at most 1 MB compressed", () => {
+    const { length } = gzipSync(Deno.readFileSync(explorer.file));
+    assert(length <= 1e6, `${length} bytes`);
+  });
+  // One window for all: laying out the charts again would take most of the time.
+  const page = await explorer.open();
+  await page.evaluate(axe.source);
+  for (
+    const [name, run] of Object.entries({ ...WALKS, ...STORIES, ...TRACES, ...SEARCHES, ...LOOKS })
+  ) {
+    if (!RegExp(Deno.args[0] ?? "").test(name)) continue;
+    await test.step(name, async () => {
+      await visit(page, "trace=none");
+      await page.setViewportSize(SIZES.laptop);
+      await page.emulateMedia({ colorScheme: "light" });
+      await run(page, explorer);
+      assertEquals(explorer.mishaps.splice(0), []);
+    });
+  }
+});

@@ -1,0 +1,27 @@
+/**
+ * Writes a picture of every view of the explorer, at each size and in each theme, into pictures/.
+ *
+ *     deno task pictures [PATTERN]
+ *
+ * @module
+ */
+import { launchExplorer, pathOf, SIZES } from "./chromium.ts";
+import { VIEWS } from "./views.ts";
+
+const wanted = RegExp(Deno.args[0] ?? "");
+await using explorer = await launchExplorer();
+for (const [size, viewport] of Object.entries(SIZES)) {
+  await using page = await explorer.open("", { viewport });
+  for (const [view, show] of Object.entries(VIEWS)) {
+    const nameOf = (theme: string) => `pictures/${view}_${size}_${theme}.png`;
+    const themes = (["light", "dark"] as const).filter((theme) => wanted.test(nameOf(theme)));
+    if (themes.length > 0) await show(page);
+    for (const colorScheme of themes) {
+      await page.emulateMedia({ colorScheme });
+      await page.mouse.move(0, 0);
+      await page.evaluate(() => scrollTo(0, 0));
+      await page.screenshot({ path: pathOf(nameOf(colorScheme)), fullPage: true });
+      console.log(nameOf(colorScheme));
+    }
+  }
+}

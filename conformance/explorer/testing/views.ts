@@ -1,0 +1,52 @@
+/**
+ * Every view of the explorer, and the way to it.
+ *
+ * @module
+ */
+import type { Page } from "playwright-core";
+import { addressOf } from "../address.ts";
+import { stories, type Story, storyPath } from "../stories.ts";
+import { click, drop, ETCD, pathOf, POSTGRESQL, settled, visit } from "./chromium.ts";
+
+export function endOf(story: Story): string {
+  return addressOf({ story, trail: { system: story.scope, path: storyPath(story) } });
+}
+
+/** At the end of a story: weakens its rule, and goes on to the violation. */
+export async function weaken(page: Page, { weakening }: Story): Promise<void> {
+  await click(page, weakening.label);
+  await page.locator(".weakened").waitFor();
+  const next = page.locator(".controls .primary");
+  while (await next.isEnabled()) await page.keyboard.press("j");
+  await settled(page);
+}
+
+export const VIEWS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
+  start: (page) => visit(page, "story="),
+  ...Object.fromEntries(
+    stories.map((story) => [`story_${story.id}`, (page: Page) => visit(page, endOf(story))]),
+  ),
+  async weakened(page) {
+    await visit(page, endOf(stories[0]!));
+    await weaken(page, stories[0]!);
+  },
+  async search(page) {
+    await visit(page, "tiny/");
+    await click(page, "Search every state");
+    await page.getByLabel("State number").fill("12");
+    await click(page, "Look");
+    await page.locator(".neighbours").waitFor();
+    await settled(page);
+  },
+  trace_violated: (page) => visit(page, addressOf({ trace: POSTGRESQL })),
+  async trace_whole(page) {
+    await visit(page, addressOf({ trace: ETCD }));
+    await click(page, "Whole run");
+  },
+  async trace_close(page) {
+    await drop(page, [pathOf("traces/conforming/first_commit.trace")], "first_commit.trace");
+    await click(page, "Zoom in");
+  },
+  trace_unreadable: (page) => drop(page, [pathOf("LICENSE")], "LICENSE:1"),
+  wrong_address: (page) => visit(page, "small/nobody.moves"),
+};
