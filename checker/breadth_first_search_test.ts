@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore, type Progress } from "./breadth_first_search.ts";
+import { explore, type Progress, startSearch } from "./breadth_first_search.ts";
 import { counters } from "./examples/counters.ts";
 import { dieHard, litresIn } from "./examples/die_hard.ts";
 import { diningPhilosophers } from "./examples/dining_philosophers.ts";
@@ -12,7 +12,13 @@ import {
   stateProperties,
 } from "./properties.ts";
 import type { GlobalState, System } from "./system.ts";
-import { globalStateIn, plainExplore, plainWalk } from "./testing/plain_search.ts";
+import {
+  globalStateIn,
+  plainExplore,
+  plainSteps,
+  plainWalk,
+  printState,
+} from "./testing/plain_search.ts";
 import { machine, smallExamples, withoutSymmetry } from "./testing/systems.ts";
 
 /** Predicates about all actors at once, so that they treat interchangeable actors alike. */
@@ -201,5 +207,45 @@ describe("a search", () => {
       return explore({ name: "lamp", actors: { lamp }, moves }).terminalStates;
     };
     assertEquals([terminalStates(true), terminalStates(false)], [2, 1]);
+  });
+});
+
+describe("a search that goes on when it is told to", () => {
+  it("ends as one in one go does, though it is looked into after every state", () => {
+    const properties = stateProperties({
+      low: (state) => !JSON.stringify(state.local("counter1").context).includes("3"),
+    });
+    for (const options of [{}, { maxStates: 20 }, { properties }]) {
+      const search = startSearch(counters(3, 3), options);
+      while (search.advance(1)) {
+        assertEquals(search.result().complete, false);
+        search.neighbours(0);
+      }
+      assertEquals(search.advance(1), false);
+      assertEquals(search.result(), explore(counters(3, 3), options));
+    }
+  });
+
+  it("knows no number for a neighbour that is not found yet", () => {
+    const search = startSearch(counters(2, 3));
+    const next = () => search.neighbours(0).next.map(({ to }) => to);
+    assertEquals([search.neighbours(0).parent, next()], [-1, [-1, -1]]);
+    search.advance(1);
+    assertEquals([search.progress.states, next()], [3, [1, 2]]);
+  });
+
+  it("gives each state the path and the neighbours that a plain walk finds", () => {
+    const system = counters(2, 3);
+    const search = startSearch(system);
+    search.advance(Infinity);
+    const stateAt = (at: number) => plainWalk(system, search.pathTo(at)).at(-1)!;
+    for (let at = 1; at < 16; at++) {
+      const { parent, next } = search.neighbours(at);
+      assertEquals(search.pathTo(parent), search.pathTo(at).slice(0, -1));
+      assertEquals(
+        next.map(({ move, to }) => [move, printState(stateAt(to))]),
+        plainSteps(system, stateAt(at)).map(({ name, next }) => [name, printState(next)]),
+      );
+    }
   });
 });

@@ -42,12 +42,30 @@ describe("a replay", () => {
         const here = printState(states.at(-1)!);
         assertEquals(end.possible().sort(), steps.map(({ name }) => name).sort());
         assertEquals(
+          end.outlook().steps.map(({ move }) => move.name).sort(),
+          steps.filter(({ next }) => printState(next) !== here).map(({ name }) => name).sort(),
+        );
+        assertEquals(
           end.isTerminal(),
           steps.every(({ fault, next }) => fault || printState(next) === here),
         );
       }),
       { seed: 20268, numRuns: 150 },
     );
+  });
+
+  it("tells which event of a move is refused, by the actor as the move has left it", () => {
+    const door = machine({ initial: "shut", states: { shut: { on: { open: "ajar" } }, ajar: {} } });
+    const open = { to: "door", event: { type: "open" } };
+    const moves = [{ name: "once", plan: () => [open] }, {
+      name: "twice",
+      plan: () => [open, open],
+    }];
+    const refusedAfter = (...path: string[]) =>
+      replay({ name: "door", actors: { door }, moves }, path).outlook().refusals
+        .map(({ move, to, event, state }) => `${move}: ${event.type} to ${to}, ${state.value}`);
+    assertEquals(refusedAfter(), ["twice: open to door, ajar"]);
+    assertEquals(refusedAfter("once"), ["once: open to door, ajar", "twice: open to door, ajar"]);
   });
 
   it("says who took what, and which actor had sent it", () => {

@@ -31,10 +31,10 @@ export function useTraces() {
     setTraces((known) => [...runs, ...known.filter(({ name }) => !names.has(name))]);
     go(addressOf({ trace: runs[0]!.name }));
   };
-  const open = async (chosen: readonly (File | FileSystemEntry)[]) => {
+  const open = async (chosen: readonly (File | DataTransferItem)[]) => {
     if (chosen.length === 0) return;
     try {
-      const files = (await Promise.all(chosen.map(tracesIn))).flat();
+      const files = (await Promise.all(chosen.map(tracesOf))).flat();
       if (files.length === 0) throw new Error("there is no .trace or .jsonl file in it");
       await add(files.sort((one, other) => one.name < other.name ? -1 : 1));
     } catch (error) {
@@ -47,13 +47,11 @@ export function useTraces() {
     }
   };
   useLayoutEffect(() => {
+    if (opening.isOwn) return;
     addEventListener("dragover", (event) => event.preventDefault());
     addEventListener("drop", (event) => {
       event.preventDefault();
-      open([...event.dataTransfer!.items].flatMap<File | FileSystemEntry>((item) => {
-        const entry = item.webkitGetAsEntry();
-        return entry?.isDirectory ? entry : item.getAsFile() ?? [];
-      }));
+      open([...event.dataTransfer!.items].filter(({ kind }) => kind === "file"));
     });
   }, []);
   return { traces, open, notice };
@@ -62,8 +60,27 @@ export function useTraces() {
 const TRACE_NAME = /\.(trace|jsonl)(\.gz)?$/;
 
 /** A file that was named, whatever it is called; of a folder, the traces by their paths. */
-async function tracesIn(entry: File | FileSystemEntry): Promise<TextFile[]> {
-  if (entry instanceof File) return [await textOf(entry, entry.name)];
+async function tracesOf(item: File | DataTransferItem): Promise<TextFile[]> {
+  if (item instanceof File) return [await textOf(item, item.name)];
+  const entry = item.webkitGetAsEntry();
+  if (!entry?.isDirectory) return tracesOf(item.getAsFile()!);
+  // Only Chromium has handles, and it refuses to read entries for a page that was opened from a disk.
+  const handle = await Reflect.get(item, "getAsFileSystemHandle")?.call(item);
+  return handle ? tracesUnder(handle, entry.name) : tracesIn(entry);
+}
+
+async function tracesUnder(folder: FileSystemDirectoryHandle, path: string): Promise<TextFile[]> {
+  const files: TextFile[] = [];
+  for await (const [name, inner] of folder) {
+    if (inner.kind === "directory") files.push(...await tracesUnder(inner, `${path}/${name}`));
+    else if (TRACE_NAME.test(name)) {
+      files.push(await textOf(await inner.getFile(), `${path}/${name}`));
+    }
+  }
+  return files;
+}
+
+async function tracesIn(entry: FileSystemEntry): Promise<TextFile[]> {
   if (entry.isFile) {
     if (!TRACE_NAME.test(entry.name)) return [];
     const file = await new Promise<File>((...settle) =>

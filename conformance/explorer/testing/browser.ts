@@ -18,6 +18,7 @@ import {
   ETCD,
   launchExplorer,
   POSTGRESQL,
+  sees,
   settled,
   SIZES,
   visit,
@@ -52,17 +53,6 @@ const MARKED = EARLY.replace("clock=order", `$& system="</script><!--${MARKUP}"`
   `$& # ${MARKUP}`,
 );
 const LIT = ".lines [aria-current=true]";
-
-/** Waits for a text; a failure tells what stands there instead. */
-async function sees(page: Page, selector: string, hasText: string | RegExp): Promise<void> {
-  try {
-    await page.locator(selector, { hasText }).first().waitFor({ state: "attached" });
-  } catch {
-    throw new Error(
-      `${selector} lacks ${hasText}: ${await page.locator(selector).allTextContents()}`,
-    );
-  }
-}
 
 const textOf = (page: Page, selector: string) => page.locator(selector).first().innerText();
 const addressIn = (page: Page) => page.evaluate(() => location.hash.slice(1));
@@ -224,7 +214,7 @@ const TRACES: Tests = {
       "none/x.txt": "",
     });
     const problems = {
-      "bad.trace": "bad.trace:4:11",
+      "bad.trace": "bad.trace:4:7",
       "empty.trace": "empty.trace:",
       "cut.gz": "gzip",
       none: "no .trace",

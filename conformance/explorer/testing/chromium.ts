@@ -97,6 +97,17 @@ export async function settled(page: Page): Promise<void> {
   });
 }
 
+/** Waits for a text; a failure tells what stands there instead. */
+export async function sees(page: Page, selector: string, hasText: string | RegExp): Promise<void> {
+  try {
+    await page.locator(selector, { hasText }).first().waitFor({ state: "attached" });
+  } catch {
+    throw new Error(
+      `${selector} lacks ${hasText}: ${await page.locator(selector).allTextContents()}`,
+    );
+  }
+}
+
 export function button(page: Page, name: string | RegExp): Locator {
   return page.getByRole("button", { name, exact: true }).first();
 }
@@ -123,6 +134,6 @@ export async function drop(page: Page, files: string[], awaited: string): Promis
   for (const type of ["dragEnter", "dragOver", "drop"] as const) {
     await session.send("Input.dispatchDragEvent", { type, x: 100, y: 20, data });
   }
-  await page.locator("main", { hasText: awaited }).waitFor();
+  await sees(page, "main", awaited);
   await settled(page);
 }

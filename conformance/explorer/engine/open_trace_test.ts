@@ -1,0 +1,32 @@
+import { assert, assertEquals } from "@std/assert";
+import { OpenTrace } from "./open_trace.ts";
+
+const TRACES = new URL("../../../traces/", import.meta.url);
+
+function opened(name: string): Promise<OpenTrace> {
+  return OpenTrace.of([{ name, text: Deno.readTextFileSync(new URL(name, TRACES)) }]);
+}
+
+Deno.test("every violating trace is pictured, and its lamp points at the line that the judge names", async () => {
+  for (const { name } of Deno.readDirSync(new URL("violating", TRACES))) {
+    const trace = await opened(`violating/${name}`);
+    const { lamps, events } = trace.overview();
+    const lines = trace.report.invariants.flatMap(({ violation }) =>
+      violation ? `${violation.line}` : []
+    );
+    assert(lines.length > 0, name);
+    assertEquals(
+      lamps.flatMap(({ violation }) => violation ? events[violation.at - 1]?.place : []),
+      lines,
+      name,
+    );
+  }
+});
+
+Deno.test("the scene after an event is the same, from wherever one comes", async () => {
+  const trace = await opened("etcd/three_members.trace");
+  const { scenes, stride } = trace.overview();
+  for (const at of [300, 299, 5, 6, 200, 150, 300]) {
+    assertEquals(trace.sceneAfter(at * stride), scenes[at]);
+  }
+});
