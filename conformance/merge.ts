@@ -39,7 +39,7 @@ export function mergedTrace(
       for (const { name, open } of sources) {
         logs.push(new NodeLog(name, name.slice(shared), readTrace(await open(), { file: name })));
       }
-      return ReadableStream.from(mergedText(logs, warn)).pipeThrough(new TextEncoderStream());
+      return streamOf(mergedText(logs, warn)).pipeThrough(new TextEncoderStream());
     },
     placed: ({ error, invariants, ...report }) => ({
       ...report,
@@ -50,6 +50,18 @@ export function mergedTrace(
         { error: { ...error, message: placed(error.message, RegExp(`^${MERGED}:(\\d+):\\d+`)) } },
     }),
   };
+}
+
+/** As `ReadableStream.from`, which Chromium lacks: the explorer merges logs, too. */
+function streamOf(pieces: AsyncGenerator<string>): ReadableStream<string> {
+  return new ReadableStream({
+    async pull(controller) {
+      const { value, done } = await pieces.next();
+      if (done) controller.close();
+      else controller.enqueue(value);
+    },
+    cancel: async () => void await pieces.return(undefined),
+  }, { highWaterMark: 0 });
 }
 
 /** The path of the folder that holds all these files, perhaps in folders of their own. */

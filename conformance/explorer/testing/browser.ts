@@ -197,6 +197,20 @@ const TRACES: Tests = {
     );
     await sees(page, "option:checked", "logs/b/run.trace (violated)");
   },
+  async "a folder is read on a web server too, by a browser without file handles"(
+    page,
+    { file, folderOf },
+  ) {
+    await using server = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      () => new Response(Deno.readFileSync(file), { headers: { "content-type": "text/html" } }),
+    );
+    await using served = await page.context().browser()!.newPage();
+    await served.goto(`http://127.0.0.1:${server.addr.port}/#trace=none`);
+    await served.evaluate("delete DataTransferItem.prototype.getAsFileSystemHandle");
+    await drop(served, [folderOf(LOGS)], "logs/a1.trace and 2 more");
+    await sees(served, LIT, "primary.trace:5");
+  },
   async "the reader decides about a folder that is neither"(page, { folderOf }) {
     await drop(
       page,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+/// <reference lib="dom" />
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
