@@ -53,8 +53,8 @@ function Volume({ volume, wires }: { volume: VolumeScene; wires: Wires | undefin
     >
       <p class="chips">
         <b>{name ? `Volume ${name}` : "Clients"}</b>
-        {commits.map(({ txn, state }) => (
-          <span key={txn} class={`chip ${state}`}>
+        {commits.map(({ txn, state }, i) => (
+          <span key={i} class={`chip ${state}`}>
             {COMMIT_SIGNS[state]} {txn} {state === "lost" && wires ? "committed, and lost" : state}
           </span>
         ))}
@@ -198,7 +198,7 @@ function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
           <Button
             key={move}
             look={message!.isReply ? "dot reply" : "dot"}
-            label={`${who} ${what}`}
+            label={`${message!.label}: ${who} ${what}`}
             action={() => wires!.take(move)}
           >
             {message!.isReply ? `◂✓${message!.label}` : `${message!.label}▸`}
@@ -221,7 +221,7 @@ function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
               ? (
                 <Button
                   look={`cell ${cell}`}
-                  label={`Gossip: ${gossip.who} ${gossip.what}`}
+                  label={`Gossip${text && ` fills the ${text}`}: ${gossip.who} ${gossip.what}`}
                   action={() => wires!.take(gossip.move)}
                 >
                   {text ? `${text} ⇄` : `⇄ ${gossip.message!.peer}`}

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { addressOf, type TracePlace } from "../address.ts";
 import type { Run } from "../engine/open_trace.ts";
 import type { TraceOverview } from "../frame.ts";
@@ -105,10 +105,28 @@ function usePosition(
   };
 }
 
+/** For so long the slider must rest before a distant scene is computed. Unit: milliseconds. */
+const REST = 80;
+
+/** The scene after an event; while the slider is dragged, the nearest of the overview. */
+function useScene({ scenes, stride }: TraceOverview, at: number) {
+  const latest = useRef(at);
+  const hasLeapt = Math.abs(at - latest.current) > 1;
+  latest.current = at;
+  const [rested, rest] = useState(at);
+  useLayoutEffect(() => {
+    if (!hasLeapt) return rest(at);
+    const timer = setTimeout(() => rest(at), REST);
+    return () => clearTimeout(timer);
+  }, [at]);
+  const { key, value } = useAnswer(rested, () => engine.sceneAfter(rested));
+  return Math.abs(at - Number(key)) < stride && value || scenes[Math.floor(at / stride)]!;
+}
+
 function Player(
   { trace, place }: { trace: TraceOverview; place: TracePlace },
 ) {
-  const { events, lanes, lamps, scenes, stride } = trace;
+  const { events, lanes, lamps } = trace;
   const [asked, ask] = useState("");
   const [filter, setFilter] = useState("");
   const shown = useMemo(
@@ -119,12 +137,14 @@ function Player(
     [trace, filter],
   );
   const { at, back, on, isPlaying, play, goTo } = usePosition(trace, place, shown);
-  const exact = useAnswer(at, () => engine.sceneAfter(at));
-  const scene = Math.abs(at - Number(exact.key)) < stride && exact.value ||
-    scenes[Math.floor(at / stride)]!;
+  const scene = useScene(trace, at);
   const violated = violatedOf(lamps);
   const here = violated.filter(({ violation }) => violation!.at === at);
   const featured = here.find(({ code }) => code === asked) ?? here[0];
+  const lampPanel = useMemo(
+    () => <Lamps lamps={lamps} featured={featured?.code} folds goTo={goTo} />,
+    [lamps, featured],
+  );
   const verdict = lamps.some(({ verdict }) => verdict === "holds")
     ? "No invariant is violated."
     : "Nothing could be judged.";
@@ -174,7 +194,7 @@ function Player(
         </div>
         <div>
           <Events trace={trace} shown={shown} at={at} goTo={goTo} setFilter={setFilter} />
-          <Lamps lamps={lamps} featured={featured?.code} folds goTo={goTo} />
+          {lampPanel}
         </div>
       </div>
     </>
@@ -201,7 +221,7 @@ function Events(
         type="search"
         list="lanes"
         aria-label="Only this node or transaction"
-        placeholder="Node or transaction"
+        placeholder="Only node or txn"
         onInput={({ currentTarget }) => setFilter(currentTarget.value.trim())}
       />
       <datalist id="lanes">

@@ -50,7 +50,10 @@ function useWalk(place: WalkPlace) {
     /** Starts anew with a mutant, with its shortest counterexample ahead. */
     async weaken(mutant: string) {
       const weakened: Trail = { system, variant: mutant, path: [] };
+      const { hash } = location;
       const path = await searcher.counterexample(weakened) ?? [];
+      // The reader may have gone elsewhere meanwhile.
+      if (location.hash !== hash) return;
       furthest.current = { ...weakened, path };
       go(addressOf({ ...place, trail: { ...weakened, path: path.slice(0, 1) } }));
     },

@@ -23,7 +23,7 @@ import {
   SIZES,
   visit,
 } from "./chromium.ts";
-import { VIEWS, weaken } from "./views.ts";
+import { endOf, VIEWS, weaken } from "./views.ts";
 
 type Explorer = Awaited<ReturnType<typeof launchExplorer>>;
 type Tests = Record<string, (page: Page, explorer: Explorer) => Promise<void>>;
@@ -136,6 +136,16 @@ const WALKS: Tests = {
         assertEquals(await topsOf(page), tops, `${address}, step ${step}`);
       }
     }
+  },
+  async "a rule that is still being weakened does not call the reader back"(page) {
+    await visit(page, endOf(stories[0]!));
+    await button(page, stories[0]!.weakening.label).evaluate((pressed: HTMLElement, address) => {
+      pressed.click();
+      location.hash = address;
+    }, endOf(stories[1]!));
+    await weaken(page, stories[1]!);
+    await page.goBack();
+    assertEquals(await addressIn(page), endOf(stories[1]!));
   },
   async "a wrong address is explained"(page) {
     for (
