@@ -198,7 +198,11 @@ function lanesOf(
   for (const { event, line, text } of lines) {
     const comment = text.lastIndexOf(PLACE_COMMENT);
     const [receives, ...sends] = messagesOf(event);
-    const cause = sent.get(`${event.volume} ${receives}`) ?? -1;
+    // A record that was shipped or received comes from there, and not from the write once more.
+    const onItsWay = "seg" in event
+      ? sent.get(`${event.volume} ${receives} to ${event.seg}`)
+      : undefined;
+    const cause = onItsWay ?? sent.get(`${event.volume} ${receives}`) ?? -1;
     for (const message of sends) sent.set(`${event.volume} ${message}`, events.length);
     const txn = "txn" in event ? event.txn : events[cause]?.txn;
     events.push({
@@ -232,7 +236,13 @@ function messagesOf(event: TraceEvent): string[] {
       return event.commit
         ? [`request ${event.txn}`, `record ${event.lsn}`, `commit ${event.txn}`]
         : ["", `record ${event.lsn}`];
+    case "ship":
     case "receive":
+      return [
+        `record ${event.lsn}`,
+        `record ${event.lsn} to ${event.seg}`,
+        ...event.kind === "receive" ? [`${event.lsn} on ${event.seg}`] : [],
+      ];
     case "store":
     case "scl":
       return [`record ${event.lsn}`, `${event.lsn} on ${event.seg}`];

@@ -30,3 +30,16 @@ Deno.test("the scene after an event is the same, from wherever one comes", async
     assertEquals(trace.sceneAfter(at * stride), scenes[at]);
   }
 });
+
+Deno.test("a record travels to a copy once, and its acknowledgement back", async () => {
+  const { events, lanes } = (await opened("conforming/first_commit.trace")).overview();
+  const way = [];
+  for (
+    let row = events.find(({ text }) => text.startsWith("ack seg=a1"));
+    row;
+    row = events[row.cause]
+  ) {
+    way.unshift(`${lanes[row.lane]} ${row.text.split(" ")[0]}`);
+  }
+  assertEquals(way, ["writer write", "writer ship", "a1 receive", "a1 store", "writer ack"]);
+});

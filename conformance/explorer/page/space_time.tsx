@@ -27,6 +27,7 @@ interface Scale {
 
 /** Unit: pixels. */
 const LANE = 26;
+const BAR = 4;
 /** Further nodes share the last lane. */
 const MAX_LANES = 16;
 /** How many events fill the width at first. */
@@ -130,9 +131,18 @@ function labelOf(line: string, letters: number): string {
   const text = line.startsWith("{")
     ? line.replace(/"kind":|["{}]/g, "").replaceAll(":", "=").replaceAll(",", " ")
     : line;
-  const words = text.split(" ", 8).filter((word) => !/^(by|t)=/.test(word));
+  const words = text.replace(/^commit-/, "").split(" ", 8).filter((word) => !/^(by|t)=/.test(word));
   while (words.length > 1 && words.join(" ").length > letters) words.pop();
   return words.join(" ");
+}
+
+/** The busiest bar of a lane is the highest. */
+function addBars(path: Path2D, counts: readonly number[], middle: number): void {
+  const most = Math.max(...counts.flat());
+  counts.forEach((events, bar) => {
+    const height = 2 + 14 * events / most;
+    path.rect(bar * BAR, middle - height / 2, BAR - 1, height);
+  });
 }
 
 function draw(
@@ -166,22 +176,25 @@ function draw(
     }
   }
   const [messages, dots, faults] = [new Path2D(), new Path2D(), new Path2D()];
-  /** By lane, the last pixel that has a mark: a whole run has many events on each. */
-  const marked: number[] = [];
+  /** From afar: by lane, how many events each bar stands for. */
+  const bars = lanes.slice(0, MAX_LANES).map((): number[] => []);
   for (const index of shown.slice(rankIn(shown, first), rankIn(shown, last + LOOK_AHEAD))) {
     const { lane, cause, text, isFault } = events[index]!;
     if (lane < 0) continue;
     const [left, top] = [Math.round(x(index + 1)), y(lane)];
     if (isFault) faults.addPath(new Path2D(`M${left} ${top - 7}l7 12h-14z`));
-    if (marked[lane] === left) continue;
-    marked[lane] = left;
-    if (gap < 4) dots.rect(left, top - 4, 1, 8);
-    else dots.roundRect(left - 3.5, top - 3, 7, 7, 4);
-    if (gap > 40) pen.fillText(labelOf(text, gap / 6), left, top - 7, gap - 4);
-    if (gap < 4 || cause < 0 || events[cause]!.lane === lane) continue;
+    if (gap < BAR) {
+      const [counts, bar] = [bars[lane] ?? bars.at(-1)!, Math.floor(left / BAR)];
+      counts[bar] = (counts[bar] ?? 0) + 1;
+      continue;
+    }
+    if (index < last) dots.roundRect(left - 3.5, top - 3, 7, 7, 4);
+    if (gap > 40 && index < last) pen.fillText(labelOf(text, gap / 6), left, top - 7, gap - 4);
+    if (cause < 0 || cause > last || events[cause]!.lane === lane) continue;
     messages.moveTo(x(cause + 1), y(events[cause]!.lane));
     messages.lineTo(left, top);
   }
+  bars.forEach((counts, lane) => addBars(dots, counts, y(lane)));
   pen.stroke(messages);
   Object.assign(pen, { fillStyle: accent }).fill(dots);
   Object.assign(pen, { fillStyle: bad }).fill(faults);

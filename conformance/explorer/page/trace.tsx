@@ -106,7 +106,7 @@ function usePosition(
 }
 
 /** For so long the slider must rest before a distant scene is computed. Unit: milliseconds. */
-const REST = 80;
+const REST = 120;
 
 /** The scene after an event; while the slider is dragged, the nearest of the overview. */
 function useScene({ scenes, stride }: TraceOverview, at: number) {
@@ -120,7 +120,9 @@ function useScene({ scenes, stride }: TraceOverview, at: number) {
     return () => clearTimeout(timer);
   }, [at]);
   const { key, value } = useAnswer(rested, () => engine.sceneAfter(rested));
-  return Math.abs(at - Number(key)) < stride && value || scenes[Math.floor(at / stride)]!;
+  const scene = Math.abs(at - Number(key)) < stride && value || scenes[Math.floor(at / stride)]!;
+  // Laying out the cluster takes most of a frame, so a drag does it only now and then.
+  return useMemo(() => scene, [at === rested ? scene : Math.floor(performance.now() / REST)]);
 }
 
 function Player(
@@ -138,6 +140,7 @@ function Player(
   );
   const { at, back, on, isPlaying, play, goTo } = usePosition(trace, place, shown);
   const scene = useScene(trace, at);
+  const cluster = useMemo(() => <Cluster scene={scene} />, [scene]);
   const violated = violatedOf(lamps);
   const here = violated.filter(({ violation }) => violation!.at === at);
   const featured = here.find(({ code }) => code === asked) ?? here[0];
@@ -190,7 +193,7 @@ function Player(
       <div class="columns player">
         <div>
           <SpaceTime trace={trace} shown={shown} at={at} goTo={goTo} />
-          <Cluster scene={scene} />
+          {cluster}
         </div>
         <div>
           <Events trace={trace} shown={shown} at={at} goTo={goTo} setFilter={setFilter} />
