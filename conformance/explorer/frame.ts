@@ -63,6 +63,12 @@ export interface ActorFrame {
   readonly before: readonly string[];
   /** The events that it took in the last step. */
   readonly events: readonly string[];
+  /** Where known: which it took of the transitions without a target that a state has for an event. */
+  readonly taken?: readonly {
+    readonly state: string;
+    readonly event: string;
+    readonly nth: number;
+  }[];
   readonly refusing: readonly RefusingGuard[];
   readonly context: Readonly<Record<string, string>>;
 }

@@ -375,7 +375,7 @@ export const stories: readonly Story[] = [
         ["r1.is.chosen cluster.promotes.without.recovery",
           "r1 is made the writer, and no copy is told."],
         [acked(1, "a1 b1"),
-          "w1 still reaches the copies, and commits T1 unknown to r1: the volume has two writers."],
+          "w1 is cut off from r1 but not from the copies, and commits T1: the volume has two writers."],
       ],
       lesson: "Naming a new writer does not stop the old one. A new epoch on a write quorum does.",
     },

@@ -47,3 +47,17 @@ Deno.test("a commit shows as lost after a wrong recovery, and as undone while it
     "undone",
   ]);
 });
+
+Deno.test("a false SCL does not fill the hole below it", () => {
+  const { cells, scl } = volumeIn("gossip", { isWeakened: true }).groups[0]!.copies.at(-1)!;
+  assertEquals([cells, scl], [["hole", "stored"], 1]);
+});
+
+Deno.test("of several transitions for one event, the frame names the one that was taken", () => {
+  const taken = (step: number) =>
+    frameOf("clone", { step }).actors.find(({ name }) => name === "pages")!.taken;
+  assertEquals(
+    [2, 5, 8].map(taken),
+    [0, 1, 2].map((nth) => [{ state: "pages", event: "apply", nth }]),
+  );
+});

@@ -4,7 +4,12 @@
  *
  * @module
  */
-import type { AnyMachineSnapshot } from "xstate";
+import {
+  type AnyEventObject,
+  type AnyMachineSnapshot,
+  type AnyTransitionDefinition,
+  transition,
+} from "xstate";
 import {
   displayed,
   explore,
@@ -24,7 +29,7 @@ import {
 } from "../../../spec/verification.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { type Chart, chartOf } from "../../chart/chart.ts";
-import type { Choice, Frame, Lamp } from "../frame.ts";
+import type { ActorFrame, Choice, Frame, Lamp } from "../frame.ts";
 import { refusingGuards } from "./guards.ts";
 import { type Insight, SceneFollower } from "./scene.ts";
 import { activeIn, MAX_STATES, type Subject, type SubjectSearch, type Term } from "./subject.ts";
@@ -64,7 +69,10 @@ export class ModelSubject implements Subject {
         chart: id,
         active: activeIn(after.local(name)),
         before: activeIn(before.local(name)),
-        events: deliveries.filter(({ to }) => to === name).map(({ event }) => event.type),
+        ...stepOf(
+          before.local(name) as AnyMachineSnapshot,
+          deliveries.filter(({ to }) => to === name).map(({ event }) => event),
+        ),
         refusing: refusingGuards(
           after.local(name) as AnyMachineSnapshot,
           refusals.filter(({ to }) => to === name).map(({ state, event, move }) => ({
@@ -128,6 +136,22 @@ export class ModelSubject implements Subject {
     if (violation || complete) return violation?.path;
     throw new Error("No such state is among the first million; there may be one further on");
   }
+}
+
+function stepOf(
+  snapshot: AnyMachineSnapshot,
+  events: readonly AnyEventObject[],
+): Pick<ActorFrame, "events" | "taken"> {
+  const taken = events.flatMap((event) => {
+    const chosen: AnyTransitionDefinition[] = snapshot.machine.getTransitionData(snapshot, event);
+    [snapshot] = transition(snapshot.machine, snapshot, event);
+    return chosen.map((one) => ({
+      state: one.source.id,
+      event: event.type,
+      nth: one.source.transitions.get(one.eventType)!.filter(({ target }) => !target).indexOf(one),
+    }));
+  });
+  return { events: events.map(({ type }) => type), taken };
 }
 
 /** What no event of a trace tells of a copy. */

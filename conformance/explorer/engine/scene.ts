@@ -45,6 +45,8 @@ interface RecentRecord {
   readonly parent: Lsn | undefined;
   /** The copies that have it from a peer. */
   fetchedBy?: readonly string[];
+  /** The copies whose SCL covers it though they never stored it: the view takes their word. */
+  claimedBy?: Set<string>;
   /** Once a recovery has annulled it: the copies that are not known to have dropped it. */
   staleOn?: Set<string>;
 }
@@ -84,11 +86,11 @@ export class SceneFollower {
     const { kind, volume = "" } = event;
     const known = this.#volumes.get(volume);
     const settle = known && kind === "recovery" && beforeRecovery(this.viewOf(volume), known);
+    if (known) followCopies(this.viewOf(volume), known, event);
     this.checker.take(event, place);
     this.events++;
     if (settle) settle();
-    if (known) followCopies(known, event);
-    if (known) {
+    if (known && kind !== "end") {
       known.read = kind === "read" && event.lsn
         ? `read: page ${event.page} as of record ${written(this.viewOf(volume), event.lsn)}`
         : undefined;
@@ -148,11 +150,20 @@ function beforeRecovery(view: View, { records, commits, commitRecords }: Recent)
   };
 }
 
-function followCopies({ records }: Recent, event: TraceEvent): void {
+/** Called before the view takes the event. */
+function followCopies(view: View, { records }: Recent, event: TraceEvent): void {
   if (event.kind === "store" || event.kind === "gossip") {
     const one = records.findLast(({ record }) => record.lsn === event.lsn);
+    one?.claimedBy?.delete(event.seg);
     one?.staleOn?.add(event.seg);
     if (one && event.kind === "gossip") one.fetchedBy = [...one.fetchedBy ?? [], event.seg];
+  } else if (event.kind === "scl" && view.isVisible("store") && view.isVisible("gossip")) {
+    for (const one of records) {
+      const { lsn } = one.record;
+      if (lsn <= event.lsn && !view.holds(event.seg, lsn)) {
+        (one.claimedBy ??= new Set()).add(event.seg);
+      }
+    }
   } else if (event.kind === "truncate") {
     for (const { record: { lsn }, staleOn } of records) {
       if (event.from < lsn && lsn <= event.to) staleOn?.delete(event.seg);
@@ -310,8 +321,8 @@ function stripOf(
   const isWanted = records.map(({ record, staleOn }) =>
     record.pg === pg && !staleOn && !isGone(view, record)
   );
-  const holds = records.map(({ record }, column) =>
-    isWanted[column] && view.holds(copy, record.lsn)
+  const holds = records.map(({ record, claimedBy }, column) =>
+    isWanted[column] && !claimedBy?.has(copy) && view.holds(copy, record.lsn)
   );
   const cells = records.map(({ record: { lsn }, staleOn, fetchedBy }, column): Cell => {
     const hasLater = holds.includes(true, column + 1);

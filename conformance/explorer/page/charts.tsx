@@ -35,6 +35,7 @@ const rank = ({ rule = "" }: RefusingGuard) => Number(rule.endsWith("of the mode
 export function Charts({ variant, actors }: { variant: Variant; actors: readonly ActorFrame[] }) {
   const [pinned, pin] = useState("");
   const actor = actors.find(({ name }) => name === pinned) ??
+    actors.findLast(({ active, before }) => `${active}` !== `${before}`) ??
     actors.findLast(({ events }) => events.length > 0) ?? actors[0]!;
   const drawing = useAnswer(actor.chart, () => drawingOf(variant, actor.chart));
   const sheet = useRef<HTMLDivElement>(null);
@@ -77,7 +78,7 @@ export function Charts({ variant, actors }: { variant: Variant; actors: readonly
   );
 }
 
-function light(sheet: HTMLElement, { active, before, events, refusing }: ActorFrame): void {
+function light(sheet: HTMLElement, { active, before, events, taken, refusing }: ActorFrame): void {
   const mark = (selector: string, name: string, test: (element: SVGElement) => boolean) =>
     sheet.querySelectorAll<SVGElement>(selector).forEach((one) =>
       one.classList.toggle(name, test(one))
@@ -97,8 +98,13 @@ function light(sheet: HTMLElement, { active, before, events, refusing }: ActorFr
   mark("[data-to]", "taken", isTaken);
   mark("tspan.event", "taken", (text) => {
     const arrow = text.closest<SVGElement>("[data-to]");
-    const stays = before.includes(sourceOf(text)) && active.includes(sourceOf(text));
-    return arrow ? isTaken(arrow) : stays && events.includes(text.textContent);
+    if (arrow) return isTaken(arrow);
+    const [state, event] = [sourceOf(text), text.textContent];
+    const nth = [...text.closest("g")!.querySelectorAll(".event")].filter((one) =>
+      one.textContent === event
+    ).indexOf(text);
+    return taken?.some((one) => one.state === state && one.event === event && one.nth === nth) ??
+      (before.includes(state) && active.includes(state) && events.includes(event));
   });
   mark(
     ".guard > tspan",
