@@ -30,6 +30,8 @@ import {
 export interface ReplayedTransition extends Transition {
   /** Who took which event. */
   readonly deliveries: readonly Delivery[];
+  /** For each delivery, the state of its actor when it came. */
+  readonly receivers: readonly LocalState[];
   /** The actor that sent what was delivered, where it is a message. */
   readonly from?: string;
 }
@@ -201,6 +203,7 @@ function tryMove(
     const planned = move.plan(globalStateIn(before));
     if (planned === undefined) return "its plan does not allow it";
     const deliveries: Delivery[] = [];
+    const receivers: LocalState[] = [];
     let unheard: string | undefined;
     const waiting = [...planned];
     for (let delivery = waiting.shift(); delivery !== undefined; delivery = waiting.shift()) {
@@ -213,12 +216,13 @@ function tryMove(
         return unheard;
       }
       deliveries.push(delivery);
+      receivers.push(local);
       const [after, actions] = transition(system.actors[to] as AnyStateMachine, local, event);
       end = afterEntering(end, to, after, actions);
       for (const sent of emittedIn(actions).reverse()) waiting.unshift(...routed(delivery, sent));
     }
     if (unheard !== undefined && isEqual(contentOf(before), contentOf(end))) return unheard;
-    const states = { before: globalStateIn(before), after: globalStateIn(end) };
+    const states = { before: globalStateIn(before), after: globalStateIn(end), receivers };
     return { step: { move, ...states, deliveries, ...from !== undefined && { from } }, end };
   } catch (error) {
     return `it fails: ${errorText(error)}`;

@@ -53,7 +53,7 @@ describe("toSvg", () => {
   it("lists ignored events in the box, and draws no arrow for them", async () => {
     const svg = await toSvg(chartOf(copier));
     assert(textOf(svg).includes("ignores block, pause"));
-    const from = [...svg.matchAll(/data-from="copier.idle" data-event="([^"]*)"/g)];
+    const from = [...svg.matchAll(/data-from="copier.idle" data-event="([^"]*)"[^>]*><path/g)];
     assertEquals(from.map(([, events]) => events), ["start"]);
   });
 

@@ -4,12 +4,7 @@
  *
  * @module
  */
-import {
-  type AnyEventObject,
-  type AnyMachineSnapshot,
-  type AnyTransitionDefinition,
-  transition,
-} from "xstate";
+import type { AnyMachineSnapshot, AnyTransitionDefinition } from "xstate";
 import {
   displayed,
   explore,
@@ -57,7 +52,8 @@ export class ModelSubject implements Subject {
     events.forEach((ofStep, i) => ofStep.forEach((event) => follower.take(event, i + 1)));
     const { steps, refusals } = played.outlook();
     if (steps.every(({ move }) => move.fault)) follower.take({ kind: "end" }, path.length);
-    const { before = start, after = start, deliveries = [] } = transitions.at(-1) ?? {};
+    const { before = start, after = start, deliveries = [], receivers = [] } = transitions.at(-1) ??
+      {};
     const { segments } = follower.checker.view.config;
     return {
       scene: follower.scene(insightOf(transitions, refusals)),
@@ -69,9 +65,9 @@ export class ModelSubject implements Subject {
         chart: id,
         active: activeIn(after.local(name)),
         before: activeIn(before.local(name)),
-        ...stepOf(
-          before.local(name) as AnyMachineSnapshot,
-          deliveries.filter(({ to }) => to === name).map(({ event }) => event),
+        events: deliveries.filter(({ to }) => to === name).map(({ event }) => event.type),
+        taken: deliveries.flatMap(({ to, event }, i) =>
+          to === name ? takenBy(receivers[i] as AnyMachineSnapshot, event) : []
         ),
         refusing: refusingGuards(
           after.local(name) as AnyMachineSnapshot,
@@ -138,20 +134,15 @@ export class ModelSubject implements Subject {
   }
 }
 
-function stepOf(
-  snapshot: AnyMachineSnapshot,
-  events: readonly AnyEventObject[],
-): Pick<ActorFrame, "events" | "taken"> {
-  const taken = events.flatMap((event) => {
-    const chosen: AnyTransitionDefinition[] = snapshot.machine.getTransitionData(snapshot, event);
-    [snapshot] = transition(snapshot.machine, snapshot, event);
-    return chosen.map((one) => ({
-      state: one.source.id,
-      event: event.type,
-      nth: one.source.transitions.get(one.eventType)!.filter(({ target }) => !target).indexOf(one),
-    }));
-  });
-  return { events: events.map(({ type }) => type), taken };
+function takenBy(
+  state: AnyMachineSnapshot,
+  event: Refusal["event"],
+): Required<ActorFrame>["taken"] {
+  return state.machine.getTransitionData(state, event).map((one: AnyTransitionDefinition) => ({
+    state: one.source.id,
+    event: event.type,
+    nth: one.source.transitions.get(one.eventType)!.filter(({ target }) => !target).indexOf(one),
+  }));
 }
 
 /** What no event of a trace tells of a copy. */

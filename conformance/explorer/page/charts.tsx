@@ -113,13 +113,14 @@ function light(sheet: HTMLElement, { active, before, events, taken, refusing }: 
       active.includes(sourceOf(text)) &&
       refusing.some(({ guard }) => guard.split(/\W+/).includes(text.textContent)),
   );
-  const focus = sheet.querySelector("tspan.taken") ?? [...sheet.querySelectorAll(".active")].at(-1);
+  const focus = sheet.querySelector(".taken tspan.taken") ?? sheet.querySelector("tspan.taken") ??
+    [...sheet.querySelectorAll(".active")].at(-1);
   if (!focus) return;
   const [inner, outer] = [focus, sheet].map((one) => one.getBoundingClientRect()) as [
     DOMRect,
     DOMRect,
   ];
-  if (inner.top < outer.top || inner.top + 60 > outer.bottom) {
+  if (inner.top < outer.top || inner.top + 120 > outer.bottom) {
     sheet.scrollTop += inner.top - outer.top - outer.height / 3;
   }
 }
