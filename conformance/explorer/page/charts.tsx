@@ -55,7 +55,7 @@ export function Charts({ variant, actors }: { variant: Variant; actors: readonly
     <Panel name="charts" title={`The state chart of ${actor.name}`} tools={chooser}>
       {drawing.error && <Problem>{drawing.error}</Problem>}
       <div class="sheet" ref={sheet} tabIndex={0} aria-busy={drawing.key !== actor.chart} />
-      <ul class="refusing">
+      <ul class="refusing" tabIndex={0} aria-label="Guards that refuse">
         {actor.refusing.toSorted((one, other) => rank(one) - rank(other)).map((
           { guard, rule = "", moves },
         ) => (
