@@ -17,13 +17,14 @@ import {
   drop,
   ETCD,
   launchExplorer,
+  pathOf,
   POSTGRESQL,
   sees,
   settled,
   SIZES,
   visit,
 } from "./chromium.ts";
-import { endOf, VIEWS, weaken } from "./views.ts";
+import { VIEWS, weaken } from "./views.ts";
 
 type Explorer = Awaited<ReturnType<typeof launchExplorer>>;
 type Tests = Record<string, (page: Page, explorer: Explorer) => Promise<void>>;
@@ -138,14 +139,18 @@ const WALKS: Tests = {
     }
   },
   async "a rule that is still being weakened does not call the reader back"(page) {
-    await visit(page, endOf(stories[0]!));
-    await button(page, stories[0]!.weakening.label).evaluate((pressed: HTMLElement, address) => {
-      pressed.click();
-      location.hash = address;
-    }, endOf(stories[1]!));
-    await weaken(page, stories[1]!);
+    await visit(page, "small/");
+    const rules = page.getByLabel("Weaken a rule");
+    await rules.evaluate((select: HTMLSelectElement) => {
+      select.value = "ack-at-three";
+      select.dispatchEvent(new Event("change"));
+      location.hash = "tiny/";
+    });
+    await sees(page, "option:checked", "tiny");
+    await rules.selectOption({ index: 1 });
+    await page.waitForURL(/#tiny\/.+/);
     await page.goBack();
-    assertEquals(await addressIn(page), endOf(stories[1]!));
+    assertEquals(await addressIn(page), "tiny/");
   },
   async "a wrong address is explained"(page) {
     for (
@@ -306,6 +311,34 @@ const TRACES: Tests = {
   },
 };
 
+/** For a command that writes a page: a part of that page, and what stands there. */
+const WRITTEN = {
+  "explore --out": [".narration", stories[0]!.steps[0]![1]],
+  [`check ${POSTGRESQL} --html`]: [LIT, "✕ 567"],
+  "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
+  "explore docs/examples/machines/checkout.ts --out": [".sheet .active", /./],
+} as const;
+
+const COMMANDS: Tests = Object.fromEntries(
+  Object.entries(WRITTEN).map(([command, [part, text]]) => [
+    `${command} writes a page that opens, of at most 1 MB compressed`,
+    async (_: Page, { folderOf, open }: Explorer) => {
+      const cwd = folderOf({ "page.html": "" });
+      const file = `${cwd}/page.html`;
+      const words = command.split(" ").map((word) => word.includes("/") ? pathOf(word) : word);
+      const args = ["run", "--allow-all", pathOf("conformance/cli.ts"), ...words, file];
+      const { stderr } = await new Deno.Command(Deno.execPath(), { args, cwd }).output();
+      assert(Deno.statSync(file).size > 0, new TextDecoder().decode(stderr));
+      const { length } = gzipSync(Deno.readFileSync(file));
+      assert(length <= 1e6, `${length} bytes`);
+      await using page = await open("", {}, file);
+      await sees(page, part, text);
+      await page.evaluate(axe.source);
+      assertEquals(await findingsOf(page), []);
+    },
+  ]),
+);
+
 const ENDLESS = "outage-of-six-apart/";
 
 async function find(page: Page, condition: string): Promise<void> {
@@ -409,15 +442,19 @@ Deno.test("the explorer, which throws nothing and requests nothing", async (test
     name: MARKUP,
     files: [{ name: MARKUP, text: MARKED }],
   }]);
-  await test.step("is at most 1 MB compressed", () => {
-    const { length } = gzipSync(Deno.readFileSync(explorer.file));
-    assert(length <= 1e6, `${length} bytes`);
-  });
+
   // One window for all: laying out the charts again would take most of the time.
   const page = await explorer.open();
   await page.evaluate(axe.source);
   for (
-    const [name, run] of Object.entries({ ...WALKS, ...STORIES, ...TRACES, ...SEARCHES, ...LOOKS })
+    const [name, run] of Object.entries({
+      ...WALKS,
+      ...STORIES,
+      ...TRACES,
+      ...SEARCHES,
+      ...LOOKS,
+      ...COMMANDS,
+    })
   ) {
     if (!RegExp(Deno.args[0] ?? "").test(name)) continue;
     await test.step(name, async () => {

@@ -48,14 +48,15 @@ export async function launchExplorer(more: Opening["traces"] = []) {
   const file = join(folder, "explorer.html");
   const opening = { replay: "deno task verify --replay", traces: [...recordings, ...more] };
   Deno.writeTextFileSync(file, explorerHtml(parts, opening));
-  const { href } = pathToFileURL(file);
+
   /** What pages have thrown, logged as an error, or requested. */
   const mishaps: string[] = [];
   return {
     file,
     mishaps,
     version: browser.version(),
-    async open(address = "", options: BrowserContextOptions = {}): Promise<Page> {
+    async open(address = "", options: BrowserContextOptions = {}, path = file): Promise<Page> {
+      const { href } = pathToFileURL(path);
       const page = await browser.newPage({
         viewport: SIZES.laptop,
         reducedMotion: "reduce",

@@ -8,7 +8,7 @@ import { addressOf } from "../address.ts";
 import { stories, type Story, storyPath } from "../stories.ts";
 import { click, drop, ETCD, pathOf, POSTGRESQL, settled, visit } from "./chromium.ts";
 
-export function endOf(story: Story): string {
+function endOf(story: Story): string {
   return addressOf({ story, trail: { system: story.scope, path: storyPath(story) } });
 }
 
