@@ -299,6 +299,14 @@ const TRACES: Tests = {
     await click(page, "Whole run");
     await page.locator("canvas").click();
     await sees(page, LIT, /^3(8[6-9]|90) /);
+    await page.keyboard.down("Control");
+    const whole = await pixelsOf(page);
+    await page.mouse.wheel(0, -100);
+    await page.keyboard.up("Control");
+    await page.waitForFunction(
+      (whole) => document.querySelector("canvas")!.toDataURL() !== whole,
+      whole,
+    );
     const light = await pixelsOf(page);
     await page.emulateMedia({ colorScheme: "dark" });
     await page.evaluate(() => new Promise(requestAnimationFrame));
