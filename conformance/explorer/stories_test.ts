@@ -23,3 +23,41 @@ for (const { id, weakening: { violates } } of stories) {
     assert(violated.includes(violates), `it violates only [${violated}]`);
   });
 }
+
+const volumeIn = (...at: Parameters<typeof frameOf>) => frameOf(...at).scene!.volumes[0]!;
+const stripsIn = (...at: Parameters<typeof frameOf>) =>
+  volumeIn(...at).groups[0]!.copies.map(({ cells }) => cells.join(" "));
+
+Deno.test("a hole, gossip and a fence are in the picture", () => {
+  assertEquals(stripsIn("gossip", { step: 6 }).at(-1), "hole acked");
+  assertEquals(stripsIn("gossip", { step: 7 }).at(-1), "fetched acked");
+  assertEquals(stripsIn("fence", { step: 6 }), ["acked", "refused", "refused"]);
+});
+
+Deno.test("an annulled record stays on a copy until that hears of the truncation", () => {
+  assertEquals(stripsIn("crash", { step: 9 }).at(-1), "other stale");
+  assertEquals(stripsIn("crash").at(-1), "other other");
+});
+
+Deno.test("a commit shows as lost after a wrong recovery, and as undone while it is rewound", () => {
+  assertEquals(volumeIn("fence", { isWeakened: true }).commits, [{ txn: "T1", state: "lost" }]);
+  assertEquals([5, 7, 10].map((step) => volumeIn("backtrack", { step }).commits[1]!.state), [
+    "undone",
+    "committed",
+    "undone",
+  ]);
+});
+
+Deno.test("a false SCL does not fill the hole below it", () => {
+  const { cells, scl } = volumeIn("gossip", { isWeakened: true }).groups[0]!.copies.at(-1)!;
+  assertEquals([cells, scl], [["hole", "stored"], 1]);
+});
+
+Deno.test("of several transitions for one event, the frame names the one that was taken", () => {
+  const taken = (step: number) =>
+    frameOf("clone", { step }).actors.find(({ name }) => name === "pages")!.taken;
+  assertEquals(
+    [2, 5, 8].map(taken),
+    [0, 1, 2].map((nth) => [{ state: "pages", event: "apply", nth }]),
+  );
+});
