@@ -40,7 +40,7 @@ const hasNoDeadCode: TextRule = (path, text) =>
 const runsInAnyProject: TextRule = (path, text) =>
   /^conformance\/(?!(testing|exhaustive)\/|(reference|installation|.*_test)\.ts$).*\.ts$/.test(path)
     ? forbidPattern(
-      /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.toHex\(|deno task)/,
+      /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.(to|from)(Hex|Base64)\(|\.getOrInsert|RegExp\.escape|Promise\.try|Error\.isError|Math\.sumPrecise|Iterator\.concat|Float16Array|deno task)/,
       "only for Deno: use a node: module, or redoubt() for a command",
     )(path, text)
     : [];

@@ -121,8 +121,9 @@ export function* messagesOf(
   const waiting = [...move.plan(before)!];
   for (const delivery of waiting) {
     const { to, event } = delivery;
-    const part = emitters.getOrInsert(keyOf(event), (state) => emittedBy(state, event));
-    for (const sent of before.part(to, part)) {
+    const key = keyOf(event);
+    if (!emitters.has(key)) emitters.set(key, (state) => emittedBy(state, event));
+    for (const sent of before.part(to, emitters.get(key)!)) {
       yield sent;
       waiting.push(...routed(delivery, sent));
     }
