@@ -138,9 +138,11 @@ function noMachineText(path: string, exports: Record<string, unknown>): string {
     return `${path} exports a machine of XState 4; version 5 is needed`;
   }
   const names = Object.keys(exports).join(", ");
+  const factory = Object.keys(exports)
+    .find((name) => /machine/i.test(name) && typeof exports[name] === "function");
   return `${path} exports no machine${
     names && `, only ${names}`
-  }; expected: export const machine = createMachine(...)`;
+  }; expected: export const machine = ${factory ?? "createMachine"}(...)`;
 }
 
 function outermost(all: readonly ExportedMachine[]): ExportedMachine[] {

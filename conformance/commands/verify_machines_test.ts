@@ -87,6 +87,7 @@ describe("verify FILE", () => {
     }));
 
   const errors: readonly (readonly [string, ...Parameters<typeof verify>])[] = [
+    ["machine = doorMachine(...)", "export function doorMachine() {}"],
     ["exports no machine, only a", "export const a = 1;"],
     ["cannot import", "throw new Error('no');"],
     ["name one with --machine", `${DOOR}${NEEDY} export const always = {};`],
