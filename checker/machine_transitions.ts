@@ -472,8 +472,16 @@ function eventName(eventType: string, source: AnyStateNode): string {
   if (delayed) return `after(${delayed.delay})`;
   const [, outcome, id] = /^xstate\.(done|error|snapshot)\.(?:actor\.)?(.*)$/.exec(eventType) ?? [];
   if (outcome === undefined) return eventType;
-  const { src } = source.invoke.find((_, index) => id === `${index}.${source.id}`) ?? { src: id };
-  return `${src}`.startsWith("xstate.") ? outcome : `${src}.${outcome}`;
+  const index = source.invoke.findIndex((_, index) => id === `${index}.${source.id}`);
+  return `${index < 0 ? id : invokedName(source, index)}.${outcome}`;
+}
+
+/** The name of an invoked actor without an id: that of its logic, else that of its state. */
+export function invokedName(node: AnyStateNode, index: number): string {
+  const { src } = [node.config.invoke!].flat()[index]!;
+  if (typeof src === "string") return src;
+  return (src as Partial<AnyStateMachine>).config?.id ??
+    `${stateName(node)}${node.invoke.length > 1 ? `#${index + 1}` : ""}`;
 }
 
 /** The path of a state, or the id of the machine. */

@@ -6,7 +6,7 @@
  * @module
  */
 import { type AnyStateMachine, createActor } from "xstate";
-import { stateName } from "../machine_transitions.ts";
+import { invokedName } from "../machine_transitions.ts";
 import type { Event } from "../system.ts";
 import { listening } from "./impurity.ts";
 import {
@@ -144,7 +144,7 @@ export class ActorSystem implements Observer {
     const needsInput = record.tracked === undefined && this.environment.input === undefined &&
       (typeof this.machine.config.context === "function" || error instanceof TypeError);
     const advice = needsInput
-      ? '. It was started without an "input": give it one'
+      ? '. It was started without an "input": export one beside the machine, or give it as an option'
       : why?.includes("#_parent")
       ? ". It has no parent: explore a machine that invokes it"
       : unknownUses.seen > seen
@@ -367,7 +367,5 @@ function ownNameOf({ id, src, logic, _parent }: Actor): string {
   if (spawned) return `${isNamed(src) ? src : logic.config?.id ?? "actor"}#${spawned}`;
   const [, index, state] = /^(\d+)\.(.*)$/.exec(id) ?? [];
   const node = _parent.logic.idMap?.get(state);
-  if (node === undefined) return `${id}`;
-  if (isNamed(src)) return src;
-  return logic.config?.id ?? `${stateName(node)}${node.invoke.length > 1 ? `#${+index! + 1}` : ""}`;
+  return node?.invoke[index!] ? invokedName(node, Number(index)) : `${id}`;
 }

@@ -30,6 +30,13 @@ const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "Math.random": RANDOM,
   "crypto.getRandomValues": RANDOM,
   "crypto.randomUUID": RANDOM,
+  "node:crypto.generateKeyPairSync": RANDOM,
+  "node:crypto.generateKeySync": RANDOM,
+  "node:crypto.generatePrimeSync": RANDOM,
+  "node:crypto.randomBytes": RANDOM,
+  "node:crypto.randomFillSync": RANDOM,
+  "node:crypto.randomInt": RANDOM,
+  "node:crypto.randomUUID": RANDOM,
   "setTimeout": LATER,
   "setInterval": LATER,
   "setImmediate": LATER,
@@ -58,7 +65,10 @@ export function watchImpureFunctions(): () => void {
   const undo = Object.entries(IMPURE_FUNCTIONS).flatMap(([path, verb]) => {
     const names = path.split(".");
     const name = names.pop()!;
-    const owner = names.reduce((object: Global, field) => object?.[field], globalThis);
+    const owner = names.reduce(
+      (object: Global, field) => field.startsWith("node:") ? builtIn(field) : object?.[field],
+      globalThis,
+    );
     const real = owner?.[name];
     if (typeof real !== "function" || replacements.get(real) === real) return [];
     const own = Object.getOwnPropertyDescriptor(owner, name);
@@ -66,7 +76,15 @@ export function watchImpureFunctions(): () => void {
     Object.defineProperty(owner, name, { value, configurable: true, writable: true });
     return [() => own ? Object.defineProperty(owner, name, own) : delete owner[name]];
   });
-  return () => undo.forEach((restore) => restore());
+  // Without this, `import { randomInt }` keeps the function that it had.
+  const updateImports = () => builtIn("node:module")?.syncBuiltinESMExports();
+  updateImports();
+  return () => [...undo, updateImports].forEach((restore) => restore());
+}
+
+/** A module of Node.js; a browser has none. */
+function builtIn(name: string): Global {
+  return (globalThis as Global).process?.getBuiltinModule?.(name);
 }
 
 function replacementOf(real: Global, path: string, verb: string): object {

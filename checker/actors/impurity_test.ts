@@ -30,6 +30,17 @@ describe("a rule is refused, whatever its luck, that", () => {
       { guard: () => Math.random() < 1e-9, target: "a" },
       "draws at random",
     ],
+    "draws with node:crypto": [
+      {
+        guard: () => globalThis.process.getBuiltinModule("node:crypto").randomInt(1e9) > 0,
+        target: "a",
+      },
+      "draws at random (node:crypto.randomInt)",
+    ],
+    "is a first context, which provide() cannot replace": [
+      { actions: spawnChild(machineOf({ context: () => ({ at: Date.now() }) })) },
+      'for context.at. Let "input" bring the value',
+    ],
     "makes an id": [
       { actions: assign({ n: 1, id: () => crypto.randomUUID() }) },
       "for context.id.",

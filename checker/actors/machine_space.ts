@@ -228,6 +228,9 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
         skippedActions,
         (list) => `custom actions change no state: ${list} (else see "runActions")`,
       ),
+      ...this.#system.environment.structural
+        ? ['closures and private fields hold nothing that tells states apart ("structural")']
+        : [],
       ...this.#hasRacingTimers ? ["timers of different states run out in any order"] : [],
       ...about(
         this.#system.blindRules,

@@ -95,7 +95,7 @@ export class StepRecord {
   assertPure(fields: readonly string[] = []): void {
     if (this.impurity === undefined) return;
     const { sentence, place } = this.impurity;
-    this.refuse(`${sentence}${forFields(fields)}. ${PURITY_ADVICE}`, place);
+    this.refuse(`${sentence}${forFields(fields)}. ${purityAdvice(place)}`, place);
   }
 
   /** Refuses the machine if the state before the step is not what it was. */
@@ -113,7 +113,13 @@ export class StepRecord {
   }
 }
 
-const PURITY_ADVICE = "Let an event bring the value, or replace the rule with machine.provide()";
+/** `provide` replaces only rules that have a name, and never the first context. */
+function purityAdvice(place?: Place): string {
+  return place?.rule === "its context"
+    ? 'Let "input" bring the value, or explore a copy with a fixed context: ' +
+      "createMachine({ ...machine.config, context }, machine.implementations)"
+    : "Let an event bring the value, or replace the rule by its name with machine.provide()";
+}
 
 function inPlaceText(field: string): string {
   return `changes ${field} in place: assign a changed copy instead`;
@@ -139,6 +145,9 @@ export interface Observer {
 /** Source text by which a custom action shows that it is more than a side effect. */
 const AFFECTS_ACTORS =
   /\.send\(|\bcontext(\.\w+|\[.*?\])+(\s*([-+*/]?=(?!=)|\+\+|--)|\.(push|add|set|delete|splice|pop|shift)\()/;
+
+/** Source text by which a rule shows that it has several branches. */
+const BRANCHES = /\b(if|switch)\s*\(|(?<!\?)\?(?![.?])|&&|[=!]==/;
 
 /** One machine of the user's, and its copy. */
 export class ObservedMachine {
@@ -361,6 +370,7 @@ export class ObservedMachine {
       }
       const readsUnknown = unknownUses.seen > seen;
       if (isRepeatable) this.#blurDecided(assignment, args, assigned);
+      if (isRepeatable && this.#mayHaveBranched(assignment, args, assigned)) this.#noteBlind(place);
       if (holdsUnknown(assigned)) record.assignsUnknown = this.#observer.keepsUnknown = true;
       else if (readsUnknown && isRepeatable) this.#noteBlind(place);
       for (const field in assigned) record.writers.set(field, place);
@@ -379,6 +389,20 @@ export class ObservedMachine {
     for (const field in again) if (again[field] === UNKNOWN) assigned[field] = UNKNOWN;
   }
 
+  /** Whether a rule with branches read the unknown value, and gave something that counts as known. */
+  #mayHaveBranched(assignment: Untyped, [args, params]: Untyped[], assigned: Context): boolean {
+    if (!this.#mayReadUnknown(args, params)) return false;
+    const rules = Object.keys(assigned).filter((field) => assigned[field] !== UNKNOWN)
+      .map((field) => typeof assignment === "function" ? assignment : assignment[field]);
+    const { seen } = unknownUses;
+    for (const rule of new Set(rules)) {
+      if (typeof rule === "function" && BRANCHES.test(`${rule}`)) {
+        this.#watchedRun(rule, args, params);
+      }
+    }
+    return unknownUses.seen > seen;
+  }
+
   /** Runs an assignment again, which must give the same and change nothing. */
   #assertStable(run: () => Context, assigned: Context, context: Context = {}): void {
     // By descriptors, so that a tracked field does not count as read.
@@ -388,7 +412,7 @@ export class ObservedMachine {
     const unstable = differing(assigned, run());
     const [changed] = differing(before, texts());
     if (changed) this.#record.refuse(inPlaceText(`context.${changed}`));
-    if (unstable.length > 0) this.#record.refuse(unstableText(unstable));
+    if (unstable.length > 0) this.#record.refuse(unstableText(unstable, this.#record.place));
   }
 
   readonly #guardNames = new Map<string, unknown[]>();
@@ -437,11 +461,11 @@ function needs(name: string): string {
 }
 
 /** Why a rule is refused whose result is not a function of its arguments. */
-export function unstableText(fields: readonly string[]): string {
+export function unstableText(fields: readonly string[], place?: Place): string {
   return `gives two results${
     forFields(fields)
   } when asked twice: it draws at random, counts in a ` +
-    `variable outside, or changes its arguments in place. ${PURITY_ADVICE}`;
+    `variable outside, or changes its arguments in place. ${purityAdvice(place)}`;
 }
 
 function watchedArguments(args: Untyped): Untyped {

@@ -33,6 +33,8 @@ export interface Environment {
   readonly runActions?: boolean | readonly string[];
   /** True where the order within a `Map`, a `Set` or an object tells states apart. */
   readonly ordered?: boolean;
+  /** True compares functions by their source, and instances by their public fields. */
+  readonly structural?: boolean;
 }
 
 /** Conditions on a state, by name. */
@@ -84,6 +86,7 @@ const SHAPES: Readonly<Record<keyof Specification<never>, readonly [Test, string
   ],
   runActions: [(value) => isBoolean(value) || areNames(value), 'true, false or ["notify"]'],
   ordered: [isBoolean, "true or false"],
+  structural: [isBoolean, "true or false"],
   always: CONDITIONS,
   sometimes: CONDITIONS,
   eventually: CONDITIONS,

@@ -40,6 +40,7 @@ export class StateKey {
     this.actors = [system.root];
     this.#options = {
       ordered: system.environment.ordered,
+      structural: system.environment.structural,
       other: (value) => system.facts.has(value) ? `@${this.#numberOf(value)}` : undefined,
       onOrder: (parts) => this.order += parts.join(),
       onDepth: (depth) => this.depth = Math.max(this.depth, depth),
@@ -71,7 +72,11 @@ export class StateKey {
   changedField(): StateField | undefined {
     const options = {
       ordered: this.#options.ordered,
-      other: (value: unknown) => `@${this.actors.indexOf(value)}`,
+      structural: this.#options.structural,
+      other: (value: unknown) =>
+        this.#options.structural && !this.#system.facts.has(value)
+          ? undefined
+          : `@${this.actors.indexOf(value)}`,
     };
     return this.fields.find(({ value, text }) =>
       !isScalar(value) && textOf(value, options) !== text
@@ -147,7 +152,7 @@ export class StateKey {
       const first = path.startsWith("context") ? { machine, rule: "its context" } : record.place;
       return record.refuse(
         `puts ${error.message} into ${whole}, so that states cannot be compared. Keep it outside ` +
-          "of the state, or put plain data in its place",
+          'of the state; or, if its closure or private fields never differ, set "structural" to true',
         record.writers.get(whole.split(".")[1]!) ?? first,
       );
     }

@@ -38,8 +38,9 @@ export function withStateSpace<T>(
 ): T {
   assertSpecification(environment);
   if (isSystem(subject)) {
-    const field = (["input", "events", "internal", "outcomes", "runActions", "ordered"] as const)
-      .find((field) => environment[field] !== undefined);
+    const field =
+      (["input", "events", "internal", "outcomes", "runActions", "ordered", "structural"] as const)
+        .find((field) => environment[field] !== undefined);
     if (field) throw new ModelError(`A system takes no "${field}": its moves say what can happen`);
   } else if (!isMachine(subject)) {
     throw new ModelError("Expected a machine of XState 5, or a system with actors and moves");

@@ -15,6 +15,8 @@ export class IncomparableError extends Error {
 export interface TextOptions {
   /** Keeps the order within objects, maps and sets. */
   readonly ordered?: boolean | undefined;
+  /** Writes a function as its source, and an instance as its public fields. */
+  readonly structural?: boolean | undefined;
   /** The text of a value that is no data, such as an actor; undefined if it has none. */
   readonly other?: (value: unknown) => string | undefined;
   /** Told of the items of a map or a set, or the names in an object, before they are sorted. */
@@ -37,7 +39,8 @@ export function textOf(value: unknown, options: TextOptions = {}, above: unknown
   if (above.includes(value)) return `cycle(${above.indexOf(value)})`;
   above.push(value);
   options.onDepth?.(above.length);
-  const text = objectText(value, options, above) ?? options.other?.(value);
+  const text = objectText(value, options, above) ?? options.other?.(value) ??
+    (options.structural ? structureOf(value, options, above) : undefined);
   above.pop();
   if (text === undefined) throw new IncomparableError(`a ${kindOf(value)}`);
   return text;
@@ -53,6 +56,17 @@ export function isScalar(value: unknown): boolean {
   const type = typeof value;
   return value === null || value === UNKNOWN ||
     type !== "object" && type !== "function" && type !== "symbol";
+}
+
+/** The instances that a text has so far: each is written once, however many refer to it. */
+const instancesOfText = new WeakMap<unknown[], Map<unknown, number>>();
+
+function structureOf(value: unknown, options: TextOptions, above: unknown[]): string {
+  if (typeof value !== "object") return String(value);
+  const written = instancesOfText.get(above) ?? new Map();
+  if (written.has(value)) return `instance(${written.get(value)})`;
+  instancesOfText.set(above, written.set(value, written.size));
+  return `${kindOf(value)}(${textOf({ ...value }, options, above)})`;
 }
 
 function kindOf(value: unknown): string {

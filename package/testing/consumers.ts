@@ -66,6 +66,11 @@ const FILES: Readonly<Record<string, string>> = {
         invoke: { src: fromPromise(async () => {}), onDone: Step.Idle, onError: Step.Idle },
       },
     } });`,
+  "dice.mjs": `
+    import { randomInt } from "node:crypto";
+    import { createMachine } from "xstate";
+    import { verifyMachine } from "@redoubt/redoubt/checker";
+    verifyMachine(createMachine({ on: { roll: { guard: () => randomInt(1e9) > 0 } } }));`,
   "src/common.js":
     `exports.door = require("xstate").createMachine({ initial: "a", states: { a: {} } });`,
 };
@@ -145,6 +150,9 @@ async function testLibraries(t: Deno.TestContext, sh: Shell): Promise<void> {
       const [, again] = /VIOLATED {2}D1[^]*?Again +(.*)/.exec(await sh(line, 1))!;
       assertStringIncludes(await sh(again!, 1), "VIOLATED  D1");
     }
+  });
+  await t.step("a function that is imported from node:crypto is watched", async () => {
+    assertStringIncludes(await sh("node dice.mjs", 1), "draws at random (node:crypto.randomInt)");
   });
   await t.step("no entry point loads a heavy part, and the judge no XState", async () => {
     assertEquals(await sh("node loads.mjs '' /traces /charts"), "");
