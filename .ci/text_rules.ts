@@ -38,7 +38,8 @@ const hasNoDeadCode: TextRule = (path, text) =>
 
 /** What is packed runs on Node.js 22, too, and advises commands that its user has. */
 const runsInAnyProject: TextRule = (path, text) =>
-  /^conformance\/(?!(testing|exhaustive)\/|(reference|installation|.*_test)\.ts$).*\.ts$/.test(path)
+  /^(checker|model|traces|spec|conformance)\/.*\.ts$/.test(path) &&
+    !/\/(testing|exhaustive)\/|(^conformance\/(reference|installation)|_test)\.ts$/.test(path)
     ? forbidPattern(
       /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.(to|from)(Hex|Base64)\(|\.getOrInsert|RegExp\.escape|Promise\.try|Error\.isError|Math\.sumPrecise|Iterator\.concat|Float16Array|deno task)/,
       "only for Deno: use a node: module, or redoubt() for a command",

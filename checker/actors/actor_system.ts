@@ -150,7 +150,7 @@ export class ActorSystem implements Observer {
       : unknownUses.seen > seen
       ? '. It read an unknown value: offer values in "events" or "outcomes"'
       : "";
-    record.refuse(`throws: ${why}${advice}`, place);
+    record.refuse(`throws: ${why?.replace(/\.$/, "")}${advice}`, place);
   }
 
   /** Delivers an event that waited. */
