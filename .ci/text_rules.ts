@@ -38,10 +38,10 @@ const hasNoDeadCode: TextRule = (path, text) =>
 
 /** What is packed runs on Node.js 22, too, and advises commands that its user has. */
 const runsInAnyProject: TextRule = (path, text) =>
-  /^conformance\/(?!(.*\/)?(testing|exhaustive)\/|(reference|installation|.*_test)\.ts$).*\.ts$/
-      .test(path)
+  /^(checker|model|traces|spec|conformance)\/.*\.ts$/.test(path) &&
+    !/\/(testing|exhaustive)\/|(^conformance\/(reference|installation)|_test)\.ts$/.test(path)
     ? forbidPattern(
-      /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.toHex\(|deno task)/,
+      /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.(to|from)(Hex|Base64)\(|\.getOrInsert|RegExp\.escape|Promise\.try|Error\.isError|Math\.sumPrecise|Iterator\.concat|Float16Array|deno task)/,
       "only for Deno: use a node: module, or redoubt() for a command",
     )(path, text)
     : [];
@@ -110,7 +110,7 @@ const SKIPPED: ReadonlySet<string> = new Set([
   "recordings",
   "counterexamples",
 ]);
-const BINARY = /\.(gz|png|woff2?)$/;
+const NO_SOURCE = /\.(t?gz|png|woff2?|html)$/;
 
 /** The top of the repository. */
 export const ROOT: URL = new URL("../", import.meta.url);
@@ -129,6 +129,6 @@ export function sourceFiles(folder = ""): SourceFile[] {
   return entries.flatMap(({ name, isDirectory }) => {
     const path = `${folder}${name}`;
     if (isDirectory) return sourceFiles(`${path}/`);
-    return BINARY.test(name) ? [] : [{ path, text: Deno.readTextFileSync(new URL(path, ROOT)) }];
+    return NO_SOURCE.test(name) ? [] : [{ path, text: Deno.readTextFileSync(new URL(path, ROOT)) }];
   });
 }

@@ -35,15 +35,8 @@ export async function writePage(path: string, content: PageContent, io: Io): Pro
     name,
     files: [{ name: file, text: await read(file) }],
   }));
-  // The package has no sources, and brings them bundled.
-  const parts: Parts = import.meta.url.endsWith(".js")
-    ? JSON.parse(await read("dist/explorer.json"))
-    : await (await import("./bundle.ts")).bundledParts();
-  const html = explorerHtml({
-    ...parts,
-    engine: machines + parts.engine,
-    layout: `${await elkSource()};${parts.layout}`,
-  }, {
+  const parts = await pageParts();
+  const html = explorerHtml({ ...parts, engine: machines + parts.engine }, {
     replay: redoubt("verify --replay"),
     ...opening,
     traces: [...traces, ...await Promise.all(examples)],
@@ -52,10 +45,16 @@ export async function writePage(path: string, content: PageContent, io: Io): Pro
   reportWritten([path], io);
 }
 
-async function elkSource(): Promise<string> {
+/** The scripts and the style of a page, with ELK. */
+export async function pageParts(): Promise<Parts> {
+  // The package has no sources, and brings them bundled.
+  const parts: Parts = import.meta.url.endsWith(".js")
+    ? JSON.parse(await readFile(new URL("dist/explorer.json", ROOT), "utf8"))
+    : await (await import("./bundle.ts")).bundledParts();
   // Deno downloads a package when it is first imported.
   await import("elkjs/lib/elk-api.js");
-  return await readFile(new URL(import.meta.resolve("elkjs/lib/elk.bundled.js")), "utf8");
+  const elk = await readFile(new URL(import.meta.resolve("elkjs/lib/elk.bundled.js")), "utf8");
+  return { ...parts, layout: `${elk};${parts.layout}` };
 }
 
 /** What a browser can be trusted to hold. Unit: bytes. */

@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
-import { bundledParts } from "../bundle.ts";
+import { pageParts } from "../write.ts";
 import type { Opening } from "../frame.ts";
 import { explorerHtml } from "../html.ts";
 
@@ -37,7 +37,7 @@ function chromiumOnPath(): string {
 /** Writes the page, with two recordings and these traces inside, and starts a browser for it. */
 export async function launchExplorer(more: Opening["traces"] = []) {
   const [parts, browser] = await Promise.all([
-    bundledParts(),
+    pageParts(),
     chromium.launch({ executablePath: chromiumOnPath() }),
   ]);
   const recordings = [POSTGRESQL, ETCD].map((name) => ({
