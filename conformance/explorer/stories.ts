@@ -56,7 +56,7 @@ export const stories: readonly Story[] = [
     scope: "small",
     steps: [
       ["volume.creates",
-        "One writer keeps its log on six copies, two in each of three availability zones (AZs)."],
+        "A commit must outlive one availability zone (AZ) and one more disk, so the log has six copies, two in each of three AZs."],
       ["writer.allocates",
         "A client commits T1: the writer sends log record 1 to all six, and the client waits."],
       ["a1.stores.1", "The record reaches the disk of a1, which sends an acknowledgement back."],
@@ -70,7 +70,7 @@ export const stories: readonly Story[] = [
         "The fourth acknowledgement commits T1; nobody waits for the two slowest copies."],
       ["A.goes.down", "Now a whole AZ goes down, and two copies of the record with it."],
       ["b1.crashes",
-        "One more fails, and c1 still has T1: whichever three copies are left, one of the four is among them."],
+        "b1 fails, too: four copies had T1 and only three failed, so one still has it."],
     ],
     question: "Three acknowledgements would come sooner. What could that cost?",
     weakening: {
@@ -79,7 +79,7 @@ export const stories: readonly Story[] = [
       violates: "D1",
       after: 5,
       steps: [
-        ["", "The same run at two acknowledgements, with a writer that waits for only three."],
+        ["", "Back at two acknowledgements: the quorum is still set to four, but this writer will commit at three."],
         [acked(1, "b1"), "The third arrives, and the client is told that T1 is committed."],
         ["A.goes.down", "AZ A goes down: one copy of T1 is left."],
         ["b1.crashes",

@@ -61,7 +61,7 @@ export function Charts({ variant, actors }: { variant: Variant; actors: readonly
         ) => (
           <li key={guard}>
             <s>{guard}</s>{" "}
-            refuses “{moves[0]}”{moves.length > 1 && ` and ${moves.length - 1} more`}.{" "}
+            would now refuse “{moves[0]}”{moves.length > 1 && ` and ${moves.length - 1} more`}.{" "}
             {explained(rule)}
           </li>
         ))}
