@@ -56,7 +56,7 @@ export const stories: readonly Story[] = [
     scope: "small",
     steps: [
       ["volume.creates",
-        "A commit must outlive one availability zone (AZ) and one more disk, so the log has six copies, two in each of three AZs."],
+        "Six copies, three availability zones (AZs): a commit must outlive one AZ and one more disk."],
       ["writer.allocates",
         "A client commits T1: the writer sends log record 1 to all six, and the client waits."],
       ["a1.stores.1", "The record reaches the disk of a1, which sends an acknowledgement back."],
