@@ -33,7 +33,7 @@ import { changesBy, sentenceOf, wordsOf } from "./words.ts";
 export class ModelSubject implements Subject {
   readonly #system: ObservableSystem;
 
-  constructor(scope: string, readonly mutant?: Mutant) {
+  constructor(scope: string, mutant?: Mutant) {
     this.#system = systemOfScope(scope, mutant);
   }
 
