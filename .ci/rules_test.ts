@@ -9,8 +9,8 @@ type Example = readonly [path: string, text: string, why?: string];
 /** What each rule must refuse and accept. `~` splits words that the rules look for in this file. */
 const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[] }>> = {
   isOneIdea: {
-    refuses: [["model/z.ts", "x\n".repeat(751)], ["model/z_test.ts", "x\n".repeat(751)]],
-    accepts: [["model/z.ts", "x\n".repeat(750)], ["traces/z.trace", "x\n".repeat(999)]],
+    refuses: [["model/z.ts", "x\n".repeat(601)], ["model/z_test.ts", "x\n".repeat(601)]],
+    accepts: [["model/z.ts", "x\n".repeat(600)], ["traces/z.trace", "x\n".repeat(999)]],
   },
   isSnakeCase: {
     refuses: [["model/twoGroups.ts", ""], ["traces/az-lost.trace", ""], ["Notes.md", ""]],

@@ -8,10 +8,17 @@
 /** What is wrong with a file, each with its line where it has one. */
 export type TextRule = (path: string, text: string) => string[];
 
-/** A file holds one idea: that takes up to about 600 lines, and never more than 750. */
+/** Files that are clearer in one piece, and the lines that each may have. */
+const LONG_FILES: Readonly<Record<string, number>> = {
+  // All that the checker assumes about XState's transitions, to be reviewed together on an upgrade.
+  "checker/machine_transitions.ts": 700,
+};
+
+/** A file holds one idea: that takes up to 600 lines. */
 const isOneIdea: TextRule = (path, text) => {
   const lines = text.trimEnd().split("\n").length;
-  return /\.tsx?$/.test(path) && lines > 750 ? [`${lines} lines: more than one idea`] : [];
+  const isLong = /\.tsx?$/.test(path) && lines > (LONG_FILES[path] ?? 600);
+  return isLong ? [`${lines} lines: more than one idea`] : [];
 };
 
 /** A file is named in snake_case; some names are not ours to choose. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId, type SegmentId } from "../model/basics.ts";
+import type { Lsn, SegmentId } from "../model/basics.ts";
 import type { EventKind, EventOf, TraceEvent } from "../traces/mod.ts";
 import { applyCloneEvent } from "./clones/view.ts";
 import {
@@ -24,6 +24,7 @@ import {
   loseDisk,
   truncateSegment,
 } from "./history.ts";
+import { applyRead } from "./reads/apply.ts";
 import {
   absentRecord,
   beginTerm,
@@ -35,9 +36,7 @@ import {
 } from "./recovery/elections.ts";
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
-import type { RecordSet } from "./segment/view.ts";
-import { failoverChoice, isFailingOver, mayBeWriter, type View } from "./view.ts";
-import type { GroupLog, LogRecord } from "./writer/log.ts";
+import { failoverChoice, forgetOldRecords, isFailingOver, mayBeWriter, type View } from "./view.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
 export function applyEvent(view: View, told: TraceEvent): void {
@@ -191,14 +190,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (view.mayHaveBranched) view.branches.end(txn);
   },
   "read-view": ({ readViews }, event) => readViews.take(event),
-  read(view, event) {
-    cacheReplicaRead(view, event);
-    noteSeen(view, event);
-    const { page, at, seg, value } = event;
-    if (seg === undefined || value === undefined) return;
-    const lsn = view.log.lastOfBlockAt(page, at);
-    if (lsn !== undefined) view.answeredPages.set(page, { lsn, value });
-  },
+  read: applyRead,
 
   // Faults.
   crash(view, { node }) {
@@ -534,7 +526,7 @@ function noteStageForBackups(view: View, { seg, upto }: EventOf<"stage">): void 
   if (group !== undefined && areBackupsVisible(view)) view.backups.stage(group.pg, upto);
 }
 
-// Instances that fail over, and what replicas read.
+// Instances that fail over, and the commits that replicas show.
 
 /** Instances that come back while a failover is under way may be chosen, or may be too late. */
 function noteReturn(view: View, instances: Iterable<string>): void {
@@ -567,45 +559,6 @@ function forgetReadPoints({ points, readViews }: View, instance: string): void {
   readViews.lose(instance);
 }
 
-/**
- * A client has seen the last record of a page. What a transaction changed is shown to others once it
- * commits: its commit record, too, must stay then.
- */
-function noteSeen(
-  view: View,
-  { page, at, seg, txn, lsn = view.log.lastOfBlockAt(page, at) }: EventOf<"read">,
-): void {
-  if (lsn === undefined) return;
-  // A transaction that reads its own change also sees the earlier changes of that page.
-  const last = view.log.record(lsn);
-  if (txn !== undefined && last?.txn === txn) lsn = last.pprev ?? NO_LSN;
-  // Without the record, the change may be the reader's own, uncommitted and only in its cache.
-  const isSettled = view.isVisible("write")
-    ? lsn <= view.log.floor && view.areHoldersVisible()
-    : seg !== undefined || txn === undefined;
-  const record: Partial<LogRecord> | undefined = view.log.record(lsn) ??
-    (isSettled ? { lsn } : undefined);
-  if (record === undefined && lsn > view.perhapsSeen) view.perhapsSeen = lsn;
-  if (record === undefined || txn !== undefined && record.txn === txn) return;
-  if (record.txn !== undefined && view.commits.isAsync(record.txn)) return;
-  const seen = record.txn === undefined || record.commits !== undefined
-    ? record.lsn
-    : view.commits.scnOf(record.txn);
-  if (seen === undefined || seen > at || seen <= (view.lastSeen?.lsn ?? NO_LSN)) return;
-  const before = view.lastSeen && { ...view.lastSeen, before: undefined };
-  view.lastSeen = { lsn: seen, page, ...txn && { txn }, before };
-}
-
-/** A page from storage is complete up to the read point, and then in the cache of the replica. */
-function cacheReplicaRead(view: View, { instance, page, at, seg }: EventOf<"read">): void {
-  const replica = instance === undefined ? undefined : view.replicas.find(instance);
-  const level = replica?.level(page);
-  if (level !== undefined && level >= at) return;
-  // Read from the cache; where evictions cannot be seen, the page may have been fetched again.
-  if (seg === undefined && level !== undefined && view.isVisible("cache")) return;
-  replica?.arrive(page, at, view.log);
-}
-
 /** The SCN (LSN of the commit record) of a commit that a replica shows; undefined if not known. */
 export function scnOfNotedCommit(
   { commits, log, replicas }: View,
@@ -616,52 +569,4 @@ export function scnOfNotedCommit(
   let at = replicas.find(instance)?.nextCommit(log) ?? log.first;
   while (at !== undefined && at.commits !== txn) at = at.vnext;
   return at?.lsn;
-}
-
-// Forgetting: memory follows what is in flight, not the length of the trace.
-
-/**
- * Forgets the records that every segment holds and every announced point has passed. It runs rarely
- * enough for the amortized cost of a write to be constant.
- */
-function forgetOldRecords(view: View): void {
-  const { log, limits: { every, most } } = view;
-  // Where no event shows what is durable, no record has to wait for that.
-  const canTell = view.config.size > 0 && view.areHoldersVisible();
-  let point = canTell ? view.durablePoint() ?? log.floor : log.highest;
-  if (view.isVisible("vcl") && view.points.vcl < point) point = view.points.vcl;
-  if (view.isVisible("vdl") && view.points.vdl < point) point = view.points.vdl;
-  const ends = new Map<PgId, Lsn | undefined>();
-  for (const [pg, chain] of log.chains) ends.set(pg, slowestFollower(view, pg, chain));
-  for (let first = log.first; first !== undefined; first = log.first) {
-    if (first.lsn > point) break;
-    const end = ends.get(first.pg);
-    if (end !== undefined && first.lsn > end && log.size <= most) break;
-    log.forgetFirst();
-  }
-  view.commits.forget(log.floor);
-  view.transactions.forget(log.floor, view.isVisible("rolled-back"));
-  for (const segment of view.segments.values()) segment.tidy();
-  view.acks.tidy();
-  view.reportedScls.tidy();
-  view.writesUntilForgetting = Math.max(every, log.size);
-}
-
-/** How far the slowest segment, replica or PGCL of a group is; undefined where none can be seen. */
-function slowestFollower(view: View, pg: PgId, chain: GroupLog): Lsn | undefined {
-  let least: Lsn | undefined;
-  const bound = (lsn: Lsn) => {
-    if (least === undefined || lsn < least) least = lsn;
-  };
-  const follow = (records: RecordSet) => {
-    if (records.isKnown(chain)) bound(records.end(chain)!);
-  };
-  for (const { segment } of view.config.group(pg)?.members ?? []) {
-    if (view.areHoldersVisible()) follow(view.held(segment));
-    if (view.isVisible("coalesce")) follow(view.segment(segment).applied);
-  }
-  const { slowest } = view.replicas;
-  if (slowest !== undefined && view.isVisible("apply")) bound(slowest);
-  if (view.isVisible("pgcl") && view.points.pgcl(pg) < chain.end) bound(view.points.pgcl(pg));
-  return least;
 }

@@ -16,12 +16,13 @@ import * as reads from "./reads/invariants.ts";
 import * as recovery from "./recovery/invariants.ts";
 import * as replica from "./replica/invariants.ts";
 import * as segment from "./segment/invariants.ts";
+import * as answers from "./writer/answer_invariants.ts";
 import * as commits from "./writer/commit_invariants.ts";
 import * as log from "./writer/log_invariants.ts";
 import * as undo from "./writer/undo_invariants.ts";
 
 const defined = [
-  ...[quorum, membership, growth, log, segment, commits, undo, recovery, reads],
+  ...[quorum, membership, growth, log, segment, commits, answers, undo, recovery, reads],
   ...[replica, cluster, lifecycle, backup, clones, backtrack],
 ].flatMap((file) => Object.values<Invariant>(file));
 

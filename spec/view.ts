@@ -14,6 +14,7 @@ import type { CloneFamilies } from "./clones/view.ts";
 import type { FailoverChoice } from "./cluster/view.ts";
 import { Durability, pgclByScls } from "./quorum/durability.ts";
 import type { AnsweredPage, SeenRecord } from "./reads/view.ts";
+import type { RecordSet } from "./segment/view.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
 
@@ -251,4 +252,52 @@ export function failoverChoice(view: View, instance: string): FailoverChoice {
     isServing(view, name)
   );
   return { isDown: isUnavailable(view, instance), ready };
+}
+
+// Forgetting: memory follows what is in flight, not the length of the trace.
+
+/**
+ * Forgets the records that every segment holds and every announced point has passed. It runs rarely
+ * enough for the amortized cost of a write to be constant.
+ */
+export function forgetOldRecords(view: View): void {
+  const { log, limits: { every, most } } = view;
+  // Where no event shows what is durable, no record has to wait for that.
+  const canTell = view.config.size > 0 && view.areHoldersVisible();
+  let point = canTell ? view.durablePoint() ?? log.floor : log.highest;
+  if (view.isVisible("vcl") && view.points.vcl < point) point = view.points.vcl;
+  if (view.isVisible("vdl") && view.points.vdl < point) point = view.points.vdl;
+  const ends = new Map<PgId, Lsn | undefined>();
+  for (const [pg, chain] of log.chains) ends.set(pg, slowestFollower(view, pg, chain));
+  for (let first = log.first; first !== undefined; first = log.first) {
+    if (first.lsn > point) break;
+    const end = ends.get(first.pg);
+    if (end !== undefined && first.lsn > end && log.size <= most) break;
+    log.forgetFirst();
+  }
+  view.commits.forget(log.floor);
+  view.transactions.forget(log.floor, view.isVisible("rolled-back"));
+  for (const segment of view.segments.values()) segment.tidy();
+  view.acks.tidy();
+  view.reportedScls.tidy();
+  view.writesUntilForgetting = Math.max(every, log.size);
+}
+
+/** How far the slowest segment, replica or PGCL of a group is; undefined where none can be seen. */
+function slowestFollower(view: View, pg: PgId, chain: GroupLog): Lsn | undefined {
+  let least: Lsn | undefined;
+  const bound = (lsn: Lsn) => {
+    if (least === undefined || lsn < least) least = lsn;
+  };
+  const follow = (records: RecordSet) => {
+    if (records.isKnown(chain)) bound(records.end(chain)!);
+  };
+  for (const { segment } of view.config.group(pg)?.members ?? []) {
+    if (view.areHoldersVisible()) follow(view.held(segment));
+    if (view.isVisible("coalesce")) follow(view.segment(segment).applied);
+  }
+  const { slowest } = view.replicas;
+  if (slowest !== undefined && view.isVisible("apply")) bound(slowest);
+  if (view.isVisible("pgcl") && view.points.pgcl(pg) < chain.end) bound(view.points.pgcl(pg));
+  return least;
 }

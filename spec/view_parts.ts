@@ -24,10 +24,9 @@ import {
   type RecordSetFacts,
   type SegmentFacts,
   SegmentView,
-  WriterAcks,
 } from "./segment/view.ts";
 import { Log, type LogFacts } from "./writer/log.ts";
-import { type CommitFacts, Commits, type PointFacts, Points } from "./writer/view.ts";
+import { type CommitFacts, Commits, type PointFacts, Points, WriterAcks } from "./writer/view.ts";
 import { type TransactionFacts, Transactions } from "./writer/transactions.ts";
 
 /**

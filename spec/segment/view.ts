@@ -1,16 +1,10 @@
 /**
  * What an observer knows of a segment (one copy of a protection group): the records that it holds,
- * applied and lost, its SCL, and what the writer was told of it by acks.
+ * applied and lost, and its SCL.
  *
  * @module
  */
-import {
-  type Annulment,
-  type Lsn,
-  NO_LSN,
-  type PageId,
-  type SegmentId,
-} from "../../model/basics.ts";
+import { type Annulment, type Lsn, NO_LSN, type PageId } from "../../model/basics.ts";
 import { type GroupLog, lastUpto, type LogRecord } from "../writer/log.ts";
 
 /** A set of records of one group. */
@@ -569,64 +563,5 @@ export class SegmentView {
   /** What it has in memory, and what it had there. */
   #memories(): Set<Lsn>[] {
     return this.lost === undefined ? [this.incoming] : [this.incoming, this.lost];
-  }
-}
-
-/** The acks that the writer received, by segment. */
-export class WriterAcks {
-  readonly #read: (segment: SegmentId) => RecordSetFacts | undefined;
-  readonly #told = new Map<SegmentId, RecordSet>();
-  readonly #late = new Map<SegmentId, Set<Lsn>>();
-
-  /** Acks that `read` gives when a segment is first asked about. */
-  constructor(read: (segment: SegmentId) => RecordSetFacts | undefined) {
-    this.#read = read;
-  }
-
-  /** The records that a segment acknowledged. */
-  of(segment: SegmentId): RecordSet {
-    let told = this.#told.get(segment);
-    if (told === undefined) {
-      told = new RecordSet(this.#read(segment));
-      this.#told.set(segment, told);
-    }
-    return told;
-  }
-
-  /** The segments that were asked about. */
-  get segments(): IterableIterator<SegmentId> {
-    return this.#told.keys();
-  }
-
-  /** Notes an ack of a membership epoch that the writer has left: it does not count. */
-  ignore(segment: SegmentId, lsn: Lsn): void {
-    const known = this.#late.get(segment) ?? new Set<Lsn>();
-    this.#late.set(segment, known.add(lsn));
-  }
-
-  /** The segments whose ack of a record came too late to count. */
-  lateAckers(lsn: Lsn): SegmentId[] {
-    return [...this.#late.keys()].filter((segment) => this.#late.get(segment)!.has(lsn));
-  }
-
-  /** Forgets a former member. */
-  retire(segment: SegmentId): void {
-    this.#told.delete(segment);
-    this.#late.delete(segment);
-  }
-
-  /** Another writer opens the volume: it has no ack of these segments yet. */
-  forget(segments: Iterable<SegmentId>): void {
-    for (const segment of segments) this.#told.set(segment, new RecordSet(NO_RECORDS));
-  }
-
-  /** Stops listing single records where an LSN covers them. */
-  tidy(): void {
-    for (const [segment, told] of this.#told) {
-      told.tidy();
-      for (const lsn of this.#late.get(segment) ?? []) {
-        if (told.has(lsn)) this.#late.get(segment)!.delete(lsn);
-      }
-    }
   }
 }

@@ -1,11 +1,12 @@
 /**
- * What an observer knows of the writer: the points and epochs that were announced, and the commits
- * that clients wait for.
+ * What an observer knows of the writer: the points and epochs that were announced, the commits that
+ * clients wait for, and the acks that it received.
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId, type TxnId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type PgId, type SegmentId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
+import { NO_RECORDS, RecordSet, type RecordSetFacts } from "../segment/view.ts";
 
 /** The points that were announced: `NO_LSN`, or no entry, where none was. */
 export interface PointFacts {
@@ -456,5 +457,64 @@ export class Commits {
     if (this.#failedEarly.size <= MAX_EARLY_FAILURES) return;
     const [oldest] = this.#failedEarly.keys();
     this.#failedEarly.delete(oldest!);
+  }
+}
+
+/** The acks that the writer received, by segment. */
+export class WriterAcks {
+  readonly #read: (segment: SegmentId) => RecordSetFacts | undefined;
+  readonly #acked = new Map<SegmentId, RecordSet>();
+  readonly #late = new Map<SegmentId, Set<Lsn>>();
+
+  /** Acks that `read` gives when a segment is first asked about. */
+  constructor(read: (segment: SegmentId) => RecordSetFacts | undefined) {
+    this.#read = read;
+  }
+
+  /** The records that a segment acknowledged. */
+  of(segment: SegmentId): RecordSet {
+    let acked = this.#acked.get(segment);
+    if (acked === undefined) {
+      acked = new RecordSet(this.#read(segment));
+      this.#acked.set(segment, acked);
+    }
+    return acked;
+  }
+
+  /** The segments that were asked about. */
+  get segments(): IterableIterator<SegmentId> {
+    return this.#acked.keys();
+  }
+
+  /** Notes an ack of a membership epoch that the writer has left: it does not count. */
+  ignore(segment: SegmentId, lsn: Lsn): void {
+    const known = this.#late.get(segment) ?? new Set<Lsn>();
+    this.#late.set(segment, known.add(lsn));
+  }
+
+  /** The segments whose ack of a record came too late to count. */
+  lateAckers(lsn: Lsn): SegmentId[] {
+    return [...this.#late.keys()].filter((segment) => this.#late.get(segment)!.has(lsn));
+  }
+
+  /** Forgets a former member. */
+  retire(segment: SegmentId): void {
+    this.#acked.delete(segment);
+    this.#late.delete(segment);
+  }
+
+  /** Another writer opens the volume: it has no ack of these segments yet. */
+  forget(segments: Iterable<SegmentId>): void {
+    for (const segment of segments) this.#acked.set(segment, new RecordSet(NO_RECORDS));
+  }
+
+  /** Stops listing single records where an LSN covers them. */
+  tidy(): void {
+    for (const [segment, acked] of this.#acked) {
+      acked.tidy();
+      for (const lsn of this.#late.get(segment) ?? []) {
+        if (acked.has(lsn)) this.#late.get(segment)!.delete(lsn);
+      }
+    }
   }
 }

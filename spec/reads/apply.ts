@@ -1,0 +1,57 @@
+/**
+ * What a `read` changes in a view: what clients have seen, and what replicas have cached.
+ *
+ * @module
+ */
+import { NO_LSN } from "../../model/basics.ts";
+import type { EventOf } from "../../traces/mod.ts";
+import type { View } from "../view.ts";
+import type { LogRecord } from "../writer/log.ts";
+
+export function applyRead(view: View, event: EventOf<"read">): void {
+  cacheReplicaRead(view, event);
+  noteSeen(view, event);
+  const { page, at, seg, value } = event;
+  if (seg === undefined || value === undefined) return;
+  const lsn = view.log.lastOfBlockAt(page, at);
+  if (lsn !== undefined) view.answeredPages.set(page, { lsn, value });
+}
+
+/**
+ * A client has seen the last record of a page. What a transaction changed is shown to others once it
+ * commits: its commit record, too, must stay then.
+ */
+function noteSeen(
+  view: View,
+  { page, at, seg, txn, lsn = view.log.lastOfBlockAt(page, at) }: EventOf<"read">,
+): void {
+  if (lsn === undefined) return;
+  // A transaction that reads its own change also sees the earlier changes of that page.
+  const last = view.log.record(lsn);
+  if (txn !== undefined && last?.txn === txn) lsn = last.pprev ?? NO_LSN;
+  // Without the record, the change may be the reader's own, uncommitted and only in its cache.
+  const isSettled = view.isVisible("write")
+    ? lsn <= view.log.floor && view.areHoldersVisible()
+    : seg !== undefined || txn === undefined;
+  const record: Partial<LogRecord> | undefined = view.log.record(lsn) ??
+    (isSettled ? { lsn } : undefined);
+  if (record === undefined && lsn > view.perhapsSeen) view.perhapsSeen = lsn;
+  if (record === undefined || txn !== undefined && record.txn === txn) return;
+  if (record.txn !== undefined && view.commits.isAsync(record.txn)) return;
+  const seen = record.txn === undefined || record.commits !== undefined
+    ? record.lsn
+    : view.commits.scnOf(record.txn);
+  if (seen === undefined || seen > at || seen <= (view.lastSeen?.lsn ?? NO_LSN)) return;
+  const before = view.lastSeen && { ...view.lastSeen, before: undefined };
+  view.lastSeen = { lsn: seen, page, ...txn && { txn }, before };
+}
+
+/** A page from storage is complete up to the read point, and then in the cache of the replica. */
+function cacheReplicaRead(view: View, { instance, page, at, seg }: EventOf<"read">): void {
+  const replica = instance === undefined ? undefined : view.replicas.find(instance);
+  const level = replica?.level(page);
+  if (level !== undefined && level >= at) return;
+  // Read from the cache; where evictions cannot be seen, the page may have been fetched again.
+  if (seg === undefined && level !== undefined && view.isVisible("cache")) return;
+  replica?.arrive(page, at, view.log);
+}
