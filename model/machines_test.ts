@@ -49,7 +49,11 @@ describe("the machines of a volume", () => {
     eventsOf("open allocate undo depose"),
     eventsOf("learn", { quorumConfig: [quorum] }),
     eventsOf("join miss hear", { replica: ["r1"], from: ["r1"], readPoint: [1n] }),
-    eventsOf("tellRecord tellPgmrpl", { lsn: lsns, pg: ["1", "2"], as: ["store", "receive"] }),
+    eventsOf("tellRecord tellPgmrpl fetchPgmrpl", {
+      lsn: lsns,
+      pg: ["1", "2"],
+      as: ["store", "receive"],
+    }),
     eventsOf("tellMtr tellVdl tellCommit", { after: [0n, 1n], vdl: lsns, scn: lsns }),
     eventsOf("ack", { segment: ["a1", "a2", "b1", "b2"], pg: ["1"], lsn: [2n], scl: [2n] }),
     eventsOf("ack", { segment: ["a3", "a4", "b3", "b4"], pg: ["2"], lsn: [3n], scl: [3n] }),
@@ -99,7 +103,7 @@ describe("the machines of a volume", () => {
     eventsOf("fence report enter discard", { epoch: [1, 2], pg: ["1"], membership: [2] }),
     eventsOf("truncate", { epoch: [2], ranges: [[{ from: 1n, to: 3n }]] }),
     eventsOf("persist sort coalesce stage crash restart describe"),
-    eventsOf("collect fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
+    eventsOf("collect pgmrpl fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
     eventsOf("serve fetchBlock", { page: ["x"], at: [1n], needs: [1n], epoch: [1] }),
     eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
   );
@@ -171,7 +175,7 @@ describe("the machines of instances", () => {
   machineLaws(
     "replica",
     replica,
-    eventsOf("attach", { vdl: [0n, 1n] }),
+    eventsOf("attach", { vdl: [0n, 1n], groupEnds: [{}] }),
     eventsOf("stream promote", { records: lists }),
     eventsOf("learn", { vdl: lsns }),
     eventsOf("note", { scn: lsns }),
@@ -245,12 +249,12 @@ describe("the machines of backups", () => {
   machineLaws(
     "database",
     database,
-    eventsOf("create stop start tellMarks snapshot", { now: [1], name: ["s1"] }),
+    eventsOf("create stop start tellRecords tellMarks snapshot", { now: [1], name: ["s1"] }),
     eventsOf("write", { batch: [[{ pg: "1" }]], now: [0] }),
     eventsOf("restore", { wanted: [{ time: 0 }, { snapshot: "s1" }], holdings, since: [1n] }),
   );
 
-  machineLaws("node", node, eventsOf("stage collect", { log: lists }));
+  machineLaws("node", node, eventsOf("store stage collect", { records: lists }));
 
   machineLaws("clock", clock(2), eventsOf("tick mark"));
 });
@@ -295,7 +299,7 @@ describe("the machines of backtracks", () => {
     cache,
     eventsOf("fetch page look", { page: ["x", "y"], lsn: lsns }),
     eventsOf("store", { records: [log] }),
-    eventsOf("disconnect"),
+    eventsOf("disconnect attach", { epoch: [2], log: [log] }),
   );
 });
 
@@ -341,7 +345,17 @@ describe("the machines of clones and of growth", () => {
 it("a machine with an empty action, or an event that it never takes, is found", () => {
   const mute = setup({
     types: { events: {} as { readonly type: "store" | "acknowledge" } },
-    actions: { keep: assign({}), reportScl: () => {} },
-  }).createMachine({ on: { store: { actions: ["keep", "reportScl"] }, acknowledge: {} } });
-  assertEquals(deadParts(mute), { events: ["acknowledge"], actions: ["reportScl"] });
+    actions: {
+      keep: assign({ scl: 1n }),
+      reportScl: () => {},
+      sort: assign({}),
+      stage: assign(() => ({})),
+    },
+  }).createMachine({
+    on: { store: { actions: ["keep", "reportScl", "sort", "stage"] }, acknowledge: {} },
+  });
+  assertEquals(deadParts(mute), {
+    events: ["acknowledge"],
+    actions: ["reportScl", "sort", "stage"],
+  });
 });

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { AnyStateMachine } from "xstate";
-import { type Move, randomWalk } from "../checker/mod.ts";
+import { type Delivery, keyOf, type Move, randomWalk, type System } from "../checker/mod.ts";
 import { CLUSTER_TASKS } from "../model/mod.ts";
 import { messagesOf } from "./observable_system.ts";
 import { systemOfScope } from "./scopes.ts";
@@ -42,40 +42,84 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
 const SCOPES =
   "undo-alone failover-replica replica-commits reads scrub hydration repair pipeline " +
   "recovery-joint backup-retention clone-rewound backtrack-replica backtrack-absent " +
-  "backtrack-window life-stops life-deletion life-instances growth";
+  "backtrack-window life-stops life-deletion life-instances life-statuses growth backup " +
+  "failover-endpoints small reads-after-recovery az-given-up";
 
-Deno.test("every other event is sent by a chart, and what a chart sends has a receiver", () => {
-  const [messages, given, routed] = [new Set<string>(), new Set<string>(), new Set<string>()];
-  const [sent, received] = [new Set<string>(), new Set<string>()];
-  const choices = Array.from({ length: 80 }, (_, nth) => nth ** 3 % 101);
-  for (const system of SCOPES.split(" ").map((scope) => systemOfScope(scope))) {
+/** The fields of these events that a move may read from the state. All others are constants. */
+const READ_FROM_STATE = [
+  // Memory that the machines of one instance share.
+  /^(reader\.\w+\.(vdl|needs|epoch|records)|writer\.tellPgmrpl\.readPoint|history\.read\.epoch)$/,
+  // The receiver's own state: its epoch, or its place in the workload.
+  /^(engine\.askForGroup\.presents|database\.write\.batch|branch\.allocate\.pages)$/,
+  // The network: a message that waits, or how much of a stream has arrived.
+  /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$)/,
+  // A monitor is no machine: it asks for a change of the members that it saw.
+  /^membership\.\w+\.(to|awaited)$/,
+  // The time, and a history variable that only the spec reads.
+  /^(database\.\w+\.now|archive\.restore\w+\.since)$/,
+];
+
+/** What walks through the scopes show. Events are named `machine.type`. */
+class Traffic {
+  readonly charted = new Set<string>();
+  readonly given = new Set<string>();
+  readonly routed = new Set<string>();
+  readonly sentTypes = new Set<string>();
+  /** Fields to which one move gives different values in different states. */
+  readonly varying = new Set<string>();
+  readonly #lastValues = new Map<string, string>();
+
+  walk(system: System): void {
     for (const { id, events } of Object.values(system.actors) as AnyStateMachine[]) {
-      const isMessage = (type: string) =>
-        !/^(tell|askFor)[A-Z]/.test(type) && !ENVIRONMENT[id]?.split(" ").includes(type);
-      for (const type of events.filter(isMessage)) messages.add(`${id}.${type}`);
+      for (const type of events) this.charted.add(`${id}.${type}`);
     }
     // Plans of moves that a walk tries and does not take count, too.
     const moves = system.moves.map(({ name, plan }): Move => ({
       name,
-      plan: (state) =>
-        plan(state)?.map((delivery) => {
-          given.add(`${system.actors[delivery.to]!.id}.${delivery.event.type}`);
-          for (const [type, receivers] of Object.entries(delivery.routes ?? {})) {
-            received.add(type);
-            for (const to of [receivers].flat()) routed.add(`${system.actors[to]!.id}.${type}`);
-          }
-          return delivery;
-        }),
+      plan: (state) => {
+        const deliveries = plan(state);
+        deliveries?.forEach((delivery, nth) => this.#note(system, `${name} ${nth}`, delivery));
+        return deliveries;
+      },
     }));
+    const choices = Array.from({ length: 80 }, (_, nth) => nth ** 3 % 101);
     // A walk ends early where all is deleted: then another begins.
     for (let steps = 0; steps < choices.length;) {
       for (const step of randomWalk({ ...system, moves }, choices.slice(steps))) {
-        for (const { type } of messagesOf(step)) sent.add(type);
+        for (const { type } of messagesOf(step)) this.sentTypes.add(type);
         steps++;
       }
     }
   }
-  assertEquals([...messages.intersection(given)], [], "made up by a move");
-  assertEquals([...messages.difference(routed)], [], "sent by nobody");
-  assertEquals([...sent.difference(received)], [], "received by nobody");
+
+  #note({ name, actors }: System, move: string, { to, event, routes = {} }: Delivery): void {
+    const given = `${actors[to]!.id}.${event.type}`;
+    this.given.add(given);
+    for (const [type, receivers] of Object.entries(routes)) {
+      for (const to of [receivers].flat()) this.routed.add(`${actors[to]!.id}.${type}`);
+    }
+    for (const [field, value] of Object.entries(event)) {
+      const [place, key] = [`${name} ${move} ${given}.${field}`, keyOf(value)];
+      if ((this.#lastValues.get(place) ?? key) !== key) this.varying.add(`${given}.${field}`);
+      this.#lastValues.set(place, key);
+    }
+  }
+}
+
+function isMessage(event: string): boolean {
+  const [id, type] = event.split(".") as [string, string];
+  return !/^(tell|askFor)[A-Z]/.test(type) && !ENVIRONMENT[id]?.split(" ").includes(type);
+}
+
+Deno.test("every event has a sender, every message a receiver, and no move carries data across", () => {
+  const traffic = new Traffic();
+  for (const scope of SCOPES.split(" ")) traffic.walk(systemOfScope(scope));
+  const { charted, given, routed, sentTypes, varying } = traffic;
+  const routedTypes = new Set([...routed].map((event) => event.split(".")[1]));
+  assertEquals({
+    madeUpByAMove: [...given].filter(isMessage),
+    sentByNobody: [...charted.difference(given).difference(routed)],
+    receivedByNobody: [...sentTypes.difference(routedTypes)],
+    carriedByAMove: [...varying].filter((field) => !READ_FROM_STATE.some((is) => is.test(field))),
+  }, { madeUpByAMove: [], sentByNobody: [], receivedByNobody: [], carriedByAMove: [] });
 });

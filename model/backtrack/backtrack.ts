@@ -88,7 +88,7 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
       sendPoint: emit(({ context: { epoch, actual } }) => ({ type: "rewind", epoch, actual })),
       disconnect: emit({ type: "disconnect" }),
       connect: emit({ type: "connect" }),
-      openVolume: emit(({ context: { actual } }) => ({ type: "goTo", actual })),
+      openVolume: emit(({ context: { epoch, actual } }) => ({ type: "goTo", epoch, actual })),
       forgetAnswers: assign(({ context: { broken } }) => ({
         broken: broken + 1,
         fenced: [],

@@ -5,10 +5,14 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import type { Lsn, PageAnswer, PageId } from "../terms.ts";
+import { type Epoch, FIRST_EPOCH, type Lsn, type PageAnswer, type PageId } from "../terms.ts";
 import type { HistoryRecord } from "./history.ts";
 
 export interface CacheContext {
+  /** The volume epoch of its requests. */
+  readonly epoch: Epoch;
+  /** The log as the writer has sent it: a segment needs all of it to answer. */
+  readonly log: readonly HistoryRecord[];
   /** The last record applied to each cached page. */
   readonly pages: Readonly<Record<PageId, Lsn>>;
 }
@@ -17,6 +21,7 @@ export type CacheEvent =
   | PageAnswer
   | { readonly type: "store"; readonly records: readonly HistoryRecord[] }
   | { readonly type: "look" | "fetch"; readonly page: PageId }
+  | { readonly type: "attach"; readonly epoch: Epoch; readonly log: readonly HistoryRecord[] }
   | { readonly type: "disconnect" };
 
 export const cache = setup({
@@ -38,8 +43,16 @@ export const cache = setup({
       const known = event.records.filter(({ page }) => page in pages);
       return { pages: { ...pages, ...Object.fromEntries(known.map((r) => [r.page, r.lsn])) } };
     }),
+    extendLog: assign(({ context: { log }, event }) =>
+      event.type === "store" ? { log: [...log, ...event.records] } : {}
+    ),
+    adoptLog: assign(({ event }) =>
+      event.type === "attach" ? { epoch: event.epoch, log: event.log } : {}
+    ),
     drop: assign({ pages: {} }),
-    requestPage: emit(({ event }) => ({ ...event, type: "serve" }) as const),
+    requestPage: emit(({ context: { epoch, log }, event }) =>
+      ({ ...event, type: "serve", epoch, log }) as const
+    ),
     showPage: emit(({ context: { pages }, event }): PageAnswer => {
       const { page } = event as Extract<CacheEvent, { readonly page: PageId }>;
       return { type: "page", page, lsn: pages[page]! };
@@ -53,11 +66,12 @@ export const cache = setup({
       isCached: "The page must be in the cache (a choice of the model).",
     },
   },
-  context: { pages: {} },
+  context: { epoch: FIRST_EPOCH, log: [], pages: {} },
   on: {
     fetch: { guard: "isAbsent", actions: "requestPage" },
     page: { actions: "keep" },
-    store: { actions: "apply" },
+    store: { actions: ["extendLog", "apply"] },
+    attach: { actions: "adoptLog" },
     look: { guard: "isCached", actions: "showPage" },
     disconnect: { actions: "drop" },
   },

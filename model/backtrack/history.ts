@@ -95,7 +95,7 @@ type HistoryEvent =
   | { readonly type: "create" | "shrink" | "tellFloor" }
   | { readonly type: "write"; readonly batch: MtrPlan }
   | { readonly type: "pause"; readonly target: Lsn }
-  | { readonly type: "goTo"; readonly actual: Lsn }
+  | { readonly type: "goTo"; readonly epoch: Epoch; readonly actual: Lsn }
   | { readonly type: "rewind"; readonly epoch: Epoch; readonly actual: Lsn }
   | { readonly type: "read"; readonly epoch: Epoch; readonly page: PageId }
   | { readonly type: "abort"; readonly txns: readonly TxnId[] };
@@ -190,6 +190,7 @@ export const history = (window: MtrCount) =>
         records: log.filter(({ time }) => time === now),
       })),
       requestPage: emit(({ context: { log }, event }) => ({ ...event, type: "serve", log })),
+      attachReplicas: emit(({ context: { log }, event }) => ({ ...event, type: "attach", log })),
       sendFloor: emit(({ context }) => ({
         type: "collect",
         floor: earliestPoint(context),
@@ -232,7 +233,7 @@ export const history = (window: MtrCount) =>
       paused: {
         on: {
           rewind: { actions: "sendUndone" },
-          goTo: { target: "available", actions: ["noteBacktrack", "moveTo"] },
+          goTo: { target: "available", actions: ["noteBacktrack", "moveTo", "attachReplicas"] },
         },
       },
     },

@@ -16,7 +16,7 @@ import {
 } from "../bounded_system.ts";
 import type { Lsn, PageId, SegmentId } from "../terms.ts";
 import { backtrack, type BacktrackContext } from "./backtrack.ts";
-import { cache, type CacheContext } from "./cache.ts";
+import { cache } from "./cache.ts";
 import { client, type ClientContext } from "./client.ts";
 import { copy, type CopyContext, hasEveryRecord } from "./copy.ts";
 import {
@@ -150,9 +150,6 @@ export function copyIn(state: GlobalState, segment: SegmentId): CopyContext {
   return contextIn(state, segment);
 }
 
-/** What the replica has in its cache in a state of the system. */
-export const cacheIn = (state: GlobalState): CacheContext => contextIn(state, "r1");
-
 export type BacktrackActionLabel =
   | {
     readonly action:
@@ -192,7 +189,7 @@ function backtrackMoves(bounds: BacktrackBounds): BacktrackMove[] {
     move("everybody.is.cut.off", { action: "cutOff" }, () => [
       to("backtrack", "cutOff", {}, { disconnect: ["client", ...replica ? ["r1"] : []] }),
     ]),
-    reopen,
+    reopen(bounds),
     move("backtrack.breaks.off", { action: "breakOff" }, () => [to("backtrack", "breakOff")]),
     move("backtrack.starts.again", { action: "startAgain" }, () => [to("backtrack", "startAgain")]),
     ...shrinks
@@ -249,10 +246,7 @@ function fetched(page: PageId) {
     move(
       `r1.fetches.${page}.from.${segment}`,
       { action: "serve", segment, page, replica: true },
-      whileOpen((state) => {
-        const asked = { page, epoch: backtrackIn(state).epoch, log: historyIn(state).log };
-        return [to("r1", "fetch", asked, { serve: segment, page: "r1" })];
-      }),
+      whileOpen(() => [to("r1", "fetch", { page }, { serve: segment, page: "r1" })]),
     );
 }
 
@@ -321,9 +315,12 @@ function learn(segment: SegmentId): BacktrackMove {
   );
 }
 
-const reopen: BacktrackMove = move("volume.is.reopened", { action: "reopen" }, () => [
-  to("backtrack", "reopen", {}, { goTo: "history", connect: "client", abort: "history" }),
-]);
+function reopen({ replica }: BacktrackBounds): BacktrackMove {
+  const attach = replica ? ["r1"] : [];
+  return move("volume.is.reopened", { action: "reopen" }, () => [
+    to("backtrack", "reopen", {}, { goTo: "history", attach, connect: "client", abort: "history" }),
+  ]);
+}
 
 function collect(segment: SegmentId): BacktrackMove {
   return move(

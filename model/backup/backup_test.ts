@@ -130,11 +130,16 @@ describe("a volume", () => {
 
 describe("a copy", () => {
   it("lets go of what it has staged, of nothing else, and stages what is new", () => {
-    const collect = { type: "collect", log: [{ lsn: 2n }] };
-    const stage = { type: "stage", log: [{ lsn: 2n }] };
-    assertFalse(play(node).can(collect));
-    assertFalse(play(node, stage).can(stage));
-    assertEquals(play(node, stage, collect).context, { staged: 2n, collected: 2n });
+    const collect = { type: "collect" };
+    const store = { type: "store", records: [{ lsn: 2n }] };
+    const stage = { type: "stage" };
+    assertFalse(play(node, store).can(collect));
+    assertFalse(play(node, store, stage).can(stage));
+    assertEquals(play(node, store, stage, collect).context, {
+      log: store.records,
+      staged: 2n,
+      collected: 2n,
+    });
   });
 });
 

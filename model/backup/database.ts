@@ -8,7 +8,7 @@ import { assign, emit, setup } from "xstate";
 import type { Tick } from "../clock.ts";
 import { ignoring } from "../ignored_events.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
-import { type Lsn, NO_LSN } from "../terms.ts";
+import { type Lsn, NO_LSN, type PgId } from "../terms.ts";
 import type { WorkloadRecord } from "../writer/writer_state.ts";
 import {
   type BackupContents,
@@ -42,6 +42,7 @@ export interface DatabaseContext extends Image {
 export type DatabaseEvent =
   | { readonly type: "create" | "stop" | "start" }
   | { readonly type: "write"; readonly batch: readonly WorkloadRecord[]; readonly now: Tick }
+  | { readonly type: "tellRecords"; readonly pg: PgId }
   | { readonly type: "tellMarks"; readonly now: Tick }
   | { readonly type: "snapshot"; readonly name: string }
   | RestoreReply;
@@ -101,6 +102,13 @@ export const database = setup({
         ? { log: withMtr(context, event.batch, event.now), written: context.written + 1 }
         : {}
     ),
+    sendRecords: emit(({ context: { log }, event }) => {
+      const lastMtr = log.slice(log.slice(0, -1).findLastIndex(({ cpl }) => cpl) + 1);
+      return {
+        type: "store",
+        records: lastMtr.filter(({ pg }) => "pg" in event && pg === event.pg),
+      };
+    }),
     sendMarks: emit(({ context: { log }, event }) => {
       const now = "now" in event ? event.now : 0;
       const endOf = (tick: Tick) => log.findLast(({ time }) => time <= tick)?.lsn ?? NO_LSN;
@@ -137,7 +145,7 @@ export const database = setup({
   },
   initial: "absent",
   context: { ...EMPTY_IMAGE, log: [], written: 0 },
-  on: ignoring("create write stop start restore tellMarks snapshot"),
+  on: ignoring("create write stop start restore tellRecords tellMarks snapshot"),
   states: {
     absent: {
       on: { create: "available", restore: { target: "available", actions: ["cut", "replay"] } },
@@ -145,6 +153,7 @@ export const database = setup({
     available: {
       on: {
         write: { actions: "append" },
+        tellRecords: { actions: "sendRecords" },
         tellMarks: { actions: "sendMarks" },
         snapshot: { actions: "requestSnapshot" },
         stop: "stopped",

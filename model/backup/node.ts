@@ -9,36 +9,40 @@ import { type Lsn, NO_LSN, type RedoRecord } from "../terms.ts";
 
 /** What a segment knows of its log: it holds all records of its group that it did not collect. */
 export interface NodeContext {
+  /** The records that it has received. */
+  readonly log: readonly RedoRecord[];
   /** Its log is staged up to this LSN. */
   readonly staged: Lsn;
   /** Its log is collected up to this LSN. */
   readonly collected: Lsn;
 }
 
-/** What a segment does, up to the end of `log`: a write is on all segments of its group at once. */
-export interface NodeEvent {
-  readonly type: "stage" | "collect";
-  readonly log: readonly RedoRecord[];
-}
+/** A segment stores records of the writer, and stages or collects its whole log. */
+export type NodeEvent =
+  | { readonly type: "store"; readonly records: readonly RedoRecord[] }
+  | { readonly type: "stage" | "collect" };
 
-const endOf = ({ log }: NodeEvent): Lsn => log.at(-1)?.lsn ?? NO_LSN;
+const endOf = ({ log }: NodeContext): Lsn => log.at(-1)?.lsn ?? NO_LSN;
 
 /** The machine of a segment. */
 export const node = setup({
   types: { context: {} as NodeContext, events: {} as NodeEvent },
   guards: {
-    isAhead: ({ context, event }) => endOf(event) > context.staged,
-    isStaged: ({ context, event }) => endOf(event) <= context.staged,
+    isAhead: ({ context }) => endOf(context) > context.staged,
+    isStaged: ({ context }) => endOf(context) <= context.staged,
   },
   actions: {
-    sendLog: emit(({ context: { staged, collected }, event }) => ({
+    append: assign(({ context: { log }, event }) =>
+      event.type === "store" ? { log: [...log, ...event.records] } : {}
+    ),
+    sendLog: emit(({ context }) => ({
       type: "staged",
-      pg: event.log[0]!.pg,
-      upto: endOf(event),
-      records: event.log.filter(({ lsn }) => lsn > staged && lsn > collected),
+      pg: context.log[0]!.pg,
+      upto: endOf(context),
+      records: context.log.filter(({ lsn }) => lsn > context.staged && lsn > context.collected),
     })),
-    noteStaged: assign(({ event }) => ({ staged: endOf(event) })),
-    noteCollected: assign(({ event }) => ({ collected: endOf(event) })),
+    noteStaged: assign(({ context }) => ({ staged: endOf(context) })),
+    noteCollected: assign(({ context }) => ({ collected: endOf(context) })),
   },
 }).createMachine({
   id: "node",
@@ -48,8 +52,9 @@ export const node = setup({
       isStaged: "A record is collected only once it is in the backup (S18 §2.1).",
     },
   },
-  context: { staged: NO_LSN, collected: NO_LSN },
+  context: { log: [], staged: NO_LSN, collected: NO_LSN },
   on: {
+    store: { actions: "append" },
     stage: { guard: "isAhead", actions: ["sendLog", "noteStaged"] },
     collect: { guard: "isStaged", actions: "noteCollected" },
   },

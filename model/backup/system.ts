@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type GlobalState, memoizeByName } from "../../checker/mod.ts";
+import type { GlobalState } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,
@@ -18,7 +18,7 @@ import {
 import { clock, type ClockContext, type Tick } from "../clock.ts";
 import type { PgId, SegmentId } from "../terms.ts";
 import type { WorkloadRecord } from "../writer/writer_state.ts";
-import { archive, type ArchiveContext, type RestoreTarget, type TimedRecord } from "./archive.ts";
+import { archive, type ArchiveContext, type RestoreTarget } from "./archive.ts";
 import { database, type DatabaseContext, databaseVdl } from "./database.ts";
 import { node, type NodeContext } from "./node.ts";
 
@@ -166,8 +166,7 @@ function backupMoves(bounds: BackupBounds): BackupMove[] {
       { action: "tick" },
       (state) => databaseIn(state, SOURCE) && [to("clock", "tick")],
     ),
-    ...[...stagingSegments(bounds)]
-      .flatMap(([segment, pg]) => [stage(segment, pg), collect(segment, pg)]),
+    ...[...stagingSegments(bounds).keys()].flatMap((segment) => [stage(segment), collect(segment)]),
     refresh,
     ...Array.from({ length: snapshots }, (_, nth) => takeSnapshot(`s${nth + 1}`)),
     ...[...restoredVolumeNames(bounds), SOURCE]
@@ -175,28 +174,30 @@ function backupMoves(bounds: BackupBounds): BackupMove[] {
   ];
 }
 
-/** The next mini-transaction of the source. */
-function write({ workload }: BackupBounds): BackupMove {
+/** The next mini-transaction of the source reaches the segments of its groups at once. */
+function write(bounds: BackupBounds): BackupMove {
+  const { workload } = bounds;
+  const shipped = [...stagingSegments(bounds)].map(([store, pg]) =>
+    to(SOURCE, "tellRecords", { pg }, { store })
+  );
   return move("db.writes", { action: "write" }, (state) => {
     const batch = workload[databaseIn(state, SOURCE)?.written ?? workload.length];
-    return batch && [to(SOURCE, "write", { batch, now: nowIn(state) })];
+    return batch && [to(SOURCE, "write", { batch, now: nowIn(state) }), ...shipped];
   });
 }
 
 /** A segment sends its log to the backup store, whole mini-transactions or not. */
-function stage(segment: SegmentId, pg: PgId): BackupMove {
+function stage(segment: SegmentId): BackupMove {
   return move(`${segment}.stages`, { action: "stage", segment }, (state) => {
-    const log = state.part(SOURCE, logOf(pg));
     if (!state.part(SOURCE, isRunning)) return undefined;
-    return [to(segment, "stage", { log }, { staged: "archive" })];
+    return [to(segment, "stage", {}, { staged: "archive" })];
   });
 }
 
-function collect(segment: SegmentId, pg: PgId): BackupMove {
+function collect(segment: SegmentId): BackupMove {
   return move(`${segment}.collects`, { action: "collect", segment }, (state) => {
-    const log = state.part(SOURCE, logOf(pg));
-    const { collected } = nodeIn(state, segment);
-    return log.some(({ lsn }) => lsn > collected) ? [to(segment, "collect", { log })] : undefined;
+    const { log, collected } = nodeIn(state, segment);
+    return log.some(({ lsn }) => lsn > collected) ? [to(segment, "collect")] : undefined;
   });
 }
 
@@ -240,9 +241,6 @@ const existing = (state: Local<DatabaseContext>) =>
   state.matches("absent") ? undefined : state.context;
 const isRunning = (state: Local<DatabaseContext>) => state.matches("available");
 const vdl = ({ context }: Local<DatabaseContext>) => databaseVdl(context);
-const logOf = memoizeByName((pg) => ({ context }: Local<DatabaseContext>): readonly TimedRecord[] =>
-  context.log.filter((record) => record.pg === pg)
-);
 
 function nowIn(state: GlobalState): Tick {
   return contextIn<ClockContext>(state, "clock").now;

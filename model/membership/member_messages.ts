@@ -12,7 +12,6 @@ import {
   deliverAck,
   deliverGossip,
   deliverRecord,
-  pgmrplIn,
   sentOn,
   writerIn,
 } from "../network/network.ts";
@@ -109,8 +108,13 @@ function takeBaseline({ segment, pg }: SegmentLocation, from: SegmentId, upto: L
     plan(state) {
       const epoch = state.part(from, membershipEpochOf);
       if (!state.part("membership", isMemberAt(`${segment} ${epoch}`))) return undefined;
-      const routes = { fetchBaseline: from, hydrate: segment };
-      return [to(segment, "askForBaseline", { upto, pgmrpl: pgmrplIn(state, pg) }, routes)];
+      const routes = {
+        fetchPgmrpl: "writer",
+        pgmrpl: segment,
+        fetchBaseline: from,
+        hydrate: segment,
+      };
+      return [to(segment, "askForBaseline", { upto, pg }, routes)];
     },
   };
 }

@@ -18,7 +18,7 @@ import {
 } from "../segment/segment_state.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import type { Lsn, PgId, SegmentId } from "../terms.ts";
-import { pgmrplOf, type WriterContext } from "../writer/writer_state.ts";
+import type { WriterContext } from "../writer/writer_state.ts";
 
 /** The state of a segment. */
 export function segmentIn(state: GlobalState, segment: SegmentId): SegmentContext {
@@ -31,11 +31,6 @@ export type WriterRole = "writer" | "newWriter";
 /** The state of the first writer. */
 export function writerIn(state: GlobalState): WriterContext {
   return state.local("writer").context;
-}
-
-/** The lowest read point of a group that a writer may still use. */
-export function pgmrplIn(state: GlobalState, pg: PgId, by: WriterRole = "writer"): Lsn {
-  return pgmrplOf(state.local(by).context, pg);
 }
 
 /** A record of a writer's log reaches a segment: its incoming queue, or at once its hot log. */

@@ -14,13 +14,24 @@ import {
   omit,
   type PageAnswer,
   type PageId,
+  type PgId,
   type RedoRecord,
 } from "../terms.ts";
+
+/** The last record of each group that has one. */
+type GroupEnds = Readonly<Record<PgId, Lsn>>;
+
+/** Where each group ends in these records, which are in the order of the log. */
+export function groupEndsOf(records: readonly RedoRecord[]): GroupEnds {
+  return Object.fromEntries(records.map(({ pg, lsn }) => [pg, lsn]));
+}
 
 /** A request for a page to storage. */
 export interface PageFetch {
   /** The read point of the request: VDL at that time. */
   readonly at: Lsn;
+  /** The last record of the group of the page up to there: a segment needs it to answer. */
+  readonly needs: Lsn;
   /** The records of the page that became durable since: they are applied once the page is here. */
   readonly held: readonly Lsn[];
 }
@@ -31,6 +42,8 @@ export interface ReplicaContext {
   readonly vdl: Lsn;
   /** The last record that it received: whole mini-transactions come, in the order of the log. */
   readonly received: Lsn;
+  /** The last record of each group up to VDL. Source: S18 §3.4. */
+  readonly groupEnds: GroupEnds;
   /** The received records above VDL. */
   readonly pending: readonly RedoRecord[];
   /** The last record that it applied to a page. */
@@ -51,6 +64,7 @@ export interface ReplicaContext {
 export const NEW_REPLICA: ReplicaContext = {
   vdl: NO_LSN,
   received: NO_LSN,
+  groupEnds: {},
   pending: [],
   applied: NO_LSN,
   noted: NO_LSN,
@@ -87,9 +101,9 @@ function withRecordsForFetches(
   records: readonly RedoRecord[],
 ): ReplicaContext["fetching"] {
   return Object.fromEntries(
-    Object.entries(fetching).map(([page, { at, held }]) => {
+    Object.entries(fetching).map(([page, request]) => {
       const own = records.filter((record) => pageOfRecord(record) === page).map(({ lsn }) => lsn);
-      return [page, { at, held: [...held, ...own] }];
+      return [page, { ...request, held: [...request.held, ...own] }];
     }),
   );
 }
@@ -127,7 +141,7 @@ export interface ReadPointReport {
 
 export type ReplicaEvent =
   /** The writer lets it open the volume, and tells it VDL. */
-  | { readonly type: "attach"; readonly vdl: Lsn }
+  | { readonly type: "attach"; readonly vdl: Lsn; readonly groupEnds: GroupEnds }
   /** The records of one mini-transaction come. */
   | { readonly type: "stream"; readonly records: readonly RedoRecord[] }
   /** A control record comes: VDL has moved. */
@@ -135,10 +149,9 @@ export type ReplicaEvent =
   /** The writer says that a commit was acknowledged. */
   | { readonly type: "note"; readonly scn: Lsn }
   /** It asks storage for a page, a segment answers, or it makes room in its cache. */
-  | { readonly type: "fetch" | "evict"; readonly page: PageId }
+  | { readonly type: "fetch"; readonly page: PageId; readonly pg: PgId }
+  | { readonly type: "tellRequest" | "evict"; readonly page: PageId }
   | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn }
-  /** `needs`: the last record of the group of the page at the read point. */
-  | { readonly type: "tellRequest"; readonly page: PageId; readonly needs: Lsn }
   /** It asks the writer to let it open the volume, or tells it its lowest read point. */
   | { readonly type: "open" | "report" }
   | { readonly type: "openView" | "closeView"; readonly view: string }
@@ -148,7 +161,7 @@ export type ReplicaEvent =
   | { readonly type: "crash" };
 
 /** Durable records are applied in one step, so that no read sees half of a mini-transaction. */
-const APPLY_RECORDS = ["holdForFetch", "applyToCache", "dropCovered"] as const;
+const APPLY_RECORDS = ["holdForFetch", "applyToCache", "advanceGroupEnds", "dropCovered"] as const;
 
 const DETACHED = {
   on: { open: { actions: "sendJoin" }, attach: { target: "attached", actions: "startAtVdl" } },
@@ -180,7 +193,9 @@ export const replica = setup({
   },
   actions: {
     startAtVdl: assign(({ event }) =>
-      event.type === "attach" ? { vdl: event.vdl, received: event.vdl, noted: event.vdl } : {}
+      event.type === "attach"
+        ? { vdl: event.vdl, received: event.vdl, noted: event.vdl, groupEnds: event.groupEnds }
+        : {}
     ),
     takeChunk: assign(({ context, event }) =>
       event.type === "stream"
@@ -196,20 +211,23 @@ export const replica = setup({
       fetching: withRecordsForFetches(context, applicableRecords(context)),
     })),
     applyToCache: assign(({ context }) => withRecordsInCache(context, applicableRecords(context))),
+    advanceGroupEnds: assign(({ context }) => ({
+      groupEnds: { ...context.groupEnds, ...groupEndsOf(applicableRecords(context)) },
+    })),
     dropCovered: assign(({ context }) => ({
       pending: context.pending.slice(applicableRecords(context).length),
     })),
     noteCommit: assign(({ event }) => event.type === "note" ? { noted: event.scn } : {}),
-    askForPage: assign(({ context: { fetching, vdl }, event }) =>
-      event.type === "fetch"
-        ? { fetching: { ...fetching, [event.page]: { at: vdl, held: [] } } }
-        : {}
-    ),
+    askForPage: assign(({ context: { fetching, vdl, groupEnds }, event }) => {
+      if (event.type !== "fetch") return {};
+      const needs = groupEnds[event.pg] ?? NO_LSN;
+      return { fetching: { ...fetching, [event.page]: { at: vdl, needs, held: [] } } };
+    }),
     sendJoin: emit({ type: "join" }),
     // A replica follows the first writer only.
     sendRequest: emit(({ context: { fetching }, event }) => {
-      const { at } = Object.values(fetching)[0]!;
-      return { ...event, type: "serve", at, epoch: FIRST_EPOCH } as const;
+      const { at, needs } = Object.values(fetching)[0]!;
+      return { ...event, type: "serve", at, needs, epoch: FIRST_EPOCH } as const;
     }),
     keepPage: assign(({ context: { pages }, event }) =>
       event.type === "answer" ? { pages: { ...pages, [event.page]: event.at } } : {}

@@ -11,8 +11,7 @@ import { fault, move, to } from "../bounded_system.ts";
 import type { Bounds, ReplicaBounds } from "../bounds.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
-import type { InstanceId, Lsn, PageId, PgId, RedoRecord } from "../terms.ts";
-import { lastLsnOf, type WriterContext } from "../writer/writer_state.ts";
+import type { InstanceId, PageId } from "../terms.ts";
 import type { ReplicaContext } from "./replica.ts";
 
 /** The replicas of a system of these bounds: `r1`, `r2`, ... */
@@ -127,23 +126,21 @@ function pageMoves(
   locations: readonly SegmentLocation[],
   { workload }: Bounds,
 ): StorageMove[] {
-  const pg = workload.flat().find((draft) => pageOfRecord(draft) === page)?.pg;
+  const pg = workload.flat().find((draft) => pageOfRecord(draft) === page)?.pg ?? "";
   const sources = locations.filter((location) => location.pg === pg && location.kind === "full");
   return [
     move(
       `${replica}.asks.for.page.${page}`,
       label(replica, { step: "fetch", page }),
-      () => [to(replica, "fetch", { page })],
+      () => [to(replica, "fetch", { page, pg })],
     ),
     ...sources.map(({ segment }) =>
       move(
         `${replica}.gets.page.${page}.from.${segment}`,
         label(replica, { step: "arrive", page, segment }),
         (state) => {
-          const at = replicaIn(state, replica).fetching[page]?.at;
-          if (at === undefined) return undefined;
-          const needs = lastLsnAt(state, pg!, at);
-          return [to(replica, "tellRequest", { page, needs }, { serve: segment, answer: replica })];
+          if (!(page in replicaIn(state, replica).fetching)) return undefined;
+          return [to(replica, "tellRequest", { page }, { serve: segment, answer: replica })];
         },
       )
     ),
@@ -153,11 +150,6 @@ function pageMoves(
       () => [to(replica, "evict", { page })],
     ),
   ];
-}
-
-/** The last record of a group at a read point: what its segments must have. Source: S18 §3.4. */
-function lastLsnAt(state: GlobalState, pg: PgId, at: Lsn): Lsn {
-  return lastLsnOf(state.part("writer", logOf), pg, {}, at);
 }
 
 function viewMoves(replica: InstanceId, view: string, pages: readonly PageId[]): StorageMove[] {
@@ -190,6 +182,3 @@ function reportReadPoint(replica: InstanceId): StorageMove {
     () => [to(replica, "report", {}, { hear: "writer" })],
   );
 }
-
-const logOf = ({ context }: { readonly context: WriterContext }): readonly RedoRecord[] =>
-  context.log;

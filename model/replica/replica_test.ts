@@ -11,11 +11,11 @@ const record = (lsn: Lsn, page: string, cpl = true): RedoRecord => ({
   cpl,
   page,
 });
-const attach = (vdl = 0n): ReplicaEvent => ({ type: "attach", vdl });
+const attach = (vdl = 0n, groupEnds = {}): ReplicaEvent => ({ type: "attach", vdl, groupEnds });
 const stream = (...records: readonly RedoRecord[]): ReplicaEvent => ({ type: "stream", records });
 const learn = (vdl: Lsn): ReplicaEvent => ({ type: "learn", vdl });
 const note = (scn: Lsn): ReplicaEvent => ({ type: "note", scn });
-const ask = (page: string): ReplicaEvent => ({ type: "fetch", page });
+const ask = (page: string): ReplicaEvent => ({ type: "fetch", page, pg: "1" });
 const get = (page: string, at: Lsn): ReplicaEvent => ({ type: "answer", page, at });
 const cached = (page: string): ReplicaEvent[] => [ask(page), get(page, 0n)];
 const split = stream(record(1n, "x", false), record(2n, "y"));
@@ -39,9 +39,17 @@ describe("a replica", () => {
 
   it("holds the records of a page that is on its way, and applies them then (facts 7.1)", () => {
     const late = [ask("x"), split, learn(2n)];
-    assertEquals(knows(...late).fetching, { x: { at: 0n, held: [1n] } });
+    assertEquals(knows(...late).fetching, { x: { at: 0n, needs: 0n, held: [1n] } });
     const { pages, fetching } = knows(...late, get("x", 0n));
     assertEquals([pages, fetching], [{ x: 1n }, {}]);
+  });
+
+  it("asks of a segment the last record of its group at the read point", () => {
+    const needs = (...events: readonly ReplicaEvent[]) => knows(...events).fetching.x.needs;
+    const elsewhere = stream({ ...record(3n, "z"), pg: "2" });
+    assertEquals(needs(split, ask("x")), 0n);
+    assertEquals(needs(split, elsewhere, learn(3n), ask("x")), 2n);
+    assertEquals(needs({ type: "crash" }, attach(3n, { "1": 2n }), ask("x")), 2n);
   });
 
   it("takes a page only as of the read point that it asked for", () => {

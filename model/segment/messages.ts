@@ -128,7 +128,7 @@ export type BaselineReply = Omit<HydrateEvent, "from">;
 
 /** Answers a peer that lacks collected records: a baseline. */
 export function baselineReply(copy: SegmentContext, event: SegmentEvent): BaselineReply {
-  const { upto, pgmrpl } = event as Extract<SegmentEvent, { readonly upto: Lsn }>;
+  const { upto, pgmrpl } = event as Extract<SegmentEvent, { readonly type: "fetchBaseline" }>;
   const { scl, collected, truncationEpoch, membership, hotLog, inBlocks } = copy;
   return {
     type: "hydrate",

@@ -44,7 +44,7 @@ export const segment = setup({
   types: {
     context: {} as SegmentContext,
     events: {} as SegmentEvent,
-    emitted: {} as SegmentReply | { readonly type: "fetchBaseline" | "fetchBlock" },
+    emitted: {} as SegmentReply | { readonly type: "fetchPgmrpl" | "fetchBaseline" | "fetchBlock" },
   },
   guards: {
     isCurrent: ({ context, event }) =>
@@ -123,6 +123,7 @@ export const segment = setup({
     advanceScl: assign(({ context }) => ({ scl: completeUpto(context.scl, context.hotLog) })),
     sendAcks: assign(({ context }) => withLatestAcks(context)),
     offerToPeers: assign(({ context }) => withLatestOffers(context)),
+    requestPgmrpl: emit(({ event }) => ({ ...event, type: "fetchPgmrpl" }) as const),
     requestBaseline: emit(({ event }) => ({ ...event, type: "fetchBaseline" }) as const),
     requestBlock: emit(({ context, event }) =>
       ({ ...event, type: "fetchBlock", at: lastApplied(context) }) as const
@@ -264,7 +265,8 @@ export const segment = setup({
           ]),
           actions: ["enterMembership", "keepGossiped", "advanceScl", "sendAcks", "offerToPeers"],
         },
-        askForBaseline: { guard: "isBehind", actions: "requestBaseline" },
+        askForBaseline: { guard: "isBehind", actions: "requestPgmrpl" },
+        pgmrpl: { actions: "requestBaseline" },
         askForBlock: { guard: "isSuspected", actions: "requestBlock" },
         fetchBaseline: { actions: "sendBaseline" },
         fetchBlock: { guard: "hasGotAsFar", actions: "sendGoodBlock" },

@@ -57,8 +57,11 @@ export type SegmentEvent =
     /** The epoch whose truncation the peer knows. */
     readonly truncationEpoch: Epoch;
   } & MembershipStamp)
+  /** It wants a baseline: first it asks the writer for PGMRPL, then a peer for the blocks. */
+  | { readonly type: "askForBaseline"; readonly upto: Lsn; readonly pg: PgId }
+  | { readonly type: "pgmrpl"; readonly upto: Lsn; readonly pgmrpl: Lsn }
   /** A peer asks for a baseline, or for a block that is damaged there. */
-  | { readonly type: "askForBaseline" | "fetchBaseline"; readonly upto: Lsn; readonly pgmrpl: Lsn }
+  | { readonly type: "fetchBaseline"; readonly upto: Lsn; readonly pgmrpl: Lsn }
   | { readonly type: "fetchBlock"; readonly page: PageId; readonly at: Lsn }
   | HydrateEvent
   | { readonly type: "enter"; readonly membership: Epoch }
@@ -96,7 +99,7 @@ export type SegmentEvent =
 /** Events that a crashed segment ignores. */
 export const IGNORED_EVENTS = ignoring(
   "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
-  "coalesce stage collect serve damage scrub repair",
+  "pgmrpl coalesce stage collect serve damage scrub repair",
   "writeBack report fence truncate enter describe discard crash",
 );
 

@@ -94,18 +94,33 @@ function eventTypesIn(node: AnyStateNode): Set<string> {
   ]);
 }
 
+/** The actions of a state and of those in it. */
+function actionsIn(node: AnyStateNode): unknown[] {
+  const transitions = [...node.transitions.values(), node.always ?? []].flat();
+  return [
+    ...[node.entry, node.exit, ...transitions.map(({ actions }) => actions)].flat(),
+    ...Object.values(node.states).flatMap(actionsIn),
+  ];
+}
+
+/** Is an action an `emit`, or an `assign` that sets a field or computes from its argument? */
+function hasEffect(action: unknown): boolean {
+  const { type, assignment = {} } = (action ?? {}) as { type?: string; assignment?: object };
+  if (typeof assignment === "function") {
+    return assignment.length > 0 || Object.keys(assignment()).length > 0;
+  }
+  return type === "xstate.emit" || Object.keys(assignment).length > 0;
+}
+
 /** The events that a machine takes in no state, and its actions that change and send nothing. */
 export function deadParts(
-  { root, implementations }: AnyStateMachine,
+  { root, implementations: { actions } }: AnyStateMachine,
 ): { readonly events: string[]; readonly actions: string[] } {
   const taken = new Set(transitionsIn(root).map(({ eventType }) => eventType));
   return {
     // XState's own list of events leaves out those that every state ignores.
     events: [...eventTypesIn(root).difference(taken)],
-    // XState's own functions have a type; a function without one changes and sends nothing.
-    actions: Object.entries(implementations.actions)
-      .filter(([, action]) => !(action as { readonly type?: string }).type?.startsWith("xstate."))
-      .map(([name]) => name),
+    actions: [...new Set(actionsIn(root).map(String))].filter((name) => !hasEffect(actions[name])),
   };
 }
 

@@ -8,7 +8,7 @@ import { and, assign, emit, setup } from "xstate";
 import { ignoring } from "../ignored_events.ts";
 import { vclOf, vdlOf } from "../log_points.ts";
 import type { MembersReply } from "../membership/membership_state.ts";
-import type { ReadPointReport, ReplicaEvent } from "../replica/replica.ts";
+import { groupEndsOf, type ReadPointReport, type ReplicaEvent } from "../replica/replica.ts";
 import type { SegmentEvent } from "../segment/segment_state.ts";
 import {
   FIRST_EPOCH,
@@ -51,7 +51,11 @@ export type WriterEvent =
   | { readonly type: "join"; readonly from: InstanceId }
   | ReadPointReport & { readonly from: InstanceId }
   | { readonly type: "miss"; readonly replica: InstanceId }
+  | PgmrplRequest
   | SendEvent;
+
+/** A segment that wants a baseline as of `upto` asks for the lowest read point of its group. */
+type PgmrplRequest = { readonly type: "fetchPgmrpl"; readonly pg: PgId; readonly upto: Lsn };
 
 /** A message is sent, or sent again: it is taken in the same step, however late that is. */
 type SendEvent =
@@ -77,7 +81,7 @@ type SendEvent =
 type WriterMessage =
   | { readonly type: "undone"; readonly lsn: Lsn }
   | RecordRequest & { readonly type: "receive" | "store" }
-  | Extract<SegmentEvent, { readonly type: "collect" }>
+  | Extract<SegmentEvent, { readonly type: "collect" | "pgmrpl" }>
   | Extract<ReplicaEvent, { readonly type: "attach" | "stream" | "learn" | "note" }>;
 
 /** The data of an event that has the writer send something. */
@@ -164,7 +168,10 @@ export const writer = (config: WriterConfig) =>
         const readPoint = event.type === "hear" ? event.readPoint : vdl;
         return { replicaReadPoints: { ...replicaReadPoints, [event.from]: readPoint } };
       }),
-      sendStart: emit(({ context: { vdl } }) => ({ type: "attach", vdl }) as const),
+      sendStart: emit(({ context: { vdl, log } }) => {
+        const groupEnds = groupEndsOf(log.filter(({ lsn }) => lsn <= vdl));
+        return { type: "attach", vdl, groupEnds } as const;
+      }),
       forgetReader: assign(({ context: { replicaReadPoints }, event }) =>
         event.type === "miss" ? { replicaReadPoints: omit(replicaReadPoints, event.replica) } : {}
       ),
@@ -176,6 +183,10 @@ export const writer = (config: WriterConfig) =>
         const { pg, readPoint } = event as Asked<"tellPgmrpl">;
         const pgmrpl = pgmrplOf(context, pg, readPoint);
         return { type: "collect", pgmrpl, epoch: context.start.epoch } as const;
+      }),
+      answerPgmrpl: emit(({ context, event }) => {
+        const { pg, upto } = event as PgmrplRequest;
+        return { type: "pgmrpl", upto, pgmrpl: pgmrplOf(context, pg) } as const;
       }),
       sendMtr: emit(({ context, event }) => {
         const { after } = event as Asked<"tellMtr">;
@@ -232,6 +243,7 @@ export const writer = (config: WriterConfig) =>
     on: {
       tellRecord: { guard: "hasRecord", actions: "sendRecord" },
       tellPgmrpl: { actions: "sendPgmrpl" },
+      fetchPgmrpl: { actions: "answerPgmrpl" },
       tellMtr: { guard: "hasMtr", actions: "sendMtr" },
       tellVdl: { guard: "hasReached", actions: "sendVdl" },
       tellCommit: { guard: "isNextCommit", actions: "sendCommit" },

@@ -206,7 +206,11 @@ describe("a writer and its replicas (facts 7.1)", () => {
 
   it("lets fifteen of them open the volume, each as of VDL", () => {
     const fifteen = Array.from({ length: 15 }, (_, nth) => join(nth));
-    assertEquals(answers(machine, written, join(1)), [{ type: "attach", vdl: 2n }]);
+    assertEquals(answers(machine, written, join(1)), [{
+      type: "attach",
+      vdl: 2n,
+      groupEnds: { "1": 2n },
+    }]);
     assert(play(machine, open, ...fifteen.slice(1)).can(join(0)));
     assertFalse(play(machine, open, ...fifteen).can(join(15)));
   });
