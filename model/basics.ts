@@ -37,7 +37,7 @@ export {
   disjointQuorums,
   type Electorate,
   interchangeableIn,
-  TOO_ENTANGLED,
+  TOO_COMPLEX,
 } from "./quorum/overlap.ts";
 export {
   type CountedCopies,

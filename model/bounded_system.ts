@@ -13,7 +13,7 @@ export interface LabelledMove<Label> extends Move {
 
 /** A system of finite size. */
 export interface BoundedSystem<Bounds, Label> extends System {
-  /** How much there is of everything, and how often it happens. */
+  /** Limits on nodes, records and faults. */
   readonly bounds: Bounds;
   /** Everything that can happen. */
   readonly moves: readonly LabelledMove<Label>[];
@@ -43,7 +43,7 @@ export function move<const Label>(
   return { name, label, plan };
 }
 
-/** A move that is done to the system: nobody may rely on it. */
+/** A move that may never happen: progress must not depend on it. */
 export function fault<const Label>(
   name: string,
   label: Label,

@@ -63,7 +63,7 @@ export interface ReadBounds {
 
 /** How the members of a group may change. */
 export interface MembershipBounds {
-  /** Which copies may be suspected, and who would stand in for each. */
+  /** The copies that may be suspected of failure, each with its replacement. */
   readonly replacements: readonly Replacement[];
   /** The AZ that may be given up when it is gone for long. */
   readonly az?: AzId;
@@ -74,29 +74,29 @@ export interface MembershipBounds {
    * it reaches all that are up and the writer at once, and no older answer is on its way then.
    */
   readonly steps: "merged" | "apart";
-  /** Copies of which nothing is ever heard; absent: there are none. */
+  /** Copies that never respond; absent: there are none. */
   readonly silent?: readonly SegmentId[];
   /** May a change be taken back before it is completed? */
   readonly reversals: boolean;
-  /** May what is not needed any more be thrown away? */
+  /** May a segment that is no member be discarded? */
   readonly discards: boolean;
 }
 
-/** How much may happen in recoveries. */
+/** Limits on recoveries. */
 export interface RecoveryBounds {
   /** How often a recovery may start: all but the last may crash. */
   readonly attempts: number;
-  /** Is the old writer alive, until another is open? What it sent may arrive either way. */
+  /** Does the old writer run until the new one opens? What it sent may arrive either way. */
   readonly writer: "alive" | "dead";
   /** What the next writer writes. */
   readonly workload: readonly (readonly WorkloadRecord[])[];
-  /** Copies that are away as long as the volume is recovered, and hear nothing of it. */
+  /** Copies that no request of a recovery reaches. */
   readonly absent?: readonly SegmentId[];
 }
 
 /** The instances of a cluster, and what may become of them. */
 export interface ClusterBounds extends ClusterConfig {
-  /** How many may be out of reach at once, beside the writer, before one is to take its place. */
+  /** How many readers may be unreachable at once before the failover. */
   readonly readersLost: number;
   /** Tiers that may be changed. */
   readonly retiers: readonly { readonly instance: InstanceId; readonly tier: number }[];
@@ -190,7 +190,7 @@ function describeMembership(
     ...az ? [`AZ ${az} may be given up`] : [],
     `${transitions} transitions, each to ${steps === "merged" ? "all at once" : "one by one"}`,
     ...reversals ? ["each change may be taken back"] : [],
-    ...discards ? ["who is replaced is thrown away"] : [],
+    ...discards ? ["replaced copies are discarded"] : [],
   ].join(", ");
 }
 

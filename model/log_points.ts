@@ -6,7 +6,7 @@
  */
 import { type Lsn, NO_LSN, type PgId, type RedoRecord } from "./terms.ts";
 
-/** A record as far as its back-link goes. */
+/** The LSN and the back-link of a record. */
 export type Link = Pick<RedoRecord, "lsn" | "prev">;
 
 /**

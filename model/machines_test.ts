@@ -112,7 +112,7 @@ describe("the machines of a volume", () => {
     "membership",
     membership({ members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS }),
     eventsOf("suspect complete reverse giveUp takeBack", {
-      presents: [1, 2, 3],
+      seenEpoch: [1, 2, 3],
       to: [
         [{ a1: true, b1: true, c1: true }],
         [{ a1: true, b1: true, c2: true }],
@@ -204,7 +204,7 @@ describe("the machines of instances", () => {
 
   machineLaws(
     "lifecycle",
-    lifecycle({ bonds: ["replication"], protection: true }),
+    lifecycle({ relations: ["replication"], protection: true }),
     eventsOf("settle"),
     eventsOf("stop start sevenDays promote"),
     eventsOf(["fail snapshot loseKey delete", ...CLUSTER_TASKS].join(" ")),
@@ -234,7 +234,7 @@ describe("the machines of instances", () => {
 
 describe("the machines of backups", () => {
   const log = [{ ...records[0]!, time: 0 }];
-  const holdings = [{ base: { at: 0n, blocks: {} }, log, snapshots: {} }];
+  const contents = [{ base: { at: 0n, blocks: {} }, log, snapshots: {} }];
   const mark = { at: 1n, last: { "1": 1n } };
 
   machineLaws(
@@ -251,7 +251,7 @@ describe("the machines of backups", () => {
     database,
     eventsOf("create stop start tellRecords tellMarks snapshot", { now: [1], name: ["s1"] }),
     eventsOf("write", { batch: [[{ pg: "1" }]], now: [0] }),
-    eventsOf("restore", { wanted: [{ time: 0 }, { snapshot: "s1" }], holdings, since: [1n] }),
+    eventsOf("restore", { wanted: [{ time: 0 }, { snapshot: "s1" }], contents, since: [1n] }),
   );
 
   machineLaws("node", node, eventsOf("store stage collect", { records: lists }));
@@ -262,7 +262,7 @@ describe("the machines of backups", () => {
 describe("the machines of backtracks", () => {
   const log = [{ ...records[0]!, txn: "T1", commit: true, time: 1 }];
   const undone = [[{ from: 0n, to: 1n }]];
-  const peer = { epoch: 2, knows: 2, undone: [], records: log, collected: 0n, blocks: {} };
+  const peer = { epoch: 2, undoneEpoch: 2, undone: [], records: log, collected: 0n, blocks: {} };
 
   machineLaws(
     "history",
@@ -277,7 +277,7 @@ describe("the machines of backtracks", () => {
     "backtrack",
     backtrack({ backtracks: 1, breaks: 1 }),
     eventsOf("ask", { target: lsns, records: [log] }),
-    eventsOf("fenced told", { from: ["a1", "b1"] }),
+    eventsOf("fenced rewound", { from: ["a1", "b1"] }),
     eventsOf("tellFence tellPoint cutOff reopen breakOff startAgain"),
   );
 
@@ -330,7 +330,7 @@ describe("the machines of clones and of growth", () => {
     geometry({ groups: 1, limit: 2 }),
     eventsOf("create"),
     eventsOf("tellGeometry", { as: ["open", "learn"] }),
-    eventsOf("grow", { presents: [1, 2] }),
+    eventsOf("grow", { seenEpoch: [1, 2] }),
   );
 
   machineLaws(
@@ -338,7 +338,7 @@ describe("the machines of clones and of growth", () => {
     engine(1),
     eventsOf("open learn", { epoch: [1, 2], groups: [1, 2] }),
     eventsOf("write read", { page: ["x"], nth: [0, 1] }),
-    eventsOf("askForGroup refuse crash", { presents: [1] }),
+    eventsOf("askForGroup refuse crash", { seenEpoch: [1] }),
   );
 });
 

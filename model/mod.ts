@@ -62,7 +62,11 @@ export { CLUSTER_TASKS, lifecycle, type LifecycleContext } from "./lifecycle/lif
 export { store, type StoreContext } from "./lifecycle/store.ts";
 export * from "./lifecycle/system.ts";
 export { membership } from "./membership/membership.ts";
-export { membershipEpochTold, membershipIn, placementOf } from "./membership/membership_moves.ts";
+export {
+  membershipEpochOfNewWriter,
+  membershipIn,
+  placementOf,
+} from "./membership/membership_moves.ts";
 export { segmentIn, type WriterRole } from "./network/network.ts";
 export {
   type GroupLayout,

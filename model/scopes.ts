@@ -62,7 +62,7 @@ const recoveryScopes: Scopes<Bounds> = {
   },
   undo: {
     summary:
-      "A crash leaves a change without its commit, or with it: the next writer undoes it, or not.",
+      "A crash comes before or after a commit: the next writer undoes the change only if it did not commit.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", txn: "T1" }], [{ pg: "p1", commits: "T1" }]],
@@ -71,7 +71,7 @@ const recoveryScopes: Scopes<Bounds> = {
     },
   },
   "undo-alone": {
-    summary: "Nothing but a change without its commit, and what takes it back.",
+    summary: "One uncommitted change, and its undo after a recovery.",
     bounds: { ...tiny, workload: [[{ pg: "p1", txn: "T1" }]], lal: 1n, recovery: ONCE },
   },
   "undo-beside-work": {
@@ -85,7 +85,7 @@ const recoveryScopes: Scopes<Bounds> = {
   },
 };
 
-// Scopes in which a volume is recovered of which copies have collected part of the log.
+// Scopes with a recovery after copies have garbage-collected part of the log.
 
 const collectedScopes: Scopes<Bounds> = {
   "recovery-background": {
@@ -94,7 +94,7 @@ const collectedScopes: Scopes<Bounds> = {
   },
   "recovery-collected": {
     summary:
-      "The next writer goes on behind a log that was collected, and does again what did not survive.",
+      "The next writer continues a garbage-collected log, and repeats a commit that was lost.",
     bounds: {
       ...tiny,
       workload: ONE_COMMIT,
@@ -109,7 +109,7 @@ const collectedScopes: Scopes<Bounds> = {
     },
   },
   "recovery-collected-twice": {
-    summary: "A recovery finds collected what the writer after an earlier one wrote.",
+    summary: "The records written between two recoveries are garbage-collected before the second.",
     bounds: {
       ...tiny,
       workload: [],
@@ -148,8 +148,7 @@ const replicaScopes: Scopes<Bounds> = {
     },
   },
   "replica-commits": {
-    summary:
-      "A replica shows commits in the order in which they were acknowledged, as late as it likes.",
+    summary: "A replica shows commits in the order in which they were acknowledged, with any lag.",
     bounds: {
       ...tiny,
       workload: [
@@ -287,7 +286,7 @@ const six: Bounds = { ...one, volume: { groups: { p1: "sixCopies" } } };
 const membershipScopes: Scopes<Bounds> = {
   replacement: {
     summary:
-      "A copy is suspected and another stands in for it, or it is taken back, while it is written.",
+      "A suspected copy is replaced, or the change is reversed, while the volume is written.",
     bounds: { ...one, membership: { ...replacing, steps: "apart" } },
   },
   repair: {
@@ -310,7 +309,7 @@ const membershipScopes: Scopes<Bounds> = {
   },
   "second-fault": {
     summary:
-      "A second copy is suspected while the first is being replaced: four memberships stand.",
+      "A second copy is suspected while the first is being replaced: four memberships are in effect.",
     bounds: {
       ...one,
       membership: {
@@ -356,8 +355,7 @@ const membershipScopes: Scopes<Bounds> = {
     },
   },
   "recovery-replacement": {
-    summary:
-      "Members change, for good or not, while a volume is recovered and when it is written again.",
+    summary: "A change of members completes or is reversed, during a recovery or after it.",
     bounds: {
       ...one,
       workload: [],
@@ -377,8 +375,7 @@ const membershipScopes: Scopes<Bounds> = {
   },
 };
 
-// Scopes too large for every run: what others show of three copies or of two records, with more of
-// them.
+// Scopes too large for every run: smaller ones with more copies or records.
 
 const largeScopes: Scopes<Bounds> = {
   "recovery-of-five-twice": {
@@ -470,7 +467,7 @@ export const storageScopes: Scopes<Bounds> = {
     },
   },
   "two-of-three-each": {
-    summary: "Two groups of three copies each, small enough for what must happen at last.",
+    summary: "Two groups of three copies each, small enough to check liveness.",
     bounds: {
       ...tiny,
       volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },

@@ -63,7 +63,7 @@ export interface StorageSystem extends System {
   /** Its segments. */
   readonly locations: readonly SegmentLocation[];
   readonly moves: readonly StorageMove[];
-  /** Exchanges of segments and AZs that are alike. */
+  /** Swaps of interchangeable segments and AZs: the generators of the symmetry group. */
   readonly symmetry: readonly Renaming[];
 }
 
@@ -142,11 +142,13 @@ export function storageSystem(
 function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): StorageMove[] {
   const { background, recovery, reads, damage, replicas, membership, cluster } = bounds;
   const silent = membership?.silent;
-  const heard = silent ? locations.filter(({ segment }) => !silent.includes(segment)) : locations;
+  const reachable = silent
+    ? locations.filter(({ segment }) => !silent.includes(segment))
+    : locations;
   const moves = [
     ...writerMoves(bounds),
-    ...heard.flatMap((location) => pipelineMoves(location, bounds)),
-    ...background ? heard.flatMap((location) => backgroundMoves(location, bounds)) : [],
+    ...reachable.flatMap((location) => pipelineMoves(location, bounds)),
+    ...background ? reachable.flatMap((location) => backgroundMoves(location, bounds)) : [],
     ...bounds.faults.azs + bounds.faults.copies > 0 ? faultMoves(locations, bounds) : [],
     ...recovery ? recoveryMoves(locations, bounds, recovery) : [],
     ...recovery ? newWriterMoves(locations, bounds) : [],
@@ -154,7 +156,7 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...damage ? scrubMoves(locations, bounds, damage) : [],
     ...replicas ? replicaMoves(locations, bounds, replicas) : [],
     ...membership ? membershipMoves(locations, bounds, membership) : [],
-    ...membership && background ? hydrationMoves(heard, bounds) : [],
+    ...membership && background ? hydrationMoves(reachable, bounds) : [],
   ];
   const all = reads ? moves.map((move) => withReader(move, bounds, reads)) : moves;
   return cluster ? withCluster(all, bounds, cluster) : all;
@@ -182,7 +184,7 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
   "replicas and a recovery, and no cluster": {
     parts: ["replicas", "recovery"],
     isIn: ({ cluster }) => cluster === undefined,
-    why: "Nobody tells a replica who writes after the recovery",
+    why: "Only a cluster points its replicas to the new writer",
   },
   "replicas that are no instances of their cluster": {
     parts: ["replicas", "cluster"],
@@ -192,12 +194,12 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
   "replicas that crash in a cluster": {
     parts: ["replicas", "cluster"],
     isIn: ({ replicas }) => replicas!.crash,
-    why: "The cluster does not miss a reader of which the engine alone is down",
+    why: "The cluster does not notice that the engine of a reader has crashed",
   },
   "replicas in a cluster that loses readers": {
     parts: ["replicas", "cluster"],
     isIn: ({ cluster }) => cluster!.readersLost > 0,
-    why: "A reader that is lost keeps the engine that it has as a replica",
+    why: "The replica machine of a lost reader would keep running",
   },
   "replicas in a cluster, and several recoveries": {
     parts: ["replicas", "cluster", "recovery"],
@@ -209,11 +211,11 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
     isIn: ({ cluster, recovery }) =>
       recovery!.writer === "alive" &&
       cluster!.readersLost + recovery!.attempts > Object.keys(cluster!.instances).length - 1,
-    why: "It is made anew where it was, and goes on by the same name",
+    why: "It would be recreated under its own name while it still runs",
   },
   "reads in a cluster": {
     parts: ["reads", "cluster"],
-    why: "The read view of the writer is not told by the name of its instance",
+    why: "The read view of the writer does not name its instance",
   },
   "reads, and several recoveries": {
     parts: ["reads", "recovery"],
@@ -246,7 +248,7 @@ export function unsupportedCombinations(bounds: Bounds): string[] {
   return names;
 }
 
-// Symmetry: states that differ only by an exchange of alike segments or AZs are one.
+// Symmetry: states that differ only by a swap of interchangeable segments or AZs count as one.
 
 /**
  * Segments of one group, kind and AZ are interchangeable, and so are AZs with the same segments.

@@ -104,7 +104,7 @@ const merged: LocalView = (snapshot, actor) => {
 };
 
 describe("exchanges of full and tail segments", () => {
-  it("leave 6 of the 48: a full and a tail are not alike, 2 + 165 of 731 states are told apart", () => {
+  it("leave 6 of the 48: a full and a tail differ, 2 + 165 of 731 states are told apart", () => {
     const bounds: Bounds = {
       ...six,
       volume: { groups: { "1": "fullAndTail" } },
@@ -289,7 +289,7 @@ describe("bounds that are refused", () => {
   });
 });
 
-describe("copies that are alike", () => {
+describe("interchangeable copies", () => {
   const names = (away: readonly string[]) =>
     segmentSymmetries(
       segmentLocations(six).filter(({ segment }) => !away.includes(segment)),

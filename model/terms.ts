@@ -29,7 +29,7 @@ export function maxLsn(...lsns: readonly Lsn[]): Lsn {
 /** Name of one copy of a protection group: `a1` is the first copy in AZ `A`. Source: S17 §2.2. */
 export type SegmentId = string;
 
-/** Some names. A record of true, since two states are equal whatever the order in which names came. */
+/** A set of names. An object, so that the order of insertion does not distinguish states. */
 export type NameSet = Readonly<Record<string, true>>;
 
 /** Some segments. */

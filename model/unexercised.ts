@@ -1,5 +1,5 @@
 /**
- * What no scope exercises, though every state is reached, and why it stands in a chart all the same.
+ * Transitions that no scope takes, and why each is on its chart.
  * A part that is found dead and is not in this list is a mistake in the model or in the scopes.
  *
  * @module
@@ -18,7 +18,8 @@ export const unexercised: readonly Unexercised[] = [
   {
     machine: "membership",
     part: "joint --discard [isRepaired]--> joint",
-    why: "nothing is thrown away while two memberships stand: the rule is there to be broken",
+    why:
+      "nothing is thrown away while two memberships are in effect: only a mutant passes the guard",
   },
   ...[
     "jointTwice --reverse [isCurrentEpoch]--> jointTwice",
@@ -29,27 +30,27 @@ export const unexercised: readonly Unexercised[] = [
   ].map((part) => ({
     machine: "membership",
     part,
-    why: "a scope that got there and back would be many times as large: a test of the machine " +
+    why: "a scope with this reversal would be many times as large: a test of the machine " +
       "takes it, and `replacement` takes a change back",
   })),
   ...["modify [mayBeChanged]", "add [mayBeChanged]"].map((event) => ({
     machine: "lifecycle",
     part: `stopped --${event}--> stopped`,
-    why: "nothing is changed while a cluster is stopped: the rule is there to say so",
+    why: "nothing is changed while a cluster is stopped: only a mutant passes the guard",
   })),
   {
     machine: "lifecycle",
     part: "stopped --sevenDays--> stopped",
-    why: "after seven days a cluster is started: the rule before it is there to be broken",
+    why: "after seven days a cluster is started: only a mutant fails the guard before it",
   },
   {
     machine: "lifecycle",
     part: "inaccessible-encryption-credentials --start [mayBeDecrypted]--> starting",
-    why: "nothing is decrypted without its key: the rule is there to say so",
+    why: "nothing is decrypted without its key: only a mutant passes the guard",
   },
   ...["available", "stopped"].map((state) => ({
     machine: "database",
     part: `${state} --restore [mayBeOverwritten]--> ${state}`,
-    why: "a restore makes a new volume: the rule is there to say so, and to be broken",
+    why: "a restore makes a new volume: only a mutant passes the guard",
   })),
 ];

@@ -39,9 +39,9 @@ import { epochName } from "./recovery/view.ts";
 import { failoverChoice, forgetOldRecords, isFailingOver, mayBeWriter, type View } from "./view.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
-export function applyEvent(view: View, told: TraceEvent): void {
-  noteTerms(view, told);
-  const event = nameRecords(view, told);
+export function applyEvent(view: View, recorded: TraceEvent): void {
+  noteTerms(view, recorded);
+  const event = nameRecords(view, recorded);
   if (isLateEvent(view, event)) applyLateEvent(view, event);
   else {
     (EFFECTS as EffectByKind)[event.kind]?.(view, event);
@@ -57,7 +57,7 @@ type EffectByKind = Readonly<Record<string, ((view: View, event: TraceEvent) => 
 const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => void } = {
   // What the header says of the volume.
   trace(view, { terms }) {
-    if (terms) view.terms = new Terms("told");
+    if (terms) view.terms = new Terms("declared");
   },
   declares: ({ config }, { kinds }) => config.declare(kinds),
   group: changeGroup,
@@ -291,7 +291,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
       view.replicas.open(instance, view.isVisible("cache"));
     } else if (cluster.replicas.has(instance)) forgetReadPoints(view, instance);
     points.open(instance);
-    // An instance that opens the volume is up, even if no event told of its restart.
+    // An instance that opens the volume is up, even if no event shows its restart.
     faults.crashed.delete(instance);
     faults.starting.delete(instance);
     if (instances.open(event, recoveries.vepoch)) commits.abandon();
@@ -439,7 +439,7 @@ function recover(view: View, event: EventOf<"recovery">): void {
   view.mayHaveLostSeen ||= view.perhapsSeen > from;
   cutHistory(view, { from, to, vdl });
   beginTerm(view, event);
-  view.transactions.cut(from, "owed");
+  view.transactions.cut(from, "toRollBack");
   view.backups.annul(from);
 }
 

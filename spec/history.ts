@@ -255,7 +255,7 @@ export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): vo
   view.readViews.clear();
   cutExposed(view, actual);
   view.commits.abandon();
-  if (direction === "back") view.transactions.cut(actual, "owed");
+  if (direction === "back") view.transactions.cut(actual, "toRollBack");
   else view.transactions.clear();
   view.backups.forget(highest);
 }
@@ -313,7 +313,7 @@ function rewindForward(view: View, actual: Lsn, undone: UndoneRecords): Backtrac
   for (const records of reportedRecords(view)) records.bringBack(actual);
   const records = undone.records.filter(({ lsn }) => !isBack(lsn));
   const settled = undone.settled.filter((lsn) => !isBack(lsn));
-  return { direction: "forth", undone: { ...undone, from: actual, records, settled } };
+  return { direction: "forward", undone: { ...undone, from: actual, records, settled } };
 }
 
 /** Rewinds to a state that was never seen, or that is forgotten. */

@@ -89,8 +89,8 @@ export function defineInvariant(
   { example, seesLateEvents, ...definition }: InvariantDefinition,
   checks: EventChecks,
 ): Invariant {
-  const check: Invariant["check"] = (view, told) => {
-    const event = view.terms === undefined ? told : nameRecords(view, told);
+  const check: Invariant["check"] = (view, recorded) => {
+    const event = view.terms === undefined ? recorded : nameRecords(view, recorded);
     if (!seesLateEvents && isLateEvent(view, event)) return 0;
     const finding = (checks[event.kind as keyof EventChecks] as Invariant["check"])(view, event);
     if (typeof finding === "number") return finding;

@@ -355,8 +355,8 @@ const uncommittedChangesAreUndoneEventually: LivenessRequirement = {
   goals: ({ recovery, workload }) =>
     recovery === undefined || workload.flat().every(({ txn }) => txn === undefined) ? [] : [{
       of: "the rollback of unfinished transactions",
-      from: (view) => view.transactions.firstOwed() !== undefined,
-      goal: (view) => view.transactions.firstOwed() === undefined,
+      from: (view) => view.transactions.firstToRollBack() !== undefined,
+      goal: (view) => view.transactions.firstToRollBack() === undefined,
     }],
   assumes: () => "the writer after a recovery undoes when it can",
   fairness: () => [weak("newWriter.undoes")],

@@ -9,7 +9,7 @@ import {
   livenessRequirements,
 } from "./liveness_properties.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
-import { observableStorage } from "./projection.ts";
+import { observableStorage } from "./refinement.ts";
 import { assertHappensEventually, quickLivenessScopes, smallestOf } from "./testing/searches.ts";
 import { checkLivenessOf, verifyLiveness } from "./verify.ts";
 

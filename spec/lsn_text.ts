@@ -11,7 +11,7 @@ import { plainLsn } from "./recovery/terms.ts";
 /** Marks an LSN until the message is formatted; it cannot occur in a name. */
 const MARK = "\u2063";
 
-const TOLD_LSN = new RegExp(
+const LSN_IN_TEXT = new RegExp(
   `(?:${MARK}|(?<=\\b(?:LSN|SCN|SCL|VDL|VCL|PGCL|PGMRPL|CPL) ))(\\d+)(?![\\w/.])`,
   "g",
 );
@@ -26,7 +26,7 @@ export function withLsnsAsWritten(
   sentence: string,
   { writesHexLsns }: { readonly writesHexLsns: boolean },
 ): string {
-  return sentence.replace(TOLD_LSN, (_, digits) => {
+  return sentence.replace(LSN_IN_TEXT, (_, digits) => {
     const lsn = plainLsn(BigInt(digits));
     return writesHexLsns && lsn > 0n ? hexOf(lsn) : `${lsn}`;
   });

@@ -50,7 +50,7 @@ const READ_FROM_STATE = [
   // Memory that the machines of one instance share.
   /^(reader\.\w+\.(vdl|needs|epoch|records)|writer\.tellPgmrpl\.readPoint|history\.read\.epoch)$/,
   // The receiver's own state: its epoch, or its place in the workload.
-  /^(engine\.askForGroup\.presents|database\.write\.batch|branch\.allocate\.pages)$/,
+  /^(engine\.askForGroup\.seenEpoch|database\.write\.batch|branch\.allocate\.pages)$/,
   // The network: a message that waits, or how much of a stream has arrived.
   /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$)/,
   // A monitor is no machine: it asks for a change of the members that it saw.

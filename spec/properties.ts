@@ -16,16 +16,16 @@ import {
 import type { VolumeId } from "../model/basics.ts";
 import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
-import { BACKTRACK_EVENT_KINDS } from "./backtrack/projection.ts";
-import { BACKUP_EVENT_KINDS } from "./backup/projection.ts";
-import { CLONE_EVENT_KINDS } from "./clones/projection.ts";
+import { BACKTRACK_EVENT_KINDS } from "./backtrack/refinement.ts";
+import { BACKUP_EVENT_KINDS } from "./backup/refinement.ts";
+import { CLONE_EVENT_KINDS } from "./clones/refinement.ts";
 import { applyCloneEvent } from "./clones/view.ts";
-import { GROWTH_EVENT_KINDS } from "./growth/projection.ts";
+import { GROWTH_EVENT_KINDS } from "./growth/refinement.ts";
 import { type Finding, type Invariant, needsAreMet } from "./invariant.ts";
 import { invariants } from "./invariants.ts";
-import { LIFECYCLE_EVENT_KINDS } from "./lifecycle/projection.ts";
+import { LIFECYCLE_EVENT_KINDS } from "./lifecycle/refinement.ts";
 import type { ObservableSystem } from "./observable_system.ts";
-import { STORAGE_EVENT_KINDS } from "./projection.ts";
+import { STORAGE_EVENT_KINDS } from "./refinement.ts";
 import { View } from "./view.ts";
 import type { Witness } from "./witness.ts";
 

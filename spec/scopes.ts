@@ -19,11 +19,11 @@ import {
   storageMachines,
   storageSystem,
 } from "../model/mod.ts";
-import { backtrackKind } from "./backtrack/projection.ts";
-import { backupKind } from "./backup/projection.ts";
-import { observableClones } from "./clones/projection.ts";
-import { growthKind } from "./growth/projection.ts";
-import { lifecycleKind } from "./lifecycle/projection.ts";
+import { backtrackKind } from "./backtrack/refinement.ts";
+import { backupKind } from "./backup/refinement.ts";
+import { observableClones } from "./clones/refinement.ts";
+import { growthKind } from "./growth/refinement.ts";
+import { lifecycleKind } from "./lifecycle/refinement.ts";
 import type { Mutant } from "./mutant.ts";
 import {
   buildSystem,
@@ -32,7 +32,7 @@ import {
   scopesOf,
   type SystemKind,
 } from "./observable_system.ts";
-import { type ObservableStorage, observableStorage } from "./projection.ts";
+import { type ObservableStorage, observableStorage } from "./refinement.ts";
 
 const storageKind: SystemKind<Bounds, StorageMachines, ObservableStorage> = {
   kind: "storage",

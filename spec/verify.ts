@@ -30,7 +30,7 @@ import {
 } from "./liveness_properties.ts";
 import type { Mutant } from "./mutant.ts";
 import type { ObservableSystem } from "./observable_system.ts";
-import type { ObservableStorage } from "./projection.ts";
+import type { ObservableStorage } from "./refinement.ts";
 import { checkableInvariants, modelProperties } from "./properties.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
 import { type FirstViolation, TraceChecker } from "./trace_checker.ts";

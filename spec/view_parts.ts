@@ -115,7 +115,7 @@ export class ReportedScls {
   }
 
   /** The highest SCL that a segment ever reported; undefined if it reported none. */
-  highestTold(segment: SegmentId): Lsn | undefined {
+  highestReported(segment: SegmentId): Lsn | undefined {
     return this.#highest.get(segment);
   }
 

@@ -97,7 +97,7 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   copy,
   client: client([]),
   cache,
-  lifecycle: lifecycle({ bonds: [], protection: false }),
+  lifecycle: lifecycle({ relations: [], protection: false }),
   instance,
   store,
 };

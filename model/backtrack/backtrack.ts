@@ -1,6 +1,6 @@
 /**
- * A backtrack on its way: it fences the segments, closes all connections, tells the segments what is
- * undone, and opens the volume again. It may break off anywhere, and then starts anew. Source: User
+ * A running backtrack: it fences the segments, closes all connections, tells the segments what is
+ * undone, and opens the volume again. It may fail at any step, and is retried. Source: User
  * Guide (Backtracking an Aurora DB cluster); the steps are derived from those of a recovery (S18
  * §2.4).
  *
@@ -21,7 +21,7 @@ export interface BacktrackContext {
   /** The segments that have entered its epoch. */
   readonly fenced: readonly SegmentId[];
   /** The segments that know which records are undone. */
-  readonly told: readonly SegmentId[];
+  readonly rewound: readonly SegmentId[];
   /** How many backtracks there were. */
   readonly begun: number;
   /** How many attempts broke off. */
@@ -35,7 +35,7 @@ type BacktrackEvent =
     /** The records between which the volume may move. */
     readonly records: readonly HistoryRecord[];
   }
-  | { readonly type: "fenced" | "told"; readonly from: SegmentId }
+  | { readonly type: "fenced" | "rewound"; readonly from: SegmentId }
   | { readonly type: "tellFence" | "tellPoint" | "cutOff" | "reopen" | "breakOff" | "startAgain" };
 
 /** How often the volume is rewound, and how often an attempt may break off. */
@@ -65,10 +65,14 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
       mayBegin: ({ context: { begun } }) => begun < backtracks,
       mayBreakOff: ({ context: { broken } }) => broken < breaks,
       isFenced: ({ context: { fenced } }) => isWriteQuorum(fenced),
-      isTold: ({ context: { told } }) => isWriteQuorum(told),
+      isRewound: ({ context: { rewound } }) => isWriteQuorum(rewound),
     },
     actions: {
-      raiseEpoch: assign(({ context: { epoch } }) => ({ epoch: epoch + 1, fenced: [], told: [] })),
+      raiseEpoch: assign(({ context: { epoch } }) => ({
+        epoch: epoch + 1,
+        fenced: [],
+        rewound: [],
+      })),
       choose: assign(({ context: { begun }, event }) =>
         event.type === "ask"
           ? {
@@ -81,8 +85,8 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
       noteFenced: assign(({ context: { fenced }, event }) =>
         event.type === "fenced" ? { fenced: [...fenced, event.from].sort() } : {}
       ),
-      noteTold: assign(({ context: { told }, event }) =>
-        event.type === "told" ? { told: [...told, event.from].sort() } : {}
+      noteRewound: assign(({ context: { rewound }, event }) =>
+        event.type === "rewound" ? { rewound: [...rewound, event.from].sort() } : {}
       ),
       sendFence: emit(({ context: { epoch } }) => ({ type: "fence", epoch })),
       sendPoint: emit(({ context: { epoch, actual } }) => ({ type: "rewind", epoch, actual })),
@@ -92,7 +96,7 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
       forgetAnswers: assign(({ context: { broken } }) => ({
         broken: broken + 1,
         fenced: [],
-        told: [],
+        rewound: [],
       })),
     },
   }).createMachine({
@@ -102,7 +106,7 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
         mayBegin: "The volume is rewound only so often (a bound of the model).",
         mayBreakOff: "A backtrack breaks off only so often (a bound of the model).",
         isFenced: "A backtrack first fences a write quorum (a choice of the model).",
-        isTold:
+        isRewound:
           "The volume opens once a write quorum knows what is undone (a choice of the model).",
       },
     },
@@ -112,11 +116,11 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
       target: NO_LSN,
       actual: NO_LSN,
       fenced: [],
-      told: [],
+      rewound: [],
       begun: 0,
       broken: 0,
     },
-    on: ignoring("ask tellFence fenced tellPoint told cutOff reopen breakOff startAgain"),
+    on: ignoring("ask tellFence fenced tellPoint rewound cutOff reopen breakOff startAgain"),
     states: {
       idle: {
         on: { ask: { guard: "mayBegin", target: "fencing", actions: ["raiseEpoch", "choose"] } },
@@ -127,8 +131,8 @@ export const backtrack = ({ backtracks, breaks }: BacktrackConfig) =>
         on: {
           ...UNDER_WAY,
           tellPoint: { actions: "sendPoint" },
-          told: { actions: "noteTold" },
-          reopen: { guard: "isTold", target: "idle", actions: ["openVolume", "connect"] },
+          rewound: { actions: "noteRewound" },
+          reopen: { guard: "isRewound", target: "idle", actions: ["openVolume", "connect"] },
         },
       },
       broken: { on: { startAgain: { target: "fencing", actions: "raiseEpoch" } } },

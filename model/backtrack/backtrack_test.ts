@@ -72,10 +72,10 @@ describe("where one may go", () => {
 describe("a history", () => {
   it("goes back and forth, as long as nothing is written", () => {
     const gone = written(...back(1));
-    assertEquals([historyVdl(gone), gone.undone?.to, gone.led?.way], [1n, 4n, "back"]);
+    assertEquals([historyVdl(gone), gone.undone?.to, gone.lastBacktrack?.way], [1n, 4n, "back"]);
     assertEquals(reachableRecords(gone), LOG);
     const again = written(...back(1), ...back(4));
-    assertEquals([again.log, again.undone, again.led?.way], [LOG, undefined, "forth"]);
+    assertEquals([again.log, again.undone, again.lastBacktrack?.way], [LOG, undefined, "forward"]);
   });
 
   it("begins a branch with the first record, above all that was given", () => {
@@ -138,14 +138,14 @@ describe("a backtrack", () => {
   it("goes on when a write quorum is fenced, and ends when one knows what is undone", () => {
     const machine = backtrack({ backtracks: 1, breaks: 1 });
     const ask = { type: "ask", target: 1n, records: LOG } as const;
-    const told = (from: string) => ({ type: "told", from }) as const;
+    const rewound = (from: string) => ({ type: "rewound", from }) as const;
     const fenced = (from: string) => ({ type: "fenced", from }) as const;
     assertEquals(play(machine, ask, fenced("a1")).value, "fencing");
-    const way = [ask, fenced("a1"), fenced("b1"), { type: "cutOff" }, told("b1")] as const;
-    assertFalse(play(machine, ...way, told("b1")).can({ type: "reopen" }));
-    assert(play(machine, ...way, told("c1")).can({ type: "reopen" }));
+    const way = [ask, fenced("a1"), fenced("b1"), { type: "cutOff" }, rewound("b1")] as const;
+    assertFalse(play(machine, ...way, rewound("b1")).can({ type: "reopen" }));
+    assert(play(machine, ...way, rewound("c1")).can({ type: "reopen" }));
     const again = play(machine, ...way, { type: "breakOff" }, { type: "startAgain" });
-    assertEquals([again.value, again.context.epoch, again.context.told], ["fencing", 3, []]);
+    assertEquals([again.value, again.context.epoch, again.context.rewound], ["fencing", 3, []]);
   });
 });
 
@@ -173,7 +173,7 @@ describe("every reachable state of", () => {
     const { log } = historyIn(state);
     const { epoch } = backtrackIn(state);
     return THREE_COPIES.map((segment) => copyIn(state, segment))
-      .filter((one) => one.knows === epoch && hasEveryRecord(one, log))
+      .filter((one) => one.undoneEpoch === epoch && hasEveryRecord(one, log))
       .every((one) =>
         log.every(({ page }) =>
           pageLsnAt(one, page, historyVdl({ log })) ===

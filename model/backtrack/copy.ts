@@ -22,8 +22,8 @@ import { type HistoryRecord, historyVdl } from "./history.ts";
 export interface CopyContext {
   /** The volume epoch: it takes no older request. */
   readonly epoch: Epoch;
-  /** The epoch as of which it knows what is undone. */
-  readonly knows: Epoch;
+  /** The epoch of the last backtrack whose undone ranges it has received. */
+  readonly undoneEpoch: Epoch;
   /** The LSNs that are undone: no reader may see them. */
   readonly undone: readonly Annulment[];
   /** Its records, undone ones too, but for those that it collected. */
@@ -53,7 +53,7 @@ export type CopyEvent =
 /** What a segment sends: a page, an acknowledgement to a backtrack, or all that it has to a peer. */
 type CopyReply =
   | PageAnswer
-  | { readonly type: "fenced" | "told" }
+  | { readonly type: "fenced" | "rewound" }
   | Extract<CopyEvent, { type: "learn" }>;
 
 /** The last record of a page that a segment shows as of an LSN; `NO_LSN` without one. */
@@ -83,7 +83,7 @@ export function collectedUpto(copy: CopyContext, upto: Lsn) {
   };
 }
 
-/** What two segments have together. */
+/** The union of the records of two segments, with the newer blocks. */
 export function mergedWithPeer(own: CopyContext, peer: CopyContext) {
   const { collected, blocks } = own.collected > peer.collected ? own : peer;
   const held = new Map([...own.records, ...peer.records].map((record) => [record.lsn, record]));
@@ -98,12 +98,14 @@ export const copy = setup({
   guards: {
     isNewer: ({ context, event }) => event.type === "fence" && event.epoch > context.epoch,
     isFenced: ({ context, event }) =>
-      event.type === "tell" && event.epoch === context.epoch && context.knows < event.epoch,
+      event.type === "tell" && event.epoch === context.epoch && context.undoneEpoch < event.epoch,
     mayServe: ({ context, event }) =>
-      event.type === "serve" && event.epoch === context.knows && hasEveryRecord(context, event.log),
+      event.type === "serve" && event.epoch === context.undoneEpoch &&
+      hasEveryRecord(context, event.log),
     isBehind: ({ context, event }) =>
       event.type === "learn" &&
-      (context.knows < event.peer.knows || !hasEveryRecord(context, event.peer.records)),
+      (context.undoneEpoch < event.peer.undoneEpoch ||
+        !hasEveryRecord(context, event.peer.records)),
     isAhead: ({ context, event }) => event.type === "collect" && event.floor > context.collected,
   },
   actions: {
@@ -111,25 +113,25 @@ export const copy = setup({
       event.type === "store" ? { records: [...records, ...event.records] } : {}
     ),
     noteEpoch: assign(({ event }) => event.type === "fence" ? { epoch: event.epoch } : {}),
-    // Replaces what it knew: after a backtrack forth, less is undone than before.
+    // Replaces what it knew: after a backtrack forward, less is undone than before.
     hide: assign(({ event }) =>
-      event.type === "tell" ? { knows: event.epoch, undone: event.undone } : {}
+      event.type === "tell" ? { undoneEpoch: event.epoch, undone: event.undone } : {}
     ),
     sendPage: emit(({ context, event }): PageAnswer => {
       const { page, log } = event as Extract<CopyEvent, { readonly type: "serve" }>;
       return { type: "page", page, lsn: pageLsnAt(context, page, historyVdl({ log })) };
     }),
     ackFence: emit({ type: "fenced" }),
-    ackUndone: emit({ type: "told" }),
+    ackUndone: emit({ type: "rewound" }),
     sendAll: emit(({ context }): CopyReply => ({ type: "learn", peer: context })),
     takeRecords: assign(({ context, event }) =>
       event.type === "learn" ? mergedWithPeer(context, event.peer) : {}
     ),
     takeEpoch: assign(({ event }) =>
-      event.type === "learn" ? { epoch: event.peer.epoch, knows: event.peer.knows } : {}
+      event.type === "learn" ? { epoch: event.peer.epoch, undoneEpoch: event.peer.undoneEpoch } : {}
     ),
     takeUndone: assign(({ event }) => event.type === "learn" ? { undone: event.peer.undone } : {}),
-    letGo: assign(({ context, event }) =>
+    collectLog: assign(({ context, event }) =>
       event.type === "collect" ? collectedUpto(context, event.floor) : {}
     ),
   },
@@ -148,7 +150,7 @@ export const copy = setup({
   initial: "here",
   context: {
     epoch: FIRST_EPOCH,
-    knows: FIRST_EPOCH,
+    undoneEpoch: FIRST_EPOCH,
     undone: [],
     records: [],
     collected: NO_LSN,
@@ -164,7 +166,7 @@ export const copy = setup({
         serve: { guard: "mayServe", actions: "sendPage" },
         gossip: { actions: "sendAll" },
         learn: { guard: "isBehind", actions: ["takeRecords", "takeEpoch", "takeUndone"] },
-        collect: { guard: "isAhead", actions: "letGo" },
+        collect: { guard: "isAhead", actions: "collectLog" },
         leave: "away",
       },
     },

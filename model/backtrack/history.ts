@@ -75,9 +75,9 @@ export interface UndoneBranch extends Annulment {
 export interface HistoryContext {
   /** The records of the current branch, in order. */
   readonly log: readonly HistoryRecord[];
-  /** What can be brought back; absent where nothing can. */
+  /** The records that a backtrack forward can restore; absent if there are none. */
   readonly undone?: UndoneBranch | undefined;
-  /** What was undone for good when a branch began. */
+  /** Undone ranges that cannot be restored, because a later write began a new branch. */
   readonly discarded: readonly Annulment[];
   /** The highest LSN that was ever given. */
   readonly highest: Lsn;
@@ -85,8 +85,12 @@ export interface HistoryContext {
   readonly now: MtrCount;
   /** Changes since this time are kept. */
   readonly earliest: MtrCount;
-  /** Where the last backtrack led, and the highest LSN by then. */
-  readonly led?: { readonly way: "back" | "forth"; readonly to: Lsn; readonly highest: Lsn };
+  /** Direction and end of the last backtrack, and the highest LSN at that time. */
+  readonly lastBacktrack?: {
+    readonly way: "back" | "forward";
+    readonly to: Lsn;
+    readonly highest: Lsn;
+  };
   /** The transactions that a backtrack cut off. */
   readonly cutOff: readonly string[];
 }
@@ -105,7 +109,7 @@ export function historyVdl({ log }: Pick<HistoryContext, "log">): Lsn {
   return log.at(-1)?.lsn ?? NO_LSN;
 }
 
-/** The records between which the volume may move, back or forth, in order. */
+/** The records between which the volume may move, back or forward, in order. */
 export function reachableRecords({ log, undone }: HistoryContext): readonly HistoryRecord[] {
   return [...log, ...undone?.records ?? []];
 }
@@ -179,8 +183,8 @@ export const history = (window: MtrCount) =>
       noteBacktrack: assign(({ context, event }) => {
         if (event.type !== "goTo") return {};
         const { actual: to } = event;
-        const way = to > historyVdl(context) ? "forth" as const : "back" as const;
-        return { led: { way, to, highest: context.highest } };
+        const way = to > historyVdl(context) ? "forward" as const : "back" as const;
+        return { lastBacktrack: { way, to, highest: context.highest } };
       }),
       noteCutOff: assign(({ context: { cutOff }, event }) =>
         event.type === "abort" ? { cutOff: [...cutOff, ...event.txns] } : {}

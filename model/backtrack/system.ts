@@ -39,7 +39,7 @@ export interface BacktrackBounds {
   readonly breaks: number;
   /** For how many mini-transactions changes are kept. */
   readonly window: MtrCount;
-  /** May less be kept than that, when much is written? */
+  /** May the window shrink, as it does under a heavy write load? */
   readonly shrinks: boolean;
   /** Do segments collect their log? */
   readonly collects: boolean;
@@ -59,7 +59,7 @@ const PLAIN = {
 
 export const backtrackScopes: Scopes<BacktrackBounds> = {
   backtrack: {
-    summary: "A volume goes back, forth and back again, and is written to in between.",
+    summary: "A volume goes back, forward and back again, and is written to in between.",
     bounds: { ...PLAIN, workload: [[["x"]], [["x", "y"], ["y"]], [["x"]]], backtracks: 3 },
   },
   "backtrack-broken-off": {
@@ -80,7 +80,7 @@ export const backtrackScopes: Scopes<BacktrackBounds> = {
     },
   },
   "backtrack-replica": {
-    summary: "A replica has pages in its cache when the volume is rewound, back or forth.",
+    summary: "A replica has pages in its cache when the volume is rewound, back or forward.",
     bounds: { ...PLAIN, workload: [[["x"]], [["y", "x"]], [["x"]]], replica: true },
   },
 };
@@ -139,7 +139,7 @@ export function backtrackSystem(
 
 export const historyIn = (state: GlobalState): HistoryContext => contextIn(state, "history");
 
-/** The backtrack that is on its way in a state of the system, or the last one. */
+/** The running backtrack in a state of the system, or the last one. */
 export const backtrackIn = (state: GlobalState): BacktrackContext => contextIn(state, "backtrack");
 
 /** What the client knows in a state of the system. */
@@ -222,7 +222,7 @@ function write({ replica }: BacktrackBounds): BacktrackMove {
   return move("client.writes", { action: "write" }, (state) => {
     const { epoch } = backtrackIn(state);
     const segments = present(state, THREE_COPIES)
-      .filter((segment) => copyIn(state, segment).knows === epoch);
+      .filter((segment) => copyIn(state, segment).undoneEpoch === epoch);
     if (!isWriteQuorum(segments)) return undefined;
     const store = replica ? [...segments, "r1"] : segments;
     return [to("client", "write", {}, { write: "history", store })];
@@ -288,7 +288,7 @@ function tell(segments: readonly SegmentId[]): BacktrackMove {
     const fenced = present(state, segments).filter((segment) =>
       copyIn(state, segment).epoch === epoch
     );
-    const routes = { rewind: "history", tell: fenced, told: "backtrack" };
+    const routes = { rewind: "history", tell: fenced, rewound: "backtrack" };
     return fenced.length === 0 ? undefined : [to("backtrack", "tellPoint", {}, routes)];
   });
 }
@@ -333,8 +333,9 @@ function collect(segment: SegmentId): BacktrackMove {
   );
 }
 
-/** Does a segment know the epoch of now, and have every record? */
+/** Does a segment know the current epoch, and have every record? */
 function isComplete(state: GlobalState, segment: SegmentId): boolean {
   const copy = copyIn(state, segment);
-  return copy.knows === backtrackIn(state).epoch && hasEveryRecord(copy, historyIn(state).log);
+  return copy.undoneEpoch === backtrackIn(state).epoch &&
+    hasEveryRecord(copy, historyIn(state).log);
 }

@@ -110,7 +110,7 @@ type RestoreRequest =
 export interface RestoreReply {
   readonly type: "restore";
   readonly wanted: RestoreTarget;
-  readonly holdings: BackupContents;
+  readonly contents: BackupContents;
   /** VDL of the source. */
   readonly since: Lsn;
 }
@@ -197,7 +197,7 @@ export const archive = ({ retention }: ArchiveConfig) =>
       ),
       sendContents: emit(({ context: { base, log, snapshots }, event }): RestoreReply => {
         const { type: _, since, ...wanted } = event as RestoreRequest;
-        return { type: "restore", wanted, holdings: { base, log, snapshots }, since };
+        return { type: "restore", wanted, contents: { base, log, snapshots }, since };
       }),
     },
   }).createMachine({

@@ -21,7 +21,7 @@ const log = withMtr({ at: 0n, log: first }, [
   { pg: "p1", page: "x" },
   { pg: "p2", page: "y", commits: "T2" },
 ], 1);
-const holdings: BackupContents = { base: EMPTY_IMAGE, log, snapshots: {} };
+const contents: BackupContents = { base: EMPTY_IMAGE, log, snapshots: {} };
 
 const staged = (pg: string): ArchiveEvent => {
   const records = log.filter((record) => record.pg === pg);
@@ -39,9 +39,9 @@ const windowAfter = (...events: readonly ArchiveEvent[]) => {
 
 describe("what can be made of a backup", () => {
   it("is the log up to a CPL that was written by the time that is asked for", () => {
-    assertEquals([0, 1, 9].map((time) => consistentPointAt(holdings, time)), [1n, 3n, 3n]);
-    assertEquals(consistentPointAt({ ...holdings, log: log.slice(0, 2) }, 9), 1n);
-    assertEquals(consistentPointAt({ ...holdings, log: [] }, 9), 0n);
+    assertEquals([0, 1, 9].map((time) => consistentPointAt(contents, time)), [1n, 3n, 3n]);
+    assertEquals(consistentPointAt({ ...contents, log: log.slice(0, 2) }, 9), 1n);
+    assertEquals(consistentPointAt({ ...contents, log: [] }, 9), 0n);
   });
 
   it("has of each block the last record up to there", () => {
@@ -101,7 +101,7 @@ describe("the backup store", () => {
 });
 
 describe("a volume", () => {
-  const restore: DatabaseEvent = { type: "restore", wanted: { time: 1 }, holdings, since: 3n };
+  const restore: DatabaseEvent = { type: "restore", wanted: { time: 1 }, contents, since: 3n };
 
   it("gives LSNs in order, links them within their group, ends an MTR with a CPL", () => {
     assertEquals(log.map(({ lsn, prev, cpl }) => [lsn, prev, cpl]), [

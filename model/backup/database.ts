@@ -74,10 +74,10 @@ export function withMtr(
 }
 
 /** The LSN to which a restore goes. */
-function restorePoint(holdings: BackupContents, wanted: RestoreTarget): Lsn {
+function restorePoint(contents: BackupContents, wanted: RestoreTarget): Lsn {
   return "time" in wanted
-    ? consistentPointAt(holdings, wanted.time)
-    : holdings.snapshots[wanted.snapshot]?.at ?? NO_LSN;
+    ? consistentPointAt(contents, wanted.time)
+    : contents.snapshots[wanted.snapshot]?.at ?? NO_LSN;
 }
 
 /** The blocks as of that LSN. */
@@ -124,14 +124,14 @@ export const database = setup({
       event.type === "restore"
         ? {
           restored: { from: event.wanted, since: event.since },
-          at: restorePoint(event.holdings, event.wanted),
+          at: restorePoint(event.contents, event.wanted),
           log: [],
         }
         : {}
     ),
     replay: assign(({ context, event }) =>
       event.type === "restore"
-        ? { blocks: restoredPages(event.holdings, event.wanted, context.at) }
+        ? { blocks: restoredPages(event.contents, event.wanted, context.at) }
         : {}
     ),
   },

@@ -84,7 +84,7 @@ export const branch = setup({
     isIncomplete: ({ context: { log, vcl } }) => nextAfter(log, vcl) !== undefined,
     isDurable: ({ context }) => nextToCoalesce(context) !== undefined,
     isApplied: ({ context }) => nextToCoalesce(context) === undefined,
-    isAfterBirth: ({ context: { fork }, event }) =>
+    isAfterFork: ({ context: { fork }, event }) =>
       event.type === "rewind" && event.to >= (fork?.at ?? NO_LSN),
   },
   actions: {
@@ -126,7 +126,7 @@ export const branch = setup({
       isIncomplete: "There must be a record above VCL (a choice of the model).",
       isDurable: "Only a durable record is applied to its page (a choice of the model).",
       isApplied: "Every durable record must be applied first (a choice of the model).",
-      isAfterBirth: "A clone is not rewound to before it was made (User Guide: Backtracking).",
+      isAfterFork: "A clone is not rewound to before it was made (User Guide: Backtracking).",
     },
   },
   initial: "absent",
@@ -146,7 +146,7 @@ export const branch = setup({
         apply: { guard: "isDurable", actions: ["sendRecord", "noteApplied"] },
         read: { guard: "isApplied", actions: "passToPages" },
         clone: { guard: "isApplied", actions: "sendLog" },
-        rewind: { guard: "isAfterBirth", actions: ["goBack", "passToPages"] },
+        rewind: { guard: "isAfterFork", actions: ["goBack", "passToPages"] },
         delete: { target: "deleted", actions: "passToPages" },
       },
     },

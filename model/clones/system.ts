@@ -62,7 +62,7 @@ export const cloneScopes: Scopes<CloneBounds> = {
     },
   },
   "clone-rewound": {
-    summary: "A volume or its clone is rewound, the one to before the other was made.",
+    summary: "A volume or its clone is rewound, also to a point before the clone was made.",
     bounds: {
       volumes: {
         v1: { workload: [["p1"], ["p1"]], rewinds: true },

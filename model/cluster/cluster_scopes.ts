@@ -55,7 +55,7 @@ export const clusterScopes: Scopes<Bounds> = {
     },
   },
   "failover-choice": {
-    summary: "Who takes over: by tier, by size, of equals any; readers are lost, tiers change.",
+    summary: "The failover target is chosen by tier, then size; readers are lost, tiers change.",
     bounds: {
       ...tiny,
       workload: [],

@@ -28,7 +28,7 @@ export interface EngineContext {
 export type EngineEvent =
   | { readonly type: "open" | "learn"; readonly epoch: Epoch; readonly groups: number }
   | { readonly type: "write" | "read"; readonly page: PageId; readonly nth: number }
-  | { readonly type: "askForGroup"; readonly presents: Epoch }
+  | { readonly type: "askForGroup"; readonly seenEpoch: Epoch }
   | { readonly type: "refuse" | "crash" };
 
 /** The name of the n-th group, from 0. */
@@ -54,7 +54,7 @@ export const engine = (pagesPerGroup: number) => {
     guards: {
       isPlaced: ({ context, event }) => groupIndex(event) < context.groups,
       isFound: ({ context, event }) => groupIndex(event) < context.groups,
-      hasSeen: ({ context, event }) => "presents" in event && event.presents <= context.epoch,
+      hasSeen: ({ context, event }) => "seenEpoch" in event && event.seenEpoch <= context.epoch,
       isNewer: ({ context, event }) => event.type === "learn" && event.epoch > context.epoch,
     },
     actions: {

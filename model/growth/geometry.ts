@@ -16,11 +16,11 @@ export interface GeometryContext {
   readonly groups: number;
 }
 
-/** What happens to a geometry. `presents`: the epoch that the instance which asks has seen. */
+/** What happens to a geometry. `seenEpoch`: the epoch that the instance which asks has seen. */
 export type GeometryEvent =
   | { readonly type: "create" }
   | { readonly type: "tellGeometry"; readonly as: "open" | "learn" }
-  | { readonly type: "grow"; readonly presents: Epoch };
+  | { readonly type: "grow"; readonly seenEpoch: Epoch };
 
 /** The machine of a geometry that begins with `groups` groups and may have up to `limit`. */
 export const geometry = (
@@ -36,12 +36,12 @@ export const geometry = (
     },
     guards: {
       isCurrentEpoch: ({ context, event }) =>
-        "presents" in event && event.presents === context.epoch,
+        "seenEpoch" in event && event.seenEpoch === context.epoch,
       isFull: ({ context }) => context.groups >= limit,
     },
     actions: {
       addGroup: assign(({ context }) => ({ groups: context.groups + 1 })),
-      raiseEpoch: assign(({ event }) => "presents" in event ? { epoch: event.presents + 1 } : {}),
+      raiseEpoch: assign(({ event }) => "seenEpoch" in event ? { epoch: event.seenEpoch + 1 } : {}),
       sendGeometry: emit(({ context, event }) => ({
         type: "as" in event ? event.as : "learn",
         ...context,

@@ -112,9 +112,9 @@ function growthMoves({ pages, groups, limit, records }: GrowthBounds): GrowthMov
     move("volume.creates", { action: "create" }, () => [to("geometry", "create")]),
     ...epochs.map(grow),
     move("writer.is.refused.more", { action: "refuse" }, (state) => {
-      const { epoch: presents } = engineIn(state, "writer");
+      const { epoch: seenEpoch } = engineIn(state, "writer");
       return state.part("geometry", isFull)
-        ? [to("writer", "askForGroup", { presents }, { grow: "geometry", refuse: "writer" })]
+        ? [to("writer", "askForGroup", { seenEpoch }, { grow: "geometry", refuse: "writer" })]
         : undefined;
     }),
     move("writer.crashes", { action: "crash" }, () => [to("writer", "crash")]),
@@ -143,14 +143,14 @@ function growthMoves({ pages, groups, limit, records }: GrowthBounds): GrowthMov
 }
 
 /** A request of the writer for a group arrives, perhaps late, perhaps for the second time. */
-function grow(presents: Epoch): GrowthMove {
+function grow(seenEpoch: Epoch): GrowthMove {
   return move(
-    `volume.grows.at.epoch.${presents}`,
+    `volume.grows.at.epoch.${seenEpoch}`,
     { action: "grow" },
     (state) =>
       state.part("geometry", isFull)
         ? undefined
-        : [to("writer", "askForGroup", { presents }, { grow: "geometry" })],
+        : [to("writer", "askForGroup", { seenEpoch }, { grow: "geometry" })],
   );
 }
 

@@ -13,7 +13,7 @@ export type InstanceEvent = {
 
 const DELETE = { target: "deleting", actions: "sendLeave" } as const;
 
-/** The machine of an instance. Its cluster knows what it may do. */
+/** The machine of an instance. Its cluster guards its transitions. */
 export const instance = setup({
   types: { events: {} as InstanceEvent },
   actions: {

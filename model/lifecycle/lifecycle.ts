@@ -15,7 +15,7 @@ export type ClusterRelation = "global" | "replication" | "serverless";
 /** How a cluster is made: new, from a snapshot of another engine, or as a clone. */
 export type Origin = "create" | "restore" | "clone";
 
-/** What keeps a cluster busy for a while. */
+/** Operations during which a cluster has a status of their own. */
 export const CLUSTER_TASKS = [
   "backUp",
   "backtrack",
@@ -31,12 +31,12 @@ export const CLUSTER_TASKS = [
 
 export type ClusterTask = typeof CLUSTER_TASKS[number];
 
-/** What an instance does, or is told to do, as its cluster hears of it. */
+/** Events of a cluster that concern one of its instances. */
 export type InstanceTask =
   | ("add" | "join" | "remove" | "write" | "takeOver")
   | ("halt" | "halted" | "run" | "running");
 
-/** What a cluster knows of itself. */
+/** The state of a cluster, besides its status. */
 export interface LifecycleContext {
   /** Its instances, but for those that are being deleted. */
   readonly members: NameSet;
@@ -47,7 +47,7 @@ export interface LifecycleContext {
   /** Is deletion protection on? */
   readonly isProtected: boolean;
   /** Why it cannot be stopped. */
-  readonly bonds: readonly ClusterRelation[];
+  readonly relations: readonly ClusterRelation[];
   /** How it was made. */
   readonly origin: Origin;
 }
@@ -59,7 +59,11 @@ export type LifecycleEvent =
   | { readonly type: "settle" | "fail" | "stop" | "start" | "sevenDays" | "snapshot" | "delete" }
   | { readonly type: "loseKey" }
   | { readonly type: "protect"; readonly on: boolean }
-  | { readonly type: "attend"; readonly instance: InstanceId; readonly chore: "modify" | "reboot" }
+  | {
+    readonly type: "attend";
+    readonly instance: InstanceId;
+    readonly operation: "modify" | "reboot";
+  }
   | { readonly type: InstanceTask }
     & ({ readonly instance: InstanceId } | { readonly from: InstanceId });
 
@@ -90,13 +94,13 @@ const DELETE_ONLY = {
 /** How a cluster begins. */
 export interface LifecycleConfig {
   /** Why it cannot be stopped, at first. */
-  readonly bonds: readonly ClusterRelation[];
+  readonly relations: readonly ClusterRelation[];
   /** Is deletion protection on at first? */
   readonly protection: boolean;
 }
 
 /** The machine of a cluster. */
-export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
+export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
   setup({
     types: {
       context: {} as LifecycleContext,
@@ -105,7 +109,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
     guards: {
       isMigration: ({ event }) => event.type === "make" && event.origin === "restore",
       isClone: ({ context }) => context.origin === "clone",
-      isReplica: ({ context }) => context.bonds.includes("replication"),
+      isReplica: ({ context }) => context.relations.includes("replication"),
       isOtherProtection: ({ context, event }) =>
         event.type === "protect" && context.isProtected !== event.on,
       isUnprotected: ({ context }) => !context.isProtected,
@@ -116,7 +120,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
       isHalted: ({ context, event }) => !(instanceOf(event) in context.running),
       isWriter: ({ context, event }) => context.writer.includes(instanceOf(event)),
       hasReaders: ({ context }) => readersIn(context).length > 0,
-      isUnbound: ({ context }) => context.bonds.length === 0,
+      isStandalone: ({ context }) => context.relations.length === 0,
       areAllRunning: ({ context: { members, running } }) =>
         Object.keys(members).every((name) => name in running),
       areAllHalted: ({ context }) => Object.keys(context.running).length === 0,
@@ -133,7 +137,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
         event.type === "protect" ? { isProtected: event.on } : {}
       ),
       standAlone: assign(({ context }) => ({
-        bonds: context.bonds.filter((bond) => bond !== "replication"),
+        relations: context.relations.filter((relation) => relation !== "replication"),
       })),
       noteAdded: assign(({ context, event }) => ({
         members: withNames(context.members, instanceOf(event)),
@@ -160,7 +164,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
       sendDelete: emit({ type: "delete" }),
       sendStop: emit({ type: "stop" }),
       sendStart: emit({ type: "start" }),
-      sendChore: emit(({ event }) => ({ type: "chore" in event ? event.chore : "" })),
+      sendOperation: emit(({ event }) => ({ type: "operation" in event ? event.operation : "" })),
     },
   }).createMachine({
     id: "lifecycle",
@@ -179,7 +183,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
         isHalted: "The instance must not be running (a choice of the model).",
         isWriter: "The instance must be the writer (a choice of the model).",
         hasReaders: "There must be a reader (a choice of the model).",
-        isUnbound:
+        isStandalone:
           "A cluster that replicates, or is global, is not stopped (User Guide: Stopping and starting).",
         areAllRunning: "A cluster is available once all its instances run (a choice of the model).",
         areAllHalted: "A cluster is stopped once all its instances are (a choice of the model).",
@@ -204,7 +208,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
       running: {},
       writer: [],
       isProtected: protection,
-      bonds,
+      relations,
       origin: "create",
     },
     states: {
@@ -240,7 +244,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
           protect: { guard: "isOtherProtection", actions: "noteProtection" },
           snapshot: { actions: "passToStore" },
           write: { guard: "isWriter", actions: "passToStore" },
-          attend: { guard: "isRunning", actions: "sendChore" },
+          attend: { guard: "isRunning", actions: "sendOperation" },
           add: { guard: "isNew", actions: ["noteAdded", "sendAdd"] },
           join: { guard: "isMember", actions: "noteJoined" },
           remove: [
@@ -251,7 +255,7 @@ export const lifecycle = ({ bonds, protection }: LifecycleConfig) =>
             },
             { guard: "isMember", actions: ["noteRemoved", "sendDelete"] },
           ],
-          stop: { guard: and(["isUnbound", "areAllRunning"]), target: "stopping" },
+          stop: { guard: and(["isStandalone", "areAllRunning"]), target: "stopping" },
           ...DELETE_ONLY.on,
           loseKey: "inaccessible-encryption-credentials-recoverable",
         },

@@ -11,8 +11,11 @@ const of = (type: "add" | "join" | "remove" | "halt" | "halted", instance: strin
 const two = [make, settle, ...["i1", "i2"].flatMap((name) => [of("add", name), of("join", name)])];
 
 /** A cluster after these events. */
-function clusterAfter(events: readonly LifecycleEvent[], bonds: readonly ClusterRelation[] = []) {
-  return play(lifecycle({ bonds, protection: false }), ...events);
+function clusterAfter(
+  events: readonly LifecycleEvent[],
+  relations: readonly ClusterRelation[] = [],
+) {
+  return play(lifecycle({ relations, protection: false }), ...events);
 }
 
 describe("a cluster", () => {
@@ -43,8 +46,8 @@ describe("a cluster", () => {
   });
 
   it("is not stopped while it is bound to others", () => {
-    for (const bond of ["global", "replication", "serverless"] as const) {
-      assertEquals(clusterAfter(two, [bond]).can({ type: "stop" }), false);
+    for (const relation of ["global", "replication", "serverless"] as const) {
+      assertEquals(clusterAfter(two, [relation]).can({ type: "stop" }), false);
     }
     const promoted = clusterAfter([...two, { type: "promote" }, settle], ["replication"]);
     assertEquals(promoted.can({ type: "stop" }), true);

@@ -29,16 +29,16 @@ import {
 } from "./lifecycle.ts";
 import { store, type StoreContext } from "./store.ts";
 
-/** The size of the life of a cluster. */
+/** The bounds of a lifecycle system. */
 export interface LifecycleBounds extends LifecycleConfig {
   /** The instances that may be added, removed and added again, each in its AZ. */
   readonly instances: Readonly<Record<InstanceId, AzId>>;
   /** How the cluster may be made. */
   readonly origins: readonly Origin[];
-  /** What may keep it busy. */
-  readonly works: readonly ClusterTask[];
+  /** The operations that may run on it. */
+  readonly tasks: readonly ClusterTask[];
   /** What is asked of running instances. */
-  readonly chores: readonly ("modify" | "reboot")[];
+  readonly instanceOperations: readonly ("modify" | "reboot")[];
   /** Number of transactions that commit, each with one record. */
   readonly commits: number;
   /** May it be stopped, and how many times do seven days pass? Absent: it may not. */
@@ -52,10 +52,10 @@ export interface LifecycleBounds extends LifecycleConfig {
 const PLAIN: LifecycleBounds = {
   instances: { i1: "A", i2: "B" },
   origins: ["create"],
-  works: [],
-  chores: [],
+  tasks: [],
+  instanceOperations: [],
   commits: 0,
-  bonds: [],
+  relations: [],
   protection: false,
   snapshots: [],
   key: false,
@@ -64,13 +64,13 @@ const PLAIN: LifecycleBounds = {
 /** The scopes with the life of a cluster. */
 export const lifecycleScopes: Scopes<LifecycleBounds> = {
   "life-statuses": {
-    summary: "Every status of a cluster: made in three ways, busy with ten things, its key lost.",
+    summary: "Every status of a cluster: three origins, ten operations, a lost encryption key.",
     bounds: {
       ...PLAIN,
       instances: { i1: "A" },
       origins: ["create", "restore", "clone"],
-      works: CLUSTER_TASKS,
-      bonds: ["replication"],
+      tasks: CLUSTER_TASKS,
+      relations: ["replication"],
       key: true,
     },
   },
@@ -89,29 +89,39 @@ export const lifecycleScopes: Scopes<LifecycleBounds> = {
       "A cluster is stopped and started, by hand or by itself; one that replicates is promoted.",
     bounds: {
       ...PLAIN,
-      works: ["modify", "promote"],
-      bonds: ["replication"],
+      tasks: ["modify", "promote"],
+      relations: ["replication"],
       stops: { weeks: 2 },
     },
   },
   "life-instances": {
     summary: "Instances are added, removed, modified and rebooted, down to none; the data stay.",
-    bounds: { ...PLAIN, chores: ["modify", "reboot"], commits: 2 },
+    bounds: { ...PLAIN, instanceOperations: ["modify", "reboot"], commits: 2 },
   },
 };
 
 /** The bounds in one line, as every result states them. */
 export function describeLifecycleBounds(bounds: LifecycleBounds): string {
-  const { instances, origins, works, chores, commits, stops, bonds, protection, snapshots, key } =
-    bounds;
+  const {
+    instances,
+    origins,
+    tasks,
+    instanceOperations,
+    commits,
+    stops,
+    relations,
+    protection,
+    snapshots,
+    key,
+  } = bounds;
   return [
     `instances ${Object.entries(instances).map(([name, az]) => `${name} (AZ ${az})`).join(", ")}`,
     `made by ${origins.join(" or ")}`,
     `${plural(commits, "commit")} on 3 copies, 2/3`,
-    ...works.length > 0 ? [`may be ${works.join(", ")}`] : [],
-    ...chores.map((chore) => `instances ${chore}`),
+    ...tasks.length > 0 ? [`may be ${tasks.join(", ")}`] : [],
+    ...instanceOperations.map((operation) => `instances ${operation}`),
     ...stops ? [`may be stopped, seven days pass ${stops.weeks} times`] : [],
-    ...bonds,
+    ...relations,
     ...protection ? ["deletion protection goes on and off"] : [],
     ...snapshots.length > 0 ? [`snapshot ${snapshots.join(", ")}`] : [],
     ...key ? ["its key may be out of reach"] : [],
@@ -120,7 +130,7 @@ export function describeLifecycleBounds(bounds: LifecycleBounds): string {
 
 export type LifecycleMachines = Machines<"lifecycle" | "instance" | "store" | "clock">;
 
-/** The correct machines, for a life of these bounds. */
+/** The correct machines, for these bounds. */
 export function lifecycleMachines(bounds: LifecycleBounds): LifecycleMachines {
   const weeks = bounds.stops?.weeks ?? 1;
   return { lifecycle: lifecycle(bounds), instance, store, clock: clock(weeks) };
@@ -178,7 +188,7 @@ export type LifecycleMove = LabelledMove<LifecycleActionLabel>;
 const MADE = { create: "created", restore: "restored", clone: "cloned" } as const;
 
 function lifecycleMoves(bounds: LifecycleBounds): LifecycleMove[] {
-  const { origins, works, stops, protection, snapshots, key } = bounds;
+  const { origins, tasks, stops, protection, snapshots, key } = bounds;
   return [
     ...origins.map((origin) =>
       move(`cluster.is.${MADE[origin]}`, { action: "make", origin }, () => [
@@ -190,7 +200,7 @@ function lifecycleMoves(bounds: LifecycleBounds): LifecycleMove[] {
       ...statusIn(state) === "stopping" ? [to("clock", "mark")] : [],
     ]),
     clusterMove("cluster.fails", "fail"),
-    ...works.map((work) =>
+    ...tasks.map((work) =>
       move(`cluster.begins.to.${work}`, { action: "work", work }, () => [to("lifecycle", work)])
     ),
     ...stops || key ? [clusterMove("cluster.is.started", "start"), sevenDays] : [],
@@ -235,7 +245,7 @@ function remove(final?: string): LifecycleMove {
 /** What happens to one instance, or is asked of it. */
 function instanceMoves(
   instance: InstanceId,
-  { commits, stops, chores }: LifecycleBounds,
+  { commits, stops, instanceOperations }: LifecycleBounds,
 ): LifecycleMove[] {
   /** The cluster is asked for something, and passes it on. */
   const asks = (name: string, action: InstanceTask, routes?: Delivery["routes"]) =>
@@ -255,11 +265,15 @@ function instanceMoves(
     ends("joins", "join", "creating", { join: ["lifecycle", "store"] }),
     asks("is.removed", "remove", { delete: instance, leave: "store" }),
     ends("is.gone", "vanish", "deleting"),
-    ...chores.flatMap((chore) => [
-      move(`${instance}.begins.to.${chore}`, { action: chore, instance }, () => [
-        to("lifecycle", "attend", { instance, chore }, { [chore]: instance }),
+    ...instanceOperations.flatMap((operation) => [
+      move(`${instance}.begins.to.${operation}`, { action: operation, instance }, () => [
+        to("lifecycle", "attend", { instance, operation }, { [operation]: instance }),
       ]),
-      ends(`is.done.with.${chore}`, "recover", chore === "modify" ? "modifying" : "rebooting"),
+      ends(
+        `is.done.with.${operation}`,
+        "recover",
+        operation === "modify" ? "modifying" : "rebooting",
+      ),
     ]),
     move(
       `${instance}.commits`,

@@ -24,7 +24,7 @@ import {
   segmentSet,
   stageOf,
   withEntry,
-  withPastAndOwed,
+  withRequiredRecords,
 } from "./membership_state.ts";
 import { ignoring } from "../ignored_events.ts";
 
@@ -40,13 +40,13 @@ export interface MembershipConfig {
 const PROPOSE = { guard: "isCurrentEpoch", actions: "propose" } as const;
 
 /** Allows the node of a segment to throw its contents away. */
-const DISCARD = { discard: { guard: "isRepaired", actions: "letGo" } } as const;
+const DISCARD = { discard: { guard: "isRepaired", actions: "sendDiscard" } } as const;
 
 /** A segment has entered the epoch of the proposal. */
 const ENTER = { entered: { guard: "isAwaited", actions: "noteEntered" } } as const;
 
 /** Ends a transition. */
-const ADOPT = ["rememberOwed", "raiseEpoch", "adopt", "writeToEvery"] as const;
+const ADOPT = ["noteRequiredRecords", "raiseEpoch", "adopt", "writeToEvery"] as const;
 
 /** The membership machine of a group. */
 export const membership = ({ members, placement }: MembershipConfig) => {
@@ -59,7 +59,7 @@ export const membership = ({ members, placement }: MembershipConfig) => {
     },
     guards: {
       isCurrentEpoch: ({ context, event }) =>
-        "presents" in event && event.presents === context.epoch,
+        "seenEpoch" in event && event.seenEpoch === context.epoch,
       isHydrated: ({ context, event }) =>
         event.type === "complete" && areHydrated(event.to, context),
       isSpread: ({ context, event }) =>
@@ -88,14 +88,14 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       toReturning: ({ context }) => isLeadingTo(context, "returning"),
     },
     actions: {
-      propose: assign(({ event }) => "presents" in event ? proposalOf(event) : {}),
+      propose: assign(({ event }) => "seenEpoch" in event ? proposalOf(event) : {}),
       noteEntered: assign(({ context, event }) =>
         event.type === "entered" ? withEntry(context, event.from, event.report) : {}
       ),
       noteReport: assign(({ context: { reports }, event }) =>
         event.type === "reported" ? { reports: { ...reports, [event.from]: event.report } } : {}
       ),
-      rememberOwed: assign(({ context }) => withPastAndOwed(context)),
+      noteRequiredRecords: assign(({ context }) => withRequiredRecords(context)),
       raiseEpoch: assign(({ context: { proposal } }) => ({ epoch: proposal!.epoch })),
       adopt: assign(({ context: { configuration, proposal } }) => ({
         configuration: { ...configuration, memberships: proposal!.to },
@@ -111,7 +111,7 @@ export const membership = ({ members, placement }: MembershipConfig) => {
         type: "compute",
         newMembers: newMembersOf(context),
       })),
-      letGo: emit({ type: "discard" }),
+      sendDiscard: emit({ type: "discard" }),
       // To a writer that was refused for its membership epoch, and to a recovery. Source: S18 §4.1.
       sendMembers: emit(({ context }) =>
         ({ type: "learn", quorumConfig: currentQuorumConfig(context) }) as const
@@ -157,8 +157,8 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       entered: {},
       recordsAtEntry: [],
       collectedAtEntry: NO_LSN,
-      owed: [],
-      owedUpto: NO_LSN,
+      requiredLsns: [],
+      requiredScl: NO_LSN,
       reports: {},
       knownRecovery: NO_RECOVERY,
       lastKnownRecovery: NO_RECOVERY,
@@ -196,7 +196,7 @@ export const membership = ({ members, placement }: MembershipConfig) => {
           },
         ],
       },
-      // A second fault: the two changes may lead to four memberships, and all of them stand.
+      // A second fault: the two changes may lead to four memberships, all in effect.
       jointTwice: {
         on: {
           ...ENTER,

@@ -74,7 +74,7 @@ export function membershipMoves(
   const epochs = Array.from({ length: membership.transitions }, (_, nth) => FIRST_EPOCH + nth);
   const named = membership.replacements.flatMap(({ suspect, newcomer }) => [suspect, newcomer]);
   return [
-    ...epochs.flatMap((presents) => all.askedFor(presents)),
+    ...epochs.flatMap((seenEpoch) => all.askedFor(seenEpoch)),
     ...membership.steps === "apart"
       ? own.flatMap(({ segment }) => epochs.map((epoch) => all.entering(segment, epoch + 1)))
       : [],
@@ -98,7 +98,7 @@ class TransitionMoves {
   }
 
   /** The requests of monitors that have last seen the configuration of an epoch. */
-  askedFor(presents: Epoch): StorageMove[] {
+  askedFor(seenEpoch: Epoch): StorageMove[] {
     const { replacements, az, reversals } = this.#limits;
     const requests = [
       ...replacements.flatMap(({ suspect, newcomer }) => replacementRequests(suspect, newcomer)),
@@ -107,9 +107,9 @@ class TransitionMoves {
     return requests.filter(({ type }) => reversals || type !== "reverse").map((
       { name, type, to },
     ) => ({
-      name: `membership.${name}.at.epoch.${presents}`,
+      name: `membership.${name}.at.epoch.${seenEpoch}`,
       label: { action: "propose" },
-      plan: (state) => this.#request(state, presents, { name, type, to }),
+      plan: (state) => this.#request(state, seenEpoch, { name, type, to }),
     }));
   }
 
@@ -119,29 +119,31 @@ class TransitionMoves {
       `${segment}.enters.membership.${epoch}`,
       { action: "enter", segment },
       (state) =>
-        isHeard(membershipIn(state), epoch, segment) ? [enterEpoch([segment], epoch)] : undefined,
+        isOldOrNewMember(membershipIn(state), epoch, segment)
+          ? [enterEpoch([segment], epoch)]
+          : undefined,
     );
   }
 
   #request(
     state: GlobalState,
-    presents: Epoch,
+    seenEpoch: Epoch,
     { type, to }: MonitorRequest,
   ): Delivery[] | undefined {
     const group = membershipIn(state);
     if (!state.part("volume", isAvailable)) return undefined;
     if (group.epoch > this.#limits.transitions || group.proposal !== null) return undefined;
-    const seen = presents > group.epoch ? undefined : quorumConfigAt(group, presents);
+    const seen = seenEpoch > group.epoch ? undefined : quorumConfigAt(group, seenEpoch);
     const next = seen && to(seen.memberships);
     if (next === undefined || !this.#areThere(state, next)) return undefined;
     const reports = type === "complete" ? [reportsOf(state, next)] : [];
-    const asked = { type, presents, to: next };
+    const asked = { type, seenEpoch, to: next };
     if (this.#limits.steps === "apart") return [...reports, { to: "membership", event: asked }];
     const voters = this.#voters(state, next);
     return voters && [
       ...reports,
       { to: "membership", event: { ...asked, awaited: segmentSet(voters) } },
-      enterEpoch(voters, presents + 1),
+      enterEpoch(voters, seenEpoch + 1),
       // The transition has taken effect by then, since these segments are a write quorum.
       tellMembers("writer", ...this.#bounds.recovery ? ["newWriter", "recovery"] : []),
     ];
@@ -175,7 +177,7 @@ function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Deli
   return to("membership", "askForReport", {}, { describe: up, reported: "membership" });
 }
 
-/** A writer whose request was refused is told the membership that stands. Source: S18 §4.1. */
+/** A writer whose request was refused learns the current membership. Source: S18 §4.1. */
 function learnAfterRefusal(locations: readonly SegmentLocation[]): StorageMove {
   return {
     name: "writer.learns.the.membership",
@@ -202,7 +204,7 @@ function discardSegment(segment: SegmentId): StorageMove {
   };
 }
 
-function isHeard(group: MembershipContext, epoch: Epoch, segment: SegmentId): boolean {
+function isOldOrNewMember(group: MembershipContext, epoch: Epoch, segment: SegmentId): boolean {
   const to = quorumConfigAt(group, epoch);
   return allMembers(group.configuration)[segment] === true ||
     to !== undefined && allMembers(to)[segment] === true;
@@ -227,15 +229,15 @@ export function interchangeableSegments(
   locations: readonly SegmentLocation[],
   { membership, recovery }: Bounds,
 ): SegmentLocation[][] {
-  const heard = locations.filter(({ segment }) => !recovery?.absent?.includes(segment));
-  if (membership === undefined) return [heard];
+  const reachable = locations.filter(({ segment }) => !recovery?.absent?.includes(segment));
+  if (membership === undefined) return [reachable];
   const { replacements, az, silent = [] } = membership;
   const named = [...replacements.map(({ suspect }) => suspect), ...silent].map((copy) =>
     locations.find(({ segment }) => segment === copy)?.az
   );
   return [
-    heard.filter((location) => location.az !== az && !named.includes(location.az)),
-    heard.filter((location) => location.az === az && !named.includes(location.az)),
+    reachable.filter((location) => location.az !== az && !named.includes(location.az)),
+    reachable.filter((location) => location.az === az && !named.includes(location.az)),
   ];
 }
 
@@ -329,8 +331,8 @@ export function onlyToMembers(segment: SegmentId, { membership }: Bounds) {
 }
 
 /** The membership epoch that a recovery was told, or the writer after it. */
-export function membershipEpochTold(state: GlobalState): Epoch {
-  const told = state.part("recovery", membershipTold);
+export function membershipEpochOfNewWriter(state: GlobalState): Epoch {
+  const told = state.part("recovery", membershipEpochOfRecovery);
   const writer = state.part("newWriter", membershipEpochOf);
   return told > writer ? told : writer;
 }
@@ -338,5 +340,5 @@ export function membershipEpochTold(state: GlobalState): Epoch {
 const isMemberNow = memoizeByName((segment) => ({ context }: LocalState): boolean =>
   allMembers(context.configuration)[segment] === true
 );
-const membershipTold = ({ context }: LocalState): Epoch =>
+const membershipEpochOfRecovery = ({ context }: LocalState): Epoch =>
   context.quorumConfig?.membership ?? FIRST_EPOCH;

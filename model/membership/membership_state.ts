@@ -1,5 +1,5 @@
 /**
- * The members of a protection group while they change: which memberships stand, which quorums they
+ * The members of a protection group while they change: which memberships apply, which quorums they
  * need, and what a newcomer must have. Source: S18 §4.1, Figure 5.
  *
  * @module
@@ -32,11 +32,11 @@ import {
   type SegmentSet,
 } from "../terms.ts";
 
-/** The memberships that stand in a group, and how a write must meet them. */
+/** The memberships in effect in a group, and how a write must meet them. */
 export interface QuorumConfig {
   /** One membership, or during a change each that may be the outcome, the older ones first. */
   readonly memberships: readonly SegmentSet[];
-  /** Whether a write must meet the rule of every membership that stands, or of any. */
+  /** Whether a write must meet the rule of every membership in effect, or of any. */
   readonly writes: "every" | "any";
 }
 
@@ -133,7 +133,7 @@ export function withoutAz(membership: SegmentSet, az: AzId, placement: Placement
 export interface Proposal {
   /** The membership epoch that it opens. */
   readonly epoch: Epoch;
-  /** The memberships that will stand. */
+  /** The memberships that take effect with it. */
   readonly to: readonly SegmentSet[];
   /** Segments that must enter it, besides a write quorum. */
   readonly awaited?: SegmentSet;
@@ -143,7 +143,7 @@ export interface Proposal {
 export interface MembershipContext {
   /** The membership epoch: one more for each transition. */
   readonly epoch: Epoch;
-  /** The configuration that stands. */
+  /** The configuration in effect. */
   readonly configuration: QuorumConfig;
   /** Earlier configurations, epoch by epoch from the first. */
   readonly past: readonly QuorumConfig[];
@@ -155,10 +155,10 @@ export interface MembershipContext {
   readonly recordsAtEntry: readonly Link[];
   /** Their highest GC point when they entered: all up to there was durable. */
   readonly collectedAtEntry: Lsn;
-  /** Records that may have been durable at the last transition: each newcomer must have them. */
-  readonly owed: readonly Lsn[];
+  /** Records that may have been durable at the last transition: each new member must have them. */
+  readonly requiredLsns: readonly Lsn[];
   /** Newcomers must be complete up to here as well, though these records may all be collected. */
-  readonly owedUpto: Lsn;
+  readonly requiredScl: Lsn;
   /** What segments reported since the last proposal. */
   readonly reports: Readonly<Record<SegmentId, SegmentReport>>;
   /** The latest volume epochs that the entered segments knew. */
@@ -205,11 +205,11 @@ interface OwnLog extends Pick<SegmentReport, "scl" | "annulled"> {
   readonly records: readonly Pick<RedoRecord, "lsn">[];
 }
 
-/** What happens to the membership of a group. `presents` is the epoch that the monitor has seen. */
+/** What happens to the membership of a group. `seenEpoch` is the epoch that the monitor has seen. */
 export type MembershipEvent =
   | {
     readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack";
-    readonly presents: Epoch;
+    readonly seenEpoch: Epoch;
     readonly to: readonly SegmentSet[];
     /** The monitor waits for these segments, and not only for a write quorum. */
     readonly awaited?: SegmentSet;
@@ -221,10 +221,10 @@ export type MembershipEvent =
 
 /** Proposes the epoch after the one that the monitor has seen. */
 export function proposalOf(
-  { presents, to, awaited }: Omit<Proposal, "epoch"> & { readonly presents: Epoch },
+  { seenEpoch, to, awaited }: Omit<Proposal, "epoch"> & { readonly seenEpoch: Epoch },
 ): Partial<MembershipContext> {
   return {
-    proposal: { epoch: presents + 1, to, ...awaited && { awaited } },
+    proposal: { epoch: seenEpoch + 1, to, ...awaited && { awaited } },
     entered: {},
     recordsAtEntry: [],
     collectedAtEntry: NO_LSN,
@@ -252,13 +252,13 @@ export function withEntry(
 }
 
 /** A transition is written: remembers the old configuration, and what newcomers must have. */
-export function withPastAndOwed(context: MembershipContext): Partial<MembershipContext> {
+export function withRequiredRecords(context: MembershipContext): Partial<MembershipContext> {
   const { configuration, past, recordsAtEntry, collectedAtEntry, knownRecovery } = context;
   const end = completeUpto(collectedAtEntry, recordsAtEntry);
   return {
     past: [...past, configuration],
-    owed: recordsAtEntry.map(({ lsn }) => lsn).filter((lsn) => lsn <= end),
-    owedUpto: collectedAtEntry,
+    requiredLsns: recordsAtEntry.map(({ lsn }) => lsn).filter((lsn) => lsn <= end),
+    requiredScl: collectedAtEntry,
     lastKnownRecovery: knownRecovery,
   };
 }
@@ -291,26 +291,28 @@ export function newcomersIn(
   return Object.keys(first!).filter((copy) => !old?.[copy]);
 }
 
-/** Does each newcomer have all that is owed? */
+/** Does each new member have every record that may have been durable before it joined? */
 export function areHydrated(
   to: readonly SegmentSet[],
-  { past, owed, owedUpto, reports }: MembershipContext,
+  { past, requiredLsns, requiredScl, reports }: MembershipContext,
 ): boolean {
-  return newcomersIn(to, past).every((copy) => hasAllOwed(reports[copy], owed, owedUpto));
+  return newcomersIn(to, past).every((copy) =>
+    hasRequiredRecords(reports[copy], requiredLsns, requiredScl)
+  );
 }
 
 /**
  * Does a segment have these records, and all up to a point? One that does not answer has nothing.
  */
-function hasAllOwed(
+function hasRequiredRecords(
   log: OwnLog = { scl: NO_LSN, records: [], annulled: [] },
-  owed: readonly Lsn[],
-  owedUpto: Lsn,
+  requiredLsns: readonly Lsn[],
+  requiredScl: Lsn,
 ): boolean {
-  return log.scl >= owedUpto && owed.every((lsn) => hasRecord(log, lsn));
+  return log.scl >= requiredScl && requiredLsns.every((lsn) => hasRecord(log, lsn));
 }
 
-/** Does a write quorum of each membership that is to stand know the latest volume epochs? */
+/** Does a write quorum of each proposed membership know the latest volume epochs? */
 export function isFencedAmong(
   to: readonly SegmentSet[],
   { lastKnownRecovery, reports }: MembershipContext,
@@ -326,18 +328,18 @@ export function isFencedAmong(
   });
 }
 
-/** Is each record that is owed on a write quorum of the segments that are to remain? */
+/** Is each required record on a write quorum of the segments that are to remain? */
 export function isSpreadOver(
   to: readonly SegmentSet[],
-  { owed, owedUpto, reports }: MembershipContext,
+  { requiredLsns, requiredScl, reports }: MembershipContext,
   placement: Placement,
 ): boolean {
   const members = membersOf(to[0]!, placement);
   const { write } = rulesFor(members);
   const having = (has: (log: OwnLog) => boolean) =>
     meets(write, Object.keys(reports).filter((copy) => has(reports[copy]!)), members);
-  return having(({ scl }) => scl >= owedUpto) &&
-    owed.every((lsn) => having((log) => hasRecord(log, lsn)));
+  return having(({ scl }) => scl >= requiredScl) &&
+    requiredLsns.every((lsn) => having((log) => hasRecord(log, lsn)));
 }
 
 // A recovery is told the members of a group as it starts, and whenever they change.
@@ -345,7 +347,7 @@ export function isSpreadOver(
 /** A configuration with its membership epoch. */
 export interface EpochQuorumConfig {
   readonly membership: Epoch;
-  /** The memberships that stand in it. */
+  /** The memberships in effect in it. */
   readonly configuration: QuorumConfig;
 }
 
@@ -360,9 +362,9 @@ export interface NewMembers {
   /** The last single membership: all other members are new. */
   readonly settled: SegmentSet;
   /** Records that may have been durable before the newcomers joined. */
-  readonly owed: readonly Lsn[];
+  readonly requiredLsns: readonly Lsn[];
   /** Newcomers must be complete up to here as well. */
-  readonly owedUpto: Lsn;
+  readonly requiredScl: Lsn;
 }
 
 export interface VolumeGroups {
@@ -379,12 +381,12 @@ export function currentQuorumConfig(
 }
 
 export function newMembersOf(
-  { configuration, past, owed, owedUpto }: MembershipContext,
+  { configuration, past, requiredLsns, requiredScl }: MembershipContext,
 ): NewMembers {
   const { memberships } = [...past, configuration].findLast((each) =>
     each.memberships.length === 1
   )!;
-  return { settled: memberships[0]!, owed, owedUpto };
+  return { settled: memberships[0]!, requiredLsns, requiredScl };
 }
 
 /** The groups of a volume with their present members. */
@@ -398,17 +400,18 @@ export function currentGroups(
 }
 
 /**
- * Has a read quorum of some membership answered, not counting newcomers that lack what is owed? A
+ * Has a read quorum of some membership answered, not counting newcomers that are not hydrated? A
  * read with such newcomers could miss a durable record. Source: S18 §4.1; that they do not count is
  * derived.
  */
 export function isReadable(
   answers: Readonly<Record<SegmentId, OwnLog>>,
   { configuration }: EpochQuorumConfig,
-  { settled, owed, owedUpto }: NewMembers,
+  { settled, requiredLsns, requiredScl }: NewMembers,
   placement: Placement,
 ): boolean {
-  const isReady = (copy: SegmentId) => settled[copy] || hasAllOwed(answers[copy], owed, owedUpto);
+  const isReady = (copy: SegmentId) =>
+    settled[copy] || hasRequiredRecords(answers[copy], requiredLsns, requiredScl);
   const ready = Object.keys(answers).filter(isReady);
   return configuration.memberships.some((membership) => {
     const members = membersOf(membership, placement);

@@ -23,8 +23,8 @@ const ABCD = of("a1 a2 b1 b2");
 type Change = "suspect" | "complete" | "reverse" | "giveUp" | "takeBack";
 type Memberships = MembershipContext["configuration"]["memberships"];
 
-const asks = (type: Change, presents: number, ...to: Memberships): MembershipEvent[] => [
-  { type, presents, to },
+const asks = (type: Change, seenEpoch: number, ...to: Memberships): MembershipEvent[] => [
+  { type, seenEpoch, to },
 ];
 
 const NOTHING: SegmentReport = {
@@ -39,12 +39,12 @@ const FIRST: SegmentReport = { ...NOTHING, records: [{ lsn: 1n, prev: 0n }] };
 
 /** Segments report what they have, and a change is to be completed. */
 const completes = (
-  presents: number,
+  seenEpoch: number,
   to: Memberships[number],
   reports: Readonly<Record<string, SegmentReport>> = {},
 ): MembershipEvent[] => [
   ...Object.entries(reports).map(([from, report]) => ({ type: "reported", from, report }) as const),
-  ...asks("complete", presents, to),
+  ...asks("complete", seenEpoch, to),
 ];
 
 /** These segments enter an epoch, and have the first record or nothing. */
@@ -60,8 +60,8 @@ const entering = (membership: number, names: string, report: SegmentReport) =>
 const machine = membership({ members: SIX, placement: EIGHT_SEGMENTS });
 const after = (...events: readonly MembershipEvent[]) => {
   const { value, context } = play(machine, ...events);
-  const { epoch, configuration, owed } = context as MembershipContext;
-  return { state: value, epoch, stands: configuration.memberships.length, owed };
+  const { epoch, configuration, requiredLsns } = context as MembershipContext;
+  return { state: value, epoch, stands: configuration.memberships.length, requiredLsns };
 };
 
 const begins = asks("suspect", 1, ABCDEF, ABCDEG);
@@ -71,7 +71,7 @@ describe("a change of members", () => {
   it("stands once a write quorum has entered its epoch, and not before", () => {
     const waiting = after(...begins, ...enter(2, "c1 c2", "a1"));
     assertEquals([waiting.state, waiting.epoch], ["stable", 1]);
-    assertEquals(after(...joint), { state: "joint", epoch: 2, stands: 2, owed: [1n] });
+    assertEquals(after(...joint), { state: "joint", epoch: 2, stands: 2, requiredLsns: [1n] });
   });
 
   it("counts each segment once, in the epoch that is asked for", () => {
@@ -114,7 +114,7 @@ describe("a change of members", () => {
       ...entering(2, "c1", { ...report, collected: 1n }),
       ...entering(2, "c2 a1 a2", report),
     ];
-    assertEquals(after(...begun).owed, [2n]);
+    assertEquals(after(...begun).requiredLsns, [2n]);
     const ends = (scl: bigint, records: SegmentReport["records"] = []) => {
       const asked = completes(2, ABCDEG, { c3: { ...NOTHING, scl, records } });
       return after(...begun, ...asked, ...enter(3, "a1 a2 b1 c1")).state;
@@ -206,7 +206,7 @@ describe("an AZ that is gone for long", () => {
       state: "stable",
       epoch: 5,
       stands: 1,
-      owed: [1n],
+      requiredLsns: [1n],
     });
   });
 
@@ -238,20 +238,25 @@ const answer = (
 });
 
 describe("the answers that a recovery may read from", () => {
-  const owed = { settled: ABCDEF, owed: [1n], owedUpto: 0n };
+  const requiredLsns = { settled: ABCDEF, requiredLsns: [1n], requiredScl: 0n };
   const isRead = (names: string, last: RecoveryAnswer) => {
     const copies = names.split(" ");
     const answers = Object.fromEntries(copies.map((copy) => [copy, answer([])]));
-    return isReadable({ ...answers, [copies.at(-1)!]: last }, jointConfig, owed, EIGHT_SEGMENTS);
+    return isReadable(
+      { ...answers, [copies.at(-1)!]: last },
+      jointConfig,
+      requiredLsns,
+      EIGHT_SEGMENTS,
+    );
   };
 
-  it("are none of a newcomer that has not got what is owed (facts A4)", () => {
+  it("are none of a newcomer that lacks a required record (facts A4)", () => {
     assertEquals(isRead("a1 a2 c3", answer([])), false);
     assertEquals(isRead("a1 a2 c3", answer([RECORD])), true);
     assertEquals(isRead("a1 a2 c2", answer([])), true, "an older member tells that it has nothing");
   });
 
-  it("are of a newcomer that knows that what is owed was annulled", () => {
+  it("are of a newcomer that knows that a required record was annulled", () => {
     assertEquals(isRead("a1 a2 c3", answer([], [{ from: 0n, to: 2n }])), true);
     assertEquals(isRead("a1 a2 c3", answer([], [{ from: 1n, to: 2n }])), false);
   });
@@ -277,7 +282,7 @@ describe("a recovery that is told of other members", () => {
       writes: "every",
     },
   } as const;
-  const newMembers = { settled: of("a1 b1 c1"), owed: [], owedUpto: 0n };
+  const newMembers = { settled: of("a1 b1 c1"), requiredLsns: [], requiredScl: 0n };
   const each = <T extends string>(type: T, names: string) =>
     names.split(" ").map((from) => ({ type, from, epoch: 2 }));
   const answers = (names: string) =>

@@ -1,6 +1,6 @@
 /**
- * Whether any two quorums have a copy in common, by arithmetic: copies that every part of both rules
- * counts alike are interchangeable, so that their number is all that matters. Listing sets would end
+ * Whether any two quorums have a copy in common, by arithmetic: copies that stand in the same sets of
+ * both rules are interchangeable, so that their number is all that matters. Listing sets would end
  * at some 20 copies; this goes on to hundreds.
  *
  * @module
@@ -16,10 +16,10 @@ export interface Electorate {
   readonly members: readonly Member[];
 }
 
-/** Rules that count so many different sets of copies that nobody can compare all of their quorums. */
-export const TOO_ENTANGLED: unique symbol = Symbol("too entangled");
+/** The result for rules with too many different sets of copies to compare their quorums. */
+export const TOO_COMPLEX: unique symbol = Symbol("too complex");
 
-/** So many thresholds are looked at until rules are given up as too entangled: some 0.1 s. */
+/** The search gives up after evaluating this many thresholds: some 0.1 s. */
 const MAX_THRESHOLDS = 2 ** 20;
 
 /**
@@ -29,14 +29,14 @@ const MAX_THRESHOLDS = 2 ** 20;
 export function disjointQuorums(
   one: Electorate,
   other: Electorate,
-): readonly [SegmentId[], SegmentId[]] | typeof TOO_ENTANGLED | undefined {
+): readonly [SegmentId[], SegmentId[]] | typeof TOO_COMPLEX | undefined {
   const sets: Set<SegmentId>[] = [];
   const ours = goalOf(one.rule, one.members, sets);
   const theirs = goalOf(other.rule, other.members, sets);
   if (areOpposed(ours, theirs)) return undefined;
   const split = new Split(interchangeable(sets), sets);
   const taken = split.search(0, ours, theirs);
-  if (taken === undefined) return split.isGivenUp ? TOO_ENTANGLED : undefined;
+  if (taken === undefined) return split.isGivenUp ? TOO_COMPLEX : undefined;
   const first = leastQuorum(split.parts.flatMap((part, i) => part.slice(0, taken[i])), one);
   const rest = split.parts.flat().filter((copy) => !first.includes(copy));
   return [first, leastQuorum(rest, other)];
@@ -50,7 +50,7 @@ export function blockingRule(rule: QuorumRule, members: readonly Member[]): Quor
   return { count: countedBy(of, members).size - count + 1, of };
 }
 
-/** The members in parts: those of one part are counted alike by every part of the rules. */
+/** The members in equivalence classes: no rule distinguishes two members of one class. */
 export function interchangeableIn(
   rules: readonly QuorumRule[],
   members: readonly Member[],

@@ -4,7 +4,7 @@ import { describe, it } from "@std/testing/bdd";
 import type { Member } from "../terms.ts";
 import { anyRule, disjointPairs, minimalSets } from "../testing/quorum_sets.ts";
 import { membersDrawn, subsetsOf } from "../testing/small_volumes.ts";
-import { blockingRule, disjointQuorums, interchangeableIn, TOO_ENTANGLED } from "./overlap.ts";
+import { blockingRule, disjointQuorums, interchangeableIn, TOO_COMPLEX } from "./overlap.ts";
 import { fullAndTail, meets, type QuorumRule } from "./quorum.ts";
 
 const six = "ABCDEF";
@@ -28,7 +28,7 @@ describe("quorums that have no copy in common", () => {
       fc.property(anyRule(six), anyRule(six), anyMembers, anyMembers, (write, read, old, next) => {
         const listed = disjointPairs(minimalSets(write, old), minimalSets(read, next));
         const found = disjointQuorums({ rule: write, members: old }, { rule: read, members: next });
-        assert(found !== TOO_ENTANGLED);
+        assert(found !== TOO_COMPLEX);
         assertEquals(found !== undefined, listed.length > 0);
         // What is found is one of the listed pairs: no copy can be spared from it.
         const isListed = listed.some((pair) => `${pair.join("/")}` === found?.join("/"));
@@ -56,7 +56,7 @@ describe("quorums that have no copy in common", () => {
     ];
     for (const [write, read, sizes] of table) {
       const found = disjointQuorums({ rule: write, members }, { rule: read, members });
-      assert(found !== TOO_ENTANGLED);
+      assert(found !== TOO_COMPLEX);
       assertEquals(found?.map(({ length }) => length), sizes);
     }
   });
@@ -76,7 +76,7 @@ describe("quorums that have no copy in common", () => {
     }));
     assertEquals(
       disjointQuorums({ rule: most!, members }, { rule: half!, members }),
-      TOO_ENTANGLED,
+      TOO_COMPLEX,
     );
   });
 });

@@ -114,8 +114,7 @@ export const twoOfThree: QuorumRules = {
 };
 
 /**
- * The smallest majority that leaves two copies over: as with 4 of 6, who wrote or read a quorum knows
- * nothing of two more.
+ * The smallest group in which, as with 4 of 6, two copies lie outside a write quorum.
  */
 export const threeOfFive: QuorumRules = {
   write: { count: 3, of: "all" },

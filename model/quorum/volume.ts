@@ -55,7 +55,7 @@ export type VolumeEvent =
 
 const AZS: readonly AzId[] = ["A", "B", "C"];
 
-/** How many copies stand in each AZ, of how many. */
+/** The AZs of each shape, and the number of copies in each of them. */
 const COPIES_PER_AZ: Readonly<
   Record<GroupShape, { readonly azs: readonly AzId[]; readonly each: number }>
 > = {
@@ -86,7 +86,7 @@ const QUORUM_RULES: Readonly<Record<GroupShape, Pick<GroupLayout, "write" | "rea
   fiveCopies: threeOfFive,
 };
 
-/** A group as the quorum rules want it. */
+/** A layout with its members as a list, as `meets` takes them. */
 export function groupOf({ members, write, read }: GroupLayout): Group {
   return {
     members: Object.entries(members).map(([segment, member]) => ({ segment, ...member })),
@@ -123,7 +123,7 @@ export const volume = setup({
   },
 });
 
-/** The same question asked of each group of a plan. */
+/** Maps each group of a layout to a value. */
 export function mapGroups<T>(
   { groups }: VolumeLayout,
   make: (shape: GroupShape, nth: number) => T,

@@ -153,7 +153,8 @@ export const reader = setup({
         page === undefined || isCached(context, page) || isWaiting(context, page)
       ),
     isAllRead: ({ context: { view } }) => view !== null && view.left.length === 0,
-    hasNews: ({ context, event }) => event.type === "announce" && event.vdl > context.lowest,
+    isLowestBelowVdl: ({ context, event }) =>
+      event.type === "announce" && event.vdl > context.lowest,
   },
   actions: {
     startWith: assign(({ event }) =>
@@ -225,7 +226,7 @@ export const reader = setup({
         "A page is read again as of VDL, so it stays cached while it has later changes (S18 §3.1).",
       hasPages: "A page is changed in the cache, or on its way there (a choice of the model).",
       isAllRead: "A read view closes when it has read its pages (a choice of the model).",
-      hasNews:
+      isLowestBelowVdl:
         "The lowest read point is announced only while it is below VDL (a choice of the model).",
     },
   },
@@ -250,7 +251,7 @@ export const reader = setup({
         look: { guard: and(["isUnread", "isCached"]), actions: "readPage" },
         evict: { guard: and(["isCached", "isDurable"]), actions: "dropPage" },
         apply: { guard: "hasPages", actions: "applyOwn" },
-        announce: { guard: "hasNews", actions: "advanceLowest" },
+        announce: { guard: "isLowestBelowVdl", actions: "advanceLowest" },
         closeView: { guard: "isAllRead", actions: "dropView" },
         close: { target: "closed", actions: "dropWork" },
       },

@@ -45,7 +45,7 @@ export interface RecoveryContext {
   /** The segments that know what is annulled. */
   readonly truncatedSegments: SegmentSet;
   /**
-   * The members of the group whose members change, as it was told last; null: no group has such.
+   * The last configuration that it learned; null in a volume whose members never change.
    */
   readonly quorumConfig: EpochQuorumConfig | null;
   /** The last epoch that segments were asked to enter: the request may arrive late. */
@@ -155,7 +155,7 @@ export interface RecoveryAnswer {
   readonly truncationEpoch: Epoch;
   /** What that truncation annuls. */
   readonly annulled: readonly Annulment[];
-  /** Collected records of transactions, as its blocks tell of them. */
+  /** Changes and commits that were garbage-collected from its log, and remain in its blocks. */
   readonly inBlocks: readonly RedoRecord[];
 }
 
@@ -171,7 +171,7 @@ export interface RecoveredVolume {
   readonly records: readonly RedoRecord[];
   /** The highest GC point of each group: all up to there is durable, and in blocks. */
   readonly collected: Readonly<Record<PgId, Lsn>>;
-  /** Collected records of transactions, as blocks tell of them. */
+  /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
   readonly inBlocks: readonly RedoRecord[];
   /** What earlier recoveries annulled. */
   readonly annulled: readonly Annulment[];

@@ -57,21 +57,22 @@ export const segment = setup({
     isNoOlderTruncation: ({ context, event }) =>
       event.type === "truncate" && event.epoch >= context.epoch,
     knowsItsEpoch: ({ context }) => context.truncationEpoch === context.epoch,
-    isUnderstood: ({ context, event }) =>
+    knowsPeerTruncation: ({ context, event }) =>
       "truncationEpoch" in event && event.truncationEpoch <= context.truncationEpoch,
     isOfThisMembership: ({ context, event }) =>
       ("membership" in event ? event.membership : FIRST_EPOCH) >= context.membership,
     isNewMembership: ({ context, event }) =>
       event.type === "enter" && event.membership > context.membership,
     // By LSN, not by epoch: what was written before a crash may still be needed.
-    isAlive: ({ context, event }) =>
+    isNotAnnulled: ({ context, event }) =>
       "record" in event && !isAnnulled(context.annulled, event.record.lsn),
     isNew: ({ context, event }) =>
       "record" in event && !holds(context, event.record.lsn) &&
       !context.incoming.some(({ lsn }) => lsn === event.record.lsn),
-    hasGotAsFar: ({ context, event }) => event.type === "fetchBlock" && context.scl >= event.at,
+    isCompleteUpToBlock: ({ context, event }) =>
+      event.type === "fetchBlock" && context.scl >= event.at,
     isMissing: ({ context, event }) => "record" in event && !holds(context, event.record.lsn),
-    isWholeThere: ({ event }) => event.type === "hydrate" && canServeBaseline(event),
+    isPeerComplete: ({ event }) => event.type === "hydrate" && canServeBaseline(event),
     isBelowReadPoints: ({ event }) => event.type === "hydrate" && event.upto <= event.pgmrpl,
     isBehind: ({ context, event }) => event.type === "askForBaseline" && context.scl < event.upto,
     hasIncoming: ({ context }) => context.incoming.length > 0,
@@ -89,7 +90,7 @@ export const segment = setup({
     isKept: ({ context, event }) => event.type === "serve" && event.at >= context.collected,
     isIntact: ({ context, event }) =>
       event.type === "serve" && !context.damaged.includes(event.page),
-    isMade: ({ context, event }) =>
+    hasBlock: ({ context, event }) =>
       "page" in event && (context.blocks[event.page] ?? []).length > 0,
     isUndamaged: ({ context, event }) => "page" in event && !context.damaged.includes(event.page),
     isUnsuspected: ({ context, event }) =>
@@ -142,7 +143,7 @@ export const segment = setup({
     }),
     writeBlock: assign(({ context }) => withRecordInBlock(context)),
     sendBlock: emit(({ context, event }) => blockReply(context, event)),
-    spoilBlock: assign(({ context: { damaged }, event }) =>
+    damageBlock: assign(({ context: { damaged }, event }) =>
       "page" in event ? { damaged: [...damaged, event.page].sort() } : {}
     ),
     checkBlock: assign(({ context: { damaged, suspected }, event }) =>
@@ -150,7 +151,7 @@ export const segment = setup({
         ? { suspected: [...suspected, event.page].sort() }
         : {}
     ),
-    mendBlock: assign(({ context: { blocks, damaged, suspected }, event }) => {
+    repairBlock: assign(({ context: { blocks, damaged, suspected }, event }) => {
       if (event.type !== "repair") return {};
       const { page, block } = event;
       return {
@@ -194,17 +195,17 @@ export const segment = setup({
       isNoOlderTruncation: "The truncation of an older epoch is refused (derived from S17 §4.3).",
       knowsItsEpoch:
         "A copy must know what its epoch annulled, or it could use such a record (derived from S18 §2.4).",
-      isUnderstood:
+      knowsPeerTruncation:
         "A peer must know no later truncation: its records could link across it (a choice of the model).",
       isOfThisMembership:
         "A request may bring a newer membership epoch, but no older one (derived from S18 §4.1).",
       isNewMembership: "A copy enters each membership epoch once (a choice of the model).",
-      isAlive: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
+      isNotAnnulled: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
       isNew: "A record that comes twice is taken once (a choice of the model).",
-      hasGotAsFar:
+      isCompleteUpToBlock:
         "A block is repaired from a peer that is complete up to it (a choice of the model).",
       isMissing: "A copy fetches only what it lacks (a choice of the model).",
-      isWholeThere:
+      isPeerComplete:
         "The peer must have all records up to the baseline, and blocks as of it (a choice of the model).",
       isBelowReadPoints:
         "A baseline has no older versions of blocks, so nobody may read below it (derived from S18 §3.4).",
@@ -221,7 +222,7 @@ export const segment = setup({
         "A copy serves a read only if it lacks no record up to the read point (S17 §4.2.3).",
       isKept: "No read is served below what is collected (S18 §3.4).",
       isIntact: "A block with a wrong checksum is not served (derived from S17 §3.3).",
-      isMade: "The block must exist on this copy (a choice of the model).",
+      hasBlock: "The block must exist on this copy (a choice of the model).",
       isUndamaged: "A damaged block is not damaged again (a bound of the model).",
       isUnsuspected: "A block that waits for repair is not scrubbed again (a choice of the model).",
       isSuspected:
@@ -235,7 +236,7 @@ export const segment = setup({
     online: {
       on: {
         receive: {
-          guard: and(["isCurrent", "isOfThisMembership", "isAlive", "isNew"]),
+          guard: and(["isCurrent", "isOfThisMembership", "isNotAnnulled", "isNew"]),
           actions: ["enterMembership", "enqueue"],
         },
         persist: { guard: "hasIncoming", actions: ["persistIncoming", "sendAcks"] },
@@ -244,7 +245,7 @@ export const segment = setup({
           actions: ["sortIntoHotLog", "advanceScl", "sendAcks", "offerToPeers"],
         },
         store: {
-          guard: and(["isCurrent", "isOfThisMembership", "isAlive", "isNew"]),
+          guard: and(["isCurrent", "isOfThisMembership", "isNotAnnulled", "isNew"]),
           actions: [
             "enterMembership",
             "enqueue",
@@ -258,9 +259,9 @@ export const segment = setup({
         gossip: {
           guard: and([
             "knowsItsEpoch",
-            "isUnderstood",
+            "knowsPeerTruncation",
             "isOfThisMembership",
-            "isAlive",
+            "isNotAnnulled",
             "isMissing",
           ]),
           actions: ["enterMembership", "keepGossiped", "advanceScl", "sendAcks", "offerToPeers"],
@@ -269,13 +270,13 @@ export const segment = setup({
         pgmrpl: { actions: "requestBaseline" },
         askForBlock: { guard: "isSuspected", actions: "requestBlock" },
         fetchBaseline: { actions: "sendBaseline" },
-        fetchBlock: { guard: "hasGotAsFar", actions: "sendGoodBlock" },
+        fetchBlock: { guard: "isCompleteUpToBlock", actions: "sendGoodBlock" },
         hydrate: {
           guard: and([
             "knowsItsEpoch",
-            "isUnderstood",
+            "knowsPeerTruncation",
             "isOfThisMembership",
-            "isWholeThere",
+            "isPeerComplete",
             "isBelowReadPoints",
           ]),
           actions: [
@@ -318,9 +319,9 @@ export const segment = setup({
           guard: and(["isCurrentRead", "isComplete", "isKept", "isIntact"]),
           actions: "sendBlock",
         },
-        damage: { guard: and(["isMade", "isUndamaged"]), actions: "spoilBlock" },
-        scrub: { guard: and(["isMade", "isUnsuspected"]), actions: "checkBlock" },
-        repair: { guard: and(["isSuspected", "isGoodSource"]), actions: "mendBlock" },
+        damage: { guard: and(["hasBlock", "isUndamaged"]), actions: "damageBlock" },
+        scrub: { guard: and(["hasBlock", "isUnsuspected"]), actions: "checkBlock" },
+        repair: { guard: and(["isSuspected", "isGoodSource"]), actions: "repairBlock" },
         enter: [
           {
             guard: "isNewMembership",

@@ -33,7 +33,7 @@ export interface HydrateEvent extends MembershipStamp {
   readonly applied: readonly Lsn[];
   /** The blocks, where records name them. */
   readonly blocks: Readonly<Record<PageId, Block>>;
-  /** The records of transactions that only the blocks still tell of. */
+  /** Changes and commits that remain only in these blocks. */
   readonly inBlocks: readonly RedoRecord[];
   /** PGMRPL, the lowest read point of the group: no read is as of an earlier point. */
   readonly pgmrpl: Lsn;
@@ -220,7 +220,7 @@ export interface SegmentContext extends Blocks {
   readonly staged: Lsn;
   /** Step 7: the GC point: the log is collected up to here. */
   readonly collected: Lsn;
-  /** Collected records of transactions, as the blocks still tell of them: changes and commits. */
+  /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
   readonly inBlocks: readonly RedoRecord[];
   /** The latest volume epoch that it knows: it refuses requests of any other. */
   readonly epoch: Epoch;
@@ -334,7 +334,7 @@ export function withGcPoint({ collected }: SegmentContext, upto: Lsn): Partial<S
   return upto > collected ? { collected: upto } : {};
 }
 
-/** Drops what is collected from the log, and keeps what the blocks tell of transactions. */
+/** Drops the log up to the GC point. Its changes and commits remain in blocks. */
 export function withoutCollected(
   { hotLog, collected, inBlocks }: SegmentContext,
 ): Pick<SegmentContext, "hotLog" | "inBlocks"> {
@@ -344,7 +344,7 @@ export function withoutCollected(
   };
 }
 
-/** The records of transactions, of which blocks tell when the log is collected. */
+/** The changes and commits among records: undo needs them after the log is collected. */
 export function transactionRecords(records: readonly RedoRecord[]): RedoRecord[] {
   return records.filter(({ commits, txn }) => commits !== undefined || txn !== undefined);
 }

@@ -36,7 +36,7 @@ export interface WorkloadRecord {
   readonly commits?: TxnId;
   /** The block it changes; absent: the one block of its group. */
   readonly page?: PageId;
-  /** The transaction whose change it is, where that is told. */
+  /** The transaction whose change it is, if the scope models undo. */
   readonly txn?: TxnId;
 }
 
@@ -72,11 +72,11 @@ export interface WriterStart {
   readonly records: readonly RedoRecord[];
   /** The log of each group was collected up to here: its records lie above. */
   readonly collected: Readonly<Record<PgId, Lsn>>;
-  /** Collected records of transactions, as blocks tell of them. */
+  /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
   readonly inBlocks: readonly RedoRecord[];
   /** The transactions to undo. */
   readonly inFlight: readonly InFlightTransaction[];
-  /** The members of the group whose members change, as the recovery was told. */
+  /** The last configuration that the recovery learned, in a volume whose members change. */
   readonly quorumConfig?: EpochQuorumConfig;
 }
 

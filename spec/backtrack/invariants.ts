@@ -236,8 +236,8 @@ export const lsnsAfterABacktrackAreNew = defineInvariant({
 });
 
 /** A backtrack hides records; it does not delete them. */
-export const forthAgainIsAsItWas = defineInvariant({
-  id: "forth-again-is-as-it-was",
+export const forwardAgainIsAsItWas = defineInvariant({
+  id: "forward-again-is-as-it-was",
   code: "B5",
   statement:
     "When a volume goes forward again after a backtrack, reads show the undone records up to the " +
@@ -254,7 +254,7 @@ export const forthAgainIsAsItWas = defineInvariant({
     ✗ read page=y at=2 lsn=0
   `,
 }, {
-  read: (view, event) => checkReadAfterBacktrack(view, event, "forth"),
+  read: (view, event) => checkReadAfterBacktrack(view, event, "forward"),
 });
 
 /** After a backtrack in this direction, does a read show the page as of the point that it led to? */

@@ -209,7 +209,7 @@ describe("B5, forward again", () => {
   it("shows what was undone, as far as it goes", () => {
     expect("holds 2", back(1), back(3), read("x", 3, 3), read("y", 3, 2));
     expect("LSN 3, which was undone", back(1), back(2), read("x", 2, 3));
-    expect(/without LSN 3, though .* forth to 3/, back(1), back(3), read("x", 3, 1));
+    expect(/without LSN 3, though .* forward to 3/, back(1), back(3), read("x", 3, 1));
     expect("holds 1", back(0), back(1), back(2), back(1), back(3), read("x", 3, 3));
   });
 

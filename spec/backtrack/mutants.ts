@@ -36,7 +36,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     summary: "A segment collects its log up to VDL, whatever is kept for backtracks.",
     scope: "backtrack-window",
     caughtBy: "G1",
-    rule: "copy.letGo",
+    rule: "copy.collectLog",
     replacement: assign(({ context, event }) =>
       event.type === "collect" ? collectedUpto(context, event.vdl) : {}
     ),
@@ -132,7 +132,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     replacement: () => {},
   },
   {
-    name: "forth-and-still-undone",
+    name: "forward-and-still-undone",
     number: 92,
     summary:
       "A segment only adds to the records that are undone, so that a backtrack forwards brings none back.",
@@ -140,7 +140,9 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     caughtBy: "B5",
     rule: "copy.hide",
     replacement: assign(({ context: { undone }, event }) =>
-      event.type === "tell" ? { knows: event.epoch, undone: [...undone, ...event.undone] } : {}
+      event.type === "tell"
+        ? { undoneEpoch: event.epoch, undone: [...undone, ...event.undone] }
+        : {}
     ),
   },
 ];

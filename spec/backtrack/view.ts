@@ -38,7 +38,7 @@ export interface RewindWindow {
 /** Where a backtrack led. */
 export interface BacktrackOutcome {
   /** `away`: to a point at which the state of the volume is unknown. */
-  readonly direction: "back" | "forth" | "away";
+  readonly direction: "back" | "forward" | "away";
   /** The LSN at which the backtrack ended. */
   readonly to: Lsn;
   /** The highest LSN that was allocated before it. */
@@ -49,7 +49,7 @@ export interface BacktrackOutcome {
 export interface BranchFacts {
   /** Where the last backtrack led; absent where none was seen. */
   readonly lastBacktrack?: BacktrackOutcome;
-  /** What can be brought back; absent where nothing can. */
+  /** The records that a backtrack forward can restore; absent if there are none. */
   readonly undone?: UndoneRecordFacts;
   /** What was undone before a branch began, lowest first: it cannot be reached any more. */
   readonly discarded: readonly LsnRange[];
@@ -178,8 +178,8 @@ export class Branches {
   }
 
   /** Notes a backtrack, which cuts off all open transactions. */
-  leadTo(led: BacktrackOutcome, undone: UndoneRecords | undefined): void {
-    this.lastBacktrack = led;
+  leadTo(outcome: BacktrackOutcome, undone: UndoneRecords | undefined): void {
+    this.lastBacktrack = outcome;
     this.undone = undone !== undefined && undone.from < undone.to ? undone : undefined;
     this.#open.clear();
     for (const txn of this.#begun) this.#cutOff.add(txn);

@@ -8,7 +8,7 @@ import { testPartialTraces } from "../testing/partial_traces.ts";
 import { checkText, forEachSegment } from "../testing/verdicts.ts";
 import { dumpView } from "../testing/view_dump.ts";
 import { View } from "../view.ts";
-import { BACKTRACK_EVENT_KINDS } from "./projection.ts";
+import { BACKTRACK_EVENT_KINDS } from "./refinement.ts";
 
 /** How a view goes back and forth, and that nobody is blamed for it. */
 

@@ -22,16 +22,16 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
       ),
   },
   {
-    id: "forth-again-over-a-commit",
-    summary: "A volume goes forth again, and a commit that was undone is there.",
+    id: "forward-again-over-a-commit",
+    summary: "A volume goes forward again, and a commit that was undone is there.",
     scopes: BACKTRACK_SCOPES,
     on: "backtrack",
     seen: ({ branches: { undone } }, event) =>
       undone?.settled.some((lsn) => lsn <= event.actual) === true,
   },
   {
-    id: "forth-but-not-all-the-way",
-    summary: "A volume goes forth again, and something stays undone.",
+    id: "forward-but-not-all-the-way",
+    summary: "A volume goes forward again, and something stays undone.",
     scopes: ["backtrack", "backtrack-absent", "backtrack-window", "backtrack-replica"],
     on: "backtrack",
     seen: ({ branches: { undone } }, event) =>
@@ -69,7 +69,7 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "window-keeps-less-than-it-may",
-    summary: "Less is kept than the window, and the volume cannot go back to its beginning.",
+    summary: "The backtrack window has shrunk, and the volume cannot go back to its beginning.",
     scopes: ["backtrack-window"],
     on: "rewindable",
     seen: (_, event) =>
@@ -78,7 +78,7 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "collected-and-rewound",
-    summary: "A volume is rewound after its segments have let go of a part of the log.",
+    summary: "A volume is rewound after its segments have collected a part of the log.",
     scopes: ["backtrack-window"],
     on: "backtrack",
     seen: (view) => view.segment("a1").collected > 0n,

@@ -20,12 +20,12 @@ type BackupMutant = MutantOf<BackupMachines, BackupBounds>;
 
 /** Cuts the log for a restore at another point. */
 const cutAt = (
-  point: (holdings: BackupContents, wanted: RestoreTarget) => Lsn | undefined,
+  point: (contents: BackupContents, wanted: RestoreTarget) => Lsn | undefined,
 ): Replacement<BackupMutant, "database.cut"> =>
   assign(({ event }) => {
     if (event.type !== "restore") return {};
-    const { wanted, holdings, since } = event;
-    const at = point(holdings, wanted) ?? holdings.base.at;
+    const { wanted, contents, since } = event;
+    const at = point(contents, wanted) ?? contents.base.at;
     return { restored: { from: wanted, since }, at, log: [] };
   });
 

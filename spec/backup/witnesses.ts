@@ -28,7 +28,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "group-waits-for-another-to-be-staged",
-    summary: "A whole group is staged, and a record of another is not that lies below.",
+    summary: "One group is fully staged while a lower record of another is not.",
     scopes: ["backup"],
     on: "restorable",
     seen: (view) => {

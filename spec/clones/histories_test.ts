@@ -17,7 +17,7 @@ import { examples } from "../testing/runs.ts";
 import { checkLines } from "../testing/verdicts.ts";
 import { TraceChecker } from "../trace_checker.ts";
 import { traceOfPath } from "../verify.ts";
-import { observableClones } from "./projection.ts";
+import { observableClones } from "./refinement.ts";
 
 /** What may go wrong in a family. */
 type CloneBug =

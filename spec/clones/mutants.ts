@@ -83,7 +83,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-of-what-the-source-wrote",
     summary:
-      "A clone gets the pages that its source wrote itself, and not what that has by cloning.",
+      "A clone gets the pages that its source wrote itself, and not those that it inherited.",
     scope: "clone-of-clone",
     caughtBy: "K2",
     rule: "pages.sharePointers",
@@ -153,7 +153,7 @@ export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-limit-ignored",
     number: 99,
-    summary: "The clone after the last that may share pages shares them, too.",
+    summary: "A clone shares pages though the limit of copy-on-write clones is reached.",
     scope: "clone",
     caughtBy: "K5",
     rule: "pages.mayShare",
@@ -175,7 +175,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     summary: "A clone is rewound to what its source was before it was cloned.",
     scope: "clone-rewound",
     caughtBy: "B6",
-    rule: "branch.isAfterBirth",
+    rule: "branch.isAfterFork",
     replacement: () => true,
   },
 ];

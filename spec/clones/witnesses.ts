@@ -33,7 +33,7 @@ export const cloneWitnesses: readonly Witness[] = [
   }),
   cloneWitness({
     id: "last-sharer-writes-in-place",
-    summary: "A clone changes a page in place that it has by cloning: all others have left it.",
+    summary: "A clone changes an inherited page in place, since no other volume points at it.",
     scopes: ["clone-of-clone"],
     on: "page",
     seen(families, { volume, page, physical, lsn }) {
@@ -56,14 +56,14 @@ export const cloneWitnesses: readonly Witness[] = [
   }),
   cloneWitness({
     id: "full-copy-beyond-the-limit",
-    summary: "A clone is a full copy, since as many as may share pages do.",
+    summary: "A clone is a full copy, since the limit of copy-on-write clones is reached.",
     scopes: ["clone"],
     on: "clone",
     seen: (_, { full }) => full === true,
   }),
   cloneWitness({
     id: "same-lsn-in-two-volumes",
-    summary: "Two volumes of a family give the same LSN to a record each, of the same page.",
+    summary: "Two volumes of a family use the same LSN for different records of one page.",
     scopes: ["clone-of-clone"],
     on: "write",
     seen: (families, { volume, page, lsn }) =>

@@ -95,7 +95,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "newcomer-left-out-of-the-rest",
-    summary: "An endpoint with a list of exclusions is for those that were there when it was made.",
+    summary: "An endpoint with an exclusion list leaves out instances that join later.",
     scope: "failover-endpoints",
     caughtBy: "E5",
     rule: "cluster.pointCustomEndpoint",
@@ -108,7 +108,7 @@ export const clusterMutants: readonly StorageMutant[] = [
   {
     name: "custom-endpoint-falls-back-to-the-writer",
     summary:
-      "An endpoint of which nobody is left leads to the writer, as that of the readers does.",
+      "A custom endpoint without instances falls back to the writer, like the reader endpoint.",
     scope: "failover-endpoints",
     caughtBy: "E5",
     rule: "cluster.pointCustomEndpoint",

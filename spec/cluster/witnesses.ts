@@ -27,8 +27,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "next-in-line-promoted",
-    summary:
-      "A replica is promoted after one that was before it in line began to recover the volume.",
+    summary: "A replica is promoted after a preferred one began to recover the volume.",
     scopes: ["failover-twice"],
     on: "promote",
     seen: (view) => view.points.epoch("volume") > 2,

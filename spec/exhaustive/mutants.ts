@@ -4,7 +4,7 @@ import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
 import { livenessMutants, mutants } from "../mutants.ts";
-import { observableStorage } from "../projection.ts";
+import { observableStorage } from "../refinement.ts";
 import { checkableInvariants, modelProperties } from "../properties.ts";
 import {
   assertMutantIsCaught,

@@ -64,8 +64,7 @@ export const growthMutants: readonly GrowthMutant[] = [
   },
   {
     name: "unknown-group-read-as-empty",
-    summary:
-      "An instance takes a page of a group that it has not heard of for one that is not there.",
+    summary: "An instance reads a page as empty because it does not know its group yet.",
     scope: "growth",
     caughtBy: "P1",
     rule: "engine.isFound",

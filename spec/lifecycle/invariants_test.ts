@@ -100,10 +100,10 @@ describe("to stop a cluster", () => {
     expect("holds 1", "cluster protected", asks("stop-cluster"));
     expect("holds 1", is("available"), asks("stop-cluster"));
     expect("cluster is backing-up", is("backing-up"), asks("stop-cluster"));
-    for (const bond of ["global", "replicates", "serverless"]) {
-      expect("and is to be stopped", `cluster ${bond}`, asks("stop-cluster"));
-      expect("holds 1", `cluster ${bond}`, asks("stop-cluster", " refused"));
-      expect("holds 1", `cluster ${bond}`, "cluster", asks("stop-cluster"));
+    for (const relation of ["global", "replicates", "serverless"]) {
+      expect("and is to be stopped", `cluster ${relation}`, asks("stop-cluster"));
+      expect("holds 1", `cluster ${relation}`, asks("stop-cluster", " refused"));
+      expect("holds 1", `cluster ${relation}`, "cluster", asks("stop-cluster"));
     }
   });
 
@@ -187,7 +187,7 @@ describe("an instance that is stopped or gone", () => {
   });
 });
 
-const chart = lifecycle({ bonds: [], protection: false });
+const chart = lifecycle({ relations: [], protection: false });
 const statuses = Object.keys(chart.states).filter((name) => name !== "absent");
 
 /** A state of a chart, as far as it is looked at here. */

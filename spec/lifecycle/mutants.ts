@@ -29,7 +29,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   {
     name: "last-instance-takes-the-data",
     number: 105,
-    summary: "With the last instance the data go, though the cluster stays.",
+    summary: "Removing the last instance deletes the data of the cluster.",
     scope: "life-instances",
     caughtBy: "D1",
     rule: "store.closeVolume",
@@ -86,7 +86,7 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
     summary: "A cluster is stopped though another replicates from it.",
     scope: "life-stops",
     caughtBy: "E8",
-    rule: "lifecycle.isUnbound",
+    rule: "lifecycle.isStandalone",
     replacement: () => true,
   },
   {

@@ -75,7 +75,7 @@ export class Lifecycle {
   setBlockers(line: EventOf<"cluster">): void {
     this.areBlockersKnown = true;
     this.isProtected = line.protected ?? false;
-    this.blockers = STOP_BLOCKERS.filter((bond) => line[bond]);
+    this.blockers = STOP_BLOCKERS.filter((relation) => line[relation]);
   }
 
   /** An instance has another status. There is one writer. */
@@ -116,7 +116,7 @@ export class Lifecycle {
       (DELETION_STATUSES.has(member.status) || NOT_SERVING_STATUSES.has(member.status));
   }
 
-  /** Does an instance serve for sure, as far as its status is told? */
+  /** Does an instance serve for sure, as far as its status is recorded? */
   isReady(instance: string): boolean {
     const member = this.members.get(instance);
     return member === undefined || member.status === "available";

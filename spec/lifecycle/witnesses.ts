@@ -10,7 +10,7 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   {
     id: "written-again-after-no-instance",
-    summary: "A cluster without instances gets one, which writes behind what was there.",
+    summary: "A cluster without instances gets one, which continues the existing log.",
     scopes: ["life-instances"],
     on: "write",
     seen: (view, event) =>

@@ -19,13 +19,13 @@ import {
 import { parse, print } from "../../traces/mod.ts";
 import { invariants } from "../invariants.ts";
 import { writesGoOnWhileMembersChange } from "../liveness_properties.ts";
-import { observableStorage } from "../projection.ts";
+import { observableStorage } from "../refinement.ts";
 import { storageSystemOfScope, systemOfScope } from "../scopes.ts";
 import { viewsAfterStep } from "../testing/view_dump.ts";
 import { TraceChecker } from "../trace_checker.ts";
 import { checkLivenessOf, traceOfPath } from "../verify.ts";
 import { membershipMutants } from "./mutants.ts";
-import { changingGroupFacts } from "./projection.ts";
+import { changingGroupFacts } from "./refinement.ts";
 
 /** Does each change that is under way come to this end, if nothing else ends it? */
 function endsWith(copy: "c1" | "c2", mutant?: typeof membershipMutants[number]): string {
@@ -164,7 +164,7 @@ describe("a change of members that meets a recovery", () => {
       "membership.replaces.c1.at.epoch.2",
     ];
     const steps = walkPath(storageSystem("annulled", twice), path);
-    assertEquals(membershipIn(steps.at(-2)!.after).owed, [1n]);
+    assertEquals(membershipIn(steps.at(-2)!.after).requiredLsns, [1n]);
     assert(steps.at(-1)!.after.local("membership").matches("stable"));
   });
 

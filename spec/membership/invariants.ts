@@ -10,7 +10,7 @@ import {
   meets,
   type PgId,
   type QuorumRule,
-  TOO_ENTANGLED,
+  TOO_COMPLEX,
 } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
@@ -110,7 +110,7 @@ export const jointWritesReachEveryMembership = defineInvariant({
     for (const [i, part] of parts.entries()) {
       const missing = { rule: blockingRule(part, members), members };
       const apart = disjointQuorums({ rule: write, members }, missing);
-      if (apart === TOO_ENTANGLED) return 0;
+      if (apart === TOO_COMPLEX) return 0;
       if (apart === undefined) continue;
       const quorum = formatSet(apart[0]);
       return violation("write")`

@@ -29,7 +29,7 @@ export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "joint-writes-to-either",
     number: 62,
-    summary: "While two memberships stand, a write quorum of one of them is enough.",
+    summary: "While two memberships are in effect, a write quorum of one of them is enough.",
     scope: "replacement",
     caughtBy: "M2",
     rule: "membership.writeToEvery",
@@ -67,10 +67,10 @@ export const membershipMutants: readonly StorageMutant[] = [
     scope: "hydration",
     caughtBy: "M3",
     rule: "membership.isHydrated",
-    replacement: ({ context: { past, owed, reports }, event }) =>
+    replacement: ({ context: { past, requiredLsns, reports }, event }) =>
       event.type === "complete" &&
       newcomersIn(event.to, past).every((copy) =>
-        owed.every((lsn) => reports[copy] !== undefined && hasRecord(reports[copy], lsn))
+        requiredLsns.every((lsn) => reports[copy] !== undefined && hasRecord(reports[copy], lsn))
       ),
   },
   {
@@ -80,11 +80,11 @@ export const membershipMutants: readonly StorageMutant[] = [
     scope: "hydration-above",
     caughtBy: "M3",
     rule: "membership.isHydrated",
-    replacement: ({ context: { past, owedUpto, reports }, event }) =>
+    replacement: ({ context: { past, requiredScl, reports }, event }) =>
       event.type === "complete" &&
       newcomersIn(event.to, past).every((copy) => {
         const { scl = 0n } = reports[copy] ?? {};
-        return scl > 0n && scl >= owedUpto;
+        return scl > 0n && scl >= requiredScl;
       }),
   },
   {

@@ -12,7 +12,7 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const membershipWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-while-members-change",
-    summary: "A commit is acknowledged while several memberships stand.",
+    summary: "A commit is acknowledged while several memberships are in effect.",
     scopes: ["replacement", "repair", "hydration", "second-fault", "az-given-up"],
     on: "commit-acked",
     seen: ({ config }) => config.groups.some(isJointMembership),
@@ -101,14 +101,14 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "recovered-while-members-change",
-    summary: "A recovery comes to its end while several memberships stand.",
+    summary: "A recovery comes to its end while several memberships are in effect.",
     scopes: ["recovery-joint", "recovery-replacement"],
     on: "recovery",
     seen: ({ config }) => config.groups.some(isJointMembership),
   },
   {
     id: "hydrated-newcomer-read",
-    summary: "A recovery hears a newcomer that has what was durable, in place of an older segment.",
+    summary: "A hydrated new member counts in the read quorum of a recovery.",
     scopes: ["recovery-joint"],
     on: "recovery",
     seen: (view, event) =>
@@ -126,8 +126,8 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   ...(["replaced", "taken-back"] as const).map((end): WitnessDefinition => ({
     id: `copy-${end}-after-a-recovery`,
     summary: end === "replaced"
-      ? "A change of members that met a recovery is completed once a commit was acknowledged after it."
-      : "A change of members that met a recovery is taken back after it.",
+      ? "A change of members that overlapped a recovery is completed once a commit was acknowledged after it."
+      : "A change of members that overlapped a recovery is taken back after it.",
     scopes: ["recovery-replacement"],
     on: "group",
     seen: (view, event) =>
@@ -148,7 +148,7 @@ export const refutedAboutMembership: readonly RefutedClaim[] = [
   {
     id: "either-read-quorum-of-a-change-will-do",
     summary:
-      "While two memberships stand, a read quorum of either finds every record that is durable.",
+      "While two memberships are in effect, a read quorum of either finds every record that is durable.",
     claimedBy: "S18 §4.1, where a read needs three of the old members or three of the new ones",
     instead:
       "What was durable before may miss a newcomer: it counts only once it is hydrated (derived).",
@@ -172,7 +172,7 @@ export const refutedAboutMembership: readonly RefutedClaim[] = [
     summary:
       "A newcomer can take the place of a member at once: two of the three find what is durable.",
     claimedBy: "common practice: the list of members is edited",
-    instead: "Both memberships stand until the newcomer has what was durable (S18 §4.1).",
+    instead: "Both memberships are in effect until the newcomer has what was durable (S18 §4.1).",
     scope: "replacement",
     path: ["volume.creates", "writer.allocates", "a1.stores.1", "c1.stores.1"],
     holds: (view) => findsAllDurable(view, withC2ForC1, twoOfThree.read),

@@ -252,7 +252,7 @@ export class Durability {
     const gone = group.segments.filter((segment) => {
       if (holders.includes(segment) || !this.#view.everHeld(segment, record.lsn)) return false;
       const copy = this.#view.segment(segment);
-      return copy.beganEmpty || !copy.wasToldToAnnul(record.lsn);
+      return copy.beganEmpty || !copy.knowsAnnulled(record.lsn);
     });
     // A disk that is lost and not repaired yet is the "+1" of AZ+1, or in the AZ: S17 §2.1.
     const loss = group.lossOfAll([...holders, ...gone]) ?? (holders.length === 0 ? [] : undefined);
@@ -352,7 +352,7 @@ function heldInEpoch(copy: SegmentView, epoch: number, lsn: Lsn): boolean {
   return copy.epochHistory.has(epoch, lsn, () => copy.holds(lsn));
 }
 
-/** The group as the writer knows it; every membership of it if no event told the writer's epoch. */
+/** The group as the writer knows it; every membership of it if no event shows the writer's epoch. */
 function groupsKnownToWriter(view: ViewParts, pg: PgId): GroupConfig[] {
   const { config, points } = view;
   const group = config.group(pg);
@@ -383,8 +383,8 @@ export function pgclByScls(view: ViewParts, group: GroupConfig): Lsn {
 export function knownScl(view: ViewParts, segment: SegmentId): Lsn {
   const { scl } = view.segment(segment);
   if (view.isVisible("store")) return scl;
-  const told = view.reportedScls.scl(segment);
-  return told > scl ? told : scl;
+  const reported = view.reportedScls.scl(segment);
+  return reported > scl ? reported : scl;
 }
 
 /**
@@ -394,10 +394,10 @@ export function knownScl(view: ViewParts, segment: SegmentId): Lsn {
  */
 export function mayHold(view: ViewParts, segment: SegmentId, lsn: Lsn): boolean {
   if (view.holds(segment, lsn)) return true;
-  if (!view.areHoldersVisible()) return !view.segment(segment).wasToldToAnnul(lsn);
+  if (!view.areHoldersVisible()) return !view.segment(segment).knowsAnnulled(lsn);
   if (lsn > view.recoveries.vdl || view.isVisible("store") || view.terms?.areUsed) return false;
   const [copy, group] = [view.segment(segment), view.config.groupOf(segment)];
   const isReported = view.isVisible("scl") && group !== undefined &&
     group.isWriteQuorum((member) => view.everHeld(member, lsn));
-  return !isReported && !copy.beganEmptyAfter(view.recoveries.end) && !copy.wasToldToAnnul(lsn);
+  return !isReported && !copy.beganEmptyAfter(view.recoveries.end) && !copy.knowsAnnulled(lsn);
 }

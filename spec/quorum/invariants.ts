@@ -13,7 +13,7 @@ import {
   type SegmentId,
   segmentsByAz,
   survivorsOf,
-  TOO_ENTANGLED,
+  TOO_COMPLEX,
 } from "../../model/basics.ts";
 import { FIRST_RECORD, FULL_AND_TAIL, SIX_COPIES } from "../example_traces.ts";
 import {
@@ -65,7 +65,7 @@ export const writeQuorumsMeetReadQuorums = defineInvariant({
     const { pg, members, write } = event;
     const reads = { rule: event.read, members };
     const apart = disjointQuorums({ rule: write, members }, reads);
-    if (apart === TOO_ENTANGLED || !hasQuorums(view.config.changed(event))) return 0;
+    if (apart === TOO_COMPLEX || !hasQuorums(view.config.changed(event))) return 0;
     if (apart !== undefined) {
       const [write, read] = apart.map(formatSet);
       return violation("read")`
@@ -86,12 +86,12 @@ function checkReadsAfterChange(view: View, old: GroupConfig, next: Group): Findi
   const { members, read: rule } = next;
   const writes = { rule: old.write, members: old.members };
   const apart = disjointQuorums(writes, { rule, members });
-  if (apart === undefined || apart === TOO_ENTANGLED || canReadOldMembership(old, next)) return 1;
+  if (apart === undefined || apart === TOO_COMPLEX || canReadOldMembership(old, next)) return 1;
   for (const without of segmentsWithoutRecord(view, old, next)) {
     if (!meets(rule, without, members)) continue;
     const lacking = members.filter(({ segment }) => without.includes(segment));
     const missed = disjointQuorums(writes, { rule, members: lacking });
-    if (missed === undefined || missed === TOO_ENTANGLED) continue;
+    if (missed === undefined || missed === TOO_COMPLEX) continue;
     const [w, q] = missed.map(formatSet);
     return violation("read")`
       Group ${pg} changes so that read quorum ${q} can miss what ${w} made durable before
@@ -135,11 +135,11 @@ export const writeQuorumsMeet = defineInvariant({
     const { pg, members, write: rule } = event;
     const writes = { rule, members };
     const apart = disjointQuorums(writes, writes);
-    if (apart === TOO_ENTANGLED || !hasQuorums(view.config.changed(event))) return 0;
+    if (apart === TOO_COMPLEX || !hasQuorums(view.config.changed(event))) return 0;
     if (apart !== undefined) return disjointWriteQuorums(pg, "at any time", apart);
     const old = view.config.group(pg);
     const torn = old && disjointQuorums({ rule: old.write, members: old.members }, writes);
-    return torn === undefined || torn === TOO_ENTANGLED
+    return torn === undefined || torn === TOO_COMPLEX
       ? 1
       : disjointWriteQuorums(pg, "until this line", torn);
   },

@@ -129,7 +129,7 @@ function lostByTruncation(
   const lacking = segments.filter((segment) => segment === seg || !mayHold(view, segment, lsn));
   const without = lacking.length === segments.length ? lacking : lacking.filter((segment) => {
     const copy = view.segment(segment);
-    return segment === seg || !copy.beganEmpty || copy.wasToldToAnnul(lsn);
+    return segment === seg || !copy.beganEmpty || copy.knowsAnnulled(lsn);
   });
   if (!meets(group.read, without, group.members)) return undefined;
   const why = `${formatSet(without)} meet the read rule of ${group.pg}, and none of them has R`;

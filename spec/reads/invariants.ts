@@ -42,7 +42,7 @@ export const pageIsTheFoldOfItsRecords = defineInvariant({
     if (chain === undefined || !view.areHoldersVisible() || !applied.isKnown(chain)) return 0;
     if (applied.has(lsn) && lsn > chain.start) {
       // When a volume went forward again, blocks may be rebuilt.
-      return view.lastBacktrack?.direction === "forth" ? 0 : violation("lsn")`
+      return view.lastBacktrack?.direction === "forward" ? 0 : violation("lsn")`
         ${seg} applies LSN ${lsn} a second time
         given: ${seg} applied LSN ${lsn} before
         so: a block is made of its records, each applied once

@@ -48,7 +48,9 @@ export function noteTerms(view: View, event: TraceEvent): void {
     // A store with a LAL reuses no LSN.
     if (view.terms !== undefined || view.config.lal === undefined) noteLeader(view, event);
   } else if (event.kind === "recovery") noteRecovery(view, event);
-  else if (view.terms?.use === "untold" && event.kind === "scl") noteScl(view, view.terms, event);
+  else if (view.terms?.use === "undeclared" && event.kind === "scl") {
+    noteScl(view, view.terms, event);
+  }
 }
 
 /** Without `write` events, an SCL among the annulled LSNs may show that they are reused. */
@@ -68,9 +70,9 @@ function noteRecovery(view: View, event: EventOf<"recovery">): void {
   const annulsWholeTerms = endsWithTerm(view, event);
   if (view.terms?.areUsed) view.terms.areInLsns ||= annulsWholeTerms;
   else if (view.config.lal !== undefined) return;
-  else if (annulsWholeTerms) view.terms = new Terms("told", true);
+  else if (annulsWholeTerms) view.terms = new Terms("declared", true);
   else {
-    const terms = view.terms ??= new Terms("untold");
+    const terms = view.terms ??= new Terms("undeclared");
     terms.annulMore ||= event.to > view.highestLsn;
     if (isElection(view, terms, event)) presumeTerms(view, terms);
   }
@@ -104,11 +106,11 @@ function isElection(
 /** Is this the first record of a leader whose recovery was not recorded? */
 function noteLeader(view: View, event: EventOf<"write">): void {
   if (!view.terms?.areUsed && hasOtherTermInLsn(view, event) && view.recoveries.vepoch === 0) {
-    view.terms = new Terms("told", true);
+    view.terms = new Terms("declared", true);
   }
   const { terms } = view;
   if (terms === undefined) return;
-  if (terms.use === "untold") {
+  if (terms.use === "undeclared") {
     if (!isGivenAgain(view, event)) return;
     presumeTerms(view, terms);
     if (view.recoveries.vepoch > 0) terms.begin(view.recoveries.vepoch, view.recoveries.vdl);
@@ -322,7 +324,7 @@ export function replaceLeader(
   view: View,
   { instance, vepoch }: { readonly instance: string; readonly vepoch?: number },
 ): void {
-  if (view.config.lal === undefined && view.log.isStarted) view.terms ??= new Terms("untold");
+  if (view.config.lal === undefined && view.log.isStarted) view.terms ??= new Terms("undeclared");
   view.terms?.replaceLeader();
   if (vepoch !== undefined) view.terms?.lead(instance, vepoch);
 }
@@ -334,7 +336,7 @@ export function noteEpoch(view: View, vepoch: number): void {
   if (
     isNew && view.config.lal === undefined && view.log.isStarted && vepoch > view.instances.vepoch
   ) {
-    view.terms ??= new Terms("untold");
+    view.terms ??= new Terms("undeclared");
   }
   if (view.terms !== undefined && vepoch > view.recoveries.vepoch) view.terms.replaceLeader();
 }

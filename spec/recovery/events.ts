@@ -6,11 +6,11 @@
 import { type ActionLabel, FIRST_EPOCH } from "../../model/basics.ts";
 import { recoveryIn } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { instanceNameOf, takeoverEvents } from "../cluster/projection.ts";
-import { writerNoticeEvents } from "../membership/projection.ts";
+import { instanceNameOf, takeoverEvents } from "../cluster/refinement.ts";
+import { writerNoticeEvents } from "../membership/refinement.ts";
 import type { StorageStep } from "../observable_system.ts";
-import { cacheAfterRecoveryEvents } from "../reads/projection.ts";
-import { pointEvents, withPoints } from "../writer/projection.ts";
+import { cacheAfterRecoveryEvents } from "../reads/refinement.ts";
+import { pointEvents, withPoints } from "../writer/refinement.ts";
 
 type RecoveryStep = Extract<ActionLabel, { readonly action: "recover" }>["step"];
 
@@ -29,7 +29,7 @@ export function recoveryEvents(step: StorageStep, did: RecoveryStep): TraceEvent
   if (did === "start") {
     const dies = bounds.recovery!.writer === "dead" && vepoch === FIRST_EPOCH + 1;
     const raised: TraceEvent = { kind: "volume-epoch", vepoch, instance };
-    // In a cluster the loss of its writer is told before, and that an instance is back.
+    // In a cluster, earlier events show the loss of the writer and the return of an instance.
     if (bounds.cluster) return [raised];
     const isBack = recoveryIn(before).lastEpochAsked > FIRST_EPOCH;
     return [

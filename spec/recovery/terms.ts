@@ -84,10 +84,10 @@ const pointName = (event: PointEvent) => event.kind === "pgcl" ? `pgcl ${event.p
 /** The terms of a log, and the records that the present leader does not have. */
 export class Terms {
   /**
-   * Whether the log has terms. `untold`: the trace does not say, and there is no evidence;
+   * Whether the log has terms. `undeclared`: the trace does not say, and there is no evidence;
    * `presumed`: it does not say, and would be invalid without them.
    */
-  use: "told" | "presumed" | "untold";
+  use: "declared" | "presumed" | "undeclared";
   /** Does a verdict depend on whether the log has terms, though the trace does not say? */
   isInDoubt = false;
   /** Did a recovery annul more than was written? Only a store that never reuses LSNs does that. */
@@ -127,7 +127,7 @@ export class Terms {
 
   /** Does the log have terms? */
   get areUsed(): boolean {
-    return this.use !== "untold";
+    return this.use !== "undeclared";
   }
 
   /** Another writer opens the volume, or raises an epoch. */
@@ -138,7 +138,7 @@ export class Terms {
 
   /** Would an event that is invalid without terms be valid with them? */
   explains({ kind }: TraceEvent): boolean {
-    if (this.use !== "untold" || this.annulMore || kind === "recovery") return false;
+    if (this.use !== "undeclared" || this.annulMore || kind === "recovery") return false;
     this.isInDoubt = true;
     return true;
   }

@@ -8,7 +8,7 @@ import { Instances } from "../cluster/view.ts";
 import { exampleTrace, THREE_COPIES } from "../example_traces.ts";
 import { highestExposedVdl } from "../history.ts";
 import { invariants } from "../invariants.ts";
-import { observableStorage } from "../projection.ts";
+import { observableStorage } from "../refinement.ts";
 import { checkableInvariants, modelProperties } from "../properties.ts";
 import { checkText, viewAfter } from "../testing/verdicts.ts";
 import { View } from "../view.ts";

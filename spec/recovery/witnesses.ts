@@ -104,8 +104,7 @@ function segmentNames({ config }: View): string[] {
 export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   {
     id: "whole-log-collected",
-    summary:
-      "A volume is recovered of which every segment that answered has collected the whole log.",
+    summary: "Every segment that answers a recovery has garbage-collected its whole log.",
     scopes: ["recovery-background", "recovery-collected", "recovery-collected-twice"],
     on: "recovery",
     seen: (view, event) =>
@@ -125,7 +124,8 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "one-answers-who-never-had-what-is-collected",
-    summary: "A segment answers a recovery that lacks a record which another has collected.",
+    summary:
+      "Of the segments that answer a recovery, one lacks a record that another has collected.",
     scopes: ["recovery-background"],
     on: "recovery",
     seen: (view, event) =>
@@ -136,15 +136,14 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "blocks-above-what-was-annulled",
-    summary:
-      "The next writer lets go of a record that lies above what the recovery before it annulled.",
+    summary: "A record of the next writer, above the annulled range, is garbage-collected.",
     scopes: ["recovery-collected", "recovery-collected-twice", "undo-collected"],
     on: "collect",
     seen: ({ recoveries }, event) => recoveries.vepoch > 0 && event.upto > recoveries.end,
   },
   {
     id: "collected-change-taken-back",
-    summary: "A change is taken back of which no segment that was asked had the record any more.",
+    summary: "A change is undone whose record every answering segment had garbage-collected.",
     scopes: ["undo-collected"],
     on: "write",
     seen: (view, event) =>
@@ -170,7 +169,7 @@ export const refutedAboutRecoveries: readonly RefutedClaim[] = [
   {
     id: "highest-scl-of-a-read-quorum-is-enough",
     summary: "The highest SCL of any read quorum reaches every record that is on a write quorum.",
-    claimedBy: "S18 §2.4, where a recovery is told by read-quorum points over SCLs",
+    claimedBy: "S18 §2.4, which describes a recovery by the SCLs of a read quorum",
     instead: "Each of them may have its own gap: only the union of their records has no hole.",
     scope: "tiny",
     path: [

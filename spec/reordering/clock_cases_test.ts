@@ -86,7 +86,7 @@ describe("a restore that is told of by another clock than what it is made of", (
     assertEquals(asked("T3", commit, ofOne, `${restore} by=s`), "holds");
     const none = [commit, `${restore} by=s`, ofOne].map((line) => line.replace(/ by=.*/, ""));
     assertMatch(
-      toldInTime("T3", "write,stage,restore", THREE_COPIES, ...none),
+      textByExactClocks("T3", "write,stage,restore", THREE_COPIES, ...none),
       /LSN 1, which no segment has staged/,
     );
   });
@@ -133,17 +133,17 @@ describe("orders that are tried", () => {
 function asked(code: string, kinds: string, ...lines: readonly string[]): [string, string] {
   const one = lines.map((line) => line.replace(/ by=\w+/, " by=all"));
   return [
-    toldByClocks(code, exampleTrace(kinds, ...lines)),
-    toldByClocks(code, exampleTrace(kinds, ...one)),
+    textByClocks(code, exampleTrace(kinds, ...lines)),
+    textByClocks(code, exampleTrace(kinds, ...one)),
   ];
 }
 
-const toldByClocks = (code: string, trace: string) => verdictText(verdictByClocks(code, trace));
+const textByClocks = (code: string, trace: string) => verdictText(verdictByClocks(code, trace));
 
 /** What an invariant says of these lines where clocks are exact enough to tell their order. */
-function toldInTime(code: string, kinds: string, ...lines: readonly string[]): string {
+function textByExactClocks(code: string, kinds: string, ...lines: readonly string[]): string {
   const trace = exampleTrace(kinds, ...lines.map((line, i) => `${line} t=${10 * i}`));
-  return toldByClocks(code, trace.replace("clock=order", "clock=wall error=9"));
+  return textByClocks(code, trace.replace("clock=order", "clock=wall error=9"));
 }
 
 /** Nobody knows where clocks differ, and one clock tells. */
@@ -177,10 +177,10 @@ describe("by wall clocks it is not known whether", () => {
     assertMatch(wall, /line 8 breaks/);
     assertMatch(one, why);
     const early = lines.with(4, "open instance=r2 role=replica by=m");
-    assertMatch(toldInTime("E2", kinds, ...early), why);
+    assertMatch(textByExactClocks("E2", kinds, ...early), why);
     isDoubt(asked("E2", kinds, ...early, "crash node=r2 by=r2"), 8, why);
     const other = [...early, "crash node=r1 by=r1"];
-    assertMatch(toldInTime("E2", kinds, ...other), why);
+    assertMatch(textByExactClocks("E2", kinds, ...other), why);
   });
 
   it("copies had learned what a recovery annuls, or had its records, when another opened", () => {
@@ -195,7 +195,7 @@ describe("by wall clocks it is not known whether", () => {
     const lines = [THREE_COPIES, write, epoch, recovery, open];
     const why = /no segment learned what the recovery/;
     isDoubt(asked("R9", kinds, ...lines, ...later), 7, why);
-    assertMatch(toldInTime("R9", kinds, ...lines, later[0]!), /no segment learned/);
+    assertMatch(textByExactClocks("R9", kinds, ...lines, later[0]!), /no segment learned/);
     const next = "write lsn=11 pg=p0 prev=1 cpl by=w2";
     isDoubt(asked("R9", kinds, THREE_COPIES, write, epoch, recovery, next, ...later), 7, why);
     const stores = ["a1", "b1"].map((seg) => `store seg=${seg} lsn=1 by=${seg}`);
@@ -219,7 +219,7 @@ describe("by wall clocks it is not known whether", () => {
     const filled = "gossip seg=c2 from=c1 lsn=1 by=c2";
     const kinds = "write,store,gossip,discard";
     isDoubt(asked("M3", kinds, ...lines, filled), 8, /may miss LSN 1/);
-    assertMatch(toldInTime("M3", kinds, ...lines), /may miss LSN 1/);
+    assertMatch(textByExactClocks("M3", kinds, ...lines), /may miss LSN 1/);
     const gone = lines.toSpliced(4, 0, filled, "discard seg=c1 by=c1");
     isDoubt(asked("M5", kinds, ...gone), 8, /discarded while it is a member/);
   });
@@ -237,7 +237,7 @@ describe("by wall clocks it is not known whether", () => {
     const kinds = "write,vdl,clone,page,free,delete-volume";
     isDoubt(asked("K3", kinds, ...clones, free, ...later), 6, /Physical page A is freed/);
     assertMatch(
-      toldInTime("K3", kinds, ...clones, free, later[0]!),
+      textByExactClocks("K3", kinds, ...clones, free, later[0]!),
       /Physical page A is freed/,
     );
     const vdl = "vdl lsn=1 volume=v1 by=w";
@@ -255,7 +255,7 @@ describe("by wall clocks it is not known whether", () => {
     const kinds = "write,rolled-back";
     isDoubt(asked("U1", kinds, THREE_COPIES, ...lines, last), 7, /nothing undoes LSN 2/);
     assertMatch(
-      toldInTime("U1", kinds, THREE_COPIES, ...lines),
+      textByExactClocks("U1", kinds, THREE_COPIES, ...lines),
       /nothing undoes LSN 2/,
     );
   });
@@ -272,8 +272,8 @@ describe("by wall clocks, too, it is known that", () => {
       "recovery vepoch=2 responders=a1,b1 vcl=0 vdl=0 from=0 to=10 by=w2",
     ];
     const kinds = "write,store,vdl,commit-acked,recovery";
-    assertMatch(toldInTime("D1", kinds, ...lines), /annuls LSN 1, the SCN of t1/);
-    assertMatch(toldInTime("R7", kinds, ...lines), /VDL/);
+    assertMatch(textByExactClocks("D1", kinds, ...lines), /annuls LSN 1, the SCN of t1/);
+    assertMatch(textByExactClocks("R7", kinds, ...lines), /VDL/);
   });
 
   it("a copy cannot have learned of an epoch before it was raised", () => {
@@ -287,7 +287,7 @@ describe("by wall clocks, too, it is known that", () => {
     ];
     const kinds = "write,volume-epoch,truncate,recovery,open";
     assertMatch(
-      toldInTime("R9", kinds, ...lines),
+      textByExactClocks("R9", kinds, ...lines),
       /no segment learned what the recovery/,
     );
   });

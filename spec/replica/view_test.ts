@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { randomWalk } from "../../checker/mod.ts";
 import { exampleTrace, THREE_COPIES } from "../example_traces.ts";
 import { invariants } from "../invariants.ts";
-import { STORAGE_EVENT_KINDS } from "../projection.ts";
+import { STORAGE_EVENT_KINDS } from "../refinement.ts";
 import { systemOfScope } from "../scopes.ts";
 import { testPartialTraces } from "../testing/partial_traces.ts";
 import { viewAfter } from "../testing/verdicts.ts";

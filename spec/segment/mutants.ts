@@ -162,7 +162,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     summary: "A segment takes an annulled record from a peer that was absent.",
     scope: "recovery",
     caughtBy: "R1",
-    rule: "segment.isAlive",
+    rule: "segment.isNotAnnulled",
     replacement: () => true,
   },
   {
@@ -270,7 +270,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     summary: "A segment takes a baseline from a peer that lacks records below the point asked for.",
     scope: "hydration",
     caughtBy: "G4",
-    rule: "segment.isWholeThere",
+    rule: "segment.isPeerComplete",
     replacement: () => true,
   },
   {

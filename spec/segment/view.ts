@@ -405,7 +405,7 @@ export class SegmentView {
   }
 
   /** Is an LSN among those that it was last told to annul? */
-  wasToldToAnnul(lsn: Lsn): boolean {
+  knowsAnnulled(lsn: Lsn): boolean {
     return this.knownAnnulments?.ranges.some(({ from, to }) => lsn > from && lsn <= to) ?? false;
   }
 

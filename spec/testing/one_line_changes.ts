@@ -70,7 +70,7 @@ function* likeEvents(event: TraceEvent, events: readonly TraceEvent[]): Generato
 /** What other lines say in such a field, and what is close to the value. */
 function otherValues(field: Field, value: unknown, events: readonly TraceEvent[]): unknown[] {
   const { type, name, words } = field;
-  const told = (names: readonly string[]) =>
+  const valuesInTrace = (names: readonly string[]) =>
     events.flatMap((event) => {
       const fields: Fields = { ...event };
       return names.flatMap((each) => fields[each] === undefined ? [] : [fields[each]]);
@@ -87,19 +87,24 @@ function otherValues(field: Field, value: unknown, events: readonly TraceEvent[]
         .filter((lsn) => typeof lsn === "bigint" && lsn >= 0n);
     }
     case "number":
-      return typeof value === "number" ? [value + 1, Math.max(0, value - 1)] : told([name]);
+      return typeof value === "number"
+        ? [value + 1, Math.max(0, value - 1)]
+        : valuesInTrace([name]);
     case "name": {
-      const alike = NAMES_OF_ONE_KIND.find((names) => names.includes(name)) ?? [name];
-      return [...told(alike), ...alike.includes("seg") ? segmentsIn(events) : []];
+      const sameKind = NAMES_OF_ONE_KIND.find((names) => names.includes(name)) ?? [name];
+      return [...valuesInTrace(sameKind), ...sameKind.includes("seg") ? segmentsIn(events) : []];
     }
     case "names":
-      return [...withoutOne(value as string[] ?? []), ...told(["instance"]).map((one) => [one])];
+      return [
+        ...withoutOne(value as string[] ?? []),
+        ...valuesInTrace(["instance"]).map((one) => [one]),
+      ];
     case "members":
-      return [...likeMembers(value as Member[]), ...told([name])];
+      return [...likeMembers(value as Member[]), ...valuesInTrace([name])];
     case "quorum":
-      return [...likeRules(value as QuorumRule), ...told([name])];
+      return [...likeRules(value as QuorumRule), ...valuesInTrace([name])];
     case "text":
-      return told([name]);
+      return valuesInTrace([name]);
   }
 }
 

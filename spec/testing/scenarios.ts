@@ -51,8 +51,11 @@ function tellHoldersBy(kind: string, lines: readonly string[]): string[] {
 /** The trace declares the kinds that occur and those behind `sees`. Default: three copies in three AZs. */
 function traceOf(steps: readonly string[], holdersBy: string): string {
   const hasMembers = steps.some((step) => step.startsWith("members"));
-  const told = hasMembers ? steps : ["members a@A,b@B,c@C 2/all 2/all", ...steps];
-  const lines = tellHoldersBy(holdersBy, told.filter((step) => step !== "terms").flatMap(expand));
+  const withMembers = hasMembers ? steps : ["members a@A,b@B,c@C 2/all 2/all", ...steps];
+  const lines = tellHoldersBy(
+    holdersBy,
+    withMembers.filter((step) => step !== "terms").flatMap(expand),
+  );
   const kinds = new Set(
     lines.flatMap((line) => line.replace("sees ", "").split(" ")[0]!.split(",")),
   );

@@ -42,7 +42,7 @@ export const commitIsAnsweredOnce = defineInvariant({
       so: the SCN of a transaction is the LSN of its one commit record
       so: ${scn} and ${known} cannot both be it`;
   },
-  "commit-failed": (view, { txn }) => checkOneAnswer(view, txn, "told to have failed"),
+  "commit-failed": (view, { txn }) => checkOneAnswer(view, txn, "reported as failed"),
 });
 
 function checkOneAnswer(view: View, txn: TxnId, answer: string): Finding {
@@ -50,7 +50,7 @@ function checkOneAnswer(view: View, txn: TxnId, answer: string): Finding {
   const before = commits.isAcked(txn) || commits.isAsync(txn)
     ? "acknowledged"
     : commits.isFailed(txn)
-    ? "told to have failed"
+    ? "reported as failed"
     : undefined;
   if (before !== undefined) {
     return violation("txn")`
@@ -196,7 +196,7 @@ export const failedCommitIsNeverSeen = defineInvariant({
     const isDurable = scn <= settledPoint(view);
     if (!isDurable && scn > (view.lastSeen?.lsn ?? NO_LSN)) return 0;
     const fact = isDurable ? "is durable" : "was seen by a reader";
-    const why = `${txn} is told to have failed, but SCN ${scn} ${fact}`;
+    const why = `${txn} is reported as failed, but SCN ${scn} ${fact}`;
     return seenThoughFailed(why, { txn, scn }, "txn");
   },
   vdl: (view, { lsn }) => checkFailedEarly(view, () => lsn, `VDL ${lsn} passes`, "lsn"),
@@ -240,7 +240,7 @@ function checkFailedEarly(view: View, settles: () => Lsn, how: string, field: st
   const [before, after] = [settledPoint(view), settles()];
   for (const [txn, scn] of failedEarly) {
     if (scn <= before || scn > after) continue;
-    const why = `${how} SCN ${scn} of ${txn}, which was told to have failed`;
+    const why = `${how} SCN ${scn} of ${txn}, which was reported as failed`;
     return seenThoughFailed(why, { txn, scn }, field);
   }
   return 0;

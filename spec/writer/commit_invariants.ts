@@ -141,17 +141,17 @@ function checkAckByScls(view: View, txn: TxnId, scn: Lsn): Finding {
   const point = view.durablePoint();
   if (point === undefined) return 0;
   const group = view.config.groups[0]!;
-  const told = (segment: SegmentId) => view.reportedScls.highestTold(segment);
+  const reported = (segment: SegmentId) => view.reportedScls.highestReported(segment);
   const holds = (segment: SegmentId) =>
     knownScl(view, segment) >= scn ||
-    view.segment(segment).lostRecords !== undefined && told(segment)! >= scn;
+    view.segment(segment).lostRecords !== undefined && reported(segment)! >= scn;
   if (group.isWriteQuorum(holds)) {
     return group.isWriteQuorum((segment) => view.provablyHeld(segment, scn)) ? 1 : 0;
   }
   // A segment that has reported nothing yet may have held it before anything was seen.
-  if (group.isWriteQuorum((segment) => holds(segment) || told(segment) === undefined)) return 0;
+  if (group.isWriteQuorum((segment) => holds(segment) || reported(segment) === undefined)) return 0;
   const holders = group.segments.filter(holds);
-  const others = group.segments.filter((seg) => !holds(seg) && told(seg) !== undefined);
+  const others = group.segments.filter((seg) => !holds(seg) && reported(seg) !== undefined);
   return violation("scn")`
     ${txn} is acknowledged with SCN ${scn} while it is reported durable ${onlyOn(holders)}
     given: the SCN of ${txn} is ${scn}

@@ -141,7 +141,7 @@ describe("an acknowledgement of a commit", () => {
     expect("holds 1", ask!, ack!);
     expect("holds 1", ask!, fail!);
     expect("t1 is acknowledged a second time", ask!, ack!, ack!);
-    expect("told to have failed, and was acknowledged before", ask!, ack!, fail!);
+    expect("reported as failed, and was acknowledged before", ask!, ack!, fail!);
     expect("nobody asked for its commit", ack!);
     assertVerdict("holds 1", "C3", "commit-acked", SIX_COPIES, ack!);
   });

@@ -15,7 +15,7 @@ export interface TransactionFacts {
   /** The end of its rollback. */
   readonly over?: Lsn;
   /** True if a recovery found it under way: the next writer is to undo it. */
-  readonly owed?: true;
+  readonly needsRollback?: true;
 }
 
 /** One change of a transaction. */
@@ -39,11 +39,11 @@ export class Transaction {
   /** Did a recovery find it under way? */
   needsRollback: boolean;
 
-  constructor({ changes, commit, over, owed }: TransactionFacts) {
+  constructor({ changes, commit, over, needsRollback }: TransactionFacts) {
     this.#changes = new Map(changes.map(({ lsn, ...change }) => [lsn, change]));
     this.commit = commit;
     this.over = over;
-    this.needsRollback = owed ?? false;
+    this.needsRollback = needsRollback ?? false;
   }
 
   /** Is nothing left of it in the log? */
@@ -112,7 +112,7 @@ export class Transaction {
       changes: [...this.#changes].map(([lsn, change]) => ({ lsn, ...change })),
       ...commit !== undefined && { commit },
       ...over !== undefined && { over },
-      ...needsRollback && { owed: true as const },
+      ...needsRollback && { needsRollback: true as const },
     };
   }
 }
@@ -141,7 +141,7 @@ export class Transactions {
   }
 
   /** The first that a recovery found under way and that was not rolled back since. */
-  firstOwed(): [TxnId, Transaction] | undefined {
+  firstToRollBack(): [TxnId, Transaction] | undefined {
     for (const [txn, one] of this.#known) {
       if (one.needsRollback && one.first(this.tellsPages) !== undefined) return [txn, one];
     }
@@ -176,11 +176,11 @@ export class Transactions {
   }
 
   /** Takes back what lies above a point. What a recovery leaves without an end is to be undone. */
-  cut(above: Lsn, left?: "owed"): void {
+  cut(above: Lsn, left?: "toRollBack"): void {
     for (const [txn, one] of this.#known) {
       one.cut(above);
       if (one.isEmpty) this.#known.delete(txn);
-      else if (left === "owed") {
+      else if (left === "toRollBack") {
         const isEnded = one.commit !== undefined || one.over !== undefined;
         one.needsRollback = !isEnded && one.firstLeft(this.tellsPages) !== undefined;
       }
@@ -197,9 +197,9 @@ export class Transactions {
   }
 
   /** Forgets those that end at or below a point; where no rollback is recorded, those that begin there. */
-  forget(upto: Lsn, areRollbacksTold: boolean): void {
+  forget(upto: Lsn, areRollbacksVisible: boolean): void {
     for (const [txn, one] of this.#known) {
-      const end = areRollbacksTold ? one.commit ?? one.over : one.first(false);
+      const end = areRollbacksVisible ? one.commit ?? one.over : one.first(false);
       if (end !== undefined && end <= upto) this.#known.delete(txn);
     }
   }

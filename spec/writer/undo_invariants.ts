@@ -106,7 +106,7 @@ function undoneAfterCommit(txn: TxnId, what: string, scn: Lsn): Violation {
 /** Is every transaction rolled back that the last recovery or backtrack found unfinished? */
 function checkAllUndone(view: View): Finding {
   const { transactions, recoveries, lastBacktrack } = view;
-  const pending = transactions.firstOwed();
+  const pending = transactions.firstToRollBack();
   if (pending === undefined || !recoveries.isOpen) return 0;
   if (isWriterGone(view) || !areWriteQuorumsInReach(view)) return 0;
   const [txn, unfinished] = pending;

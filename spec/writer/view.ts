@@ -224,7 +224,7 @@ export interface OpenCommit {
   readonly scn?: Lsn;
   /** Did a client ask for it? False where only its commit record was seen. */
   readonly requested: boolean;
-  /** The client that asked for it, if it told so itself. */
+  /** The client that asked for it, if the request names one. */
   readonly client?: string;
   /** True if nobody is left to answer or to hear: the writer that was asked is gone, or the client. */
   readonly abandoned?: true;
@@ -371,8 +371,8 @@ export class Commits {
 
   /** A client asked for it. */
   requested(txn: TxnId, scn: Lsn | undefined = this.scnOf(txn), client?: string): void {
-    const told = { ...scn !== undefined && { scn }, ...client !== undefined && { client } };
-    this.#open.set(txn, { ...told, requested: true });
+    const details = { ...scn !== undefined && { scn }, ...client !== undefined && { client } };
+    this.#open.set(txn, { ...details, requested: true });
     if (client !== undefined) this.clients.add(client);
   }
 

@@ -37,8 +37,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "az-lost-and-commits-go-on",
-    summary:
-      "With an AZ down, a commit is acknowledged of which no segment in that AZ has the record.",
+    summary: "A commit is acknowledged while an AZ is down that lacks its record.",
     scopes: ["small"],
     on: "commit-acked",
     seen: (view, event) => {
@@ -52,8 +51,8 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   {
     id: "az-plus-one-lost-and-commits-wait",
     summary:
-      "AZ+1 is lost: a commit waits that the segments that are left, with all that hold its record, " +
-      "cannot complete, and each acknowledged record is still there.",
+      "AZ+1 is lost: a waiting commit cannot reach a write quorum, and every acknowledged record " +
+      "is still there.",
     scopes: ["small"],
     on: "crash",
     seen: (view, event) => {
@@ -88,7 +87,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     summary: "A client commits while the change of a dead writer is still to be taken back.",
     scopes: ["undo-beside-work"],
     on: "commit-acked",
-    seen: (view) => view.transactions.firstOwed() !== undefined,
+    seen: (view) => view.transactions.firstToRollBack() !== undefined,
   },
 ];
 

@@ -26,7 +26,7 @@ import {
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { pageAnswerOf, type StorageStep } from "../observable_system.ts";
-import { writerLog } from "../recovery/projection.ts";
+import { writerLog } from "../recovery/refinement.ts";
 import { NO_REPLICA, type ReplicaFacts } from "./view.ts";
 
 /** The replicas that have opened the volume. */
@@ -99,7 +99,7 @@ export function replicaEvents(step: StorageStep, label: ReplicaActionLabel): Tra
   }
 }
 
-/** It opens the volume, and is told how things stand. */
+/** It opens the volume, and learns VDL. */
 export function replicaAttachEvents(step: StorageStep, instance: InstanceId): TraceEvent[] {
   return [
     { kind: "open", instance, role: "replica" },

@@ -53,7 +53,7 @@ function pagePointers(
 }
 
 /** The view of a state, of one volume or of none. */
-function projectClones(system: CloneSystem, state: GlobalState, volume?: VolumeId): ViewSource {
+function cloneViewSource(system: CloneSystem, state: GlobalState, volume?: VolumeId): ViewSource {
   const families = () => cloneFacts(system, state);
   const config = () => ({ groups: {}, declared: cloneEventKinds(system.bounds) });
   if (volume === undefined) return { ...EMPTY_SOURCE, config, clones: families };
@@ -73,8 +73,8 @@ function projectClones(system: CloneSystem, state: GlobalState, volume?: VolumeI
     }),
     points() {
       const { fork, vcl, vdl, rewound } = branchIn(state, volume);
-      const told = (point: bigint) => point === fork?.at && !rewound ? NO_LSN : point;
-      return { ...NO_POINTS, vcl: told(vcl), vdl: told(vdl) };
+      const announced = (point: bigint) => point === fork?.at && !rewound ? NO_LSN : point;
+      return { ...NO_POINTS, vcl: announced(vcl), vdl: announced(vdl) };
     },
   };
 }
@@ -272,6 +272,6 @@ export function observableClones(system: CloneSystem): CloneSystem & ObservableS
     eventKinds: cloneEventKinds(system.bounds),
     volumes: Object.keys(system.bounds.volumes),
     eventsOf: (step) => cloneEvents(system, step),
-    viewSource: (state, volume) => projectClones(system, state, volume),
+    viewSource: (state, volume) => cloneViewSource(system, state, volume),
   };
 }

@@ -35,7 +35,7 @@ function firstGroups(count: number): Readonly<Record<PgId, Group>> {
 }
 
 /** The view of a state. */
-function projectGrowth({ bounds }: GrowthSystem, state: GlobalState): ViewSource {
+function growthViewSource({ bounds }: GrowthSystem, state: GlobalState): ViewSource {
   const isThere = isCreated(state);
   const { epoch, groups } = geometryIn(state);
   const log = () => engineIn(state, "writer").log;
@@ -131,7 +131,7 @@ export const growthKind: SystemKind<GrowthBounds, GrowthMachines> = {
       size: describeGrowth(bounds),
       eventKinds: GROWTH_EVENT_KINDS,
       eventsOf: (step) => growthEvents(system, step),
-      viewSource: (state) => projectGrowth(system, state),
+      viewSource: (state) => growthViewSource(system, state),
     };
   },
 };

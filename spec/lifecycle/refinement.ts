@@ -46,7 +46,7 @@ const ONLY_GROUP: PgId = "p0";
 const WEEK_IN_MICROSECONDS = 7n * 24n * 3600n * 1_000_000n;
 
 /** The view of a state. */
-function projectLifecycle(system: LifecycleSystem, state: GlobalState): ViewSource {
+function lifecycleViewSource(system: LifecycleSystem, state: GlobalState): ViewSource {
   const group = groupOfCluster(state);
   const { end } = storeIn(state);
   const lsns = Array.from({ length: Number(end) }, (_, at) => BigInt(at + 1));
@@ -104,13 +104,13 @@ function instanceStatusIn(state: GlobalState, name: InstanceId): InstanceStatusF
 }
 
 /** What keeps the cluster from being stopped or deleted. */
-function clusterEvent({ isProtected, bonds }: LifecycleContext): EventOf<"cluster"> {
+function clusterEvent({ isProtected, relations }: LifecycleContext): EventOf<"cluster"> {
   return {
     kind: "cluster",
     ...isProtected && { protected: true },
-    ...bonds.includes("global") && { global: true },
-    ...bonds.includes("replication") && { replicates: true },
-    ...bonds.includes("serverless") && { serverless: true },
+    ...relations.includes("global") && { global: true },
+    ...relations.includes("replication") && { replicates: true },
+    ...relations.includes("serverless") && { serverless: true },
   };
 }
 
@@ -293,7 +293,8 @@ function instanceStatusEvents({ system, before, after }: LifecycleStep): TraceEv
 function clusterEvents({ before, after }: LifecycleStep): TraceEvent[] {
   const [old, now] = [lifecycleIn(before), lifecycleIn(after)];
   const isNew = clusterStatusIn(before) === undefined && clusterStatusIn(after) !== undefined;
-  const isSame = old.isProtected === now.isProtected && old.bonds.length === now.bonds.length;
+  const isSame = old.isProtected === now.isProtected &&
+    old.relations.length === now.relations.length;
   return isSame && !isNew ? [] : [clusterEvent(now)];
 }
 
@@ -325,7 +326,7 @@ export const lifecycleKind: SystemKind<LifecycleBounds, LifecycleMachines> = {
       size: describeLifecycleBounds(system.bounds),
       eventKinds: LIFECYCLE_EVENT_KINDS,
       eventsOf: (step) => lifecycleEvents(system, step),
-      viewSource: (state) => projectLifecycle(system, state),
+      viewSource: (state) => lifecycleViewSource(system, state),
     };
   },
 };

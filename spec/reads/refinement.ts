@@ -15,7 +15,7 @@ import {
 } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { requestEpochs, type StorageStep } from "../observable_system.ts";
-import { attachedReplicas } from "../replica/projection.ts";
+import { attachedReplicas } from "../replica/refinement.ts";
 import type { ReadViewFacts } from "./view.ts";
 
 const readerViewPart = ({ context }: { readonly context: ReaderContext }): ReadView | null =>

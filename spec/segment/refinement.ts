@@ -21,7 +21,7 @@ import {
 import { segmentIn, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { requestEpochs, type StorageStep } from "../observable_system.ts";
-import { lastRecovery, withoutAnnulledRecords } from "../recovery/projection.ts";
+import { lastRecovery, withoutAnnulledRecords } from "../recovery/refinement.ts";
 import type { KnownAnnulments, RecordSetFacts, SegmentFacts } from "./view.ts";
 
 type SegmentState = { readonly context: SegmentContext };

@@ -16,7 +16,7 @@ import {
 import { clusterIn, replicasOf, type StorageSystem, type WriterRole } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import type { StorageStep } from "../observable_system.ts";
-import { cacheAfterPromotionEvents, replicaAttachEvents } from "../replica/projection.ts";
+import { cacheAfterPromotionEvents, replicaAttachEvents } from "../replica/refinement.ts";
 import { type ClusterFacts, type EndpointFacts, NO_CLUSTER } from "./view.ts";
 
 /** Who writes or recovers: an instance of the cluster, or one of two that need no other name. */
@@ -31,7 +31,7 @@ export function instanceNameOf(
   return targets[0] ?? writer;
 }
 
-/** The instances and endpoints as they are told. */
+/** The instances and endpoints as events show them. */
 export function clusterFacts({ bounds }: StorageSystem, state: GlobalState): ClusterFacts {
   const { cluster } = bounds;
   if (cluster === undefined || state.part("cluster", isCreating)) return NO_CLUSTER;
@@ -85,7 +85,7 @@ const isCreating = (cluster: LocalState): boolean => cluster.matches("creating")
 // What the instances of a cluster show: what they are, who is gone and who is back, who is promoted,
 // and where endpoints lead.
 
-/** Who opens a volume that was just created, and what a failover would go by. */
+/** The instances that open a new volume, with their tiers and sizes. */
 export function firstOpenEvents(step: StorageStep): TraceEvent[] {
   const { system, after } = step;
   const first = writerOpenEvent(instanceNameOf(system, after, "writer"), FIRST_EPOCH);
@@ -121,7 +121,7 @@ export function takeoverEvents(step: StorageStep, vepoch: Epoch): TraceEvent[] {
   ];
 }
 
-/** Where the endpoint of each instance leads, told again. */
+/** Where the endpoint of each instance leads, as events. */
 function instanceEndpointEvents({ system, after }: StorageStep): TraceEvent[] {
   return Object.entries(clusterFacts(system, after).endpoints)
     .filter(([, { role }]) => role === "instance")

@@ -15,13 +15,13 @@ import {
   type WriterContext,
 } from "../../model/basics.ts";
 import {
-  membershipEpochTold,
+  membershipEpochOfNewWriter,
   membershipIn,
   placementOf,
   type StorageSystem,
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { instanceNameOf } from "../cluster/projection.ts";
+import { instanceNameOf } from "../cluster/refinement.ts";
 import type { StorageStep } from "../observable_system.ts";
 import { type ConfigFacts, countAzs } from "../quorum/view.ts";
 import type { RecordFacts } from "../writer/log.ts";
@@ -55,7 +55,7 @@ const groupFactsReader =
     };
   };
 
-/** Who counts in it now, and who did before. */
+/** Its current and its past members. */
 export function changingGroupFacts(system: StorageSystem, state: GlobalState): ConfigFacts {
   const pg = changingGroup(system)!;
   const facts = groupFactsReaders.get(system) ??
@@ -64,7 +64,7 @@ export function changingGroupFacts(system: StorageSystem, state: GlobalState): C
   return state.part("membership", facts);
 }
 
-/** Its records, with what the writer was told before it learned who counts now. */
+/** Its records, with the acks that the writer got before it learned the current members. */
 export function markAckedRecords(
   state: GlobalState,
   pg: PgId,
@@ -74,7 +74,7 @@ export function markAckedRecords(
   return records.map((record) => record.lsn <= pgcl[pg]! ? { ...record, acked: true } : record);
 }
 
-/** Its membership epochs: that of a new group is told by nobody but who keeps it. */
+/** Its membership epochs. Segments and writers show theirs only after the first change. */
 export function membershipEpochs(system: StorageSystem, state: GlobalState): [string, Epoch][] {
   const pg = changingGroup(system);
   if (pg === undefined) return [];
@@ -85,18 +85,18 @@ export function membershipEpochs(system: StorageSystem, state: GlobalState): [st
   const epochs: [string, Epoch][] = [
     [`${of} on writer`, state.part("writer", memberEpochPart)],
     ...system.bounds.recovery
-      ? [[`${of} on ${next}`, membershipEpochTold(state)] as [string, Epoch]]
+      ? [[`${of} on ${next}`, membershipEpochOfNewWriter(state)] as [string, Epoch]]
       : [],
     ...copies.map(({ segment }): [string, Epoch] => [
       `${of} on ${segment}`,
       state.part(segment, memberEpochPart),
     ]),
   ];
-  const told = epochs.filter(([, epoch]) => epoch > FIRST_EPOCH);
-  return isThere ? [[of, membershipEpochOfGroup(state)], ...told] : told;
+  const raised = epochs.filter(([, epoch]) => epoch > FIRST_EPOCH);
+  return isThere ? [[of, membershipEpochOfGroup(state)], ...raised] : raised;
 }
 
-/** The membership epoch of the group, as who keeps it knows it. */
+/** The membership epoch of the group, as the membership machine has it. */
 function membershipEpochOfGroup(state: GlobalState): Epoch {
   return state.part("membership", groupEpochPart);
 }
@@ -130,7 +130,7 @@ export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
     ...system.locations.flatMap(({ segment }) => epochEntryEvents(step, segment)),
     ...raised,
     ...isChanged ? [{ kind: "group", pg, ...group } as const] : [],
-    // Where a transition reaches all at once, it reaches who writes, or recovers the volume, too.
+    // Where a transition reaches all at once, it reaches the writer and the recovery, too.
     ...writerNoticeEvents(step),
   ];
 }
@@ -138,8 +138,8 @@ export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
 /** The epoch that a step writes, or helps to write. */
 function requestedEpoch({ move, before }: StorageStep): Epoch {
   const { proposal } = membershipIn(before);
-  const request = move.plan(before)!.find(({ event }) => "presents" in event);
-  return proposal?.epoch ?? request?.event["presents"] as Epoch + 1;
+  const request = move.plan(before)!.find(({ event }) => "seenEpoch" in event);
+  return proposal?.epoch ?? request?.event["seenEpoch"] as Epoch + 1;
 }
 
 /** The membership epoch of a segment, if the step changes it. */
@@ -155,7 +155,7 @@ export function epochEntryEvents(
     : [{ kind: "membership-epoch", pg, mepoch, seg }];
 }
 
-/** A writer was told who counts now, or who is to be the next one. */
+/** The writer, or the next one, has learned the current members. */
 export function writerNoticeEvents(step: StorageStep): TraceEvent[] {
   const { system, before, after } = step;
   const pg = changingGroup(system);
@@ -166,7 +166,7 @@ export function writerNoticeEvents(step: StorageStep): TraceEvent[] {
     );
 }
 
-/** Who is told of the members, and what each was told. */
+/** The instances that learn the members, each with the membership epoch that it knows. */
 function writersToNotify({ system, after }: StorageStep) {
   const writer = {
     instance: "writer",
@@ -175,6 +175,6 @@ function writersToNotify({ system, after }: StorageStep) {
   if (system.bounds.recovery === undefined) return [writer];
   return [writer, {
     instance: instanceNameOf(system, after, "newWriter"),
-    epochIn: membershipEpochTold,
+    epochIn: membershipEpochOfNewWriter,
   }];
 }

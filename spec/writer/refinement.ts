@@ -25,10 +25,10 @@ import {
 } from "../../model/basics.ts";
 import { lowestReadPoint, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { membershipEpochs } from "../membership/projection.ts";
+import { membershipEpochs } from "../membership/refinement.ts";
 import { type RecordAction, requestEpochs, type StorageStep } from "../observable_system.ts";
-import { currentWriter, lastRecovery, writerLog } from "../recovery/projection.ts";
-import { replicaReadPoints } from "../replica/projection.ts";
+import { currentWriter, lastRecovery, writerLog } from "../recovery/refinement.ts";
+import { replicaReadPoints } from "../replica/refinement.ts";
 import type { RecordSetFacts } from "../segment/view.ts";
 import type { TransactionFacts } from "./transactions.ts";
 import type { CommitFacts, OpenCommit, PointFacts } from "./view.ts";
@@ -108,7 +108,7 @@ function currentPoints(system: StorageSystem, state: GlobalState): Omit<PointFac
   return { ...others, pgmrpl: lowest };
 }
 
-/** The epochs that were raised: that of a new volume is not told. */
+/** The epochs that were raised: no event shows the first one. */
 function epochFacts(system: StorageSystem, state: GlobalState): PointFacts["epochs"] {
   const { bounds } = system;
   const memberships = Object.fromEntries(membershipEpochs(system, state));
@@ -200,7 +200,7 @@ function withoutAnnulledScns(
 const acksFromSegment = memoizeByName(
   (id) => ({ context: { acks, log } }: WriterPart): RecordSetFacts => {
     const singles = acks[id] ?? [];
-    // Of what was collected before it came it was told how far.
+    // For records collected before this writer opened, acks give only an upper end.
     const upto = singles.find((lsn) => log.every((record) => record.lsn !== lsn)) ?? NO_LSN;
     return { upto, singles };
   },
@@ -244,20 +244,20 @@ export function transactionFacts(
     ? transactionsInLog(currentLog(system, state))
     : state.part(currentWriter(system, state), transactionsPart);
   const after = lastRecovery(system, state);
-  // Whoever crashed before the volume was open owes nothing.
+  // A recovery that crashed before it opened the volume has nothing to roll back.
   if (facts === NO_TRANSACTIONS || after === undefined || !state.part("recovery", isRecoveryOpen)) {
     return facts;
   }
   return Object.fromEntries(
     Object.entries(facts).map(([txn, one]) => [
       txn,
-      isRollbackOwed(one, after.vdl) ? { ...one, owed: true as const } : one,
+      mustRollBack(one, after.vdl) ? { ...one, needsRollback: true as const } : one,
     ]),
   );
 }
 
 /** Did a recovery leave it without an end, and is it not rolled back yet? */
-function isRollbackOwed({ changes, commit, over }: TransactionFacts, vdl: Lsn): boolean {
+function mustRollBack({ changes, commit, over }: TransactionFacts, vdl: Lsn): boolean {
   return over === undefined && (commit === undefined || commit > vdl) &&
     changes.some(({ lsn }) => lsn <= vdl);
 }
@@ -335,8 +335,8 @@ export function pointEvents({ system, before, after }: StorageStep): TraceEvent[
 
 /** The same events, and behind them the points that move once a writer was told of the members. */
 export function withPoints(step: StorageStep, events: readonly TraceEvent[]): TraceEvent[] {
-  const isTold = events.some((event) =>
+  const isRewound = events.some((event) =>
     event.kind === "membership-epoch" && event.instance !== undefined
   );
-  return isTold ? [...events, ...pointEvents(step)] : [...events];
+  return isRewound ? [...events, ...pointEvents(step)] : [...events];
 }

@@ -27,7 +27,7 @@ import {
   firstOpenEvents,
   instanceNameOf,
   unreachableInstances,
-} from "./cluster/projection.ts";
+} from "./cluster/refinement.ts";
 import { NO_CLUSTER, NO_INSTANCE } from "./cluster/view.ts";
 import {
   changingGroup,
@@ -36,7 +36,7 @@ import {
   markAckedRecords,
   membershipChangeEvents,
   writerNoticeEvents,
-} from "./membership/projection.ts";
+} from "./membership/refinement.ts";
 import type { ObservableSystem, StorageStep, StorageTransition } from "./observable_system.ts";
 import type { ConfigFacts } from "./quorum/view.ts";
 import {
@@ -45,16 +45,16 @@ import {
   readViewEvents,
   readViewFacts,
   storageReadEvents,
-} from "./reads/projection.ts";
+} from "./reads/refinement.ts";
 import { recoveryEvents, rollbackEvents } from "./recovery/events.ts";
-import { finishedRecoveries, isNewWriterDown, lastRecovery } from "./recovery/projection.ts";
+import { finishedRecoveries, isNewWriterDown, lastRecovery } from "./recovery/refinement.ts";
 import { NO_RECOVERY, Recoveries, type RecoveryFacts } from "./recovery/view.ts";
 import {
   attachedReplicas,
   crashedReplicas,
   replicaEvents,
   replicaFacts,
-} from "./replica/projection.ts";
+} from "./replica/refinement.ts";
 import {
   baselineEvents,
   blockEvent,
@@ -64,7 +64,7 @@ import {
   segmentFacts,
   truncationEvents,
   volumeEpochEvent,
-} from "./segment/projection.ts";
+} from "./segment/refinement.ts";
 import { UNSEEN_SEGMENT } from "./segment/view.ts";
 import type { ViewSource } from "./view_parts.ts";
 import type { RecordFacts } from "./writer/log.ts";
@@ -82,10 +82,10 @@ import {
   transactionFacts,
   withPoints,
   writeEvents,
-} from "./writer/projection.ts";
+} from "./writer/refinement.ts";
 
 /** The view of a state. A part is read from the state only when somebody asks for it. */
-function projectStorage(system: StorageSystem, state: GlobalState): ViewSource {
+function storageViewSource(system: StorageSystem, state: GlobalState): ViewSource {
   const { bounds } = system;
   const seen = storageEventKinds(bounds);
   const isCopy = (id: SegmentId) => system.locations.some(({ segment }) => segment === id);
@@ -210,7 +210,7 @@ export function observableStorage(system: StorageSystem): ObservableStorage {
     eventKinds: storageEventKinds(bounds),
     eventsOf: ({ move, before, after }) =>
       storageEvents(system, { move: move as StorageMove, before, after }),
-    viewSource: (state) => projectStorage(system, state),
+    viewSource: (state) => storageViewSource(system, state),
   };
 }
 
@@ -344,7 +344,7 @@ function storageEvents(
     case "replica":
       return [
         ...replicaEvents(step, label),
-        // What the writer may forget follows from what a replica tells it, or does not any more.
+        // PGMRPL moves when a replica reports its read point, or is gone.
         ...label.step === "crash" || label.step === "hear" ? pointEvents(step) : [],
       ];
     default:

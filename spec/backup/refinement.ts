@@ -40,7 +40,7 @@ import {
 } from "./view.ts";
 
 /** The view of a state: of the source, or of a volume that was restored, of whose log nothing is seen. */
-function projectBackup(system: BackupSystem, state: GlobalState, volume?: VolumeId): ViewSource {
+function backupViewSource(system: BackupSystem, state: GlobalState, volume?: VolumeId): ViewSource {
   const { bounds } = system;
   if (volume !== undefined) {
     return { ...EMPTY_SOURCE, config: () => ({ groups: {}, declared: BACKUP_EVENT_KINDS }) };
@@ -243,7 +243,7 @@ export const backupKind: SystemKind<BackupBounds, BackupMachines> = {
       eventKinds: BACKUP_EVENT_KINDS,
       volumes: restoredVolumeNames(system.bounds),
       eventsOf: (step) => backupEvents(system, step),
-      viewSource: (state, volume) => projectBackup(system, state, volume),
+      viewSource: (state, volume) => backupViewSource(system, state, volume),
     };
   },
 };

@@ -37,7 +37,7 @@ export function lastRecovery(
   return bounds.recovery && state.part("recovery", finishedRecoveriesPart).at(-1);
 }
 
-/** Did the one that recovers the volume crash, and is it not back yet? Clusters tell it otherwise. */
+/** Is the recovering instance down after a crash? A cluster has its own events for that. */
 export function isNewWriterDown({ bounds }: StorageSystem, state: GlobalState): boolean {
   return !bounds.cluster && bounds.recovery !== undefined &&
     state.part("recovery", hasNewWriterCrashed);
@@ -46,7 +46,7 @@ export function isNewWriterDown({ bounds }: StorageSystem, state: GlobalState): 
 const hasNewWriterCrashed = (recovery: LocalState): boolean =>
   recovery.matches("closed") && recovery.context.lastEpochAsked > FIRST_EPOCH;
 
-/** Who writes: what anybody else announces is not heard. */
+/** The current writer: points that others announce are ignored. */
 export function currentWriter(system: StorageSystem, state: GlobalState): WriterRole {
   return lastRecovery(system, state) === undefined ? "writer" : "newWriter";
 }

@@ -43,7 +43,7 @@ import type { BranchFacts } from "./view.ts";
 const ONLY_GROUP: PgId = "p0";
 
 /** The view of a state. */
-function projectBacktrack({ bounds }: BacktrackSystem, state: GlobalState): ViewSource {
+function backtrackViewSource({ bounds }: BacktrackSystem, state: GlobalState): ViewSource {
   const history = () => historyIn(state);
   const isCreated = () => !state.part("history", isNotCreated);
   return {
@@ -53,20 +53,20 @@ function projectBacktrack({ bounds }: BacktrackSystem, state: GlobalState): View
       declared: BACKTRACK_EVENT_KINDS,
     }),
     log() {
-      const { led, log } = history();
+      const { lastBacktrack, log } = history();
       const records = reachableRecordFacts(history()).slice(0, log.length);
-      return { records, ...led && { annulled: led.highest } };
+      return { records, ...lastBacktrack && { annulled: lastBacktrack.highest } };
     },
     points() {
-      const { led } = history();
-      return { ...NO_POINTS, vcl: led?.to ?? NO_LSN, vdl: historyVdl(history()) };
+      const { lastBacktrack } = history();
+      return { ...NO_POINTS, vcl: lastBacktrack?.to ?? NO_LSN, vdl: historyVdl(history()) };
     },
     commits: () => ({ open: {}, failed: [], acked: clientIn(state).committed }),
     segment: (id) =>
       THREE_COPIES.includes(id)
         ? { ...UNSEEN_SEGMENT, collected: copyIn(state, id).collected }
         : UNSEEN_SEGMENT,
-    backups: () => ({ ...NO_BACKUPS, start: history().led?.highest ?? NO_LSN }),
+    backups: () => ({ ...NO_BACKUPS, start: history().lastBacktrack?.highest ?? NO_LSN }),
     branches: () => ({
       ...branchFacts(history()),
       begun: openTransactions(clientIn(state)).filter((txn) => !history().cutOff.includes(txn)),
@@ -83,11 +83,18 @@ function isNotCreated(state: { matches(value: string): boolean }): boolean {
 }
 
 function branchFacts(history: HistoryContext): BranchFacts {
-  const { undone, discarded, led, log, cutOff } = history;
+  const { undone, discarded, lastBacktrack, log, cutOff } = history;
   const open = log.filter(({ txn }) => !log.some((one) => one.commit && one.txn === txn));
   const records = reachableRecordFacts(history).slice(log.length);
   return {
-    ...led && { lastBacktrack: { direction: led.way, to: led.to, highest: led.highest } },
+    ...lastBacktrack &&
+      {
+        lastBacktrack: {
+          direction: lastBacktrack.way,
+          to: lastBacktrack.to,
+          highest: lastBacktrack.highest,
+        },
+      },
     ...undone && {
       undone: {
         ...{ from: undone.from, to: undone.to, isWhole: true },
@@ -169,7 +176,7 @@ function backtrackEvents({ bounds }: BacktrackSystem, step: Transition): TraceEv
         seg: label.segment,
         upto: copyIn(after, label.segment).collected,
       }];
-    // How a backtrack goes about it, and who is away, nobody sees.
+    // The inner steps of a backtrack, and the absence of a segment, show no event.
     case "ask":
     case "fence":
     case "tell":
@@ -216,7 +223,7 @@ export const backtrackKind: SystemKind<BacktrackBounds, BacktrackMachines> = {
       size: describeBacktrackBounds(system.bounds),
       eventKinds: BACKTRACK_EVENT_KINDS,
       eventsOf: (step) => backtrackEvents(system, step),
-      viewSource: (state) => projectBacktrack(system, state),
+      viewSource: (state) => backtrackViewSource(system, state),
     };
   },
 };
