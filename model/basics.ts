@@ -31,7 +31,6 @@ export {
   type Placement,
   type Proposal,
 } from "./membership/membership_state.ts";
-export { azPlusOne, segmentsByAz, segmentsInAz, survivorsOf } from "./quorum/placement.ts";
 export {
   blockingRule,
   disjointQuorums,
@@ -40,11 +39,15 @@ export {
   TOO_COMPLEX,
 } from "./quorum/overlap.ts";
 export {
+  azPlusOne,
   type CountedCopies,
   type Group,
   isMetBy,
   meets,
   type QuorumRule,
+  segmentsByAz,
+  segmentsInAz,
+  survivorsOf,
   threeOfFour,
   twoOfThree,
 } from "./quorum/quorum.ts";

@@ -7,7 +7,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, NO_LSN, type SegmentId } from "../terms.ts";
 import { backtrackPoints, type HistoryRecord, isWriteQuorum } from "./history.ts";
 

@@ -7,7 +7,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import {
   type Annulment,
   type Epoch,

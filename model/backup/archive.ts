@@ -5,8 +5,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
+import { ignoring } from "../bounded_system.ts";
 import type { Tick } from "../clock.ts";
-import { ignoring } from "../ignored_events.ts";
 import { type Lsn, NO_LSN, type PageId, type PgId, type RedoRecord } from "../terms.ts";
 
 /** A record, and when it was written. */

@@ -5,8 +5,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
+import { ignoring } from "../bounded_system.ts";
 import type { Tick } from "../clock.ts";
-import { ignoring } from "../ignored_events.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
 import { type Lsn, NO_LSN, type PgId } from "../terms.ts";
 import type { WorkloadRecord } from "../writer/writer_state.ts";

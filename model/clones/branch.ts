@@ -5,7 +5,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import { type Lsn, NO_LSN, type PageId, type VolumeId } from "../terms.ts";
 
 export interface BranchRecord {

@@ -5,7 +5,7 @@
  * @module
  */
 import { and, assign, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import { type Epoch, FIRST_EPOCH, type InstanceId, withNames, withoutNames } from "../terms.ts";
 import {
   candidates,

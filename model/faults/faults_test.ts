@@ -1,6 +1,6 @@
 import { assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { azPlusOne, segmentsInAz } from "../quorum/placement.ts";
+import { azPlusOne, segmentsInAz } from "../quorum/quorum.ts";
 import { groupOf, layoutOf } from "../quorum/volume.ts";
 import { play } from "../testing/machines.ts";
 import { type FaultBudget, type FaultEvent, faults, type FaultsContext } from "./faults.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import { type Epoch, type Lsn, NO_LSN, type PageId, type PgId, type RedoRecord } from "../terms.ts";
 
 /** A record of a page. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import { type Epoch, FIRST_EPOCH } from "../terms.ts";
 
 /** What the metadata service keeps of a volume: no crash takes it away. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { emit, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 
 export type InstanceEvent = {
   readonly type: "add" | "settle" | "modify" | "reboot" | "stop" | "start" | "delete";

@@ -6,7 +6,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import { type InstanceId, type NameSet, withNames, withoutNames } from "../terms.ts";
 
 /** Why a cluster cannot be stopped: a global database, a replication, or a serverless cluster. */

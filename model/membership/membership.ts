@@ -6,6 +6,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
+import { ignoring } from "../bounded_system.ts";
 import { meets } from "../quorum/quorum.ts";
 import { FIRST_EPOCH, NO_LSN, type SegmentId } from "../terms.ts";
 import {
@@ -26,7 +27,6 @@ import {
   withEntry,
   withRequiredRecords,
 } from "./membership_state.ts";
-import { ignoring } from "../ignored_events.ts";
 
 /** The configuration of the membership of a group. */
 export interface MembershipConfig {

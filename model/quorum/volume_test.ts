@@ -3,12 +3,15 @@ import { describe, it } from "@std/testing/bdd";
 import type { Member } from "../terms.ts";
 import { play } from "../testing/machines.ts";
 import { membersDrawn, setsAsWords, subsetsOf } from "../testing/small_volumes.ts";
-import { azPlusOne, segmentsByAz, segmentsInAz, survivorsOf } from "./placement.ts";
 import {
+  azPlusOne,
   fourOfSix,
   fullAndTail,
   meets,
   type QuorumRules,
+  segmentsByAz,
+  segmentsInAz,
+  survivorsOf,
   threeOfFive,
   threeOfFour,
   twoOfThree,

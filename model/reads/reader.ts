@@ -6,6 +6,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
+import { ignoring } from "../bounded_system.ts";
 import { type Block, pageLsn } from "../segment/segment_state.ts";
 import {
   type Epoch,
@@ -17,7 +18,6 @@ import {
   type PageId,
   type RedoRecord,
 } from "../terms.ts";
-import { ignoring } from "../ignored_events.ts";
 
 /** A page that is asked of storage. */
 export interface PageRequest {

@@ -5,6 +5,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
+import { ignoring } from "../bounded_system.ts";
 import { currentGroups, isReadable, type VolumeGroups } from "../membership/membership_state.ts";
 import { meets } from "../quorum/quorum.ts";
 import { sortedByLsn } from "../segment/segment_state.ts";
@@ -23,7 +24,6 @@ import {
   restarted,
   withLsn,
 } from "./recovery_state.ts";
-import { ignoring } from "../ignored_events.ts";
 
 /** What a recovery needs to know of its volume. */
 export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement">;

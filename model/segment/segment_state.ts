@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import { completeUpto } from "../log_points.ts";
 import {
   type Annulment,

@@ -5,7 +5,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { ignoring } from "../ignored_events.ts";
+import { ignoring } from "../bounded_system.ts";
 import { vclOf, vdlOf } from "../log_points.ts";
 import type { MembersReply } from "../membership/membership_state.ts";
 import { groupEndsOf, type ReadPointReport, type ReplicaEvent } from "../replica/replica.ts";
