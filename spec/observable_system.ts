@@ -49,7 +49,7 @@ export interface ObservableSystem extends System {
   viewSource(state: GlobalState, volume?: VolumeId): ViewSource;
 }
 
-/** The kinds of systems: each has its own machines and its own projection. */
+/** The kinds of systems: each has its own machines and its own refinement mapping. */
 export type SystemKindName =
   | "storage"
   | "backups"
@@ -112,7 +112,7 @@ export function scopesOf<Bounds, Machines extends object, Made extends Observabl
   return Object.fromEntries(named);
 }
 
-// What several projections share.
+// What several refinement mappings share.
 
 /** What the machines send in a step, in order, each from the state that it had before the step. */
 export function* messagesOf(
@@ -165,7 +165,7 @@ export function withPagePredecessors<R extends { readonly lsn: Lsn; readonly pag
   });
 }
 
-// A step of the storage, as its projections read it.
+// A step of the storage, as its refinement mappings read it.
 
 /** A step between two states of the model. */
 export interface StorageTransition {

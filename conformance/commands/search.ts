@@ -201,8 +201,8 @@ function witnessRows(
 ): string[] {
   const rows = Object.entries(exploration.witnesses).flatMap(([id, path]) => {
     if (missing.includes(id)) return [`  ${style.bad("NOT SEEN")}  ${id}`];
-    const isRewound = all && path !== undefined;
-    return isRewound
+    const showsPath = all && path !== undefined;
+    return showsPath
       ? [`  ${style.good("seen")}      ${id}, after ${countOf(path.length, "step")}`]
       : [];
   });

@@ -256,9 +256,9 @@ function allLargeScopes(positionals: readonly string[], mutant: Mutant | undefin
  */
 function verifyExitCode(runs: readonly Verification[]): ExitCode {
   if (runs.some(({ exploration }) => exploration.violation)) return EXIT.violated;
-  const isRewound = ({ exploration, mutant, missing }: Verification) =>
+  const isConclusive = ({ exploration, mutant, missing }: Verification) =>
     exploration.complete && !mutant && missing.length === 0;
-  return runs.every(isRewound) ? EXIT.holds : EXIT.unjudged;
+  return runs.every(isConclusive) ? EXIT.holds : EXIT.unjudged;
 }
 
 /** A search in which nothing was put to the test proves nothing. */
