@@ -95,7 +95,9 @@ describe("import reads", () => {
   it("plain text, a row for each line", async () => {
     const mapping = `${HEADER}-- store
       SELECT row, split_part(text, ' ', 1) AS seg, split_part(text, '"', 2) AS lsn
-      FROM log WHERE text LIKE '%has%';`;
+      FROM log WHERE text LIKE '%has%';
+      -- ignore
+      FROM log WHERE text LIKE 'starting%';`;
     const log = 'starting, at last\n\na has "1/2", [b]\n';
     const { out } = await imported(mapping, { "node.log": log });
     assertStringIncludes(out, "\nstore seg=a lsn=1/2\n");
@@ -194,6 +196,22 @@ Expected an LSN such as 17 or 0/15232A8`,
 Expected a value in the column seg`,
     ],
     [
+      "a row that no query selects",
+      `${MAPPING}-- ignore\nFROM log WHERE event = 'ping';`,
+      `${CSV}ping,,,a\nwiped,,,a\n,1,,b\n`,
+      `log.csv, row 5, fits no event of m.sql (2 such rows)
+> 5 | wiped a
+Expected a query that selects it. Name the rows that need no event like this:
+    -- ignore
+    SELECT row FROM log WHERE ...;`,
+    ],
+    [
+      "ignored rows without their place",
+      `${HEADER}-- ignore\nSELECT node FROM log;`,
+      CSV,
+      "m.sql:4: ignore needs a column row",
+    ],
+    [
       "a field that is missing",
       store("node AS seg"),
       "node\na\n",
@@ -281,6 +299,12 @@ Expected a value in the column seg`,
   it("several logs whose rows do not name their file", async () => {
     const { err } = await imported(MAPPING, { "a.csv": CSV, "b.csv": CSV });
     assertStringIncludes(err, "error: m.sql:7: write needs a column file\n");
+  });
+
+  it("a row that is selected in another log only", async () => {
+    const mapping = `${HEADER}-- vdl\nSELECT file, row, lsn FROM log WHERE lsn = 1;`;
+    const { err } = await imported(mapping, { "a.csv": "lsn\n1\n", "b.csv": "lsn\n2\n" });
+    assertStringIncludes(err, "error: b.csv, row 1, fits no event");
   });
 
   it("a file in part: what was there stays", () =>
@@ -400,7 +424,8 @@ describe("import of unusual input", () => {
   });
 
   it("counts rows alike whether they end in LF or CRLF", async () => {
-    const mapping = `${HEADER}-- vdl\nSELECT file, row, row AS lsn FROM log WHERE text = 'd'`;
+    const mapping = `${HEADER}-- vdl\nSELECT file, row, row AS lsn FROM log WHERE text = 'd';
+      -- ignore\nFROM log WHERE text < 'd'`;
     const { out } = await imported(mapping, {
       "a.txt": "a\nb\r\n\r\nd\n",
       "b.csv": "n,text\r\n1,a\n2,d\r\n",

@@ -1,6 +1,7 @@
 /**
  * A mapping: a file of SQL in which each query begins with the kind of event that it gives, as in
  * `-- store`. Its columns are the fields of that kind, and `row` says where in the log it happened.
+ * A query under `-- ignore` names the rows that give no event.
  *
  * @module
  */
@@ -16,6 +17,7 @@ import {
   VERSION,
 } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
+import { countOf } from "../terminal.ts";
 import { identifier, messageOf, quoted, rowsOf } from "./logs.ts";
 
 /** A mapping file. */
@@ -33,6 +35,9 @@ export interface Statement {
   /** The kind of event that it gives; absent for what only prepares others, such as a view. */
   readonly kind?: string;
 }
+
+/** In the place of a kind: the query gives rows that need no event. */
+const IGNORE = "ignore";
 
 /** Comments, texts and quoted names, whole: a semicolon in them ends nothing. */
 const TOKENS =
@@ -60,7 +65,7 @@ export function statementsOf(text: string): Statement[] {
 /** The kind that a comment names, if it is that word alone. */
 function kindIn(comment: string): string | undefined {
   const word = comment.slice(2).trim();
-  return isKind(word) || VENDOR_NAME.test(word) ? word : undefined;
+  return isKind(word) || word === IGNORE || VENDOR_NAME.test(word) ? word : undefined;
 }
 
 /**
@@ -93,7 +98,41 @@ export async function* traceOf(
     yield `${lines.join("\n")}\n`;
   }
   if (isFirst) throw new UsageError(`${mapping.file}: expected \`-- trace\` to give one row`);
+  await rejectUnmappedRows(connection, mapping, files);
 }
+
+/** A row that is dropped unseen may be the one that shows a violation. Blank rows show nothing. */
+async function rejectUnmappedRows(
+  connection: DuckDBConnection,
+  mapping: Mapping,
+  files: readonly string[],
+): Promise<void> {
+  const place = placeColumns(files).join(", ");
+  const { rows: [first] } = await rowsOf(
+    connection,
+    `WITH unmapped AS MATERIALIZED (
+       FROM log ANTI JOIN trace_lines USING (${place}) ANTI JOIN ignored_rows USING (${place})
+     )
+     SELECT file, row, left(content, 90), count(*) OVER () FROM (
+       SELECT file, row, concat_ws(' ', UNPACK(COLUMNS(* EXCLUDE (file, row))::VARCHAR)) AS content
+       FROM unmapped
+     ) WHERE trim(content) <> '' ORDER BY file, row LIMIT 1`,
+  ).catch(() => {
+    throw new UsageError(`${mapping.file}: expected the table log to keep its columns`);
+  });
+  if (first === undefined) return;
+  const [file, row, content, count] = first;
+  throw new UsageError([
+    `${file}, row ${row}, fits no event of ${mapping.file} (${countOf(Number(count), "such row")})`,
+    `> ${row} | ${content}`,
+    "Expected a query that selects it. Name the rows that need no event like this:",
+    `    -- ${IGNORE}`,
+    `    SELECT ${place} FROM log WHERE ...;`,
+  ].join("\n"));
+}
+
+/** The columns that tell one row of the logs from all others. */
+const placeColumns = (files: readonly string[]) => files.length > 1 ? ["file", "row"] : ["row"];
 
 /** The number of a query, where the line is from, and the line. */
 type LineRow = [query: number, file: string, row: bigint | null, line: string];
@@ -110,6 +149,7 @@ interface Query extends Statement {
 /** Macros that format a name, or a list of names, for a trace line. */
 const PREPARATION = `
   CREATE TABLE trace_lines (query INTEGER, file VARCHAR, row BIGINT, t BIGINT, line VARCHAR);
+  CREATE TABLE ignored_rows (file VARCHAR, row BIGINT);
   CREATE MACRO trace_name(x) AS
     CASE WHEN regexp_full_match(x, '[A-Za-z0-9_.:/+-]+') THEN x ELSE to_json(x)::VARCHAR END;
   CREATE MACRO trace_place(x) AS
@@ -148,6 +188,10 @@ async function runMapping(
         ? "the kind of event that it gives, above it as in `-- store`"
         : "a query";
       throw new UsageError(`${place}: expected ${wanted}`);
+    } else if (kind === IGNORE) {
+      const names = placeColumns(files);
+      requireColumns({ kind, place }, columnsOf(statement), names);
+      await run(`INSERT INTO ignored_rows BY NAME SELECT ${names} FROM (\n${sql}\n)`, 1);
     } else {
       const query = { sql, line, kind, place };
       const lines = linesOf(query, columnsOf(statement), files);
@@ -222,12 +266,9 @@ function linesOf(query: Query, columns: readonly Column[], files: readonly strin
   const fields = allFieldsOf(kind);
   const column = (name: string) => columns.find((column) => column.name === name);
   const hasPlace = kind !== "end" && (!isPlaceless(kind) || column("row") !== undefined);
-  const places = hasPlace ? ["row", ...files.length > 1 ? ["file"] : []] : [];
+  const places = hasPlace ? placeColumns(files) : [];
   const needed = fields.filter(({ name, optional }) => !optional && name !== "version");
-  const lacking = [...places, ...needed.map(({ name }) => name)].filter((name) => !column(name));
-  if (lacking.length > 0) {
-    throw new UsageError(`${place}: ${kind} needs a column ${lacking.join(", ")}`);
-  }
+  requireColumns(query, columns, [...places, ...needed.map(({ name }) => name)]);
   const parts = [quoted(kind)];
   if (kind === "trace" && !column("version")) parts.push(`' version=${VERSION}'`);
   for (const field of fields) {
@@ -246,6 +287,17 @@ function linesOf(query: Query, columns: readonly Column[], files: readonly strin
     t === undefined ? "NULL" : `try_cast(${microsOf(t)} AS BIGINT)`,
     `${parts.join(" || ")} FROM (\n${sql}\n)`,
   ].join(", ");
+}
+
+function requireColumns(
+  { kind, place }: Pick<Query, "kind" | "place">,
+  columns: readonly Column[],
+  names: readonly string[],
+): void {
+  const lacking = names.filter((name) => !columns.some((column) => column.name === name));
+  if (lacking.length > 0) {
+    throw new UsageError(`${place}: ${kind} needs a column ${lacking.join(", ")}`);
+  }
 }
 
 function unknownColumn({ kind, place }: Query, name: string, fields: readonly Field[]): UsageError {

@@ -160,7 +160,9 @@ function positionsOf({ lsn = "row", term, prev, prevTerm }: Guess): { lsn: strin
 
 function queriesFor(guess: Guess, areSeveral: boolean): string {
   const { event, events, outcome, outcomes, members, time, term, seg = "file" } = guess;
+  const selected = new Set<string>();
   const query = (kind: string, fields: Readonly<Record<string, string>>, rows = "false") => {
+    selected.add(rows);
     const by = seg === "file" ? seg : `coalesce(${seg}::VARCHAR, file)`;
     const place = {
       ...areSeveral && { file: "file" },
@@ -199,5 +201,7 @@ function queriesFor(guess: Guess, areSeveral: boolean): string {
     // Commits without the rows that show their records would all look lost.
     query("commit-acked", { txn, scn: lsn }, writes && stores && (answers ?? commits)),
     timeouts && guess.txn && query("commit-unknown", { txn }, timeouts),
+    "-- ignore\n-- All other rows. Narrow it to those that you know, so that a new kind is an error.\n" +
+    `SELECT file, row FROM log\nWHERE (${[...selected].join("\n  OR ")}) IS NOT TRUE;\n`,
   ].filter(Boolean).join("\n");
 }

@@ -37,3 +37,7 @@ FROM log WHERE msg = 'became leader';
 -- commit-unknown
 SELECT file, row, 'client' AS by, "end" AS t, req AS txn
 FROM log WHERE status = 'timeout';
+
+-- ignore
+-- The leader's log has the votes, the end of the log that is kept, and the answers to the client.
+SELECT file, row FROM log WHERE msg IN ('started', 'voted', 'truncated') OR status = 'ok';

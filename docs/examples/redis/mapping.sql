@@ -41,3 +41,7 @@ FROM (
   SELECT *, (SELECT coalesce(max("offset"), 0) FROM log WHERE "offset" < next::BIGINT) AS kept
   FROM asked WHERE leads
 );
+
+-- ignore
+-- The lines of INFO give no event each: the view asked sums them up.
+SELECT file, row FROM log WHERE text IS NOT NULL;

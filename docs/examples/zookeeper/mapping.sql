@@ -29,3 +29,6 @@ SELECT file, row, path AS txn, lsn_of(czxid) AS scn FROM log WHERE result = 'ok'
 
 -- commit-unknown
 SELECT file, row, path AS txn, result AS why FROM log WHERE result = 'ConnectionLoss';
+
+-- ignore
+SELECT file, row FROM log WHERE text LIKE 'ZooKeeper Transactional Log%' OR text LIKE 'EOF reached%';

@@ -29,3 +29,7 @@ SELECT 'zk' AS file, id AS row, server AS seg, lsn_of(id) AS lsn FROM stored;
 
 -- commit-acked
 SELECT 'zk' AS file, zxid AS row, path AS txn, lsn_of(zxid) AS scn FROM log WHERE path IS NOT NULL;
+
+-- ignore
+-- No event stands at its own row here: the queries above place them by zxid.
+SELECT file, row FROM log WHERE text IS NOT NULL OR path IS NOT NULL;
