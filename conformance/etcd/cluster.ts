@@ -32,6 +32,13 @@ export async function versionOf(program: string): Promise<string> {
   );
 }
 
+/** Why etcd gave up, without its log and its stack trace. From version 3.5 on it logs JSON. */
+function causeIn(stderr: string): string | undefined {
+  const json = /"level":"(?:fatal|panic)".*?"msg":"(.*?)"[,}](?:.*?"error":"(.*?)"[,}])?/;
+  const text = /^(?:panic:|fatal error:|.* C \| \S+:|(?=flag provided)) ?(.+)/m;
+  return (json.exec(stderr) ?? text.exec(stderr))?.slice(1).filter(Boolean).join(": ");
+}
+
 /** What the recorder reads of etcd's answers. Keys are in Base64. */
 interface Answer {
   readonly header: { readonly member_id: string };
@@ -201,7 +208,7 @@ export class Cluster implements AsyncDisposable {
       "initial-cluster": this.#members.map((each) => `${each}=${this.#url(each, PEER_PORT)}`),
     };
     const args = [...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`), ...more];
-    this.#processes.set(name, new ChildProcess(program, { name, args, timeouts }));
+    this.#processes.set(name, new ChildProcess(program, { name, args, timeouts, causeIn }));
   }
 
   #url(member: string, port: number): string {

@@ -19,9 +19,12 @@ export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"
   readonly name: string;
   /** Notified if it exits unexpectedly. */
   readonly timeouts: Timeouts;
+  /** Finds in its standard error why it ended. Default, or if undefined: the last that it wrote. */
+  readonly causeIn?: (stderr: string) => string | undefined;
 }
 
-const STDERR_KEPT = 2000;
+/** Unit: characters. A long stack trace may follow the cause. */
+const [STDERR_KEPT, STDERR_SHOWN] = [200_000, 2000];
 const RESIGNAL_MS = 500;
 const GENTLE_ATTEMPTS = 20;
 
@@ -35,7 +38,7 @@ export class ChildProcess {
   #isGone = false;
   #words = "";
 
-  constructor(program: string, { name, timeouts, args, ...options }: ChildProcessOptions) {
+  constructor(program: string, { name, timeouts, args, causeIn, ...options }: ChildProcessOptions) {
     this.#name = name;
     this.#process = spawn(program, args, { ...options, stdio: ["pipe", "ignore", "pipe"] });
     this.#process.on("error", ({ message }) => this.#words += message);
@@ -43,7 +46,7 @@ export class ChildProcess {
     this.#process.stderr.setEncoding("utf8").on("data", (text) => {
       this.#words = (this.#words + text).slice(-STDERR_KEPT);
     });
-    this.ended = this.#watch(timeouts);
+    this.ended = this.#watch(timeouts, causeIn);
   }
 
   get pid(): number {
@@ -79,18 +82,19 @@ export class ChildProcess {
     }
   }
 
-  async #watch(timeouts: Timeouts): Promise<void> {
+  async #watch(timeouts: Timeouts, causeIn: ChildProcessOptions["causeIn"]): Promise<void> {
     const [code, signal] = await new Promise<unknown[]>((resolve) =>
       this.#process.on("close", (...status) => resolve(status))
     );
     this.#isGone = true;
     this.#process.stdin.destroy();
     if (this.#asked) return;
+    const cause = causeIn?.(this.#words) ?? this.#words.slice(-STDERR_SHOWN).trim();
     // A terminal sends Ctrl-C to the whole group of processes.
     timeouts.fail(
       signal === "SIGINT" || signal === "SIGTERM"
         ? new Interrupted(`${this.#name} was interrupted`)
-        : new RecordingError(`${this.#name} ended with ${signal ?? code}: ${this.#words.trim()}`),
+        : new RecordingError(`${this.#name} ended with ${signal ?? code}: ${cause}`),
     );
   }
 }
