@@ -43,19 +43,18 @@ class Volume {
 
 const COPIES = ["a1", "a2", "b1", "b2", "c1", "c2"];
 const GROUP = "group pg=p0 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C write=4/all read=3/all";
-const COMMITS = "write,store,ack,pgcl,vcl,vdl,commit-requested,commit-acked";
+const STORES = "write,store,commit-requested,commit-acked";
+const COMMITS = `${STORES},ack,pgcl,vcl,vdl`;
 
 /** What a kind of history begins with, and what happens again and again. */
 type History = (emit: Emit) => { readonly kinds: string; begin(): void; round(nth: number): void };
 
-const histories: Readonly<Record<string, History>> = {
-  "commits alone"(emit) {
-    const volume = new Volume(emit, COPIES);
-    return { kinds: COMMITS, begin: () => emit(GROUP), round: () => volume.commit() };
-  },
+// Only `copies` get the records, `commits` of them between two faults. The judge must keep what the
+// others lack, so a fault that costs a pass over the log shows only while a copy lags.
 
-  "a recovery every 117 events"(emit) {
-    const volume = new Volume(emit, COPIES);
+function recoveries(copies: readonly string[], commits: number): History {
+  return (emit) => {
+    const volume = new Volume(emit, copies);
     return {
       kinds: `${COMMITS},crash,volume-epoch,recovery,open`,
       begin() {
@@ -64,36 +63,40 @@ const histories: Readonly<Record<string, History>> = {
         }
       },
       round(nth) {
-        for (let i = 0; i < 6; i++) volume.commit({ epoch: ` vepoch=${nth}` });
+        for (let i = 0; i < commits; i++) volume.commit({ epoch: ` vepoch=${nth}` });
         const [vdl, next] = [volume.last, nth + 1];
         emit(`crash node=w${nth}`);
-        for (const copy of COPIES) {
+        for (const copy of copies) {
           emit(`volume-epoch vepoch=${next} seg=${copy} instance=w${next}`);
         }
         const range = `vcl=${vdl} vdl=${vdl} from=${vdl} to=${vdl + 10}`;
-        emit(`recovery vepoch=${next} responders=a2,b1,b2,c1 ${range}`);
+        emit(`recovery vepoch=${next} responders=a1,a2,b1,b2 ${range}`);
         emit(`open instance=w${next} role=writer vepoch=${next}`);
         volume.highest = vdl + 10;
       },
     };
-  },
+  };
+}
 
-  "a lost disk every 130 events"(emit) {
-    const volume = new Volume(emit, COPIES);
+function lostDisks(copies: readonly string[], commits: number, kinds = COMMITS): History {
+  return (emit) => {
+    const volume = new Volume(emit, copies);
     return {
-      kinds: `${COMMITS},baseline,crash,restart,disk-loss`,
+      kinds: `${kinds},baseline,crash,restart,disk-loss`,
       begin: () => emit(GROUP),
       round(nth) {
-        for (let i = 0; i < 7; i++) volume.commit();
-        const [lost, peer] = [COPIES[nth % 6], COPIES[(nth + 1) % 6]];
+        for (let i = 0; i < commits; i++) volume.commit();
+        const [lost, peer] = [copies[nth % copies.length], copies[(nth + 1) % copies.length]];
         for (const what of ["crash", "disk-loss", "restart"]) emit(`${what} node=${lost}`);
         emit(`baseline seg=${lost} from=${peer} upto=${volume.last}`);
       },
     };
-  },
+  };
+}
 
-  "a backtrack every 130 events"(emit) {
-    const volume = new Volume(emit, COPIES);
+function backtracks(copies: readonly string[], commits: number): History {
+  return (emit) => {
+    const volume = new Volume(emit, copies);
     return {
       kinds: `${COMMITS},backtrack,read`,
       begin() {
@@ -101,15 +104,30 @@ const histories: Readonly<Record<string, History>> = {
         emit("backtrack-window keeps=259200000000");
       },
       round(nth) {
-        for (let i = 0; i < 7; i++) {
-          volume.commit({ page: ` page=${i}`, time: ` time=${nth * 7 + i}` });
+        for (let i = 0; i < commits; i++) {
+          volume.commit({ page: ` page=${i}`, time: ` time=${nth * commits + i}` });
         }
         volume.last -= 2;
-        emit(`backtrack target=${volume.last} actual=${volume.last} time=${nth * 7 + 4}`);
-        emit(`read page=4 at=${volume.last} lsn=${volume.last}`);
+        const page = commits - 3;
+        emit(`backtrack target=${volume.last} actual=${volume.last} time=${nth * commits + page}`);
+        emit(`read page=${page} at=${volume.last} lsn=${volume.last}`);
       },
     };
+  };
+}
+
+const histories: Readonly<Record<string, History>> = {
+  "commits alone"(emit) {
+    const volume = new Volume(emit, COPIES);
+    return { kinds: COMMITS, begin: () => emit(GROUP), round: () => volume.commit() };
   },
+
+  "a recovery every 117 events": recoveries(COPIES, 6),
+  "  every 133, while an AZ lags": recoveries(COPIES.slice(0, 4), 9),
+  "a lost disk every 130 events": lostDisks(COPIES, 7),
+  "  every 132, while a copy lags": lostDisks(COPIES.slice(0, 5), 16, STORES),
+  "a backtrack every 128 events": backtracks(COPIES, 7),
+  "  every 128, while an AZ lags": backtracks(COPIES.slice(0, 4), 9),
 
   "a clone every 13 events"(emit) {
     let last = 0;
@@ -191,7 +209,10 @@ function bothMembers(old: string, newcomer: string): string {
 
 async function writeHistory(file: string, history: History, events: number): Promise<void> {
   const lines: string[] = ["trace version=1 clock=order"];
-  const { kinds, begin, round } = history((line) => void lines.push(line));
+  const { kinds, begin, round } = history((line) => {
+    if (!unseen.includes(line.split(" ")[0]!)) lines.push(line);
+  });
+  const unseen: string[] = COMMITS.split(",").filter((kind) => !kinds.split(",").includes(kind));
   // Older revisions know the word `sees` alone.
   lines.push(`sees kinds=${kinds}`);
   begin();
@@ -199,16 +220,16 @@ async function writeHistory(file: string, history: History, events: number): Pro
   await Deno.writeTextFile(file, `${lines.join("\n")}\n`);
 }
 
-/** A run is stopped after so long. Unit: seconds. */
-const TIME_LIMIT = 60;
+/** The other revision is stopped once it has taken so many times as long. */
+const MAX_RATIO = 12;
 
-/** Runs `check` of a revision. Unit: seconds. Throws where the trace is not judged to hold. */
-async function timeToJudge(folder: string, file: string): Promise<number> {
+/** Runs `check` of a revision, for `limit` at most. Unit: seconds. Throws unless the trace holds. */
+async function timeToJudge(folder: string, file: string, limit = 600): Promise<number> {
   const args = ["run", "--no-check", "--allow-read", "conformance/cli.ts", "check", file];
-  const signal = AbortSignal.timeout(TIME_LIMIT * 1000);
+  const signal = AbortSignal.timeout(Math.ceil(limit * 1000));
   const start = performance.now();
   const { code } = await new Deno.Command(Deno.execPath(), { args, cwd: folder, signal }).output();
-  if (signal.aborted) return TIME_LIMIT;
+  if (signal.aborted) return Infinity;
   if (code !== 0) throw new Error(`check in ${folder} ends with ${code} on ${file}`);
   return (performance.now() - start) / 1000;
 }
@@ -239,9 +260,11 @@ async function main(events: number, other?: string): Promise<void> {
     const growth = `x ${(long.seconds / short.seconds).toFixed(1)}`;
     const cells = [name.padEnd(34), short.text, long.text, growth];
     if (other !== undefined) {
-      const seconds = await timeToJudge(other, file);
-      const ratio = (seconds / long.seconds).toFixed(1);
-      cells.push(`the other takes ${seconds === TIME_LIMIT ? "over " : ""}${ratio} times as long`);
+      const length = name.startsWith("a member") ? 0.4 * events : 3 * events;
+      const { seconds } = length < events ? await measure(history, length) : long;
+      const ratio = await timeToJudge(other, file, MAX_RATIO * seconds) / seconds;
+      const times = ratio > MAX_RATIO ? `over ${MAX_RATIO}` : ratio.toFixed(1);
+      cells.push(`at ${length} the other takes ${times} times as long`);
     }
     console.log(cells.join("  "));
   }

@@ -9,6 +9,7 @@
 import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
+import { floorOfHeld } from "./quorum/durability.ts";
 import { plainLsn, type PointEvent } from "./recovery/terms.ts";
 import type { AnnulledRange } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/view.ts";
@@ -174,7 +175,7 @@ function everySegment({ config, segments, acks }: View): Set<SegmentId> {
 /** A segment learns what a recovery annuls. The recovery may still fail and leave it to the next. */
 export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"truncate">): void {
   view.durability.rememberDurable();
-  view.durability.lookAgain();
+  view.durability.lookAgain(from);
   const chain = view.chainOf(seg);
   const segment = view.segment(seg);
   segment.learn(vepoch, { from, to });
@@ -203,7 +204,7 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
 /** A segment lost its disk, or was discarded. */
 export function loseDisk(view: View, segment: SegmentId): void {
   view.durability.rememberDurable();
-  view.durability.lookAgain();
+  view.durability.lookAgain(floorOfHeld(view, segment));
   view.terms?.follow(segment);
   view.reportedScls.loseDisk(segment);
   view.segment(segment).loseDisk();

@@ -4,7 +4,7 @@ import { describe, it } from "@std/testing/bdd";
 import { applyEvent } from "./apply.ts";
 import { exampleTrace, SIX_COPIES } from "./example_traces.ts";
 import { invariants } from "./invariants.ts";
-import { NO_RECORDS, UNSEEN_SEGMENT } from "./segment/view.ts";
+import { NO_RECORDS, RecordSet, UNSEEN_SEGMENT } from "./segment/view.ts";
 import {
   RANDOM_TRACE_KINDS,
   randomTrace,
@@ -294,4 +294,41 @@ describe("one record of 30 that a segment lacks", () => {
       assertVerdict("holds", "D1", KINDS, group("c"), ...log("a c"), acked);
     });
   }
+});
+
+describe("while a copy lags", () => {
+  const kinds = `${KINDS},commit-requested,recovery`;
+  const acked = (n: number, holders: string) => [...written(n, holders), `commit-acked txn=t${n}`];
+  const histories: Record<string, (n: number) => string[]> = {
+    "a baseline": (
+      n,
+    ) => [...acked(n, "a b"), "disk-loss node=b", `baseline seg=b from=a upto=${n}`],
+    "a lost disk": (n) => [...acked(n, n % 2 ? "a c" : "b c"), "disk-loss node=c"],
+  };
+  for (const [name, round] of Object.entries(histories)) {
+    it(`${name} costs no pass over the log`, () => {
+      const { has } = RecordSet.prototype;
+      let lookups = 0;
+      RecordSet.prototype.has = function (lsn) {
+        lookups++;
+        return has.call(this, lsn);
+      };
+      try {
+        assertVerdict("holds", "D1", kinds, group("c"), ...upTo(400).flatMap(round));
+      } finally {
+        RecordSet.prototype.has = has;
+      }
+      assertLess(lookups, 400 * 60);
+    });
+  }
+
+  it("the commits that recoveries cut off do not pile up", () => {
+    const lines = upTo(200).flatMap((n) => [
+      `commit-requested txn=t${n}`,
+      `recovery vepoch=${n + 1} responders=a,b vcl=0 vdl=0 from=0 to=${n}`,
+    ]);
+    const { commits } = viewAfter(exampleTrace(kinds, group("c"), ...lines));
+    assertLess(commits.open.size, 100);
+    assertEquals(commits.isRequested("t1"), true);
+  });
 });

@@ -154,10 +154,12 @@ export class Durability {
     return this.#unknownFrom === undefined || lsn < this.#unknownFrom;
   }
 
-  /** Invalidates the cached risks, because groups or segments have changed. */
-  lookAgain(): void {
-    this.#safe = undefined;
-    this.#unknownFrom = undefined;
+  /** Invalidates the cached risks above a point, because groups or segments have changed. */
+  lookAgain(above: Lsn = NO_LSN): void {
+    this.#safe = this.#safe && above > this.#view.log.floor
+      ? lastInVolumeUpto(this.#safe, above)
+      : undefined;
+    if (this.#safe === undefined || this.isKnownUpto(above)) this.#unknownFrom = undefined;
   }
 
   /** Remembers which records are durable, before quorum rules or segments change. */
@@ -400,4 +402,9 @@ export function mayHold(view: ViewParts, segment: SegmentId, lsn: Lsn): boolean 
   const isReported = view.isVisible("scl") && group !== undefined &&
     group.isWriteQuorum((member) => view.everHeld(member, lsn));
   return !isReported && !copy.beganEmptyAfter(view.recoveries.end) && !copy.knowsAnnulled(lsn);
+}
+
+/** A segment surely holds no record up to here, so its loss does not concern them. */
+export function floorOfHeld(view: ViewParts, segment: SegmentId): Lsn {
+  return view.isVisible("store") ? view.held(segment).floor : NO_LSN;
 }

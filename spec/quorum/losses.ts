@@ -18,7 +18,7 @@ import {
 } from "../invariant.ts";
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
-import { mayHold } from "./durability.ts";
+import { floorOfHeld, mayHold } from "./durability.ts";
 import { readSegments } from "./view.ts";
 
 /** A promise that every record up to a point survives. */
@@ -100,7 +100,8 @@ function lostWithDisk(
 ): LostRecord | undefined {
   const group = view.config.groupOf(node);
   if (group === undefined || !view.areHoldersVisible()) return undefined;
-  const record = firstOnNone(view, group.pg, group.segments.filter((seg) => seg !== node), upto);
+  const others = group.segments.filter((seg) => seg !== node);
+  const record = firstOnNone(view, group.pg, others, { above: floorOfHeld(view, node), upto });
   if (record === undefined || !mayHold(view, node, record.lsn)) return undefined;
   const why = `no other member of ${group.pg} has R, and no read quorum finds it any more`;
   return { record, what: `The disk of ${node} was the last with`, why, field };
@@ -152,7 +153,7 @@ function lostByChange(
     !isMember(seg) || asked.includes(seg) && !now.includes(seg)
   );
   if (gone.length === 0) return undefined;
-  const record = firstOnNone(view, pg, now, upto);
+  const record = firstOnNone(view, pg, now, { above: NO_LSN, upto });
   if (record === undefined || !gone.some((segment) => view.holds(segment, record.lsn))) {
     return undefined;
   }
@@ -194,23 +195,24 @@ function firstAbove({ log }: View, chain: GroupLog, point: Lsn, upto: Lsn): LogR
 }
 
 /**
- * The first record of a group, up to a point, that none of these segments has. The search starts at
+ * The first record of a group, between two points, that none of these segments has. The search starts at
  * the end of their longest unbroken chain, so it visits only records that are out of order.
  */
 function firstOnNone(
   view: View,
   pg: PgId,
   segments: readonly SegmentId[],
-  upto: Lsn,
+  { above, upto }: { readonly above: Lsn; readonly upto: Lsn },
 ): LogRecord | undefined {
   const chain = view.log.chain(pg);
   const isHeld = (lsn: Lsn) => segments.some((segment) => mayHold(view, segment, lsn));
   if (chain === undefined) return isHeld(upto) ? undefined : unseenRecord(view, upto);
-  let at = firstAbove(view, chain, chain.start, upto);
+  let at = firstAbove(view, chain, above > chain.floor ? above : chain.start, upto);
+  if (at === undefined) return undefined;
   for (const segment of segments) {
     const missing = view.held(segment).firstMissing(chain);
     if (missing === undefined) return undefined;
-    if (missing !== chain.lastForgotten && missing.lsn > at!.lsn) at = missing;
+    if (missing !== chain.lastForgotten && missing.lsn > at.lsn) at = missing;
   }
   for (; at !== undefined && at.lsn <= upto; at = at.next) {
     if (!isHeld(at.lsn)) return at;

@@ -20,18 +20,20 @@ export const NO_RECORDS: RecordSetFacts = { upto: NO_LSN, singles: [] };
 /** A growing set of records of one group: all up to an LSN, and single ones above it. */
 export class RecordSet {
   #upto: Lsn;
-  readonly #singles: Set<Lsn>;
+  readonly #singles = new Set<Lsn>();
+  /** No single record lies above this. */
+  #top: Lsn = NO_LSN;
   /** The last record up to which the set was found complete. */
   #at: LogRecord | undefined;
   /** True for a lost disk: records from before the trace are not in the set either. */
   readonly #bare: boolean;
-  /** The set before a backtrack, for a later one that goes forward again. */
+  /** What backtracks cut off, for a later one that goes forward again. */
   #aside: RecordSet | undefined;
 
   /** A set with these records. `bare`: records from before the trace are not in it. */
   constructor({ upto, singles }: RecordSetFacts = NO_RECORDS, bare = false) {
     this.#upto = upto;
-    this.#singles = new Set(singles);
+    for (const lsn of singles) this.add(lsn);
     this.#bare = bare;
   }
 
@@ -44,8 +46,16 @@ export class RecordSet {
     return this.#singles.size;
   }
 
+  /** No record up to here is in it. */
+  get floor(): Lsn {
+    if (this.#upto !== NO_LSN) return NO_LSN;
+    return this.#singles.values().reduce((low, lsn) => lsn <= low ? lsn - 1n : low, this.#top);
+  }
+
   add(lsn: Lsn): void {
-    if (lsn > this.#upto) this.#singles.add(lsn);
+    if (lsn <= this.#upto) return;
+    this.#singles.add(lsn);
+    if (lsn > this.#top) this.#top = lsn;
   }
 
   /** Adds every record up to an LSN. */
@@ -63,13 +73,21 @@ export class RecordSet {
   cut(above: Lsn, upto?: Lsn): void {
     const isCut = (lsn: Lsn) => lsn > above && (upto === undefined || lsn <= upto);
     if (isCut(this.#upto)) this.#upto = above;
-    for (const lsn of this.#singles) if (isCut(lsn)) this.#singles.delete(lsn);
+    // Behind a gap that is never filled, the singles are many more than the LSNs to cut.
+    const span = Number(this.#top - above);
+    const candidates = span < this.#singles.size
+      ? Array.from({ length: span }, (_, i) => this.#top - BigInt(i))
+      : this.#singles;
+    for (const lsn of candidates) {
+      if (isCut(lsn) && this.#singles.delete(lsn)) this.#aside?.add(lsn);
+    }
+    if (isCut(this.#top)) this.#top = above;
     this.#at = lastUpto(this.#at, above);
   }
 
-  /** Remembers the set as it is before a backtrack, unless one is remembered already. */
+  /** A backtrack follows: what is cut from now on can be brought back. */
   setAside(): void {
-    this.#aside ??= new RecordSet({ upto: this.#upto, singles: [...this.#singles] }, this.#bare);
+    this.#aside ??= new RecordSet({ upto: this.#upto, singles: [] }, this.#bare);
   }
 
   /** Adds a record that a backtrack undid. */
@@ -102,7 +120,9 @@ export class RecordSet {
     if (!this.isKnown(chain)) return chain.lastForgotten ?? chain.first;
     let at = this.#at;
     let next = at === undefined ? chain.first : at.next;
-    while (next !== undefined && this.has(next.lsn)) {
+    // Searches from both ends: a baseline covers all of a long log but its last records.
+    for (let back = chain.last; next !== undefined && this.has(next.lsn); back = back?.before) {
+      if (back !== undefined && back.lsn > next.lsn && back.lsn <= this.#upto) next = back;
       this.#singles.delete(next.lsn);
       if (next.lsn > this.#upto) this.#upto = next.lsn;
       at = next;

@@ -122,6 +122,25 @@ describe("a RecordSet", () => {
     );
   });
 
+  it("loses what is cut, and regains what a backtrack cut (property)", () => {
+    const point = fc.bigInt(0n, 62n);
+    fc.assert(
+      fc.property(ascending, point, point, point, (numbers, first, second, forth) => {
+        const singles = numbers.map(BigInt);
+        const set = new RecordSet({ upto: NO_LSN, singles });
+        for (const above of [first, second]) {
+          set.setAside();
+          set.cut(above);
+        }
+        const left = () => set.facts(undefined).singles;
+        assertEquals(left(), singles.filter((lsn) => lsn <= first && lsn <= second));
+        set.bringBack(forth);
+        assertEquals(left(), singles.filter((lsn) => lsn <= forth));
+      }),
+      { seed: 2017, numRuns: 300 },
+    );
+  });
+
   it("has all that was written before a trace that starts in the middle", () => {
     const chain = logOf([105, 107], 103).chain("p0")!;
     const extent = new RecordSet(NO_RECORDS);

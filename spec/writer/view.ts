@@ -266,6 +266,9 @@ export interface PastScn {
  */
 const MIN_PAST_SCNS = 4096;
 
+/** Each recovery visits the open commits: beyond so many, it drops those that came to nothing. */
+const FEW_OPEN = 64;
+
 const NO_COMMITS: CommitFacts = { open: {}, acked: [], failed: [] };
 
 export class Commits {
@@ -321,7 +324,7 @@ export class Commits {
 
   /** Did a client ask for it, and get no answer yet? */
   isRequested(txn: TxnId): boolean {
-    return this.#open.get(txn)?.requested ?? this.#givenUp.has(txn);
+    return this.#open.get(txn)?.requested || this.#givenUp.has(txn);
   }
 
   /** Was its client told that it is durable? */
@@ -380,7 +383,7 @@ export class Commits {
   abandon(client?: string): void {
     if (client === undefined) this.#requiredAcks = 0;
     for (const [txn, commit] of this.#open) {
-      if (client === undefined || commit.client === client) this.giveUp(txn);
+      if (!commit.abandoned && (client === undefined || commit.client === client)) this.giveUp(txn);
     }
   }
 
@@ -421,19 +424,21 @@ export class Commits {
   cut(above: Lsn): void {
     if (this.#lastAcked !== undefined && this.#lastAcked.scn > above) this.#lastAcked = undefined;
     for (const [txn, scn] of this.#failedEarly) if (scn > above) this.#failedEarly.delete(txn);
-    for (const [txn, { scn, ...commit }] of this.#open) {
-      if (scn === undefined || scn <= above) continue;
+    if (this.#open.size > FEW_OPEN) this.forget(NO_LSN);
+    for (const [txn, open] of this.#open) {
+      if (open.scn === undefined || open.scn <= above) continue;
+      const { scn, ...commit } = open;
       this.#notePastScn(txn, { scn, isTakenBack: true });
       if (commit.requested) this.#open.set(txn, commit);
       else this.#open.delete(txn);
     }
   }
 
-  /** Forgets the commit records up to a point for which nobody waits. */
+  /** Forgets the commits for which nobody waits, unless they have a record above a point. */
   forget(upto: Lsn): void {
     for (const [txn, { scn, requested, abandoned }] of this.#open) {
-      if (scn === undefined || scn > upto || requested && !abandoned) continue;
-      this.#notePastScn(txn, { scn, isTakenBack: false });
+      if ((scn ?? NO_LSN) > upto || requested && !abandoned) continue;
+      if (scn !== undefined) this.#notePastScn(txn, { scn, isTakenBack: false });
       this.#open.delete(txn);
       if (requested) this.#givenUp.add(txn);
     }
