@@ -26,6 +26,11 @@ function* assumptionsIn(view: View, { code, needs }: Invariant): Generator<strin
   if (looksAtCopies && view.log.isStarted && !view.log.isWhole) {
     yield "what was written before the trace begins is on every copy";
   }
+  if (
+    looksAtCopies && view.terms?.areUsed && !view.terms.areInLsns && !view.isVisible("recovery")
+  ) {
+    yield "a leader without `by` goes on from the latest record of an LSN: no `recovery` is shown";
+  }
   if (code === "D1" && view.config.groups.some(({ areAzsKnown }) => !areAzsKnown)) {
     yield "copies are lost one at a time: their AZs are not known";
   }

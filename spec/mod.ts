@@ -11,6 +11,6 @@ export { lsnText, withLsnsAsWritten } from "./lsn_text.ts";
 export type { Mutant } from "./mutant.ts";
 export { nameRecords } from "./recovery/elections.ts";
 export type { ObservableSystem } from "./observable_system.ts";
-export { type LineOrders, ordersOf } from "./reordering/linearizations.ts";
+export { type LineOrders, ORDERS_NOT_TRIED, ordersOf } from "./reordering/linearizations.ts";
 export { TraceChecker, type Verdict } from "./trace_checker.ts";
 export { View } from "./view.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Invariant } from "../../spec/mod.ts";
+import { type Invariant, ORDERS_NOT_TRIED } from "../../spec/mod.ts";
 import { KINDS } from "../../traces/mod.ts";
 import type { FileReport, InvariantReport, Outcome, Report, Verdict } from "../report.ts";
 import {
@@ -88,7 +88,8 @@ export function runText({ files, totals }: Report, page: Page, options: TextOpti
     const [worst = same[0]!] = [...of("violated"), ...of("holds")];
     const checks = same.reduce((sum, { checks }) => sum + checks, 0);
     const where = `violated in ${countOf(of("violated").length, "trace")}`;
-    return { ...worst, checks, where };
+    const leansOn = [...new Set(of(worst.verdict).flatMap(({ leansOn = [] }) => leansOn))];
+    return { ...worst, checks, where, leansOn };
   });
   const unread = `${countOf(totals.unreadable, "trace")} could not be read`;
   return joinLines(
@@ -135,10 +136,13 @@ export function verdictLines(
   page: Page,
   { all, held = "holds" }: TextOptions = {},
 ): string[] {
-  const bases = all ? basisLines(rows, page) : [];
+  // The other assumptions follow from what the trace declares; this one a user cannot foresee.
+  const isSampled = rows.some(({ leansOn }) => leansOn?.includes(ORDERS_NOT_TRIED));
+  const sampled = isSampled ? labelled("provided", ORDERS_NOT_TRIED, page) : [];
+  const bases = all ? basisLines(rows, page) : sampled;
   if (!isSummedUp(rows)) return [...listLines(rows, page, held), ...bases];
   const sum = sumLines(rows, page, held);
-  return all ? [...listLines(rows, page, held), ...bases, "", ...sum] : sum;
+  return all ? [...listLines(rows, page, held), ...bases, "", ...sum] : [...sum, ...bases];
 }
 
 /** The assumptions of the verdicts, each with the invariants that rest on it. */

@@ -148,11 +148,17 @@ function electionBefore(
   const { log, recoveries } = view;
   const { lsn, prev } = event;
   const here = terms.nameOf(prev);
-  if (here === log.chain(event.pg)?.end || !log.isStarted) return undefined;
+  // Several terms may have a record with that LSN: a new leader means its own.
+  const own = terms.leader === "replaced" && event.by !== undefined
+    ? terms.absentAt(prev).findLast((name) =>
+      terms.absent(name)!.holders.has(event.by!) && !view.holds(event.by!, here)
+    )
+    : undefined;
+  if ((own ?? here) === log.chain(event.pg)?.end || !log.isStarted) return undefined;
   const isNew = terms.areInLsns ? termIn(lsn) > presentTerm(view) : terms.leader === "replaced" ||
     isInLog(view, here) && !KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
-  const from = isInLog(view, here) ? here : anyNameOf(terms, prev);
+  const from = own ?? (isInLog(view, here) ? here : anyNameOf(terms, prev));
   const vepoch = Math.max(
     recoveries.vepoch + 1,
     terms.areInLsns ? Number(termIn(lsn)) : view.highestEpoch,

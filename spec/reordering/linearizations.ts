@@ -15,7 +15,8 @@ import { WholeTrace } from "./whole_trace.ts";
 /** A trace of up to this many lines is kept in memory, where any line can be moved to any place. */
 const LINES_KEPT = 100_000;
 
-const ORDERS_NOT_TRIED =
+/** What a verdict leans on where only some orders were judged. */
+export const ORDERS_NOT_TRIED =
   "orders that were not tried agree: the clocks allow too many to try them all";
 
 /** The lines of a trace, in an order in which they can be judged. */
@@ -94,7 +95,7 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
     const { invariant, checks, leansOn = [] } = verdict;
     const unjudged = this.#judge.doubt(verdict);
     if (unjudged === undefined) {
-      const isSure = verdict.verdict !== "holds" || this.#judge.isExhaustive;
+      const isSure = verdict.verdict === "unjudged" || this.#judge.isExhaustive;
       return isSure ? verdict : { ...verdict, leansOn: [...leansOn, ORDERS_NOT_TRIED] };
     }
     // It was put to the test at that line, if at no other.

@@ -382,6 +382,20 @@ describe("a trace with more orders than can be tried", () => {
     }
   });
 
+  it("is not violated where a fault may have come before a store, however long ago", () => {
+    const lines = (lostAt: number) => [
+      "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit by=w t=0",
+      "store seg=a1 lsn=1 by=a1 t=100",
+      "store seg=b1 lsn=1 by=b1 t=101",
+      "x-tick by=n t=102",
+      `disk-loss node=a1 by=m t=${lostAt}`,
+      "disk-loss node=b1 by=m t=500",
+      "commit-acked txn=t1 by=w t=900",
+    ];
+    assertEquals(judged(lines(105), 10, 0).verdict, "unjudged");
+    assertEquals(judged(lines(111), 10, 0).verdict, "violated");
+  });
+
   it("is not violated by lines that come too late to be tried, where it is too long to be kept", () => {
     assertMatch(verdictText(judged(logs(0), 10, 0)), /lines too far from it/);
     const time = (line: string) => Number(line.split("t=").at(-1));

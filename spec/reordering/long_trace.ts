@@ -8,6 +8,7 @@
 import type { Finding, Invariant } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders } from "./allowed_orders.ts";
+import { FaultRaces } from "./fault_races.ts";
 import {
   disagreementAt,
   leastViolating,
@@ -49,8 +50,9 @@ interface SlidingOrder<L extends Line> {
 /** Judges a trace while it is read. */
 export class LongTrace<L extends Line> implements OrderJudge<L> {
   isExhaustive = true;
-  /** The first line at which the orders disagree on an invariant. */
-  readonly #doubts = new Map<string, number>();
+  /** The first reason to doubt each invariant. */
+  readonly #doubts = new Map<string, string>();
+  readonly #races: FaultRaces;
   readonly #error: number;
   readonly #sink: LineSink<L>;
   readonly #checkers: readonly TraceChecker[];
@@ -68,12 +70,13 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** The first two nodes, and the time of the last line that has one. */
   readonly #nodes = new Set<string>();
   #now: number | undefined;
-  /** The line being judged; undefined if the same lines precede it in every order. */
+  /** The line being judged; undefined while there is one order only. */
   #judged: OpenLine<L> | undefined;
 
   /** Asks these invariants. `error`: by how many microseconds the clocks of two nodes may differ. */
   constructor(asked: readonly Invariant[], error: number, release: LineSink<L>) {
     this.#error = error;
+    this.#races = new FaultRaces(error);
     this.#sink = release;
     const noting = asked.map((invariant) => this.#noting(invariant));
     this.#checkers = Array.from({ length: OTHER_ORDERS }, () => new TraceChecker(noting));
@@ -135,9 +138,8 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     const remedy =
       "give lines a time, sort them by it, and say with `error=` in the first line how little clocks differ";
     if (found === undefined) {
-      const line = this.#doubts.get(invariant.code);
-      if (line === undefined) return undefined;
-      return disagreementAt(line) + (this.#missedFrom === Infinity ? "" : `; ${remedy}`);
+      const doubt = this.#doubts.get(invariant.code);
+      return doubt && doubt + (this.#missedFrom === Infinity ? "" : `; ${remedy}`);
     }
     if (Number(found.event.t ?? Number.MAX_VALUE) < this.#missedFrom) return undefined;
     return `line ${found.line} breaks it, but lines too far from it to be tried there may have happened before it; ${remedy}`;
@@ -148,13 +150,18 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     this.#settle();
   }
 
-  /** A violation counts if the same line has one in every order. */
+  /** A violation counts if the same line has one in every order, and no fault may excuse it. */
   compare(code: string, finding: Finding): Finding {
     if (this.#judged === undefined) return finding;
     const { breaks, of: { line } } = this.#judged;
     const count = breaks.filter((one) => one === code).length;
-    if (count === (typeof finding === "number" ? 0 : OTHER_ORDERS)) return finding;
-    if (!this.#doubts.has(code)) this.#doubts.set(code, line);
+    const fault = count === OTHER_ORDERS ? this.#races.excusing(this.#judged) : undefined;
+    const isAgreed = count === (typeof finding === "number" ? 0 : OTHER_ORDERS);
+    if (isAgreed && fault === undefined) return finding;
+    const doubt = isAgreed
+      ? `line ${line} breaks it in the orders that were tried, but the clocks leave open when the fault on line ${fault} happened`
+      : disagreementAt(line);
+    if (!this.#doubts.has(code)) this.#doubts.set(code, doubt);
     return 0;
   }
 
@@ -179,9 +186,13 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     const isCertain = this.#passed.length === 0 &&
       (lines.length < 2 || lines.every(({ node }) => node === lines[0]!.node));
     if (!isCertain) return this.#arrange(() => true);
-    this.#judged = undefined;
     for (const line of lines) {
-      for (const checker of this.#checkers) checker.follow(line.event);
+      // Orders that differed before may have led to different views.
+      this.#judged = this.isExhaustive ? undefined : line;
+      for (const checker of this.#checkers) {
+        if (this.isExhaustive) checker.follow(line.event);
+        else checker.take(line.event, line.of.line);
+      }
       this.#release(line);
     }
     lines.length = 0;
@@ -205,6 +216,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
 
   /** Has each order take its next lines, up to the last one that is due. */
   #arrange(isDue: (line: OpenLine<L>) => boolean): void {
+    this.#races.note(this.#open);
     const lines = new AllowedOrders(this.#open, this.#error);
     for (const { bit, arrange, take } of this.#orders) {
       const isTaken = ({ takenBy }: OpenLine<L>) => (takenBy & bit) !== 0;
