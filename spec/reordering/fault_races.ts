@@ -12,7 +12,8 @@ const FAULTS: ReadonlySet<string> = new Set<EventKind>([
   ...["az-down", "az-up", "partition", "heal"] as const,
 ]);
 
-const isFault = ({ event }: MovableLine) => FAULTS.has(event.kind);
+/** Does a fault begin or end at this line? */
+export const isFault = ({ event }: MovableLine): boolean => FAULTS.has(event.kind);
 
 /** The node or AZ that a line is about. */
 function subjectOf({ event }: MovableLine): string | undefined {

@@ -396,6 +396,21 @@ describe("a trace with more orders than can be tried", () => {
     assertEquals(judged(lines(111), 10, 0).verdict, "violated");
   });
 
+  it("is not violated where a crash may have come before the restart, however long it is", () => {
+    const lines = [
+      "write lsn=1 pg=p0 prev=0 cpl by=w t=0",
+      "restart node=a1 by=a1 t=100",
+      "crash node=a1 by=n t=105",
+      "store seg=a1 lsn=1 by=a1 t=200",
+    ];
+    const asked = invariants.filter(({ code }) => code === "L11");
+    for (const [ticks, kept] of [[20_000, undefined], [0, 0]] as const) {
+      const idle = Array.from({ length: ticks }, (_, i) => `x-tick by=w t=${300 + i}`);
+      const trace = mergedTrace([THREE_COPIES, ...lines, ...idle], 10);
+      assertEquals(verdictsOn(trace, asked, kept)[0]!.verdict, "unjudged");
+    }
+  });
+
   it("is not violated by lines that come too late to be tried, where it is too long to be kept", () => {
     assertMatch(verdictText(judged(logs(0), 10, 0)), /lines too far from it/);
     const time = (line: string) => Number(line.split("t=").at(-1));

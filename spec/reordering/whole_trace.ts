@@ -7,6 +7,7 @@
 import type { Finding, Invariant } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders } from "./allowed_orders.ts";
+import { isFault } from "./fault_races.ts";
 import {
   disagreementAt,
   leastViolating,
@@ -21,6 +22,9 @@ const LINES_FOR_ALL_ORDERS = 5000;
 
 /** Budget of lines for selected orders, and the minimum number of such orders. */
 const [LINES_FOR_CHOSEN_ORDERS, FEWEST_ORDERS] = [100_000, 5];
+
+/** So many orders may excuse a violation where there are faults, however long the trace is. */
+const ORDERS_WITH_FAULTS = 32;
 
 /** Limit on the violating lines that are moved one by one, in search of a valid place. */
 const MOST_SUSPECTS = 8;
@@ -129,11 +133,14 @@ class OrderSearch<L extends MovableLine> {
 
   /** What the orders say of each invariant that one of them breaks. */
   judge(asked: readonly Invariant[]): ReadonlyMap<string, Disagreement> {
-    const count = Math.max(FEWEST_ORDERS, LINES_FOR_CHOSEN_ORDERS / this.asWritten.length);
-    const orders = this.all ?? [...this.#extremes().take(count)];
+    const count = this.all?.length ??
+      Math.max(FEWEST_ORDERS, LINES_FOR_CHOSEN_ORDERS / this.asWritten.length);
+    const most = this.asWritten.some(isFault) ? Math.max(count, ORDERS_WITH_FAULTS) : count;
+    const orders: Order<L>[] = [];
     const found = new Map<string, Disagreement>();
-    for (const [turn, order] of orders.entries()) {
-      const open = asked.filter(({ code }) => found.get(code)?.isAgreed !== false);
+    for (const order of this.all ?? this.#extremes().take(most)) {
+      const turn = orders.push(order) - 1;
+      const open = asked.filter(({ code }) => found.get(code)?.isAgreed ?? turn < count);
       if (open.length === 0) break;
       const suspects = (code: string) => this.all ? undefined : found.get(code)?.always;
       for (const [code, lines] of brokenIn(order, open, suspects)) {
