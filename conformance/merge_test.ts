@@ -164,6 +164,18 @@ describe("check --merge", () => {
     assertEquals([twoRuns.code, twoRuns.out], [3, ""]);
   });
 
+  it("says in the summary that not every order of the logs was tried", async () => {
+    const log = (seg: string, length: number) => [
+      "trace version=1 clock=wall",
+      "declares kinds=scl",
+      ...Array.from({ length }, (_, i) => `scl seg=${seg} lsn=${i + 1}`),
+    ];
+    for (const length of [2, 9]) {
+      const { out } = await check({ a: log("a", length), b: log("b", length) }, "--merge");
+      assertEquals(out.includes("provided  orders that were not tried agree"), length > 2, out);
+    }
+  });
+
   it("says whose log is missing", async () => {
     assertStringIncludes((await check(logs)).err, "note: no log is of c: ");
     assertEquals((await check({ ...logs, c: header("store") })).err, "");

@@ -411,6 +411,21 @@ describe("a trace with more orders than can be tried", () => {
     }
   });
 
+  it("is not violated where only an order between the extremes is right", () => {
+    // Both losses may have come before the store.
+    const lines = [
+      "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit by=w t=0",
+      "disk-loss node=a1 by=m t=100",
+      "store seg=a1 lsn=1 by=a1 t=101",
+      "disk-loss node=a1 by=n t=102",
+      "store seg=b1 lsn=1 by=b1 t=200",
+      "commit-acked txn=t1 by=w t=300",
+      "disk-loss node=b1 by=n t=400",
+    ];
+    assertMatch(verdictText(judged(lines, 10)), CLOCKS);
+    assertMatch(verdictText(judged(lines, 10, 0)), /when the fault on line 5 happened/);
+  });
+
   it("is not violated by lines that come too late to be tried, where it is too long to be kept", () => {
     assertMatch(verdictText(judged(logs(0), 10, 0)), /lines too far from it/);
     const time = (line: string) => Number(line.split("t=").at(-1));
