@@ -27,16 +27,17 @@ Deno.test("every example of a test passes", async () => {
     codeBlocks(text).filter(({ words }) => words.join(" ") === "ts ignore")
   );
   assert(examples.length > 0);
-  for (const { lines } of examples) {
-    const file = await Deno.makeTempFile({ dir: ROOT.pathname, suffix: "_test.ts" });
-    try {
-      await Deno.writeTextFile(file, lines.join("\n"));
-      const { status, out, err } = await runDeno(["test", "--allow-read", file]);
-      assertEquals(status, 0, out + err);
-      assert(/ok \| [1-9]/.test(out), out);
-    } finally {
-      await Deno.remove(file);
-    }
+  // One run for all: each run checks the types of the whole library.
+  const files = examples.map(() =>
+    Deno.makeTempFileSync({ dir: ROOT.pathname, suffix: "_test.ts" })
+  );
+  try {
+    examples.forEach(({ lines }, nth) => Deno.writeTextFileSync(files[nth]!, lines.join("\n")));
+    const { status, out, err } = await runDeno(["test", "--allow-read", ...files]);
+    assertEquals(status, 0, out + err);
+    assertEquals(out.match(/^running [1-9]/gm)?.length, files.length, out);
+  } finally {
+    for (const file of files) Deno.removeSync(file);
   }
 });
 

@@ -5,7 +5,7 @@ import { randomWalk } from "../../checker/mod.ts";
 import { mutants } from "../mutants.ts";
 import { scopes, systemOfScope } from "../scopes.ts";
 import { assertEventsTellEachStep, quicklyRefined, scopesUpTo } from "../testing/searches.ts";
-import { viewsAfterStep } from "../testing/view_dump.ts";
+import { refinementCheck } from "../testing/view_dump.ts";
 import { simulateScope } from "../verify.ts";
 
 /** Recoveries, replicas and new members take many steps to go wrong. */
@@ -50,13 +50,13 @@ describe("the events of a step tell all that it changes", () => {
   for (const scope of Object.keys(scopes).filter((scope) => !scopesUpTo(100_000).includes(scope))) {
     it(`on random walks of ${scope}`, () => {
       const system = systemOfScope(scope);
+      const assertRefines = refinementCheck(system);
       let steps = 0;
       const choices = fc.array(fc.nat(), { minLength: 40, maxLength: 40 });
       fc.assert(
         fc.property(choices, (choices) => {
           for (const transition of randomWalk(system, choices)) {
-            const { applied, projected } = viewsAfterStep(system, transition);
-            assertEquals(applied, projected, transition.move.name);
+            assertRefines(transition);
             steps++;
           }
         }),

@@ -21,7 +21,7 @@ import { invariants } from "../invariants.ts";
 import { writesGoOnWhileMembersChange } from "../liveness_properties.ts";
 import { observableStorage } from "../refinement.ts";
 import { storageSystemOfScope, systemOfScope } from "../scopes.ts";
-import { viewsAfterStep } from "../testing/view_dump.ts";
+import { refinementCheck } from "../testing/view_dump.ts";
 import { TraceChecker } from "../trace_checker.ts";
 import { checkLivenessOf, traceOfPath } from "../verify.ts";
 import { membershipMutants } from "./mutants.ts";
@@ -263,8 +263,7 @@ describe("what can be seen of a change of members that meets a recovery", () => 
     it(says, () => {
       const system = observableStorage(storageSystem("both", both));
       for (const transition of walkPath(system, path)) {
-        const { applied, projected } = viewsAfterStep(system, transition);
-        assertEquals(applied, projected, transition.move.name);
+        refinementCheck(system)(transition);
       }
     });
   }

@@ -18,7 +18,7 @@ import { TraceChecker } from "../trace_checker.ts";
 import { type Verification, verify, verifyLiveness, verifyPath } from "../verify.ts";
 import { View } from "../view.ts";
 import type { RefutedClaim } from "../witness.ts";
-import { viewsAfterStep } from "./view_dump.ts";
+import { refinementCheck } from "./view_dump.ts";
 
 /** The scopes that are not explored by hand, those with the fewest steps first. */
 const bySize = recordedSmallRuns.toSorted((one, other) => one.steps - other.steps);
@@ -121,16 +121,13 @@ export function assertMutantIsCaught(mutant: Mutant): void {
  */
 export function assertEventsTellEachStep(scope: string): void {
   const system = systemOfScope(scope);
-  const shown = new Set<string>(system.eventKinds);
+  const assertRefines = refinementCheck(system);
   const { transitions, complete, checks } = explore(system, {
     properties: {
       always: ["events tell the step"],
       sometimes: [],
       onTransition(transition) {
-        const { applied, projected } = viewsAfterStep(system, transition);
-        assertEquals(applied, projected, transition.move.name);
-        const hidden = system.eventsOf(transition).filter(({ kind }) => !shown.has(kind));
-        assertEquals(hidden, [], "the scope declares the kinds of its events");
+        assertRefines(transition);
         return { checks: [1], witnessed: [] };
       },
     },

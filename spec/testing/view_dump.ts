@@ -1,23 +1,16 @@
 /**
- * A view as plain data in one canonical form, so that two views can be compared.
+ * A view as JSON text in one canonical form, so that two views can be compared.
  *
  * @module
  */
-import type { Transition } from "../../checker/mod.ts";
+import { assert, assertEquals } from "@std/assert";
+import { type GlobalState, memoizeRule, type Transition } from "../../checker/mod.ts";
 import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
+import { type TraceEvent } from "../../traces/mod.ts";
 import type { ObservableSystem } from "../observable_system.ts";
 import { viewAfterEvents } from "../properties.ts";
 import type { RecordSet, RecordSetFacts, SegmentView } from "../segment/view.ts";
 import type { View } from "../view.ts";
-
-/** Plain data: what JSON can hold. */
-export type PlainData =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly PlainData[]
-  | { readonly [name: string]: PlainData };
 
 /**
  * All that a view knows of these copies and of everything else, sorted, LSNs as decimal text. What
@@ -26,13 +19,13 @@ export type PlainData =
  * @param copies The copies to look at, besides those that the view has touched and those that are
  * members of a group.
  */
-export function dumpView(view: View, copies: readonly SegmentId[] = []): PlainData {
+export function dumpView(view: View, copies: readonly SegmentId[] = []): string {
   const { config, log, points, commits, transactions, faults, recoveries } = view;
   const { instances, cluster, replicas, readViews } = view;
   const { backups, volumes, lifecycle } = view;
   const members = config.groups.flatMap((group) => group.members.map(({ segment }) => segment));
   const segments = [...new Set([...copies, ...members, ...view.segments.keys()])].sort();
-  return toPlainData({
+  return canonicalJson({
     config: {
       groups: Object.fromEntries(
         config.groups.map(({ pg, members, write, read, azsAtMost }) => [
@@ -106,43 +99,47 @@ function compareLsns(one: Lsn, other: Lsn): number {
   return one < other ? -1 : 1;
 }
 
-/** Plain data with sorted names, without what is undefined, empty or `NO_LSN`. */
-function toPlainData(value: unknown): PlainData {
-  if (typeof value === "bigint") return `${value}`;
-  if (Array.isArray(value)) return value.map(toPlainData);
-  if (typeof value !== "object" || value === null) return value as PlainData;
-  return Object.fromEntries(
-    Object.entries(value)
-      .map(([name, part]) => [name, isUnset(part) ? undefined : toPlainData(part)] as const)
-      .filter(([, part]) => part !== undefined && !isEmpty(part))
-      .sort(([one], [other]) => one < other ? -1 : 1),
-  ) as PlainData;
+/** JSON with sorted names, without fields that are undefined, empty or `NO_LSN`. */
+function canonicalJson(value: unknown): string {
+  if (typeof value === "bigint") return `"${value}"`;
+  if (typeof value !== "object" || value === null) return JSON.stringify(value ?? null);
+  if (Array.isArray(value)) {
+    return value.length === 0 ? "[]" : `[${value.map(canonicalJson).join()}]`;
+  }
+  const fields: string[] = [];
+  for (const name in value) {
+    const part: unknown = value[name as keyof object];
+    if (part === undefined || part === NO_LSN) continue;
+    const text = canonicalJson(part);
+    if (text !== "[]" && text !== "{}") fields.push(`"${name}":${text}`);
+  }
+  return fields.length === 0 ? "{}" : `{${fields.sort().join()}}`;
 }
 
-function isUnset(value: unknown): boolean {
-  return value === undefined || value === NO_LSN;
-}
-
-function isEmpty(value: unknown): boolean {
-  return typeof value === "object" && value !== null && Object.keys(value).length === 0;
-}
-
-// The view after a step, by the two ways of the square.
-
-/** What the events of a step make of the view before it, and the view of the state after it. */
-export function viewsAfterStep(
-  system: ObservableSystem,
-  transition: Transition,
-): { readonly applied: readonly PlainData[]; readonly projected: readonly PlainData[] } {
-  const events = system.eventsOf(transition);
+/**
+ * An assertion about the steps of a system: the events of a step are of declared kinds and, applied to
+ * the view before it, give the view of the state after it.
+ */
+export function refinementCheck(system: ObservableSystem): (transition: Transition) => void {
   const volumes = [undefined, ...system.volumes ?? []];
   // Copies that are no members yet, or not any more, are looked at, too.
   const copies = Object.keys(system.actors).filter((actor) => /^[a-e]\d$/.test(actor));
-  const applied = volumes.map((volume) =>
-    dumpView(viewAfterEvents(system, transition.before, volume, events), copies)
-  );
-  const projected = volumes.map((volume) =>
-    dumpView(viewAfterEvents(system, transition.after, volume, []), copies)
-  );
-  return { applied, projected };
+  const dump = (state: GlobalState, events: readonly TraceEvent[]) =>
+    volumes.map((volume) => dumpView(viewAfterEvents(system, state, volume, events), copies))
+      .join();
+  // Many steps lead to one state, and many show no event.
+  const viewOf = memoizeRule((state) => dump(state, []));
+  const declared = new Set<string>(system.eventKinds);
+  return (transition) => {
+    const { move, before, after } = transition;
+    const events = system.eventsOf(transition);
+    for (const { kind } of events) assert(declared.has(kind), `${kind} is not declared`);
+    const [applied, mapped] = [
+      events.length === 0 ? viewOf(before) : dump(before, events),
+      viewOf(after),
+    ];
+    if (applied !== mapped) {
+      assertEquals(JSON.parse(`[${applied}]`), JSON.parse(`[${mapped}]`), move.name);
+    }
+  };
 }
