@@ -176,13 +176,14 @@ function assertShowsOnlySuccess({ line, prints, status }: Command): void {
   assert(wild && status === 0, `${line} runs this test: show "..." and "ok | ... passed ..." only`);
 }
 
-/** Runs Deno at the top of the repository. */
+/** Runs Deno at the top of the repository, or of a copy of it. */
 export async function runDeno(
   args: string[],
+  cwd: string | URL = ROOT,
 ): Promise<{ readonly status: number; readonly out: string; readonly err: string }> {
   const command = new Deno.Command(Deno.execPath(), {
     args,
-    cwd: ROOT,
+    cwd,
     env: { NO_COLOR: "1" },
     stdin: "null",
   });

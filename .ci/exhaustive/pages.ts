@@ -1,7 +1,8 @@
-import { assert, assertEquals } from "@std/assert";
+import { dirname } from "node:path";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { checkTrace } from "../../package/judge.ts";
 import { assertRunsAsShown, codeBlocks, consoleBlocks, pages, runDeno } from "../console_blocks.ts";
-import { ROOT } from "../text_rules.ts";
+import { ROOT, sourceFiles } from "../text_rules.ts";
 
 for (const { path, text } of pages) {
   for (const block of consoleBlocks(text).filter(({ slow }) => slow)) {
@@ -46,4 +47,39 @@ Deno.test("the converter of the first tutorial prints a trace that holds", async
   const { lines } = codeBlocks(text).find(({ words }) => words.join(" ") === "ts")!;
   const { out } = await runDeno(["eval", lines.join("\n")]);
   assertEquals((await checkTrace(out, { only: ["D1"] })).verdict, "holds");
+});
+
+Deno.test("an invariant and its mutant are added as the how-to says", async () => {
+  const blocks = codeBlocks(pages.find(({ path }) => path === "docs/add_an_invariant.md")!.text);
+  const inLanguage = (name: string) =>
+    blocks.filter(({ words }) => words[0] === name).map(({ lines }) => lines);
+  const [invariant, mutant] = inLanguage("ts").map((lines) => lines.join("\n"));
+  const copy = await Deno.makeTempDir();
+  const read = (path: string) => Deno.readTextFileSync(`${copy}/${path}`);
+  const insert = (path: string, at: RegExp, text: string) =>
+    Deno.writeTextFileSync(
+      `${copy}/${path}`,
+      read(path).replace(at, (found) => `${found}\n${text}`),
+    );
+  try {
+    for (const { path, text } of sourceFiles()) {
+      Deno.mkdirSync(dirname(`${copy}/${path}`), { recursive: true });
+      Deno.writeTextFileSync(`${copy}/${path}`, text);
+    }
+    insert("spec/writer/log_invariants.ts", /$/, invariant!);
+    insert("spec/invariants.ts", /READING_ORDER = `/, "X1");
+    insert("spec/writer/mutants.ts", /writerMutants.*= \[/, mutant!);
+    for (const line of inLanguage("text").flat()) {
+      // All scopes take minutes, and `spec/exhaustive/` searches them.
+      const command = line.replace(/ *#.*/, "").replace("verify --ledger", "verify tiny --ledger");
+      const { status, out, err } = await runDeno(command.split(" ").slice(1), copy);
+      assertEquals(status, command.includes("--mutant") ? 1 : 0, `${command}\n${out}${err}`);
+      if (status === 1) assertMatch(out, /VCL \d+ is above LSN \d+/);
+    }
+    assertMatch(read("traces/violating/x1_vcl_stays_below_the_end.trace"), /vcl lsn=2/);
+    assertMatch(read("docs/reference/invariants.md"), /X1 .*\| [1-9][\d,]* \| vcl-runs-ahead/);
+    assertMatch(read("docs/reference/mutants.md"), /vcl-runs-ahead .* X1 \| \d+ /);
+  } finally {
+    await Deno.remove(copy, { recursive: true });
+  }
 });

@@ -6,6 +6,7 @@
 import type { Progress } from "../../checker/mod.ts";
 import { invariants, type Mutant } from "../../spec/mod.ts";
 import {
+  counterexampleLengths,
   livenessMutants,
   livenessRequirements,
   verify,
@@ -17,7 +18,6 @@ import {
   type NamedArguments,
   type Options,
   readArguments,
-  UsageError,
 } from "../command.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { redoubt } from "../installation.ts";
@@ -51,9 +51,6 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { ledger } = values;
   const io = reportingBeside([ledger], terminal);
-  if (ledger && positionals.length > 0) {
-    throw new UsageError("--ledger records all mutants: none can be named");
-  }
   if (ledger !== undefined) await tryOutput(ledger, "ledger of mutants");
   const chosen = positionals.length > 0 ? positionals.map(mutantNamed) : allMutants;
   const isListed = !values.json && (values.all || positionals.length > 0);
@@ -78,7 +75,11 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   }
   if (missed.length > 0) return EXIT.unjudged;
   if (ledger) {
-    const steps = searches.map(({ mutant, path }) => [mutant.name, path!.length]);
+    // Mutants that were not named keep their recorded lengths.
+    const found = new Map(searches.map(({ mutant, path }) => [mutant.name, path!.length]));
+    const steps = allMutants.map((
+      { name },
+    ) => [name, found.get(name) ?? counterexampleLengths[name]]);
     const text = `${JSON.stringify(Object.fromEntries(steps), null, 2)}\n`;
     await writeOutput(ledger, "ledger of mutants", text, io);
     reportWritten([ledger], io);

@@ -352,9 +352,8 @@ describe("mutants", () => {
     ]);
   });
 
-  it("records all of them or none", async () => {
-    const { code, err } = await runCli("mutants", "lal-ignored", "--ledger", "no/such/file");
-    assertEquals(code, 3);
-    assertStringIncludes(err, "--ledger records all mutants: none can be named");
+  it("records one of them, and keeps the others", async () => {
+    const { out } = await runCli("mutants", "lal-ignored", "--ledger", "-");
+    assertEquals(JSON.parse(out), counterexampleLengths);
   });
 });

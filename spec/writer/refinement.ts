@@ -335,8 +335,8 @@ export function pointEvents({ system, before, after }: StorageStep): TraceEvent[
 
 /** The same events, and behind them the points that move once a writer was told of the members. */
 export function withPoints(step: StorageStep, events: readonly TraceEvent[]): TraceEvent[] {
-  const isRewound = events.some((event) =>
+  const hasLearnedMembers = events.some((event) =>
     event.kind === "membership-epoch" && event.instance !== undefined
   );
-  return isRewound ? [...events, ...pointEvents(step)] : [...events];
+  return hasLearnedMembers ? [...events, ...pointEvents(step)] : [...events];
 }
