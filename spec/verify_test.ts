@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { walkPath } from "../checker/mod.ts";
 import { invariants } from "./invariants.ts";
@@ -17,6 +17,7 @@ import {
   quickScopes,
   RECORD_COUNTS,
 } from "./testing/searches.ts";
+import { refinementCheck } from "./testing/view_dump.ts";
 import { simulateScope, verify } from "./verify.ts";
 import { View } from "./view.ts";
 import { refutedClaims, witnesses } from "./witnesses.ts";
@@ -148,6 +149,19 @@ describe("the events of a step tell all that it changes", () => {
   for (const scope of quicklyRefined) {
     it(`on every step of ${scope}`, () => assertEventsTellEachStep(scope));
   }
+
+  it("and an event that is left out is noticed", () => {
+    const system = systemOfScope("tiny");
+    const path = "volume.creates writer.allocates a1.stores.1 b1.stores.1 a1.acks.1 b1.acks.1";
+    const steps = walkPath(system, path.split(" "));
+    for (const hidden of ["group", "write", "scl", "ack", "vdl", "commit-acked"]) {
+      const assertRefines = refinementCheck({
+        ...system,
+        eventsOf: (step) => system.eventsOf(step).filter(({ kind }) => kind !== hidden),
+      });
+      assertThrows(() => steps.forEach(assertRefines), AssertionError);
+    }
+  });
 });
 
 const all = [...mutants, ...livenessMutants];

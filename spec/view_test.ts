@@ -82,7 +82,7 @@ describe("the dump of a view", () => {
       "pgmrpl pg=p0 lsn=1",
       "volume-epoch vepoch=2",
     ];
-    const dumps = ["", ...lines].map((line) => dumpView(viewOf(...WRITES, line)));
+    const dumps = ["", ...lines].map((line) => JSON.stringify(dumpView(viewOf(...WRITES, line))));
     assertEquals(new Set(dumps).size, lines.length + 1);
   });
 
@@ -94,10 +94,10 @@ describe("the dump of a view", () => {
     }
   });
 
-  it("is JSON, with LSNs exact to 64 bits", () => {
+  it("is plain data that survives JSON, LSNs exact to 64 bits", () => {
     const all = dumpView(viewOf("vdl lsn=18446744073709551615", ...WRITES));
-    assertEquals(JSON.stringify(JSON.parse(all)), all);
-    assertNotEquals(all.indexOf('"18446744073709551615"'), -1);
+    assertEquals(JSON.parse(JSON.stringify(all)), all);
+    assertNotEquals(JSON.stringify(all).indexOf('"18446744073709551615"'), -1);
   });
 });
 

@@ -134,7 +134,7 @@ describe("a view that goes back and forth", () => {
   it("ends up as what it was, but for who was connected, where it has been, and what caches know", () => {
     const views = [seen(...FIVE), seen(...FIVE, back(2), back(0), back(3), back(5))];
     const [was, is] = views.map((view) => {
-      const { branches: _, copies, log, acks, points } = JSON.parse(dumpView(view));
+      const { branches: _, copies, log, acks, points } = dumpView(view) as Record<string, unknown>;
       return { copies, log, acks, vdl: (points as { vdl: string }).vdl };
     });
     assertEquals(is, was);

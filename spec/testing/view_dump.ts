@@ -1,5 +1,5 @@
 /**
- * A view as JSON text in one canonical form, so that two views can be compared.
+ * A view as plain data in one canonical form, so that two views can be compared.
  *
  * @module
  */
@@ -12,6 +12,15 @@ import { viewAfterEvents } from "../properties.ts";
 import type { RecordSet, RecordSetFacts, SegmentView } from "../segment/view.ts";
 import type { View } from "../view.ts";
 
+/** Plain data: what JSON can hold. */
+export type PlainData =
+  | string
+  | number
+  | boolean
+  | null
+  | readonly PlainData[]
+  | { readonly [name: string]: PlainData };
+
 /**
  * All that a view knows of these copies and of everything else, sorted, LSNs as decimal text. What
  * was never seen is left out, and so is all that follows from the rest.
@@ -19,13 +28,17 @@ import type { View } from "../view.ts";
  * @param copies The copies to look at, besides those that the view has touched and those that are
  * members of a group.
  */
-export function dumpView(view: View, copies: readonly SegmentId[] = []): string {
+export function dumpView(view: View, copies: readonly SegmentId[] = []): PlainData {
+  return toPlainData(factsOf(view, copies));
+}
+
+function factsOf(view: View, copies: readonly SegmentId[]): object {
   const { config, log, points, commits, transactions, faults, recoveries } = view;
   const { instances, cluster, replicas, readViews } = view;
   const { backups, volumes, lifecycle } = view;
   const members = config.groups.flatMap((group) => group.members.map(({ segment }) => segment));
   const segments = [...new Set([...copies, ...members, ...view.segments.keys()])].sort();
-  return canonicalJson({
+  return {
     config: {
       groups: Object.fromEntries(
         config.groups.map(({ pg, members, write, read, azsAtMost }) => [
@@ -35,7 +48,7 @@ export function dumpView(view: View, copies: readonly SegmentId[] = []): string 
       ),
       lal: config.lal,
       sizeLimit: config.sizeLimit,
-      sees: config.declared && [...config.declared].sort(),
+      declares: config.declared && [...config.declared].sort(),
     },
     log: [...log.records()].map(({ lsn, pg, prev, cpl, commits, pprev }) => ({
       lsn,
@@ -66,7 +79,7 @@ export function dumpView(view: View, copies: readonly SegmentId[] = []): string 
     branches: view.branches.facts(),
     volumes: volumes.facts(),
     life: lifecycle.facts(),
-  });
+  };
 }
 
 function copyFacts(view: View, id: SegmentId, copy: SegmentView) {
@@ -99,21 +112,39 @@ function compareLsns(one: Lsn, other: Lsn): number {
   return one < other ? -1 : 1;
 }
 
-/** JSON with sorted names, without fields that are undefined, empty or `NO_LSN`. */
-function canonicalJson(value: unknown): string {
-  if (typeof value === "bigint") return `"${value}"`;
-  if (typeof value !== "object" || value === null) return JSON.stringify(value ?? null);
-  if (Array.isArray(value)) {
-    return value.length === 0 ? "[]" : `[${value.map(canonicalJson).join()}]`;
+/** Plain data with sorted names, without what is undefined, empty or `NO_LSN`. */
+function toPlainData(value: unknown): PlainData {
+  if (typeof value === "bigint") return `${value}`;
+  if (Array.isArray(value)) return value.map(toPlainData);
+  if (typeof value !== "object" || value === null) return value as PlainData;
+  return Object.fromEntries(
+    Object.entries(value)
+      .map(([name, part]) => [name, isUnset(part) ? undefined : toPlainData(part)] as const)
+      .filter(([, part]) => part !== undefined && !isEmpty(part))
+      .sort(([one], [other]) => one < other ? -1 : 1),
+  ) as PlainData;
+}
+
+function isUnset(value: unknown): boolean {
+  return value === undefined || value === NO_LSN;
+}
+
+function isEmpty(value: unknown): boolean {
+  return typeof value === "object" && value !== null && Object.keys(value).length === 0;
+}
+
+/** Do two values give the same plain data? Much quicker than making it. */
+function isSame(one: unknown, other: unknown): boolean {
+  if (one === other) return true;
+  const a = (isUnset(one) ? [] : one) as Record<string, unknown>;
+  const b = (isUnset(other) ? [] : other) as Record<string, unknown>;
+  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
+  if (Array.isArray(a) && Array.isArray(b)) {
+    return a.length === b.length && a.every((part, at) => isSame(part, b[at]));
   }
-  const fields: string[] = [];
-  for (const name in value) {
-    const part: unknown = value[name as keyof object];
-    if (part === undefined || part === NO_LSN) continue;
-    const text = canonicalJson(part);
-    if (text !== "[]" && text !== "{}") fields.push(`"${name}":${text}`);
-  }
-  return fields.length === 0 ? "{}" : `{${fields.sort().join()}}`;
+  for (const name in a) if (!isSame(a[name], b[name])) return false;
+  for (const name in b) if (!(name in a) && !isSame(undefined, b[name])) return false;
+  return true;
 }
 
 /**
@@ -125,8 +156,7 @@ export function refinementCheck(system: ObservableSystem): (transition: Transiti
   // Copies that are no members yet, or not any more, are looked at, too.
   const copies = Object.keys(system.actors).filter((actor) => /^[a-e]\d$/.test(actor));
   const dump = (state: GlobalState, events: readonly TraceEvent[]) =>
-    volumes.map((volume) => dumpView(viewAfterEvents(system, state, volume, events), copies))
-      .join();
+    volumes.map((volume) => factsOf(viewAfterEvents(system, state, volume, events), copies));
   // Many steps lead to one state, and many show no event.
   const viewOf = memoizeRule((state) => dump(state, []));
   const declared = new Set<string>(system.eventKinds);
@@ -138,8 +168,8 @@ export function refinementCheck(system: ObservableSystem): (transition: Transiti
       events.length === 0 ? viewOf(before) : dump(before, events),
       viewOf(after),
     ];
-    if (applied !== mapped) {
-      assertEquals(JSON.parse(`[${applied}]`), JSON.parse(`[${mapped}]`), move.name);
+    if (!isSame(applied, mapped)) {
+      assertEquals(toPlainData(applied), toPlainData(mapped), move.name);
     }
   };
 }
