@@ -46,7 +46,6 @@ export interface HistoryRecord {
 
 /** One mini-transaction of a transaction. */
 export interface MtrPlan {
-  /** The transaction. */
   readonly txn: TxnId;
   /** The pages that its records change. */
   readonly pages: readonly PageId[];

@@ -10,9 +10,7 @@ import { countedBy, meets, type QuorumRule } from "./quorum.ts";
 
 /** A rule, and the copies that may meet it. */
 export interface Electorate {
-  /** The rule. */
   readonly rule: QuorumRule;
-  /** The copies. */
   readonly members: readonly Member[];
 }
 

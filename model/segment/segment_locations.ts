@@ -9,7 +9,6 @@ import type { AzId, PgId, SegmentId, SegmentKind } from "../terms.ts";
 
 /** A segment and where it is placed. */
 export interface SegmentLocation {
-  /** The segment. */
   readonly segment: SegmentId;
   /** Its protection group. */
   readonly pg: PgId;

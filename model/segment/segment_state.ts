@@ -23,7 +23,6 @@ import {
 
 /** A baseline from a peer: blocks as of a point, in place of records that were collected. */
 export interface HydrateEvent extends MembershipStamp {
-  /** The event. */
   readonly type: "hydrate";
   /** The peer. */
   readonly from: SegmentId;
@@ -198,7 +197,6 @@ export interface SentAck extends MembershipStamp {
 
 /** A record on its way to the peers of a segment. */
 export interface SentRecord extends MembershipStamp {
-  /** The record. */
   readonly record: RedoRecord;
   /** The epoch whose truncation the segment knew when it sent this. */
   readonly truncationEpoch: Epoch;

@@ -54,7 +54,6 @@ export interface WriterConfig {
 
 /** A commit that waits for VDL. */
 export interface PendingCommit {
-  /** The transaction. */
   readonly txn: TxnId;
   /** LSN of its commit record. */
   readonly scn: Lsn;
@@ -123,11 +122,9 @@ export interface WriterContext {
 
 /** A segment acknowledges a record, and tells its SCL. */
 export interface Acknowledgement {
-  /** The segment. */
   readonly segment: SegmentId;
   /** Its group. */
   readonly pg: PgId;
-  /** The record. */
   readonly lsn: Lsn;
   /** Its SCL when the record was durable. */
   readonly scl: Lsn;
@@ -325,7 +322,6 @@ function nextLsnAndLink(
 
 /** A transaction that was under way when its writer died. */
 export interface InFlightTransaction {
-  /** The transaction. */
   readonly txn: TxnId;
   /** Its changes that are to be taken back, the last one first. */
   readonly changes: readonly Lsn[];
@@ -404,7 +400,6 @@ function previousIncarnations(
 
 /** A record on its way to the segments of its group. */
 export interface RecordRequest extends MembershipStamp {
-  /** The record. */
   readonly record: RedoRecord;
   /** The volume epoch of the writer that sent it. */
   readonly epoch: Epoch;
