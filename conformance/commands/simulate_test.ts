@@ -19,7 +19,7 @@ describe("simulate", () => {
       /States +1\d\d met, \d+ times in a terminal state; there are about\s+\d+,\s+estimated\s+from\s+below/,
     );
     assertMatch(out, /Moves +26 of 26 taken/);
-    assertMatch(out, /writer 2\/3 states, 4\/15 transitions/);
+    assertMatch(out, /writer 2\/3 states, 4\/16 transitions/);
     assertMatch(out, /unbroken +C2 +ack-leaves-no-lower-record-behind +\d+ checks/);
     assertMatch(out, /unjudged +G1 +\S+\n +nothing there put it to the test/);
     assertStringIncludes(out, "No invariant was violated on these walks");

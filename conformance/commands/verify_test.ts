@@ -320,7 +320,7 @@ describe("charts in words", () => {
       "Charts, these scopes together",
       "  volume 2/2 states, 1/2 transitions",
       "    never  available --raiseEpoch--> available",
-      "  writer 2/3 states, 4/15 transitions",
+      "  writer 2/3 states, 4/16 transitions",
       "    never  deposed",
       "    never  writer --tellPgmrpl--> writer",
     ]);
