@@ -1,0 +1,71 @@
+/**
+ * A temporary copy of the sources in which chosen files hold all their mutants, each behind a switch.
+ *
+ * @module
+ */
+import { execFile } from "node:child_process";
+import { cpSync, globSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { temporaryFolder } from "../file_system.ts";
+import { ROOT } from "../installation.ts";
+
+/** One small change to one expression. */
+export interface GeneratedMutant {
+  /** What switches it on, in this copy only: its index in the list of mutants. */
+  readonly number: number;
+  /** `FILE:FUNCTION:NTH`, which edits of other functions do not change. */
+  readonly name: string;
+  readonly file: string;
+  readonly line: number;
+  readonly original: string;
+  readonly replacement: string;
+}
+
+/** The copy is removed when it is disposed. */
+export interface InstrumentedCopy extends AsyncDisposable {
+  readonly path: string;
+  readonly mutants: readonly GeneratedMutant[];
+}
+
+const COPIED = [
+  "checker",
+  "model",
+  "traces",
+  "spec",
+  "conformance",
+  ".ci",
+  "deno.json",
+  "deno.lock",
+];
+
+/** The files of the model that are mutated, as paths from the top of the clone. */
+export function modelFiles(): string[] {
+  return globSync("model/**/*.ts", { cwd: fileURLToPath(ROOT) })
+    .filter((file) =>
+      !/\/(testing|exhaustive)\/|(_test|scopes|\/mod|\/unexercised)\.ts$/.test(file)
+    )
+    .sort();
+}
+
+/** Copies the sources and instruments `files`. The first call downloads Stryker. */
+export async function instrument(files: readonly string[]): Promise<InstrumentedCopy> {
+  const folder = await temporaryFolder();
+  const beside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+  try {
+    for (const name of COPIED) {
+      cpSync(new URL(name, ROOT), join(folder.path, name), { recursive: true });
+    }
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      ...["run", "--no-config", "--frozen", `--lock=${beside("stryker.lock")}`],
+      ...["--allow-read", "--allow-write=.", "--allow-env", "--allow-sys"],
+      ...[beside("stryker.ts"), ...files],
+    ], { cwd: folder.path, maxBuffer: Infinity });
+    return { ...folder, mutants: JSON.parse(stdout) };
+  } catch (error) {
+    await folder[Symbol.asyncDispose]();
+    throw error;
+  }
+}
