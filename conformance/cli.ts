@@ -52,6 +52,15 @@ export const commands: readonly Command[] = [
     load: () => import("./commands/mutants.ts"),
   },
   {
+    name: "merge",
+    summary:
+      "Makes one report of what check, verify or mutants wrote with --shard, or says which " +
+      "shards are missing.",
+    usage: "[DIR|FILE...] [options]",
+    example: "merge shards",
+    load: async () => (await import("./shards.ts")).mergeCommand(commands),
+  },
+  {
     name: "chart",
     summary: "Draws a state chart of a machine of the model, or of the XState machines of a file.",
     usage: "MACHINE|FILE [options]",
@@ -144,6 +153,10 @@ async function runCommand([name, ...args]: readonly string[], io: Io): Promise<n
   if (args.includes("--help")) {
     io.out(await commandHelp(command, styleFor(io.color)));
     return EXIT.holds;
+  }
+  for (const arg of args) {
+    if (!/^--(shard|results)(=|$)/.test(arg)) continue;
+    return await (await import("./shards.ts")).runShard(command, args, io);
   }
   return await (await command.load()).run(args, io);
 }

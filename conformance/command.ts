@@ -132,6 +132,16 @@ export interface Option {
 /** The options of a command by name. */
 export type Options = Readonly<Record<string, Option>>;
 
+/** The options of a command that hands its jobs to `io.distribute`. */
+export const SHARD_OPTIONS = {
+  shard: {
+    type: "string",
+    value: "I/N",
+    summary: "Does only part I of N, and writes its results to a file; merge gives the verdict",
+  },
+  results: { type: "string", value: "DIR", summary: "Where --shard writes; shards/ if absent" },
+} as const satisfies Options;
+
 type OptionValue<O extends Option> = O["type"] extends "boolean" ? boolean
   : O["type"] extends "number" ? number
   : O["type"] extends "list" ? readonly string[]

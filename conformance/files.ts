@@ -76,7 +76,8 @@ export async function findLogs(paths: readonly string[]): Promise<string[]> {
   return [...new Set(found)];
 }
 
-async function filesIn(folder: string, wanted: RegExp): Promise<string[]> {
+/** The files with such a name in a folder and below it, in sorted order. */
+export async function filesIn(folder: string, wanted: RegExp): Promise<string[]> {
   const found: string[] = [];
   const entries = await readdir(folder, { withFileTypes: true });
   for (const entry of entries.sort((a, b) => a.name < b.name ? -1 : 1)) {
@@ -122,6 +123,7 @@ const BEGINNINGS = {
   "JUnit report": /^<\?xml[^>]*>\s*<testsuites name="redoubt"/,
   "ledger of scopes": /^\[\s*\{\s*"scope": .*\s*"bounds":/,
   "ledger of mutants": /^\{\n( {2}"[\w-]+": \d+,\n)* {2}"ack-at-three": \d/,
+  "result of a shard": /^\{\s*"redoubt":/,
 } as const;
 
 /** What a command can write. */

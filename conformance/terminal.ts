@@ -23,6 +23,22 @@ export interface Io {
   readonly terminal: boolean;
   /** Width of the terminal; 80 where there is none. Unit: characters. */
   readonly columns: number;
+  /**
+   * Absent on one machine. Under `merge` it gives the result of each job; under `--shard` it runs
+   * some jobs and ends the command. So a command calls it once, before it prints anything.
+   */
+  readonly distribute?: <Job, Result>(jobs: Jobs<Job, Result>) => Promise<Result[]>;
+}
+
+/** The work of a command, in parts that different machines can do. */
+export interface Jobs<Job, Result> {
+  /** In the same order on every machine. */
+  readonly all: readonly Job[];
+  readonly name: (job: Job) => string;
+  /** The file that a job reads. */
+  readonly input?: (job: Job) => Promise<AsyncIterable<Uint8Array>>;
+  /** A result for each of these jobs: plain JSON, and the same whichever jobs run beside it. */
+  readonly run: (some: readonly Job[]) => readonly Result[] | Promise<readonly Result[]>;
 }
 
 const [STDOUT, STDERR] = [1, 2];

@@ -18,6 +18,7 @@ import {
   type NamedArguments,
   type Options,
   readArguments,
+  SHARD_OPTIONS,
 } from "../command.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { redoubt } from "../installation.ts";
@@ -29,6 +30,7 @@ export const options = {
   all: { type: "boolean", summary: "Lists the mutants that are caught, too" },
   ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },
   json: { type: "boolean", summary: "Prints one JSON document" },
+  ...SHARD_OPTIONS,
 } as const satisfies Options;
 
 /** What the help lists. */
@@ -43,7 +45,6 @@ interface MutantSearch {
   readonly states: number;
   /** A shortest path to the violation, or a lasso; undefined: there is none. */
   readonly path: readonly string[] | undefined;
-  readonly seconds: number;
 }
 
 /** Explores every mutant, or those that are named, in its scope with the invariant that must catch it. */
@@ -53,13 +54,18 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const io = reportingBeside([ledger], terminal);
   if (ledger !== undefined) await tryOutput(ledger, "ledger of mutants");
   const chosen = positionals.length > 0 ? positionals.map(mutantNamed) : allMutants;
+  const merged = await io.distribute?.({
+    all: chosen,
+    name: ({ name }) => name,
+    run: (some) => some.map((mutant) => searchMutant(mutant, io)),
+  });
   const isListed = !values.json && (values.all || positionals.length > 0);
   const { strong, good, bad } = styleFor(io.color);
   const heading = strong(`${cells(([title]) => title)}Steps`);
   if (isListed) io.out(`${heading}\n`);
   const searches: MutantSearch[] = [];
-  for (const mutant of chosen) {
-    const search = searchMutant(mutant, io);
+  for (const [i, mutant] of chosen.entries()) {
+    const search = { mutant, ...merged?.[i] ?? searchMutant(mutant, io) };
     searches.push(search);
     if (values.json || !isListed && search.path) continue;
     const steps = search.path ? good(`${search.path.length}`.padStart(5)) : bad("MISSED");
@@ -68,10 +74,9 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const missed = searches.filter(({ path }) => path === undefined);
   if (values.json) io.out(`${JSON.stringify(searches.map(mutantToJson), null, 2)}\n`);
   else {
-    const seconds = searches.reduce((sum, { seconds }) => sum + seconds, 0).toFixed(2);
     io.out(`${isListed ? "\n" : ""}${countOf(searches.length, "mutant")}, `);
-    io.out(`${missed.length === 0 ? good("all caught") : bad(`${missed.length} missed`)}, `);
-    io.out(`${seconds} s\n${isListed ? "" : `${strong("Next")}  ${redoubt("mutants")} --all\n`}`);
+    io.out(`${missed.length === 0 ? good("all caught") : bad(`${missed.length} missed`)}\n`);
+    if (!isListed) io.out(`${strong("Next")}  ${redoubt("mutants")} --all\n`);
   }
   if (missed.length > 0) return EXIT.unjudged;
   if (ledger) {
@@ -87,14 +92,13 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   return EXIT.holds;
 }
 
-function searchMutant(mutant: Mutant, io: Io): MutantSearch {
+function searchMutant(mutant: Mutant, io: Io): MutantFinding {
   const line = searchProgress(io, mutant.name);
-  const start = performance.now();
   const found = livenessMutants.includes(mutant)
     ? searchLiveness(mutant)
     : searchSafety(mutant, line.show);
   line.done();
-  return { mutant, ...found, seconds: (performance.now() - start) / 1000 };
+  return found;
 }
 
 type MutantFinding = Pick<MutantSearch, "states" | "path">;
@@ -133,8 +137,8 @@ function cells(cell: (column: typeof COLUMNS[number]) => string): string {
   }).join("");
 }
 
-function mutantToJson({ mutant, states, path, seconds }: MutantSearch): unknown {
+function mutantToJson({ mutant, states, path }: MutantSearch): unknown {
   const { name, number, summary, rule, scope, caughtBy } = mutant;
-  const found = { caught: path !== undefined, path, states, seconds: Number(seconds.toFixed(3)) };
+  const found = { caught: path !== undefined, path, states };
   return { name, number, summary, rule, scope, caughtBy, ...found };
 }

@@ -3,8 +3,6 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
-import { readdirSync, readFileSync, statSync } from "node:fs";
 import { encodeTrail } from "../../checker/mod.ts";
 import type { Mutant } from "../../spec/mod.ts";
 import {
@@ -24,13 +22,12 @@ import {
   type Options,
   type OptionValues,
   readArguments,
-  reasonOf,
   resultsAsJson,
   UsageError,
 } from "../command.ts";
 import { tryExports } from "../export_formats.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
-import { redoubt, ROOT } from "../installation.ts";
+import { redoubt } from "../installation.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { fileText, isSummedUp } from "../reports/text.ts";
 import { countOf, type Io, pageFor } from "../terminal.ts";
@@ -311,12 +308,9 @@ function livenessScopes(names: readonly string[], mutant: Mutant | undefined): r
 
 // The ledger: the size of every scope that was explored to the end, and the revision of the model.
 
-/** Digits of a revision that are recorded. */
-const REVISION_DIGITS = 12;
-
 /** What the ledger has of some searches. */
 async function recordsOf(runs: readonly TimedVerification[]): Promise<RecordedRun[]> {
-  const revision = (await modelRevision()).slice(0, REVISION_DIGITS);
+  const revision = await (await import("../revision.ts")).modelRevision();
   return runs.map(({ scope, size, exploration, seconds }): RecordedRun => {
     const { states, transitions: steps, depth, symmetry } = exploration;
     return {
@@ -342,33 +336,4 @@ export function ledgerText(known: readonly RecordedRun[], found: readonly Record
     [...found, ...known].find(({ scope }) => scope === name) ?? []
   );
   return `${JSON.stringify(entries, null, 2)}\n`;
-}
-
-/** What decides how states move, how they are counted, and what is asked of them. */
-const HASHED_SOURCES = ["deno.json", "deno.lock", "checker", "model", "traces", "spec"];
-
-/** A hash of the sources that decide what a search finds. Throws a {@link UsageError} if it may not read them. */
-async function modelRevision(): Promise<string> {
-  try {
-    const texts = HASHED_SOURCES.flatMap((path) => sourceFilesAt(path).sort())
-      .map((path) => `${path}\n${readFileSync(new URL(path, ROOT), "utf8")}`);
-    const bytes = new TextEncoder().encode(texts.join("\n"));
-    return Buffer.from(await crypto.subtle.digest("SHA-256", bytes)).toString("hex");
-  } catch (error) {
-    throw new UsageError(
-      `the revision of the model is a hash of its sources, in a clone of Redoubt: ${
-        reasonOf(error)
-      }`,
-    );
-  }
-}
-
-/** Test files do not affect a search. */
-function sourceFilesAt(path: string): string[] {
-  if (!statSync(new URL(path, ROOT)).isDirectory()) return [path];
-  return readdirSync(new URL(`${path}/`, ROOT), { withFileTypes: true }).flatMap((entry) => {
-    const { name } = entry;
-    if (entry.isDirectory()) return name === "testing" ? [] : sourceFilesAt(`${path}/${name}`);
-    return /\.(ts|ohm)$/.test(name) && !name.endsWith("_test.ts") ? [`${path}/${name}`] : [];
-  });
 }
