@@ -28,6 +28,8 @@ export interface Mutant {
   readonly replacement?: unknown;
   /** The same, where it depends on the bounds of the scope. */
   replacementFor?(bounds: never): unknown;
+  /** The same bug in a second machine, where two have the rule. */
+  readonly also?: Mutant;
   /** True if the bug names a segment or an AZ: symmetry reduction would be unsound. */
   readonly namesCopies?: true;
 }
@@ -75,11 +77,14 @@ type ReplacedRule<Name extends string, Rules, Bounds> = {
 export function withMutant<Machines extends object>(
   machines: Machines,
   bounds: unknown,
-  { rule, replacement, replacementFor }: Mutant,
+  { rule, replacement, replacementFor, also }: Mutant,
 ): Machines {
   const [machineName, ruleName] = rule.split(".") as [keyof Machines, string];
   const machine = machines[machineName] as AnyStateMachine;
   const kind = ruleName in machine.implementations.guards ? "guards" : "actions";
   const mutated = replacementFor ? replacementFor(bounds as never) : replacement;
-  return { ...machines, [machineName]: machine.provide({ [kind]: { [ruleName]: mutated } }) };
+  return {
+    ...also ? withMutant(machines, bounds, also) : machines,
+    [machineName]: machine.provide({ [kind]: { [ruleName]: mutated } }),
+  };
 }

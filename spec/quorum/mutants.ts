@@ -6,6 +6,7 @@
 import { assign } from "xstate";
 import { type GroupLayout, layoutOf, mapGroups } from "../../model/mod.ts";
 import type { Replacement, StorageMutant } from "../mutant.ts";
+import { writerMutants } from "../writer/mutants.ts";
 
 type Members = GroupLayout["members"];
 
@@ -78,6 +79,7 @@ export const quorumMutants: readonly StorageMutant[] = [
     caughtBy: "Q2",
     rule: "volume.placeGroups",
     replacement: layOutWith(() => ({ write: { count: 3, of: "all" } })),
+    also: writerMutants.find(({ name }) => name === "ack-at-three")!,
   },
   {
     name: "three-members-of-one-az",
