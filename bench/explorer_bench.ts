@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { stories } from "../conformance/explorer/stories.ts";
+import { stories, storyPath } from "../conformance/explorer/stories.ts";
 import {
   click,
   drop,
@@ -79,6 +79,19 @@ for (const story of stories) {
   }
 }
 report(`a step, of ${steps.length} in all stories`, steps);
+
+// A story has its frames ahead. Outside it, each is computed when its step is taken.
+const moves = [];
+for (const story of stories) {
+  const path = storyPath(story);
+  await visit(page, `${story.scope}/${path}`);
+  await visit(page, `${story.scope}/`);
+  for (const _ of path) {
+    moves.push(await page.evaluate(timeStep));
+    await settled(page);
+  }
+}
+report(`a step, of their ${moves.length} moves taken alone`, moves);
 
 const text = Array.from(quorumLog({ seed: 1, events: 100_000 }), (event) => `${print(event)}\n`)
   .join("");

@@ -7,10 +7,12 @@ import type { Search } from "../breadth_first_search.ts";
 import { asModelError, ModelError } from "../model_error.ts";
 import type { LocalState, Machine, System } from "../system.ts";
 import { refusingImpurity } from "./impurity.ts";
+import type { LogReport } from "./replay_log.ts";
 import type { Specification } from "./specification.ts";
-import type { StateSpace } from "./state_space.ts";
+import { anonymous, type LoggedEvent, type LoggedStep, type StateSpace } from "./state_space.ts";
 import { withStateSpace } from "./subject.ts";
 import { unknownUses } from "./unknown.ts";
+import { displayed } from "./value_text.ts";
 import type { PropertyVerdict, Run } from "./verify_machine.ts";
 
 /** The snapshot of each machine, by the name of its actor; the root has the empty name. */
@@ -22,8 +24,8 @@ export interface MachineWalk {
   readonly run: Run;
   /** The moves that can follow. */
   readonly possible: readonly string[];
-  /** The last state but one, and the last. */
-  readonly snapshots: readonly [Snapshots, Snapshots];
+  /** The state after so many of its moves. */
+  snapshots(moves: number): Snapshots;
   /** The verdicts on this path alone; `run` ends where a property is decided. */
   readonly properties: readonly PropertyVerdict[];
 }
@@ -54,7 +56,6 @@ export class MachineWalker {
 
   /** Follows a path. A move that cannot happen is a {@link ModelError}, too. */
   walk(path: readonly string[]): MachineWalk {
-    const space = this.#space;
     const states = [0];
     const stepsFromLast = () => refusingImpurity(() => this.#stepsFrom(states.at(-1)!));
     for (const move of path) {
@@ -68,11 +69,43 @@ export class MachineWalker {
       }
       states.push(steps.get(move)!);
     }
-    const run = { path, states: states.map((at) => space.describe(at)) };
+    return { ...this.#walkThrough(path, states), possible: [...stepsFromLast().keys()] };
+  }
+
+  /**
+   * The run that `replayLog` has found for a log. It has a step for each move that was filled in,
+   * and one for each event that is explained, even if that only tells of the step before.
+   */
+  walkLog(log: readonly LoggedEvent[], report: LogReport): Omit<MachineWalk, "possible"> {
+    const space = this.#space;
+    const hidden = Map.groupBy(report.hidden, ({ before }) => before);
+    // An event may have several outcomes, and only later lines tell which it was.
+    let ends: LinkedStep[] = [{ move: "", to: 0, echoes: space.firstEchoes }];
+    const extend = (stepsAfter: (end: LoggedStep) => LoggedStep[]) => {
+      const all = refusingImpurity(() =>
+        ends.flatMap((earlier) => stepsAfter(earlier).map((step) => ({ ...step, earlier })))
+      );
+      ends = [...new Map(all.map((one) => [`${one.to} ${one.echoes}`, one])).values()];
+    };
+    log.slice(0, report.events).forEach((line, index) => {
+      for (const { move } of hidden.get(index) ?? []) {
+        extend(({ to }) => space.hidden(to).filter((one) => one.move === move));
+      }
+      extend((end) => stepsFor(space, end, line));
+    });
+    const steps = [
+      ends.find(({ to }) => displayed(space.describe(to)) === displayed(report.state))!,
+    ];
+    for (const { earlier } of steps) if (earlier) steps.push(earlier);
+    steps.reverse();
+    return this.#walkThrough(steps.slice(1).map(({ move }) => move), steps.map(({ to }) => to));
+  }
+
+  #walkThrough(path: readonly string[], states: readonly number[]): Omit<MachineWalk, "possible"> {
+    const run = { path, states: states.map((at) => this.#space.describe(at)) };
     return {
       run,
-      possible: [...stepsFromLast().keys()],
-      snapshots: [space.snapshots(states.at(-2) ?? 0), space.snapshots(states.at(-1)!)],
+      snapshots: (moves) => this.#space.snapshots(states[moves]!),
       properties: (["always", "sometimes", "eventually"] as const).flatMap((kind) =>
         Object.entries(this.#specification[kind] ?? {}).map(([name, condition]) =>
           verdictOn(run, kind, name, states.map((at) => this.#answer(name, condition, at)))
@@ -138,6 +171,24 @@ export class MachineWalker {
     const answer = asModelError(() => `"${name}" fails`, () => condition(state));
     return unknownUses.seen > seen || typeof answer !== "boolean" ? undefined : answer;
   }
+}
+
+interface LinkedStep extends LoggedStep {
+  readonly earlier?: LinkedStep;
+}
+
+function stepsFor(
+  space: StateSpace<unknown>,
+  { to, echoes }: LoggedStep,
+  line: LoggedEvent,
+): LoggedStep[] {
+  const { type } = line.event;
+  if (/^xstate\.(init|stop|promise\.|observable\.)/.test(type)) return [{ move: "", to, echoes }];
+  const echo = echoes.map(anonymous).indexOf(anonymous(type));
+  return [
+    ...space.follow(to, line),
+    ...echo < 0 ? [] : [{ move: "", to, echoes: echoes.toSpliced(echo, 1) }],
+  ].filter(({ to }) => line.state === undefined || space.isIn(to, line));
 }
 
 function verdictOn(

@@ -5,7 +5,6 @@
  */
 import { readFile } from "node:fs/promises";
 import {
-  type LoggedEvent,
   type MachineReport,
   MachineWalker,
   ModelError,
@@ -14,7 +13,8 @@ import {
 } from "../../checker/mod.ts";
 import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../command.ts";
 import { type ExportedMachine, loadMachines } from "../machine_file.ts";
-import { hasFindings, type LogLine, logText, machineText, walkText } from "../reports/machine.ts";
+import { loggedInput, parsedJson, parseLog } from "../machine_log.ts";
+import { hasFindings, logText, machineText, walkText } from "../reports/machine.ts";
 import { countOf, type Io, pageFor, printable, statusLine, wrap } from "../terminal.ts";
 import { parseTrail } from "./replay.ts";
 
@@ -133,7 +133,7 @@ async function replayOnMachine(
   }
   const walk = new MachineWalker(one!.machine, one!.specification!, one!.name).walk(path);
   io.out(
-    values.json ? resultsAsJson({ ...walk, snapshots: undefined }) : walkText(walk, pageFor(io)),
+    values.json ? resultsAsJson(walk) : walkText(walk, pageFor(io)),
   );
   return walk.properties.some(({ verdict }) => verdict === "violated") ? EXIT.violated : EXIT.holds;
 }
@@ -152,13 +152,9 @@ async function verifyLog(
     );
   }
   const { name, machine, specification } = machines[0]!;
-  const lines = await readLog(path, io);
-  if (lines.length === 0) {
-    throw new UsageError(`${path} has no events; expected lines such as ${EXAMPLE}`);
-  }
-  const { type, input } = lines[0]!.event;
-  const isLogged = type === "xstate.init" && input !== undefined && values.input === undefined;
-  const report = replayLog(machine, lines, { ...specification, ...isLogged && { input }, name });
+  const lines = parseLog(await readLog(path, io), path);
+  const logged = values.input === undefined && loggedInput(lines);
+  const report = replayLog(machine, lines, { ...specification, ...logged, name });
   if (values.json) {
     const hidden = report.hidden.map((one) => ({ ...one, line: lines[one.before]!.line }));
     const refused = report.refused && { ...report.refused, line: lines[report.events]!.line };
@@ -167,36 +163,9 @@ async function verifyLog(
   return EXIT[report.verdict];
 }
 
-const EXAMPLE = '{"type":"go"} or {"event":{"type":"go"},"actor":"child","state":"busy"}';
-
-async function readLog(path: string, io: Io): Promise<(LogLine & LoggedEvent)[]> {
+async function readLog(path: string, io: Io): Promise<string> {
   const reading = path === "-" ? new Response(io.stdin()).text() : readFile(path, "utf8");
-  const whole = await reading.catch((error) => {
+  return await reading.catch((error) => {
     throw new UsageError(`cannot read ${path}: ${reasonOf(error)}`);
   });
-  return whole.split("\n").map((text) => text.trim()).flatMap((text, index) => {
-    if (text === "") return [];
-    const where = `${path}:${index + 1}`;
-    const value = Object(parsedJson(text, where));
-    // Of all that XState's `inspect` tells, only events are input.
-    if (/^@xstate\.(?!event$)/.test(value.type)) return [];
-    const isEvent = "type" in value && value.type !== "@xstate.event";
-    const { event: named, actorRef, actor = actorRef?.id, state } = isEvent
-      ? { event: value } as typeof value
-      : value;
-    const event = typeof named === "string" ? { type: named } : named;
-    const isState = state === undefined || typeof state === "string" || Object(state) === state;
-    if (typeof event?.type !== "string" || typeof (actor ?? "") !== "string" || !isState) {
-      throw new UsageError(`${where} is no event; expected ${EXAMPLE}`);
-    }
-    return [{ line: index + 1, text, event, ...actor && { actor }, ...state && { state } }];
-  });
-}
-
-function parsedJson(text: string, where: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    throw new UsageError(`${where} is no JSON: ${(error as Error).message}`);
-  }
 }

@@ -64,7 +64,7 @@ const packages: Plugin = {
  */
 export async function bundledMachines(
   path: string,
-  machines: readonly ExportedMachine[],
+  machines: readonly Pick<ExportedMachine, "name" | "key">[],
   input?: string,
 ): Promise<string> {
   const json = JSON.stringify;

@@ -34,6 +34,8 @@ export interface Frame {
   readonly choices: readonly Choice[];
   readonly actors: readonly ActorFrame[];
   readonly lamps: readonly Lamp[];
+  /** A condition that could be searched for. */
+  readonly example: string;
 }
 
 /** Something that can happen next. */
@@ -63,6 +65,8 @@ export interface ActorFrame {
   readonly before: readonly string[];
   /** The events that it took in the last step. */
   readonly events: readonly string[];
+  /** Where known: those that it took on the whole path. */
+  readonly allEvents?: readonly string[];
   /** Where known: which it took of the transitions without a target that a state has for an event. */
   readonly taken?: readonly {
     readonly state: string;
@@ -77,7 +81,7 @@ export interface ActorFrame {
 export interface RefusingGuard {
   readonly guard: string;
   /** What it asks for, and the source of that rule. */
-  readonly rule?: string;
+  readonly rule?: string | undefined;
   /** What would happen but for it, in words. */
   readonly moves: readonly string[];
 }
@@ -183,7 +187,7 @@ export interface CopyScene extends Node {
   readonly scl: number;
 }
 
-/** A whole trace, judged. */
+/** A whole trace, judged. The log of a user's machine has neither lanes nor scenes. */
 export interface TraceOverview {
   readonly system: string | undefined;
   /** What the reader must know to trust the verdict, such as a log that is missing. */

@@ -75,17 +75,17 @@ export const stories: readonly Story[] = [
     question: "Three acknowledgements would come sooner. What could that cost?",
     weakening: {
       label: "Let three be enough",
-      mutant: "ack-at-three",
-      violates: "D1",
+      mutant: "write-quorum-of-half",
+      violates: "Q1",
       after: 5,
       steps: [
-        ["", "Back at two acknowledgements: the quorum is still set to four, but this writer will commit at three."],
+        ["", "Back at two acknowledgements, with a write quorum of three: the red lamps warn before any harm is done."],
         [acked(1, "b1"), "The third arrives, and the client is told that T1 is committed."],
         ["A.goes.down", "AZ A goes down: one copy of T1 is left."],
         ["b1.crashes",
           "One more fails: none of the three that are left has T1, and if the writer dies now, it is lost."],
       ],
-      lesson: "A recovery asks three copies. 4 + 3 > 6, so it meets every commit; 3 + 3 does not.",
+      lesson: "A recovery asks three copies. Any three meet any four of six, but can miss another three.",
     },
   },
   {
@@ -95,7 +95,7 @@ export const stories: readonly Story[] = [
     steps: [
       ["volume.creates writer.allocates writer.allocates",
         "Two records are on their way to six copies, and any message may be late or lost."],
-      ["a1.stores.1", "Each copy marks how far its log has no gap: its SCL, which on a1 is now 1."],
+      ["a1.stores.1", "Each copy marks how far its log is complete, without a gap: its SCL, which on a1 is now 1."],
       ["a1.stores.2", "Record 2 follows, and the mark moves on."],
       ["c2.stores.2",
         "c2 gets record 2 first, which names record 1 as the one before it: c2 knows that it has a hole."],
@@ -216,7 +216,7 @@ export const stories: readonly Story[] = [
       violates: "D1",
       after: 5,
       steps: [
-        ["", "The same outage, with a writer that makes do with three copies."],
+        ["", "The same outage. The quorum is still set to four, so Q1 and Q2 hold, but this writer commits at three."],
         [acked(2, "b2 c1 c2"), "T2 commits without delay."],
         ["A.comes.back b1.restarts", "The other three come back, and know nothing of T2."],
         ["C.goes.down b2.crashes",

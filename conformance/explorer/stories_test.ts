@@ -28,6 +28,24 @@ const volumeIn = (...at: Parameters<typeof frameOf>) => frameOf(...at).scene!.vo
 const stripsIn = (...at: Parameters<typeof frameOf>) =>
   volumeIn(...at).groups[0]!.copies.map(({ cells }) => cells.join(" "));
 
+Deno.test("a transaction commits or waits in the picture where a sentence says so", () => {
+  const said = stories.flatMap((story) =>
+    [undefined, story.weakening.mutant].flatMap((variant) =>
+      tellingOf(story, variant).steps.flatMap(([, sentence], i) => {
+        const [, txn, verb] = /(T\d) (is committed|commits|still waits)/.exec(sentence) ?? [];
+        return txn
+          ? [{ id: story.id, isWeakened: !!variant, step: i + 1, txn, verb, sentence }]
+          : [];
+      })
+    )
+  );
+  assert(said.length > 0);
+  for (const { id, txn, verb, sentence, ...at } of said) {
+    const { state } = volumeIn(id, at).commits.find((one) => one.txn === txn)!;
+    assertEquals(state, verb === "still waits" ? "waits" : "committed", sentence);
+  }
+});
+
 Deno.test("a hole, gossip and a fence are in the picture", () => {
   assertEquals(stripsIn("gossip", { step: 6 }).at(-1), "hole acked");
   assertEquals(stripsIn("gossip", { step: 7 }).at(-1), "fetched acked");

@@ -31,7 +31,7 @@ const EXAMPLES = {
 export async function writePage(path: string, content: PageContent, io: Io): Promise<void> {
   const { machines = "", traces = [], ...opening } = content;
   const read = (file: string) => readFile(new URL(file, ROOT), "utf8");
-  const examples = Object.entries(EXAMPLES).map(async ([name, file]) => ({
+  const examples = Object.entries(opening.isOwn ? {} : EXAMPLES).map(async ([name, file]) => ({
     name,
     files: [{ name: file, text: await read(file) }],
   }));

@@ -13,6 +13,7 @@ import type {
   Run,
 } from "../../checker/mod.ts";
 import { nearest } from "../../traces/mod.ts";
+import type { LogLine } from "../machine_log.ts";
 import { countOf, formatCount, labelled, type Page, printable, type Style } from "../terminal.ts";
 
 /** A page, and whether lists are printed whole. */
@@ -199,14 +200,6 @@ export function walkText({ run, properties, possible }: MachineWalk, page: Page)
     ...listed("Possible", [possible.join(", ") || "nothing"], whole),
     "",
   ].join("\n");
-}
-
-/** A line of a log file that has an event. */
-export interface LogLine {
-  /** From 1. */
-  readonly line: number;
-  readonly text: string;
-  readonly event: { readonly type: string };
 }
 
 /** The verdict on a log, the moves that were filled in, and the event that is refused. */

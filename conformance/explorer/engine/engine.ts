@@ -6,8 +6,16 @@
 import type { Trail } from "../../../checker/mod.ts";
 import { checkableInvariants, mutants, scopes, verify } from "../../../spec/verification.ts";
 import type { Chart } from "../../chart/mod.ts";
-import type { Finding, Frame, Scene, SearchStatus, TextFile, TraceOverview } from "../frame.ts";
-import { MachineSubject, type OwnMachine } from "./machine_subject.ts";
+import type {
+  ActorFrame,
+  Finding,
+  Frame,
+  Scene,
+  SearchStatus,
+  TextFile,
+  TraceOverview,
+} from "../frame.ts";
+import { MachineSubject, type OpenLog, type OwnMachine } from "./machine_subject.ts";
 import { ModelSubject } from "./model_subject.ts";
 import { OpenTrace, runsAmong } from "./open_trace.ts";
 import { type Subject, type SubjectSearch, termsOf } from "./subject.ts";
@@ -29,6 +37,7 @@ export class Engine {
   readonly #subjects = new Map<string, Subject>();
   #search: SubjectSearch | undefined;
   #trace: OpenTrace | undefined;
+  #log: OpenLog | undefined;
 
   /** @param own A user's machines, which stand in place of the scopes. */
   constructor(readonly own?: Readonly<Record<string, OwnMachine>>) {}
@@ -92,6 +101,15 @@ export class Engine {
 
   sceneAfter(events: number): Scene {
     return this.#trace!.sceneAfter(events);
+  }
+
+  /** Plays a log on one of the user's machines. */
+  openLog(system: string, log: TextFile): TraceOverview {
+    return (this.#log = (this.#subject({ system }) as MachineSubject).openLog(log)).overview;
+  }
+
+  actorsAfter(rows: number): ActorFrame[] {
+    return this.#log!.actorsAfter(rows);
   }
 
   #subject({ system, variant }: Variant): Subject {

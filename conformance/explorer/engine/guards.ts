@@ -1,6 +1,6 @@
 /**
  * Why a machine does not move: the guards that are in the way. What each asks for is read from
- * `meta.guards` of the machine.
+ * `meta.guards` of the machine, else from the description of its transition.
  *
  * @module
  */
@@ -21,20 +21,22 @@ export function refusingGuards(
   now: AnyMachineSnapshot,
   refused: readonly RefusedEvent[],
 ): RefusingGuard[] {
-  const waiting = now._nodes.flatMap(({ always = [] }) => always).map(({ guard, target }) => ({
-    ...{ guard, state: now, event: { type: "" } },
+  const waiting = now._nodes.flatMap(({ always = [] }) => always).map((
+    { guard, target, description },
+  ) => ({
+    ...{ guard, description, state: now, event: { type: "" } },
     move: target?.[0] ? `go on to ${target[0].key}` : "go on",
   }));
   const tried = refused.flatMap((one) =>
     one.state._nodes.flatMap(({ transitions }) => transitions.get(one.event.type) ?? [])
-      .map(({ guard }) => ({ guard, ...one }))
+      .map(({ guard, description }) => ({ guard, description, ...one }))
   );
   const pairs = [...waiting, ...tried].flatMap(({ guard, ...one }) =>
-    guard ? obstacles(guard, true, one).map((name) => ({ name, move: one.move })) : []
+    guard ? obstacles(guard, true, one).map((name) => ({ name, ...one })) : []
   );
   return [...Map.groupBy(pairs, ({ name }) => name)].map(([guard, all]) => ({
     guard,
-    rule: now.machine.root.meta?.guards?.[guard],
+    rule: now.machine.root.meta?.guards?.[guard] ?? all[0]!.description,
     moves: [...new Set(all.map(({ move }) => move))],
   }));
 }
@@ -45,12 +47,15 @@ interface Combined {
   check(state: AnyMachineSnapshot, given: object, self: Combined): boolean;
 }
 
-const [AND, OR, NOT] = [and([]), or([]), not("")].map((one) => (one as unknown as Combined).check);
+/** By name: a user's machine brings its own copy of XState. */
+const [AND, OR, NOT] = [and([]), or([]), not("")].map((one) =>
+  (one as unknown as Combined).check.name
+);
 
 /** The parts of a guard that keep it from the wanted value, as far as XState asks them. */
 function obstacles(guard: unknown, wanted: boolean, refused: RefusedEvent): string[] {
   if (valueOf(guard, refused) !== !wanted) return [];
-  const { check, guards } = Object(guard) as Combined;
+  const { check: { name: check = "" } = {}, guards = [] } = Object(guard) as Partial<Combined>;
   if (check === NOT) return obstacles(guards[0], !wanted, refused);
   if (check !== AND && check !== OR) return [`${wanted ? "" : "not "}${guardText(guard)}`];
   const stopsAtFirst = wanted === (check === AND);

@@ -3,21 +3,34 @@
  *
  * @module
  */
-import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
+import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import {
   type Ending,
+  isSystem,
+  type LogReport,
   type Machine,
   type MachineWalk,
   MachineWalker,
   type PropertyVerdict,
+  replayLog,
   type Specification,
   type System,
   verifyMachine,
 } from "../../../checker/mod.ts";
-import { type Chart, chartOf, statesWithin } from "../../chart/chart.ts";
+import { type Chart, chartOf } from "../../chart/chart.ts";
+import { loggedInput, type LogLine, parseLog } from "../../machine_log.ts";
 import { stateText } from "../../reports/machine.ts";
-import type { ActorFrame, Finding, Frame, Lamp, RefusingGuard } from "../frame.ts";
-import { activeIn, type Subject, type SubjectSearch, type Term } from "./subject.ts";
+import type {
+  ActorFrame,
+  Finding,
+  Frame,
+  Lamp,
+  TextFile,
+  TraceOverview,
+  TraceRow,
+} from "../frame.ts";
+import { refusingGuards } from "./guards.ts";
+import { activeIn, exampleOf, type Subject, type SubjectSearch, type Term } from "./subject.ts";
 
 /** A machine, and what its file says about it. */
 export type OwnMachine = Specification<unknown> & { readonly machine: Machine | System };
@@ -25,11 +38,22 @@ export type OwnMachine = Specification<unknown> & { readonly machine: Machine | 
 /** How many states are searched for one that fulfils a condition. */
 const MAX_STATES = 50_000;
 
+/** A log, played on a machine. */
+export interface OpenLog {
+  readonly overview: TraceOverview;
+  /** The machines after so many rows of the overview. */
+  actorsAfter(rows: number): ActorFrame[];
+}
+
 export class MachineSubject implements Subject {
   readonly #machine: Machine | System;
   readonly #specification: Specification<unknown>;
   readonly #walker: MachineWalker;
-  readonly #charts = new Map<AnyStateMachine, { readonly key: string; readonly chart: Chart }>();
+  /** A machine that runs is full of probes: for each, the same without them, which is drawn. */
+  readonly #plain = new Map<
+    AnyStateMachine,
+    { key: string; machine: AnyStateMachine; name: string }
+  >();
 
   constructor(readonly name: string, { machine, ...specification }: OwnMachine) {
     [this.#machine, this.#specification] = [machine, specification];
@@ -38,68 +62,113 @@ export class MachineSubject implements Subject {
 
   frame(path: readonly string[]): Frame {
     const walk = this.#walker.walk(path);
-    const { run: { states }, possible, snapshots: [, now], properties } = walk;
+    const { run: { states }, possible, properties } = walk;
+    const changed = stateText(states.at(-1)!, states.at(-2));
+    const names = Object.keys(walk.snapshots(path.length));
     return {
       steps: path,
-      changes: [stateText(states.at(-1)!, states.at(-2)) || "nothing changes"],
+      changes: [changed ? `now: ${changed}` : "nothing changes"],
       choices: possible.map((move) => {
-        const { actor, what } = partsOf(move, Object.keys(now));
+        const { actor, what } = partsOf(move, names);
         return { move, who: actor || this.name, what };
       }),
-      actors: Object.keys(now).map((actor) => this.#actorFrame(actor, walk)),
+      actors: this.#actorsAfter(walk, path.length, (actor, state) => {
+        const triggers = triggersOf(possible, actor, names);
+        return this.#eventsOf(state).filter(({ type }) => !triggers.includes(type));
+      }),
       lamps: properties.map((one) => lampOf(one, states.length)),
+      example: exampleOf(
+        Object.entries(walk.snapshots(0)).map(([actor, state]) => [actor || this.name, state]),
+      ),
     };
   }
 
-  #actorFrame(actor: string, { run, possible, snapshots: [before, now] }: MachineWalk): ActorFrame {
-    const { machine } = now[actor] as AnyMachineSnapshot;
-    // The machine that runs is full of probes: `provide` makes its states anew from the config.
-    if (!this.#charts.has(machine)) {
-      this.#charts.set(machine, {
-        key: `${this.name} ${this.#charts.size}`,
-        chart: chartOf(machine.provide({}), actor || this.name),
-      });
-    }
-    const { key, chart } = this.#charts.get(machine)!;
-    const triggersOf = (moves: readonly string[]) =>
-      moves.filter((move) =>
-        partsOf(move, Object.keys(before)).actor === actor || move.endsWith(".done")
-      ).map((move) => triggerOf(partsOf(move, [actor]).what));
-    const active = activeIn(now[actor]);
+  /** @throws {Error} with its place, for a log that cannot be read. */
+  openLog({ name: file, text }: TextFile): OpenLog {
+    const lines = parseLog(text, file);
+    const specification = {
+      ...!isSystem(this.#machine) && { ordered: true },
+      ...this.#specification,
+      ...loggedInput(lines),
+    };
+    const report = replayLog(this.#machine, lines, { ...specification, name: this.name });
+    const walk = new MachineWalker(this.#machine, specification, this.name).walkLog(lines, report);
+    const [events, moves] = [rowsOf(lines, report), walk.run.path.length];
+    const left = lines.length - report.events - 1;
+    const lamps = [logLamp(lines, report), ...walk.properties.map((one) => lampOf(one, moves + 1))];
+    const warnings = [
+      ...report.verdict === "unjudged" ? [lamps[0]!.note!] : [],
+      ...left > 0 ? [`the log is not played beyond line ${lines[report.events]!.line}`] : [],
+    ];
+    const refused = lines[report.events];
     return {
-      ...{ name: actor || this.name, chart: key, active },
-      before: before[actor] ? activeIn(before[actor]) : [],
-      events: triggersOf(run.path.slice(-1)),
-      refusing: actor === "" && now[actor]!.status === "active"
-        ? this.#refusing(chart, active, possible)
-        : [],
-      context: run.states.at(-1)!.find((one) => one.actor === actor)!.context,
+      overview: {
+        system: this.name,
+        start: 1,
+        lanes: [],
+        scenes: [],
+        stride: 1,
+        events,
+        lamps,
+        warnings,
+      },
+      actorsAfter: (rows) =>
+        this.#actorsAfter(
+          walk,
+          rows,
+          (actor) =>
+            rows > moves && [undefined, actor || this.name].includes(refused!.actor)
+              ? [refused!.event]
+              : [],
+        ),
     };
   }
 
-  /** The guards of events from outside that are not possible. */
-  #refusing(
-    { root }: Chart,
-    active: readonly string[],
-    possible: readonly string[],
-  ): RefusingGuard[] {
-    // An event that never comes from outside is no move either, whatever its guard says.
-    if (this.#specification.internal || possible.length === 1 && possible[0]!.endsWith(".done")) {
-      return [];
-    }
-    const triggers = possible.map((move) => triggerOf(move).replace(/.*\.sends\./, ""));
-    return statesWithin(root).filter(({ id }) => active.includes(id)).flatMap(({ transitions }) =>
-      transitions
-    )
-      .flatMap(({ guard, event, cause, description: rule = "" }) =>
-        guard && !cause && !event.endsWith("*") && !triggers.includes(event)
-          ? [{ guard, rule, moves: [event] }]
-          : []
-      );
+  /** Beyond the end of the walk, nothing moves. */
+  #actorsAfter(
+    { run: { path, states }, snapshots }: Omit<MachineWalk, "possible">,
+    moves: number,
+    refusedBy: (actor: string, state: AnyMachineSnapshot) => AnyEventObject[],
+  ): ActorFrame[] {
+    const [from, to] = [Math.max(0, moves - 1), Math.min(moves, path.length)];
+    const before = snapshots(from);
+    return Object.entries(snapshots(to) as Record<string, AnyMachineSnapshot>).map(
+      ([actor, now]) => {
+        const [name, active] = [actor || this.name, activeIn(now)];
+        if (!this.#plain.has(now.machine)) {
+          const key = `${this.name} ${this.#plain.size}`;
+          this.#plain.set(now.machine, { key, name, machine: now.machine.provide({}) });
+        }
+        const { key, machine } = this.#plain.get(now.machine)!;
+        const state = { ...now, machine, _nodes: active.map((id) => machine.getStateNodeById(id)) };
+        const refused = refusedBy(actor, state).map((event) => ({
+          state,
+          event,
+          move: event.type,
+        }));
+        return {
+          ...{ name, chart: key, active },
+          before: before[actor] ? activeIn(before[actor]) : [],
+          events: triggersOf(path.slice(from, to), actor, Object.keys(before)),
+          refusing: now.status === "active" ? refusingGuards(state, refused) : [],
+          context: states[to]!.find((one) => one.actor === actor)!.context,
+        };
+      },
+    );
+  }
+
+  /** The events that a state has transitions for, with the data that the file offers. */
+  #eventsOf({ _nodes }: AnyMachineSnapshot): AnyEventObject[] {
+    const types = new Set(_nodes.flatMap(({ transitions }) => [...transitions.keys()]));
+    return [...types].filter((type) => !/^xstate\.|\*$/.test(type)).flatMap((type) => {
+      const offered = this.#specification.events?.filter((event) => event.type === type);
+      return offered?.length ? offered : [withoutData(type)];
+    });
   }
 
   chart(key: string): Chart {
-    return this.#charts.values().find((one) => one.key === key)!.chart;
+    const { machine, name } = this.#plain.values().find((one) => one.key === key)!;
+    return chartOf(machine, name);
   }
 
   startSearch(): SubjectSearch {
@@ -180,9 +249,59 @@ function partsOf(move: string, actors: readonly string[]): { actor: string; what
   return { actor, what: actor ? move.slice(actor.length + 1) : move };
 }
 
-/** A move as its chart has it: without values and guesses, and a delay without its state. */
-function triggerOf(move: string): string {
-  return /after\(.*?\)/.exec(move)?.[0] ?? move.replace(/(\(| \[).*/, "");
+/** The moves of one actor as its chart has them: without values, guesses, and the state of a delay. */
+function triggersOf(moves: readonly string[], actor: string, actors: readonly string[]): string[] {
+  return moves.filter((move) => partsOf(move, actors).actor === actor || move.endsWith(".done"))
+    .map((move) => partsOf(move, [actor]).what)
+    .map((what) =>
+      /after\(.*?\)/.exec(what)?.[0] ?? what.replace(/(\(| \[).*/, "").replace(/.*\.sends\./, "")
+    );
+}
+
+/** A guard that reads the data of this event throws, and so is not said to refuse it. */
+function withoutData(type: string): AnyEventObject {
+  return new Proxy({ type }, {
+    get(_, field) {
+      if (field === "type") return type;
+      throw new Error(`The data of ${type} are unknown`);
+    },
+  });
+}
+
+/** The lines up to the one that is refused, and between them the moves that were filled in. */
+function rowsOf(lines: readonly LogLine[], { events, hidden }: LogReport): TraceRow[] {
+  const filled = Map.groupBy(hidden, ({ before }) => before);
+  return lines.slice(0, events + 1).flatMap(({ line, text }, index) => [
+    ...(filled.get(index) ?? []).map(({ move }) => ({ place: "", text: `${move} (filled in)` })),
+    { place: `${line}`, text },
+  ]).map((row) => ({ ...row, lane: -1, txn: undefined, cause: -1, isFault: false }));
+}
+
+function logLamp(lines: readonly LogLine[], report: LogReport): Lamp {
+  const { machine, verdict, events, hidden, refused } = report;
+  const lamp = {
+    code: "conformance",
+    statement: "The machine allows every event of the log.",
+    verdict,
+    checks: events,
+  };
+  if (!refused) return lamp;
+  const { states, possible, obstacle, missing } = refused;
+  const why = `${machine} does not allow ${lines[events]!.event.type} here`;
+  if (verdict === "unjudged") {
+    return {
+      ...lamp,
+      note: `line ${lines[events]!.line}: ${why}, unless more hidden moves explain it`,
+    };
+  }
+  const given = [
+    `it is in ${states.map((one) => stateText(one)).join(", or in ")}`,
+    `possible there: ${possible.join(", ") || "nothing"}`,
+  ];
+  const so = [obstacle, missing && `it would be allowed after ${missing.join(", ")}`].flatMap((
+    one,
+  ) => one ?? []);
+  return { ...lamp, violation: { at: events + hidden.length + 1, why, given, so } };
 }
 
 function lampOf({ kind, name, verdict, reason: note, run }: PropertyVerdict, states: number): Lamp {
@@ -195,7 +314,7 @@ function lampOf({ kind, name, verdict, reason: note, run }: PropertyVerdict, sta
     };
   return {
     code: `${kind}: ${name}`,
-    statement: "(on this path; the search below tries all)",
+    statement: "(on this path alone)",
     verdict,
     checks: run ? 1 : states,
     note,

@@ -27,7 +27,14 @@ import { type Chart, chartOf } from "../../chart/chart.ts";
 import type { ActorFrame, Choice, Frame, Lamp } from "../frame.ts";
 import { refusingGuards } from "./guards.ts";
 import { type Insight, SceneFollower } from "./scene.ts";
-import { activeIn, MAX_STATES, type Subject, type SubjectSearch, type Term } from "./subject.ts";
+import {
+  activeIn,
+  exampleOf,
+  MAX_STATES,
+  type Subject,
+  type SubjectSearch,
+  type Term,
+} from "./subject.ts";
 import { changesBy, sentenceOf, wordsOf } from "./words.ts";
 
 export class ModelSubject implements Subject {
@@ -54,9 +61,10 @@ export class ModelSubject implements Subject {
     if (steps.every(({ move }) => move.fault)) follower.take({ kind: "end" }, path.length);
     const { before = start, after = start, deliveries = [], receivers = [] } = transitions.at(-1) ??
       {};
+    const delivered = transitions.flatMap(({ deliveries }) => deliveries);
     const { segments } = follower.checker.view.config;
     return {
-      scene: follower.scene(insightOf(transitions, refusals)),
+      scene: follower.scene(insightOf(delivered, refusals)),
       steps: path.map(sentenceOf),
       changes: path.slice(-1).flatMap((move) => changesBy(move, events.at(-1)!)),
       choices: steps.map((step) => choiceOf(step, system.eventsOf(step), segments)),
@@ -66,6 +74,7 @@ export class ModelSubject implements Subject {
         active: activeIn(after.local(name)),
         before: activeIn(before.local(name)),
         events: deliveries.filter(({ to }) => to === name).map(({ event }) => event.type),
+        allEvents: delivered.filter(({ to }) => to === name).map(({ event }) => event.type),
         taken: deliveries.flatMap(({ to, event }, i) =>
           to === name ? takenBy(receivers[i] as AnyMachineSnapshot, event) : []
         ),
@@ -84,6 +93,7 @@ export class ModelSubject implements Subject {
         ),
       })),
       lamps: follower.checker.finish().filter(({ lacks }) => !lacks).map(lampOf),
+      example: exampleOf(Object.keys(system.actors).map((name) => [name, start.local(name)])),
     };
   }
 
@@ -147,12 +157,10 @@ function takenBy(
 
 /** What no event of a trace tells of a copy. */
 function insightOf(
-  transitions: readonly ReplayedTransition[],
+  delivered: ReplayedTransition["deliveries"],
   refusals: readonly Refusal[],
 ): Insight {
-  const heard = transitions.flatMap(({ deliveries }) => deliveries).filter(({ to }) =>
-    to === "recovery"
-  ).map(({ event }) => event);
+  const heard = delivered.filter(({ to }) => to === "recovery").map(({ event }) => event);
   const current = heard.slice(
     heard.findLastIndex(({ type }) => type === "open" || type === "crash") + 1,
   );

@@ -52,6 +52,18 @@ export function termsOf(condition: string): Term[] {
   });
 }
 
+/** A condition about these actors: a state that one can be in, and a number in a context. */
+export function exampleOf(actors: readonly (readonly [name: string, state: unknown])[]): string {
+  const terms = actors.map(([name, snapshot]) => {
+    const { machine, context } = snapshot as AnyMachineSnapshot;
+    const state = Object.keys(machine.root.states).at(-1);
+    const field = Object.keys(context).find((one) => /number|bigint/.test(typeof context[one]));
+    return [state && `${name}.${state}`, field && `${name}.${field} >= 1`].filter(Boolean);
+  });
+  return terms.toSorted((one, other) => other.length - one.length)[0]?.join(" and ") ||
+    "actor.field = value";
+}
+
 function stateTest(actor: string, path: string): Term["isTrue"] {
   return (state) => {
     const { root } = state.machine;

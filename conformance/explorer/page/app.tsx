@@ -4,8 +4,8 @@
  * @module
  */
 import { render } from "preact";
-
-import { placeOf } from "../address.ts";
+import { useRef } from "preact/hooks";
+import { addressOf, placeOf, type WalkPlace } from "../address.ts";
 import { useTraces } from "./files.tsx";
 import { engine, opening, useAddress, useAnswer } from "./hooks.ts";
 import { Problem, showTips } from "./parts.tsx";
@@ -18,7 +18,13 @@ function App() {
   const place = placeOrProblem(useAddress() || opening.start || VIEWS.Stories);
   const { value: catalogue = [] } = useAnswer("once", engine.catalogue);
   const { traces, open, notice } = useTraces();
-  const view = "trace" in place ? "Traces" : "story" in place ? "Stories" : "Model";
+  // A log is played on the machine that was looked at last.
+  const own = useRef(opening.isOwn ? placeOf(opening.start!) as WalkPlace : undefined);
+  if (own.current && "trail" in place) own.current = place;
+  const views = Object.entries(
+    own.current ? { Machine: addressOf(own.current), Logs: VIEWS.Traces } : VIEWS,
+  );
+  const [view] = views.at("trace" in place ? -1 : "story" in place ? 0 : -2)!;
   return (
     <>
       <header class="top">
@@ -30,8 +36,8 @@ function App() {
               : "storage in which the log is the database"}
           </small>
         </h1>
-        <nav hidden={opening.isOwn}>
-          {Object.entries(VIEWS).map(([name, address]) => (
+        <nav>
+          {views.map(([name, address]) => (
             <a key={name} href={`#${address}`} aria-current={name === view && "page"}>{name}</a>
           ))}
         </nav>
@@ -39,7 +45,14 @@ function App() {
       <main>
         {notice}
         {"problem" in place && <Problem>This address cannot be read: {place.problem}.</Problem>}
-        {"trace" in place && <TraceView place={place} traces={traces} open={open} />}
+        {"trace" in place && (
+          <TraceView
+            place={place}
+            traces={traces}
+            open={open}
+            machine={own.current?.trail.system}
+          />
+        )}
         {"trail" in place && <Walk place={place} catalogue={catalogue} />}
       </main>
     </>

@@ -4,43 +4,83 @@
  * @module
  */
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { ChartState } from "../../chart/mod.ts";
 import type { Variant } from "../engine/engine.ts";
-import type { ActorFrame, RefusingGuard } from "../frame.ts";
-import { engine, layout, useAnswer } from "./hooks.ts";
+import type { ActorFrame, Frame, RefusingGuard } from "../frame.ts";
+import { engine, layout, opening, useAnswer } from "./hooks.ts";
 import { explained, Panel, Problem } from "./parts.tsx";
 
-const drawings = new Map<string, string>();
+/** Without the lines in its boxes that are about other events. */
+function abridged(state: ChartState, events: readonly string[]): ChartState {
+  return {
+    ...state,
+    transitions: state.transitions.filter(({ targets, event, always }) =>
+      targets.length > 0 || always || events.includes(event)
+    ),
+    states: state.states.map((inner) => abridged(inner, events)),
+  };
+}
 
-async function drawingOf(variant: Variant, key: string): Promise<string> {
+async function draw(variant: Variant, key: string, events?: readonly string[]): Promise<Element> {
+  const { name, root } = await engine.chart(variant, key);
+  const svg = await layout.toSvg({ name, root: events ? abridged(root, events) : root });
   // The page has the style of charts already, and its policy admits no other. Each word of a
   // guard gets an element, so that only the part that refuses is struck.
-  if (!drawings.has(key)) {
-    drawings.set(
-      key,
-      (await layout.toSvg(await engine.chart(variant, key))).replace(
-        /<(style|title)>.*?<\/\1>/gs,
-        "",
-      ).replace(
-        /(?<=<tspan class="guard">)[^<]+/g,
-        (text) => text.replace(/(?<![&\w])\w+/g, "<tspan>$&</tspan>"),
-      ),
-    );
-  }
+  const innerHTML = svg.replace(/<(style|title)>.*?<\/\1>/gs, "").replace(
+    /(?<=<tspan class="guard">)[^<]+/g,
+    (text) => text.replace(/(?<![&\w])\w+/g, "<tspan>$&</tspan>"),
+  );
+  return Object.assign(document.createElement("div"), { innerHTML });
+}
+
+const drawings = new Map<string, Promise<Element>>();
+
+/** The chart of an actor: whole, or with the events that its kind takes in a story. */
+function drawingOf(
+  variant: Variant,
+  { chart }: ActorFrame,
+  story?: readonly Frame[],
+): Promise<Element> {
+  const events = story?.at(-1)!.actors.flatMap((one) => one.chart === chart ? one.allEvents! : []);
+  const key = `${chart} ${events && [...new Set(events)].sort()}`;
+  if (!drawings.has(key)) drawings.set(key, draw(variant, chart, events));
   return drawings.get(key)!;
+}
+
+/** The actor that the last step changed most. */
+function moved(actors: readonly ActorFrame[]): ActorFrame {
+  return actors.findLast(({ active, before }) => `${active}` !== `${before}`) ??
+    actors.findLast(({ events }) => events.length > 0) ?? actors[0]!;
 }
 
 /** The rules of the protocol come before the bookkeeping of the model. */
 const rank = ({ rule = "" }: RefusingGuard) => Number(rule.endsWith("of the model)."));
 
-export function Charts({ variant, actors }: { variant: Variant; actors: readonly ActorFrame[] }) {
+interface ChartsProps {
+  readonly variant: Variant;
+  readonly actors: readonly ActorFrame[];
+  /** The frames of the story that is being told. */
+  readonly story?: readonly Frame[] | undefined;
+}
+
+export function Charts({ variant, actors, story }: ChartsProps) {
   const [pinned, pin] = useState("");
-  const actor = actors.find(({ name }) => name === pinned) ??
-    actors.findLast(({ active, before }) => `${active}` !== `${before}`) ??
-    actors.findLast(({ events }) => events.length > 0) ?? actors[0]!;
-  const drawing = useAnswer(actor.chart, () => drawingOf(variant, actor.chart));
+  const chosen = actors.find(({ name }) => name === pinned);
+  const actor = chosen ?? moved(actors);
+  const wanted = drawingOf(variant, actor, chosen ? undefined : story);
+  const drawing = useAnswer(wanted, () => wanted);
   const sheet = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => void (sheet.current!.innerHTML = drawing.value ?? ""), [drawing.value]);
-  useLayoutEffect(() => light(sheet.current!, actor), [drawing.value, actor]);
+  useLayoutEffect(() => story?.forEach(({ actors }) => drawingOf(variant, moved(actors), story)), [
+    story,
+  ]);
+  useLayoutEffect(() => {
+    if (!drawing.value || drawing.key !== wanted) return;
+    // The text of a chart is slow to lay out: those that were seen stay, hidden.
+    if (drawing.value.parentNode !== sheet.current) sheet.current!.append(drawing.value);
+    for (const one of sheet.current!.children) one.classList.toggle("away", one !== drawing.value);
+    light(drawing.value, actor);
+    scrollToStep(sheet.current!, drawing.value);
+  }, [drawing, wanted, actor]);
   const chooser = (
     <select
       aria-label="Whose chart"
@@ -48,13 +88,17 @@ export function Charts({ variant, actors }: { variant: Variant; actors: readonly
       onChange={({ currentTarget }) => pin(currentTarget.value)}
     >
       <option value="">Follow the step</option>
-      {actors.map(({ name }) => <option key={name}>{name}</option>)}
+      {actors.map(({ name }) => <option key={name} value={name}>All of {name}</option>)}
     </select>
   );
   return (
-    <Panel name="charts" title={`The state chart of ${actor.name}`} tools={chooser}>
+    <Panel
+      name="charts"
+      title={`The state chart of ${actor.name}${story && !chosen ? ", abridged" : ""}`}
+      tools={actors.length > 1 && chooser}
+    >
       {drawing.error && <Problem>{drawing.error}</Problem>}
-      <div class="sheet" ref={sheet} tabIndex={0} aria-busy={drawing.key !== actor.chart} />
+      <div class="sheet" tabIndex={0} ref={sheet} aria-busy={drawing.key !== wanted} />
       <ul class="refusing" tabIndex={0} aria-label="Guards that refuse">
         {actor.refusing.toSorted((one, other) => rank(one) - rank(other)).map((
           { guard, rule = "", moves },
@@ -66,7 +110,7 @@ export function Charts({ variant, actors }: { variant: Variant; actors: readonly
           </li>
         ))}
       </ul>
-      <details>
+      <details open={opening.isOwn}>
         <summary>The context of {actor.name}</summary>
         <dl class="context">
           {Object.entries(actor.context).map((
@@ -78,9 +122,9 @@ export function Charts({ variant, actors }: { variant: Variant; actors: readonly
   );
 }
 
-function light(sheet: HTMLElement, { active, before, events, taken, refusing }: ActorFrame): void {
+function light(chart: Element, { active, before, events, taken, refusing }: ActorFrame): void {
   const mark = (selector: string, name: string, test: (element: SVGElement) => boolean) =>
-    sheet.querySelectorAll<SVGElement>(selector).forEach((one) =>
+    chart.querySelectorAll<SVGElement>(selector).forEach((one) =>
       one.classList.toggle(name, test(one))
     );
   const sourceOf = (text: SVGElement) => {
@@ -113,8 +157,11 @@ function light(sheet: HTMLElement, { active, before, events, taken, refusing }: 
       active.includes(sourceOf(text)) &&
       refusing.some(({ guard }) => guard.split(/\W+/).includes(text.textContent)),
   );
-  const focus = sheet.querySelector(".taken tspan.taken") ?? sheet.querySelector("tspan.taken") ??
-    [...sheet.querySelectorAll(".active")].at(-1);
+}
+
+function scrollToStep(sheet: Element, chart: Element): void {
+  const focus = chart.querySelector(".taken tspan.taken") ?? chart.querySelector("tspan.taken") ??
+    [...chart.querySelectorAll(".active")].at(-1);
   if (!focus) return;
   const [inner, outer] = [focus, sheet].map((one) => one.getBoundingClientRect()) as [
     DOMRect,
@@ -122,5 +169,8 @@ function light(sheet: HTMLElement, { active, before, events, taken, refusing }: 
   ];
   if (inner.top < outer.top || inner.top + 120 > outer.bottom) {
     sheet.scrollTop += inner.top - outer.top - outer.height / 3;
+  }
+  if (inner.left < outer.left || inner.right > outer.right) {
+    sheet.scrollLeft += inner.left - outer.left - outer.width / 3;
   }
 }

@@ -13,7 +13,7 @@ import type {
   Scene,
   VolumeScene,
 } from "../frame.ts";
-import { Button, explained, Panel } from "./parts.tsx";
+import { Button, explained, Panel, WORDS } from "./parts.tsx";
 
 /** The messages in flight, and how one is delivered. A trace has neither. */
 interface Wires {
@@ -30,6 +30,15 @@ export function Cluster({ scene: { volumes, pages }, wires }: { scene: Scene; wi
       {volumes.length === 0 && <p class="quiet">There is no volume yet.</p>}
       {volumes.map((volume) => <Volume key={volume.name} volume={volume} wires={wires} />)}
       {Object.keys(pages).length > 0 && <SharedPages pages={pages} />}
+      <p class="instances">
+        {volumes.map(({ name, read }) =>
+          read && (
+            <span key={name}>
+              <b>{name}</b> {read}
+            </span>
+          )
+        )}
+      </p>
     </Panel>
   );
 }
@@ -58,7 +67,6 @@ function Volume({ volume, wires }: { volume: VolumeScene; wires: Wires | undefin
             {COMMIT_SIGNS[state]} {txn} {state === "lost" && wires ? "committed, and lost" : state}
           </span>
         ))}
-        {volume.read && <span class="chip shared">{volume.read}</span>}
       </p>
       <div class={`row writer ${writer.isDown ? "down" : ""}`}>
         <span class="name" data-tip="The database instance that writes the log">
@@ -183,7 +191,7 @@ const CELL_WORDS: Readonly<Record<Cell, readonly [string, string]>> = {
   hole: ["hole", "has a hole: it lacks record #, and has a later one"],
   refused: ["refuses", "refuses record #: its writer has an older epoch"],
   stored: ["#", "has record # on disk"],
-  fetched: ["# ⇄", "has record # on disk, by gossip from a peer"],
+  fetched: ["#", "has record # on disk, by gossip from a peer"],
   acked: ["# ✓", "has record # on disk, and the writer knows"],
   stale: ["#", "is not known to have dropped record #, which is annulled"],
 };
@@ -221,18 +229,36 @@ function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
               ? (
                 <Button
                   look={`cell ${cell}`}
-                  label={`Gossip${text && ` fills the ${text}`}: ${gossip.who} ${gossip.what}`}
+                  label={`${text && `${text}: `}ask ${
+                    gossip.message!.peer
+                  }. By gossip, ${gossip.who} ${gossip.what}`}
                   action={() => wires!.take(gossip.move)}
                 >
-                  {text ? `${text} ⇄` : `⇄ ${gossip.message!.peer}`}
+                  <span>
+                    {text}
+                    <span class={text && "wide"}>{text && ": "}ask {gossip.message!.peer}</span>
+                  </span>
                 </Button>
               )
               : (
                 <span class={`cell ${cell}`} role="img" aria-label={tip} data-tip={tip}>
-                  {text.replace("#", short(lsn))}
+                  <span>
+                    {text.replace("#", short(lsn))}
+                    {cell === "fetched" && <span class="wide">, by gossip</span>}
+                  </span>
                 </span>
               )}
-            {column === copy.scl && <span class="scl">{explained("SCL")}</span>}
+            {column === copy.scl && (
+              <abbr class="scl" data-tip={WORDS.SCL}>
+                {wires
+                  ? (
+                    <>
+                      complete <span class="wide">(SCL)</span>
+                    </>
+                  )
+                  : "SCL"}
+              </abbr>
+            )}
           </span>
         );
       })}

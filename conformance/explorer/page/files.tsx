@@ -16,7 +16,9 @@ export function useTraces() {
   const [notice, setNotice] = useState<ComponentChildren>();
   const add = async (files: readonly TextFile[], isOneRun?: boolean) => {
     setNotice(<p class="panel" role="status">Reading {count(files.length, "file")}…</p>);
-    const runs = await engine.runsAmong(files, isOneRun);
+    const runs = opening.isOwn
+      ? files.map((log) => ({ name: log.name, files: [log] }))
+      : await engine.runsAmong(files, isOneRun);
     setNotice(
       !runs && (
         <p class="panel question" role="alert">
@@ -47,7 +49,6 @@ export function useTraces() {
     }
   };
   useLayoutEffect(() => {
-    if (opening.isOwn) return;
     addEventListener("dragover", (event) => event.preventDefault());
     addEventListener("drop", (event) => {
       event.preventDefault();

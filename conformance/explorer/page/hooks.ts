@@ -56,16 +56,38 @@ export function useAnswer<T>(key: unknown, ask: () => Promise<T>): Answer<T> {
   return answer;
 }
 
-/** What stands behind the `#`. */
-export function useAddress(): string {
-  const [hash, setHash] = useState(location.hash);
-  useLayoutEffect(() => addEventListener("hashchange", () => setHash(location.hash)), []);
-  return hash.slice(1);
+/** The address of the last step, while the browser still has an older one. */
+let unwritten: { readonly address: string; readonly over: string } | undefined;
+
+/** What stands behind the `#`, or is about to. */
+export function addressNow(): string {
+  return unwritten?.over === location.hash ? unwritten.address : location.hash.slice(1);
 }
+
+export function useAddress(): string {
+  const [address, setAddress] = useState(addressNow);
+  useLayoutEffect(() => addEventListener("hashchange", () => setAddress(addressNow())), []);
+  return address;
+}
+
+/**
+ * A new address costs a browser nearly as much as drawing the step, so it is written afterwards, and
+ * not while a key repeats. Unit: milliseconds.
+ */
+const ADDRESS_DELAY = 60;
 
 /** Goes to an address. A step leaves no entry in the browser's history: that is for whole views. */
 export function go(address: string, { isStep = false } = {}): void {
-  history[isStep ? "replaceState" : "pushState"](null, "", `#${address}`);
+  const step = unwritten = isStep ? { address, over: location.hash } : undefined;
+  if (step) {
+    countQuestions(1);
+    setTimeout(() => {
+      countQuestions(-1);
+      if (unwritten !== step) return;
+      history.replaceState(null, "", `#${addressNow()}`);
+      unwritten = undefined;
+    }, ADDRESS_DELAY);
+  } else history.pushState(null, "", `#${address}`);
   dispatchEvent(new Event("hashchange"));
 }
 

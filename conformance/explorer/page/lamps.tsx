@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { useState } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 import type { Lamp } from "../frame.ts";
 import { Button, count, explained, Panel } from "./parts.tsx";
 
@@ -27,6 +27,7 @@ interface LampsProps {
 
 export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
   const [isFolded, setFolded] = useState(folds);
+  const group = useId();
   const violated = violatedOf(lamps);
   // A choice lasts until there is something new to argue.
   const occasion = `${violated.length} ${featured}`;
@@ -61,7 +62,7 @@ export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
           <label key={code} class={`lamp ${verdict}`} data-tip={statement}>
             <input
               type="radio"
-              name="lamp"
+              name={group}
               aria-label={`${code} ${verdict}`}
               checked={code === shown?.code}
               onChange={() =>

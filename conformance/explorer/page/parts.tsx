@@ -4,6 +4,7 @@
  * @module
  */
 import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 interface Parent {
   readonly children?: ComponentChildren;
@@ -50,15 +51,47 @@ export function Button(
   );
 }
 
+/**
+ * Keeps room for the highest of all that will stand here, so that nothing below it moves. They are
+ * laid out on top of each other and removed before they are painted: no font or width is assumed.
+ */
+export function Room<T>(
+  { all, draw, children }: Parent & { all: readonly T[]; draw: (one: T) => ComponentChildren },
+) {
+  const box = useRef<HTMLDivElement>(null);
+  const [room, setRoom] = useState<{ all: readonly T[]; width: number; height: number }>();
+  const isKnown = room?.all === all;
+  useLayoutEffect(() => {
+    if (!isKnown) {
+      return setRoom({
+        all,
+        width: innerWidth,
+        height: box.current!.getBoundingClientRect().height,
+      });
+    }
+    const forget = () => innerWidth !== room.width && setRoom(undefined);
+    addEventListener("resize", forget);
+    return () => removeEventListener("resize", forget);
+  }, [all, room]);
+  return (
+    <div class="room" ref={box} style={{ minHeight: `${isKnown ? room.height : 0}px` }}>
+      {children}
+      {!isKnown && all.map(draw)}
+    </div>
+  );
+}
+
 export function Problem({ children }: Parent) {
   return <pre class="problem" role="alert">{children}</pre>;
 }
 
+const NUMBERS = new Intl.NumberFormat("en");
+
 export function count(number: number, noun = ""): string {
-  return `${number.toLocaleString("en")} ${noun}${noun && number !== 1 ? "s" : ""}`.trim();
+  return `${NUMBERS.format(number)} ${noun}${noun && number !== 1 ? "s" : ""}`.trim();
 }
 
-const WORDS: Readonly<Record<string, string>> = {
+export const WORDS: Readonly<Record<string, string>> = {
   AZ: "Availability zone: a data centre, which can fail as a whole",
   LSN: "Log sequence number: the place of a record in the log",
   SCL: "Segment complete LSN: up to here this copy has every record",

@@ -11,6 +11,8 @@ import { Button, count, explained, Panel, Problem } from "./parts.tsx";
 
 interface SearchProps {
   readonly variant: Variant;
+  /** Of a condition. */
+  readonly example: string;
   readonly show: (path: readonly string[]) => void;
 }
 
@@ -48,7 +50,7 @@ function useSearch(variant: Variant) {
   };
 }
 
-export function SearchPanel({ variant, show }: SearchProps) {
+export function SearchPanel({ variant, show, example }: SearchProps) {
   const { run: { status, seconds = 0, findings, error }, start, stop, foundState } = useSearch(
     variant,
   );
@@ -64,7 +66,7 @@ export function SearchPanel({ variant, show }: SearchProps) {
     : "Stopped: there are more.";
   return (
     <Panel name="search" title="Search" tools={button}>
-      <Condition variant={variant} show={show} />
+      <Condition example={example} variant={variant} show={show} />
       {error && <Problem>{error}</Problem>}
       {status && (
         <>
@@ -128,7 +130,7 @@ function onSubmit(use: (text: string) => void) {
 
 const SEARCHING = "Searching…";
 
-function Condition({ variant, show }: SearchProps) {
+function Condition({ variant, show, example }: SearchProps) {
   const [answer, setAnswer] = useState("");
   const [stops, setStops] = useState(0);
   const searcher = useOwnEngine(stops);
@@ -147,8 +149,7 @@ function Condition({ variant, show }: SearchProps) {
   return (
     <form onSubmit={onSubmit(find)}>
       <label>
-        The shortest way to{" "}
-        <input required spellcheck={false} placeholder="a1.crashed and writer.vdl >= 1" />
+        The shortest way to <input required spellcheck={false} placeholder={example} />
       </label>
       <button type="submit">{answer === SEARCHING ? "Give up" : "Find"}</button>
       <small role="status">{answer}</small>

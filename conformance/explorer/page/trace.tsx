@@ -7,8 +7,9 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { addressOf, type TracePlace } from "../address.ts";
 import type { Run } from "../engine/open_trace.ts";
 import type { TraceOverview } from "../frame.ts";
+import { Charts } from "./charts.tsx";
 import { Cluster } from "./cluster.tsx";
-import { engine, go, useAnswer, useStepKeys } from "./hooks.ts";
+import { addressNow, engine, go, useAnswer, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
 import { Button, count, Panel, Problem } from "./parts.tsx";
 import { rankIn, SpaceTime } from "./space_time.tsx";
@@ -17,18 +18,23 @@ interface TraceProps {
   readonly place: TracePlace;
   readonly traces: readonly Run[];
   readonly open: (files: readonly File[]) => void;
+  /** The user's machine that the traces are logs of. */
+  readonly machine: string | undefined;
 }
 
-export function TraceView({ place, traces, open }: TraceProps) {
+export function TraceView({ place, traces, open, machine }: TraceProps) {
   const chosen = traces.find(({ name }) => name === place.trace || place.trace === "");
   const { key, value, error } = useAnswer(
     chosen,
-    async () => chosen && await engine.openTrace(chosen.files),
+    async () =>
+      chosen &&
+      await (machine ? engine.openLog(machine, chosen.files[0]!) : engine.openTrace(chosen.files)),
   );
   const chooser = (
     <div class="choosers sources">
       <select
         aria-label="Trace"
+        hidden={traces.length === 0}
         value={chosen?.name ?? ""}
         onChange={({ currentTarget }) => go(addressOf({ trace: currentTarget.value }))}
       >
@@ -47,7 +53,10 @@ export function TraceView({ place, traces, open }: TraceProps) {
           }}
         />
       </label>
-      <small>or drop a .trace, a .jsonl or a folder of logs here. Nothing leaves this page.</small>
+      <small>
+        or drop {machine ? "a .jsonl" : "a .trace, a .jsonl or a folder of logs"}{" "}
+        here. Nothing leaves this page.
+      </small>
     </div>
   );
   const problem = chosen
@@ -56,12 +65,24 @@ export function TraceView({ place, traces, open }: TraceProps) {
   return (
     <>
       {chooser}
-      {problem
+      {machine && !chosen && !place.trace
+        ? <LogHint machine={machine} />
+        : problem
         ? <Problem>{problem}</Problem>
         : chosen && key === chosen && value
-        ? <Player trace={value} place={{ ...place, trace: chosen.name }} />
+        ? <Player trace={value} place={{ ...place, trace: chosen.name }} machine={machine} />
         : <p class="panel sentence" role="status">Judging…</p>}
     </>
+  );
+}
+
+function LogHint({ machine }: { machine: string }) {
+  return (
+    <Panel name="hint" title={`Does ${machine} allow what happened?`}>
+      Drop a log with an event on each line, such as{" "}
+      <code>{JSON.stringify({ type: "go" })}</code>, to see it played on the chart. Outcomes of
+      promises and delays that it leaves out are filled in.
+    </Panel>
   );
 }
 
@@ -84,10 +105,10 @@ function usePosition(
   const [back, on] = [toIndex(shown[rankIn(shown, at - 1) - 1]), toIndex(shown[rankIn(shown, at)])];
   useLayoutEffect(() => setAt(start), [start, place.at]);
   useLayoutEffect(() => {
-    const { hash } = location;
+    const address = addressNow();
     // Browsers limit how often an address may change. One that was entered meanwhile stands.
     const remember = () =>
-      location.hash === hash && go(addressOf({ ...place, at }), { isStep: true });
+      addressNow() === address && go(addressOf({ ...place, at }), { isStep: true });
     const timer = setTimeout(isPlaying ? on ?? (() => setPlaying(false)) : remember, BEAT);
     return () => clearTimeout(timer);
   }, [at, isPlaying, place.at]);
@@ -109,7 +130,7 @@ function usePosition(
 const REST = 120;
 
 /** The scene after an event; while the slider is dragged, the nearest of the overview. */
-function useScene({ scenes, stride }: TraceOverview, at: number) {
+function ClusterAfter({ trace: { scenes, stride }, at }: { trace: TraceOverview; at: number }) {
   const latest = useRef(at);
   const hasLeapt = Math.abs(at - latest.current) > 1;
   latest.current = at;
@@ -122,11 +143,18 @@ function useScene({ scenes, stride }: TraceOverview, at: number) {
   const { key, value } = useAnswer(rested, () => engine.sceneAfter(rested));
   const scene = Math.abs(at - Number(key)) < stride && value || scenes[Math.floor(at / stride)]!;
   // Laying out the cluster takes most of a frame, so a drag does it only now and then.
-  return useMemo(() => scene, [at === rested ? scene : Math.floor(performance.now() / REST)]);
+  return useMemo(() => <Cluster scene={scene} />, [
+    at === rested ? scene : Math.floor(performance.now() / REST),
+  ]);
+}
+
+function ChartsAfter({ machine, at }: { machine: string; at: number }) {
+  const { value } = useAnswer(at, () => engine.actorsAfter(at));
+  return value ? <Charts variant={{ system: machine }} actors={value} /> : null;
 }
 
 function Player(
-  { trace, place }: { trace: TraceOverview; place: TracePlace },
+  { trace, place, machine }: { trace: TraceOverview } & Pick<TraceProps, "place" | "machine">,
 ) {
   const { events, lanes, lamps } = trace;
   const [asked, ask] = useState("");
@@ -139,8 +167,6 @@ function Player(
     [trace, filter],
   );
   const { at, back, on, isPlaying, play, goTo } = usePosition(trace, place, shown);
-  const scene = useScene(trace, at);
-  const cluster = useMemo(() => <Cluster scene={scene} />, [scene]);
   const violated = violatedOf(lamps);
   const here = violated.filter(({ violation }) => violation!.at === at);
   const featured = here.find(({ code }) => code === asked) ?? here[0];
@@ -166,7 +192,7 @@ function Player(
                   goTo(violation!.at);
                 }}
               >
-                {code} at {events[violation!.at - 1]!.place.replace(/^\d+$/, "line $&") ||
+                {code} at {events[violation!.at - 1]?.place.replace(/^\d+$/, "line $&") ||
                   `event ${violation!.at}`}
               </Button>
             ))}
@@ -190,10 +216,14 @@ function Player(
           <Button action={on} label="Next event">→</Button>
         </div>
       </section>
-      <div class="columns player">
+      <div class={`columns player ${machine ? "own" : ""}`}>
         <div>
-          <SpaceTime trace={trace} shown={shown} at={at} goTo={goTo} />
-          {cluster}
+          {machine ? <ChartsAfter machine={machine} at={at} /> : (
+            <>
+              <SpaceTime trace={trace} shown={shown} at={at} goTo={goTo} />
+              <ClusterAfter trace={trace} at={at} />
+            </>
+          )}
         </div>
         <div>
           <Events trace={trace} shown={shown} at={at} goTo={goTo} setFilter={setFilter} />
@@ -236,7 +266,7 @@ function Events(
     <Panel
       name="events"
       title={system ? `Events of ${system.replace(/ \(.*/, "")}` : "Events"}
-      tools={filter}
+      tools={lanes.length > 0 && filter}
     >
       <div class="lines">
         {shown.length === 0 && <p class="quiet">No node or transaction has this name.</p>}

@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Trail } from "../../../checker/mod.ts";
 import { addressOf, type WalkPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
@@ -12,9 +13,9 @@ import type { Choice, Frame } from "../frame.ts";
 import { stories, type Story, storyPath, tellingOf } from "../stories.ts";
 import { Charts } from "./charts.tsx";
 import { Cluster } from "./cluster.tsx";
-import { engine, go, opening, searcher, useAnswer, useStepKeys } from "./hooks.ts";
+import { addressNow, engine, go, opening, searcher, useAnswer, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
-import { Button, count, explained, Panel, Problem } from "./parts.tsx";
+import { Button, count, explained, Panel, Problem, Room } from "./parts.tsx";
 import { SearchPanel } from "./search.tsx";
 
 type Path = readonly string[];
@@ -32,7 +33,10 @@ function useWalk(place: WalkPlace) {
   }
   const show = (path: Path) =>
     go(addressOf({ ...place, trail: { ...trail, path } }), { isStep: true });
-  const telling = story ? tellingOf(story, variant) : { steps: [] };
+  const telling = useMemo(() => story ? tellingOf(story, variant) : { steps: [] }, [
+    story,
+    variant,
+  ]);
   const { steps } = telling;
   const told = steps.findIndex((_, i) => `${storyPath(telling, i + 1)}` === `${path}`) + 1;
   const ahead = told > 0 && told < steps.length
@@ -50,10 +54,10 @@ function useWalk(place: WalkPlace) {
     /** Starts anew with a mutant, with its shortest counterexample ahead. */
     async weaken(mutant: string) {
       const weakened: Trail = { system, variant: mutant, path: [] };
-      const { hash } = location;
+      const address = addressNow();
       const path = await searcher.counterexample(weakened) ?? [];
       // The reader may have gone elsewhere meanwhile.
-      if (location.hash !== hash) return;
+      if (addressNow() !== address) return;
       furthest.current = { ...weakened, path };
       go(addressOf({ ...place, trail: { ...weakened, path: path.slice(0, 1) } }));
     },
@@ -62,16 +66,35 @@ function useWalk(place: WalkPlace) {
 
 type Walker = ReturnType<typeof useWalk>;
 
+/** A frame, and those of all steps of its story, for which the panels keep room. */
+interface Shown extends Walker {
+  readonly frame: Frame;
+  readonly planned: readonly Frame[];
+}
+
+function useShown(walker: Walker) {
+  const { trail, steps, told } = walker;
+  const plan = useMemo(
+    () =>
+      Promise.all(
+        steps.map((_, i) => engine.frame({ ...trail, path: storyPath({ steps }, i + 1) })),
+      ),
+    [steps, trail.system],
+  );
+  return useAnswer(addressOf(walker), async (): Promise<Shown> => {
+    const planned = await plan;
+    return { ...walker, planned, frame: planned[told - 1] ?? await engine.frame(trail) };
+  });
+}
+
 export function Walk(
   { place, catalogue }: { place: WalkPlace; catalogue: readonly CatalogueEntry[] },
 ) {
   const walker = useWalk(place);
-  const { trail, story, show } = walker;
-  const { value, error } = useAnswer(
-    addressOf(place),
-    async () => ({ frame: await engine.frame(trail), of: trail }),
-  );
+  const { value, error } = useShown(walker);
   useStepKeys(walker.back, walker.on);
+  // A step changes the address first: the old frame is not drawn once more for that.
+  const panels = useMemo(() => value && <Panels {...value} />, [value]);
   if (error) {
     return (
       <Problem>
@@ -79,33 +102,55 @@ export function Walk(
       </Problem>
     );
   }
-  const narration = <Narration walker={walker} frame={value?.frame} catalogue={catalogue} />;
-  if (!value) return narration;
-  const { frame, of: shown } = value;
-  const take = (move: string) => show([...shown.path, move]);
   return (
     <>
-      {narration}
-      <div class="columns">
-        <div>
-          {frame.scene && <Cluster scene={frame.scene} wires={{ choices: frame.choices, take }} />}
-          <Choices choices={frame.choices} take={take} />
-          <Steps steps={frame.steps} trail={shown} show={show} />
-        </div>
-        <div>
-          {frame.lamps.length > 0 && (
-            <Lamps
-              lamps={frame.lamps}
-              featured={story?.weakening.violates}
-              goTo={(at) => show(shown.path.slice(0, at))}
-            />
-          )}
-          <Charts variant={shown} actors={frame.actors} />
-          <SearchPanel key={`${shown.system}/${shown.variant}`} variant={shown} show={show} />
-        </div>
-      </div>
+      <Narration walker={walker} frame={value?.frame} catalogue={catalogue} />
+      {panels}
     </>
   );
+}
+
+function Panels({ frame, planned, trail, story, told, show }: Shown) {
+  const take = (move: string) => show([...trail.path, move]);
+  const inRoom = (draw: (frame: Frame) => ComponentChildren) => (
+    <Room all={planned} draw={draw}>{draw(frame)}</Room>
+  );
+  const cluster = frame.scene &&
+    inRoom(({ scene, choices }) => <Cluster scene={scene!} wires={{ choices, take }} />);
+  const lamps = frame.lamps.length > 0 &&
+    inRoom(({ lamps }) => (
+      <Lamps
+        lamps={lamps}
+        featured={story?.weakening.violates}
+        goTo={(at) => show(trail.path.slice(0, at))}
+      />
+    ));
+  const choices = <Choices choices={frame.choices} take={take} />;
+  const charts = (
+    <Charts variant={trail} actors={frame.actors} story={told > 0 ? planned : undefined} />
+  );
+  const search = (
+    <SearchPanel
+      key={`${trail.system}/${trail.variant}`}
+      variant={trail}
+      example={frame.example}
+      show={show}
+    />
+  );
+  const steps = <Steps steps={frame.steps} trail={trail} show={show} />;
+  return cluster
+    ? (
+      <div class="columns">
+        <div>{cluster}{choices}{steps}</div>
+        <div>{lamps}{charts}{search}</div>
+      </div>
+    )
+    : (
+      <div class="columns own">
+        <div>{charts}{steps}</div>
+        <div>{choices}{lamps}{search}</div>
+      </div>
+    );
 }
 
 interface NarrationProps {
@@ -120,13 +165,30 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
   const summary = catalogue.find(({ name }) => name === system)?.summary;
   const sentence = steps[told - 1]?.[1] ?? frame?.steps.at(-1)?.concat(".") ?? summary;
   const mutant = catalogue.flatMap(({ mutants }) => mutants).find(({ name }) => name === variant);
+  const sentences = useMemo(
+    () => steps.length > 0 ? steps.map(([, one]) => one) : [summary ?? ""],
+    [steps, summary],
+  );
+  const words = (sentence: string, isLast: boolean) => (
+    <div class="told">
+      <p class="sentence">{explained(sentence)}</p>
+      {story && isLast && steps.length > 0
+        ? <Ending story={story} walker={walker} />
+        : (
+          <p class="changes">
+            {violated.length > 0 && <em>Violated: {violated.join(", ")}.</em>}
+            {explained(frame?.changes.join("; ") ?? "")}
+          </p>
+        )}
+    </div>
+  );
   return (
     <section class="narration" aria-label="This step">
       <div class="choosers">
         {story
           ? <StoryChooser story={story} />
           : <SystemChooser walker={walker} catalogue={catalogue} />}
-        <small>
+        <small class="position">
           {told > 0 ? `Step ${told} of ${steps.length}` : `After ${count(path.length, "step")}`}
         </small>
         {story && (told === 0 || variant) && (
@@ -136,17 +198,9 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
         )}
         {mutant && <small class="weakened">⚠ Weakened: {explained(mutant.summary)}</small>}
       </div>
-      <div class="told" role="status">
-        <p class="sentence">{explained(sentence ?? "")}</p>
-        {story && told > 0 && told === steps.length
-          ? <Ending story={story} walker={walker} />
-          : (
-            <p class="changes">
-              {violated.length > 0 && <em>Violated: {violated.join(", ")}.</em>}
-              {explained(frame?.changes.join("; ") ?? "")}
-            </p>
-          )}
-      </div>
+      <Room all={sentences} draw={(one) => words(one, one === sentences.at(-1))}>
+        <div role="status">{words(sentence ?? "", told === steps.length)}</div>
+      </Room>
       <div class="controls">
         <Button action={back}>
           {story ? "Back" : "Undo"} <kbd aria-hidden>←</kbd>
@@ -238,8 +292,11 @@ function Choices({ choices, take }: { choices: readonly Choice[]; take: (move: s
     }
   });
   return (
-    <Panel name="choices" title="What can happen next">
-      {choices.length === 0 && <p class="quiet">Nothing can change any more.</p>}
+    <Panel
+      name="choices"
+      title="What can happen next"
+      tools={choices.length === 0 && <small>Nothing more</small>}
+    >
       <dl ref={list}>
         {[...Map.groupBy(choices, ({ who }) => who)].sort(([one], [other]) => byName(one, other))
           .map(([who, own]) => (

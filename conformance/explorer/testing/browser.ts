@@ -10,7 +10,7 @@ import type { Page } from "playwright-core";
 import { verify } from "../../../spec/verification.ts";
 import { printJson, readTrace } from "../../../traces/mod.ts";
 import { addressOf } from "../address.ts";
-import { stories } from "../stories.ts";
+import { stories, storyPath, tellingOf } from "../stories.ts";
 import {
   button,
   click,
@@ -24,7 +24,7 @@ import {
   SIZES,
   visit,
 } from "./chromium.ts";
-import { VIEWS, weaken } from "./views.ts";
+import { OWN_VIEWS, VIEWS, weaken } from "./views.ts";
 
 type Explorer = Awaited<ReturnType<typeof launchExplorer>>;
 type Tests = Record<string, (page: Page, explorer: Explorer) => Promise<void>>;
@@ -56,13 +56,31 @@ const MARKED = EARLY.replace("clock=order", `$& system="</script><!--${MARKUP}"`
 const LIT = ".lines [aria-current=true]";
 
 const textOf = (page: Page, selector: string) => page.locator(selector).first().innerText();
-const addressIn = (page: Page) => page.evaluate(() => location.hash.slice(1));
+const addressIn = (page: Page) =>
+  settled(page).then(() => page.evaluate(() => location.hash.slice(1)));
 const pixelsOf = (page: Page) =>
   page.locator("canvas").evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
+/** Where the panels, the buttons and the rows of the cluster are on the page. */
 const topsOf = (page: Page) =>
-  page.locator(".panel, .controls").evaluateAll((all) =>
-    all.map((one) => Math.round(one.getBoundingClientRect().top))
-  );
+  page.evaluate(() => {
+    scrollTo(0, 0);
+    const parts = [
+      ...document.querySelectorAll(".panel, .controls, .az"),
+      document.querySelector(".writer"),
+    ];
+    return parts.map((one) =>
+      `${one?.classList[1] ?? one?.className} ${Math.round(one?.getBoundingClientRect().top ?? 0)}`
+    );
+  });
+
+async function assertSteady(page: Page, address: string, steps: number): Promise<void> {
+  await visit(page, address);
+  const tops = await topsOf(page);
+  for (let step = 2; step <= steps; step++) {
+    await press(page, "j");
+    assertEquals(await topsOf(page), tops, `${address}, step ${step}`);
+  }
+}
 
 async function press(page: Page, ...keys: string[]): Promise<void> {
   for (const key of keys) {
@@ -85,12 +103,41 @@ const STORIES: Tests = Object.fromEntries(stories.map((story) => [
     for (const [step, [, sentence]] of story.steps.entries()) {
       if (step > 0) await page.locator(".controls .primary").click({ force: true });
       await sees(page, "[role=status]", sentence);
+      await settled(page);
+      assertEquals(await page.locator(".steps li").count(), storyPath(story, step + 1).length);
+      await sees(page, ".sheet > :not(.away) .active", /./);
     }
     await settled(page);
     assertEquals(await page.locator(".lamp.violated, .problem").count(), 0);
     await weaken(page, story);
     await sees(page, ".lamp.violated", story.weakening.violates);
     await sees(page, ".narration", story.weakening.lesson);
+  },
+]));
+
+const STEADY: Tests = Object.fromEntries((["laptop", "phone"] as const).map((size) => [
+  `no panel moves on a ${size}: in any story, weakened or not, or along a trace`,
+  async (page: Page) => {
+    // The first story is opened at another width, and weakened runs in a font that no style expects.
+    await visit(page, "story=");
+    await page.setViewportSize(SIZES[size]);
+    await page.evaluate(() => new Promise(requestAnimationFrame));
+    for (const story of stories) {
+      for (const variant of [undefined, story.weakening.mutant]) {
+        const telling = tellingOf(story, variant);
+        const trail = {
+          system: story.scope,
+          path: storyPath(telling, 1),
+          ...variant && { variant },
+        };
+        await assertSteady(page, addressOf({ story, trail }), telling.steps.length);
+        await page.evaluate(
+          (font) => document.body.style.fontFamily = font,
+          variant ? "" : "monospace",
+        );
+      }
+    }
+    await assertSteady(page, addressOf({ trace: ETCD, at: 100 }), 20);
   },
 ]));
 
@@ -127,17 +174,6 @@ const WALKS: Tests = {
     await press(page, "j", "ArrowRight");
     await sees(page, LIT, /^569 /);
   },
-  async "no panel moves between the steps of a commit, or along a trace"(page) {
-    for (const address of ["story=", addressOf({ trace: ETCD, at: 5 })]) {
-      await visit(page, address);
-      await page.evaluate(() => scrollTo(0, 0));
-      const tops = await topsOf(page);
-      for (let step = 1; step < 8; step++) {
-        await press(page, "j");
-        assertEquals(await topsOf(page), tops, `${address}, step ${step}`);
-      }
-    }
-  },
   async "a rule that is still being weakened does not call the reader back"(page) {
     await visit(page, "small/");
     const rules = page.getByLabel("Weaken a rule");
@@ -151,6 +187,40 @@ const WALKS: Tests = {
     await page.waitForURL(/#tiny\/.+/);
     await page.goBack();
     assertEquals(await addressIn(page), "tiny/");
+  },
+  async "a message is delivered by a click, and the chart shows who took it"(page) {
+    await visit(page, "small/volume.creates,writer.allocates");
+    await page.locator(".dot").last().click();
+    await sees(page, ".changes", "c2 has record 1 on disk");
+    await settled(page);
+    await sees(page, ".charts h2", "c2");
+    assertEquals(await page.locator(".sheet > :not(.away) tspan.taken").allTextContents(), [
+      "store",
+    ]);
+    await sees(page, ".sheet .refuses", "isNew");
+    await sees(page, ".refusing", /isNew.*taken once/);
+    await sees(page, ".copy:has(.scl)", "c2");
+    assertEquals(
+      await page.locator(".pips i").evaluateAll((all) => all.map((one) => one.className)),
+      ["held", "needed", "needed", "needed"],
+    );
+    await sees(page, ".steps code", `verify --replay ${await addressIn(page)}`);
+  },
+  async "a user's machine is searched as its page suggests, and plays a dropped log"(
+    _,
+    { open, ownFile },
+  ) {
+    await using page = await open("", {}, ownFile);
+    const active = () => page.locator(".sheet .active").last().getAttribute("data-state");
+    await find(page, (await page.getByLabel("The shortest way to").getAttribute("placeholder"))!);
+    await sees(page, ".steps li", "ship");
+    assertEquals(await active(), "checkout.shipped");
+    await OWN_VIEWS.machine_log!(page);
+    await sees(page, LIT, /^✕ 3 .*ship/);
+    await sees(page, ".argument", "allowed after pay, charge.done");
+    assertEquals(await active(), "checkout.cart");
+    await press(page, "k", "k");
+    assertEquals(await active(), "checkout.paying");
   },
   async "a wrong address is explained"(page) {
     for (
@@ -426,9 +496,12 @@ async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {
 }
 
 const LOOKS: Tests = Object.fromEntries(
-  Object.entries(VIEWS).map(([name, show]) => [
+  Object.entries({ ...VIEWS, ...OWN_VIEWS }).map(([name, show]) => [
     `the view ${name} is accessible, on a light laptop and on a dark phone`,
-    async (page: Page) => {
+    async (shared: Page, { open, ownFile }: Explorer) => {
+      await using own = name in OWN_VIEWS ? await open("", {}, ownFile) : undefined;
+      await own?.evaluate(axe.source);
+      const page = own ?? shared;
       await show(page);
       const found = await findingsOf(page);
       await page.emulateMedia({ colorScheme: "dark" });
@@ -458,6 +531,7 @@ Deno.test("the explorer, which throws nothing and requests nothing", async (test
     const [name, run] of Object.entries({
       ...WALKS,
       ...STORIES,
+      ...STEADY,
       ...TRACES,
       ...SEARCHES,
       ...LOOKS,
@@ -467,6 +541,7 @@ Deno.test("the explorer, which throws nothing and requests nothing", async (test
     if (!RegExp(Deno.args[0] ?? "").test(name)) continue;
     await test.step(name, async () => {
       await visit(page, "trace=none");
+      await page.evaluate(() => document.body.style.fontFamily = "");
       await page.setViewportSize(SIZES.laptop);
       await page.emulateMedia({ colorScheme: "light" });
       await run(page, explorer);

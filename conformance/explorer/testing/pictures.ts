@@ -6,13 +6,15 @@
  * @module
  */
 import { launchExplorer, pathOf, SIZES } from "./chromium.ts";
-import { VIEWS } from "./views.ts";
+import { OWN_VIEWS, VIEWS } from "./views.ts";
 
 const wanted = RegExp(Deno.args[0] ?? "");
 await using explorer = await launchExplorer();
 for (const [size, viewport] of Object.entries(SIZES)) {
-  await using page = await explorer.open("", { viewport });
-  for (const [view, show] of Object.entries(VIEWS)) {
+  await using storage = await explorer.open("trace=none", { viewport });
+  await using own = await explorer.open("trace=", { viewport }, explorer.ownFile);
+  for (const [view, show] of Object.entries({ ...VIEWS, ...OWN_VIEWS })) {
+    const page = view in VIEWS ? storage : own;
     const nameOf = (theme: string) => `pictures/${view}_${size}_${theme}.png`;
     const themes = (["light", "dark"] as const).filter((theme) => wanted.test(nameOf(theme)));
     if (themes.length > 0) await show(page);

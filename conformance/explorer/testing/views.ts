@@ -50,3 +50,10 @@ export const VIEWS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
   trace_unreadable: (page) => drop(page, [pathOf("LICENSE")], "LICENSE:1"),
   wrong_address: (page) => visit(page, "small/nobody.moves"),
 };
+
+/** Those of the page of a user's machine. */
+export const OWN_VIEWS: typeof VIEWS = {
+  machine: (page) => visit(page, "checkout/pay,charge.error,pay"),
+  machine_without_log: (page) => visit(page, "trace="),
+  machine_log: (page) => drop(page, [pathOf("docs/examples/machines/unpaid.jsonl")], "3 events"),
+};
