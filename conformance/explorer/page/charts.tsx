@@ -41,7 +41,7 @@ function drawingOf(
   { chart }: ActorFrame,
   story?: readonly Frame[],
 ): Promise<Element> {
-  const events = story?.at(-1)!.actors.flatMap((one) => one.chart === chart ? one.allEvents! : []);
+  const events = story?.at(-1)?.actors.flatMap((one) => one.chart === chart ? one.allEvents! : []);
   const key = `${chart} ${events && [...new Set(events)].sort()}`;
   if (!drawings.has(key)) drawings.set(key, draw(variant, chart, events));
   return drawings.get(key)!;

@@ -96,6 +96,16 @@ async function tabTo(page: Page, selector: string): Promise<void> {
   }
 }
 
+/** What the picture must have at the end of a story. */
+const DRAWN: Readonly<Record<string, readonly [selector: string, text: string | RegExp]>> = {
+  quorum: [".points", "PGCL VCL VDL"],
+  gossip: [".scl", "complete"],
+  az: [".sheet > :not(.away)", /^(?!.*hydrate).*store/s],
+  failover: [".instances", /w1\s+reader/],
+  backtrack: [".branches .undone", "4"],
+  clone: [".pages", /p2.*record 3/],
+};
+
 const STORIES: Tests = Object.fromEntries(stories.map((story) => [
   `the story "${story.title}" is clicked to its end, and weakened`,
   async (page: Page) => {
@@ -109,6 +119,7 @@ const STORIES: Tests = Object.fromEntries(stories.map((story) => [
     }
     await settled(page);
     assertEquals(await page.locator(".lamp.violated, .problem").count(), 0);
+    if (DRAWN[story.id]) await sees(page, ...DRAWN[story.id]!);
     await weaken(page, story);
     await sees(page, ".lamp.violated", story.weakening.violates);
     await sees(page, ".narration", story.weakening.lesson);
@@ -204,7 +215,6 @@ const WALKS: Tests = {
       await page.locator(".pips i").evaluateAll((all) => all.map((one) => one.className)),
       ["held", "needed", "needed", "needed"],
     );
-    await sees(page, ".steps code", `verify --replay ${await addressIn(page)}`);
   },
   async "a user's machine is searched as its page suggests, and plays a dropped log"(
     _,
@@ -221,6 +231,41 @@ const WALKS: Tests = {
     assertEquals(await active(), "checkout.cart");
     await press(page, "k", "k");
     assertEquals(await active(), "checkout.paying");
+  },
+  async "a click fills a hole"(page) {
+    await visit(
+      page,
+      "small/volume.creates,writer.allocates,writer.allocates,a1.stores.1,c2.stores.2",
+    );
+    await click(page, /^hole: ask a1/);
+    await sees(page, ".copy:has(.fetched)", "c2");
+  },
+  async "a step of the path leads back to it, where its arrow is lit, and any chart can be chosen"(
+    page,
+  ) {
+    await visit(page, "small/volume.creates,a1.crashes,writer.allocates");
+    await click(page, "a1 crashes");
+    await sees(page, ".sheet > :not(.away) .taken[data-to$=crashed]", /^/);
+    await page.getByLabel("Whose chart").selectOption("writer");
+    await sees(page, ".sheet > :not(.away)", "deposed");
+  },
+  async "the command of a path is copied"(page) {
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    await visit(page, "tiny/volume.creates");
+    await click(page, "Copy the command");
+    await button(page, "Copied").waitFor();
+    assertEquals(
+      await page.evaluate(() => navigator.clipboard.readText()),
+      "deno task verify --replay tiny/volume.creates",
+    );
+  },
+  async "the policy of the page refuses a request"(page, { file }) {
+    await using other = await page.context().browser()!.newPage();
+    await other.setContent(Deno.readTextFileSync(file));
+    assertEquals(
+      await other.evaluate(() => fetch("data:,").then(() => "loaded", () => "refused")),
+      "refused",
+    );
   },
   async "a wrong address is explained"(page) {
     for (
@@ -248,6 +293,7 @@ const TRACES: Tests = {
       await drop(page, [`${folder}/${name}`], name);
       await sees(page, LIT, RegExp(`^✕ ${line} .*commit-acked`));
       await sees(page, ".argument .why", "t1");
+      await sees(page, ".cluster", /t1 committed.*on 1/);
     }
   },
   async "a file that was mended is judged again, and opens at its first commit"(
