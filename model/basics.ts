@@ -54,6 +54,7 @@ export {
 export {
   annulmentsAfter,
   type FinishedRecovery,
+  recoveredPgcls,
   type RecoveredVolume,
   recoverFrom,
   type RecoveryAnswer,
@@ -62,7 +63,7 @@ export {
   unionOfRecords,
 } from "./recovery/recovery_state.ts";
 export { storageScopes } from "./scopes.ts";
-export { blockReply, withLatestAcks } from "./segment/messages.ts";
+export { blockReply, logReply, withLatestAcks } from "./segment/messages.ts";
 export {
   type Block,
   blockAt,

@@ -20,6 +20,8 @@ export interface Bounds {
   readonly lal: Lsn;
   /** How much may be down at once. */
   readonly faults: FaultBudget;
+  /** Copies that never respond, and so add no states; absent: there are none. */
+  readonly silent?: readonly SegmentId[];
   /**
    * `merged`: a copy receives, persists and sorts a record in one step. `apart`: three steps, with
    * crashes between them.
@@ -74,8 +76,6 @@ export interface MembershipBounds {
    * it reaches all that are up and the writer at once, and no older answer is on its way then.
    */
   readonly steps: "merged" | "apart";
-  /** Copies that never respond; absent: there are none. */
-  readonly silent?: readonly SegmentId[];
   /** May a change be taken back before it is completed? */
   readonly reversals: boolean;
   /** May a segment that is no member be discarded? */
@@ -123,7 +123,7 @@ export const ONCE: RecoveryBounds = { attempts: 1, writer: "dead", workload: [] 
 /** The bounds in one line, as every result states them. */
 export function describeBounds(bounds: Bounds): string {
   const { volume, workload, lal, faults, steps, background, recovery, cluster } = bounds;
-  const { replicas, reads, damage, membership } = bounds;
+  const { replicas, reads, damage, membership, silent } = bounds;
   const groups = Object.entries(volume.groups).map(([pg, shape]) => `${pg} (${SHAPE_TEXT[shape]})`);
   const records = workload.flat().length;
   return [
@@ -133,6 +133,7 @@ export function describeBounds(bounds: Bounds): string {
     faults.azs + faults.copies === 0
       ? "no faults"
       : `down at once: ${faults.azs} AZ and ${faults.copies} copy besides`,
+    ...silent ? [`nothing is heard of ${silent.join(" and ")}`] : [],
     steps === "merged"
       ? "receive, persist and sort in one step"
       : "receive, persist and sort step by step",
@@ -182,10 +183,9 @@ function describeReplicas({ count, pages, views, crash }: ReplicaBounds): string
 }
 
 function describeMembership(
-  { replacements, az, transitions, steps, silent, reversals, discards }: MembershipBounds,
+  { replacements, az, transitions, steps, reversals, discards }: MembershipBounds,
 ): string {
   return [
-    ...silent ? [`nothing is heard of ${silent.join(" and ")}`] : [],
     ...replacements.map(({ suspect, newcomer }) => `${newcomer} may replace ${suspect}`),
     ...az ? [`AZ ${az} may be given up`] : [],
     `${transitions} transitions, each to ${steps === "merged" ? "all at once" : "one by one"}`,
@@ -205,4 +205,5 @@ const SHAPE_TEXT = {
   fullAndTail: "3 full, 3 tail",
   threeCopies: "3 copies, 2/3",
   fiveCopies: "5 copies, 3/5",
+  unequalAzs: "5 copies in AZs of 2, 2 and 1, 3/5",
 } as const;

@@ -7,6 +7,7 @@
 import type { Scopes } from "./bounded_system.ts";
 import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "./bounds.ts";
 import { clusterScopes } from "./cluster/cluster_scopes.ts";
+import { narrowScopes } from "./narrow_scopes.ts";
 
 // Scopes in which a volume is recovered, each made for one thing that a crash can leave.
 
@@ -304,7 +305,8 @@ const membershipScopes: Scopes<Bounds> = {
       workload: [[{ pg: "p1" }, { pg: "p1", commits: "T1" }]],
       lal: 2n,
       background: "merged",
-      membership: { ...replacing, silent: ["b1"], reversals: false },
+      silent: ["b1"],
+      membership: { ...replacing, reversals: false },
     },
   },
   "second-fault": {
@@ -324,10 +326,10 @@ const membershipScopes: Scopes<Bounds> = {
     summary: "One full segment takes the place of another: four of any kind go on without it.",
     bounds: {
       ...fullTail,
+      silent: ["b2"],
       membership: {
         ...MERGED,
         replacements: [{ suspect: "c1", newcomer: "c3" }],
-        silent: ["b2"],
         reversals: false,
       },
     },
@@ -336,10 +338,10 @@ const membershipScopes: Scopes<Bounds> = {
     summary: "One tail segment takes the place of another: three full ones go on without it.",
     bounds: {
       ...fullTail,
+      silent: ["a2", "b2"],
       membership: {
         ...MERGED,
         replacements: [{ suspect: "c2", newcomer: "c3" }],
-        silent: ["a2", "b2"],
         reversals: false,
       },
     },
@@ -512,6 +514,7 @@ export const storageScopes: Scopes<Bounds> = {
   ...replicaScopes,
   ...readScopes,
   ...membershipScopes,
+  ...narrowScopes,
   pipeline: {
     summary: "Every step of a storage node on its own, with crashes between them.",
     bounds: { ...tiny, steps: "apart", background: true, faults: { azs: 0, copies: 1 } },

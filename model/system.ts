@@ -140,8 +140,7 @@ export function storageSystem(
 
 /** All that can happen in a system of these bounds: the moves of each part that it has. */
 function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): StorageMove[] {
-  const { background, recovery, reads, damage, replicas, membership, cluster } = bounds;
-  const silent = membership?.silent;
+  const { background, recovery, reads, damage, replicas, membership, cluster, silent } = bounds;
   const reachable = silent
     ? locations.filter(({ segment }) => !silent.includes(segment))
     : locations;
@@ -149,12 +148,12 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...writerMoves(bounds),
     ...reachable.flatMap((location) => pipelineMoves(location, bounds)),
     ...background ? reachable.flatMap((location) => backgroundMoves(location, bounds)) : [],
-    ...bounds.faults.azs + bounds.faults.copies > 0 ? faultMoves(locations, bounds) : [],
-    ...recovery ? recoveryMoves(locations, bounds, recovery) : [],
-    ...recovery ? newWriterMoves(locations, bounds) : [],
-    ...reads ? readMoves(locations, bounds, reads) : [],
-    ...damage ? scrubMoves(locations, bounds, damage) : [],
-    ...replicas ? replicaMoves(locations, bounds, replicas) : [],
+    ...bounds.faults.azs + bounds.faults.copies > 0 ? faultMoves(reachable, bounds) : [],
+    ...recovery ? recoveryMoves(reachable, bounds, recovery) : [],
+    ...recovery ? newWriterMoves(reachable, bounds) : [],
+    ...reads ? readMoves(reachable, bounds, reads) : [],
+    ...damage ? scrubMoves(reachable, bounds, damage) : [],
+    ...replicas ? replicaMoves(reachable, bounds, replicas) : [],
     ...membership ? membershipMoves(locations, bounds, membership) : [],
     ...membership && background ? hydrationMoves(reachable, bounds) : [],
   ];

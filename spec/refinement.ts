@@ -58,6 +58,7 @@ import {
 import {
   baselineEvents,
   blockEvent,
+  epochsLostInCrash,
   gossipEvent,
   pipelineEvents,
   sclEvents,
@@ -293,12 +294,13 @@ function storageEvents(
     case "ack":
       return [ackEvent(step, label), ...pointEvents(step)];
     case "loseAz":
-      return [{ kind: "az-down", az: label.az }];
+      return [...epochsLostInCrash(step), { kind: "az-down", az: label.az }];
     case "regainAz":
       return [{ kind: "az-up", az: label.az }];
     case "crash":
+      return [...epochsLostInCrash(step), { kind: "crash", node: label.segment }];
     case "restart":
-      return [{ kind: label.action, node: label.segment }];
+      return [{ kind: "restart", node: label.segment }];
     case "propose":
     case "enter":
       return withPoints(step, membershipChangeEvents(step));

@@ -153,7 +153,7 @@ class TransitionMoves {
   #voters(state: GlobalState, to: readonly SegmentSet[]): SegmentId[] | undefined {
     const { configuration } = membershipIn(state);
     const voters = this.#locations.map(({ segment }) => segment).filter((segment) =>
-      state.part(segment, isOnline) && !this.#limits.silent?.includes(segment) &&
+      state.part(segment, isOnline) && !this.#bounds.silent?.includes(segment) &&
       (allMembers(configuration)[segment] || allMembers({ memberships: to })[segment])
     );
     const { write, members } = groupFor(configuration, this.#placement);
@@ -227,11 +227,13 @@ const isRetired = (copy: LocalState): boolean => copy.matches("retired");
  */
 export function interchangeableSegments(
   locations: readonly SegmentLocation[],
-  { membership, recovery }: Bounds,
+  { membership, recovery, silent = [] }: Bounds,
 ): SegmentLocation[][] {
-  const reachable = locations.filter(({ segment }) => !recovery?.absent?.includes(segment));
+  const reachable = locations.filter(({ segment }) =>
+    !recovery?.absent?.includes(segment) && !silent.includes(segment)
+  );
   if (membership === undefined) return [reachable];
-  const { replacements, az, silent = [] } = membership;
+  const { replacements, az } = membership;
   const named = [...replacements.map(({ suspect }) => suspect), ...silent].map((copy) =>
     locations.find(({ segment }) => segment === copy)?.az
   );

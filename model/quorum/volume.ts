@@ -32,7 +32,7 @@ export interface GroupLayout {
 }
 
 /** The shapes that a group can have. */
-export type GroupShape = "sixCopies" | "fullAndTail" | "threeCopies" | "fiveCopies";
+export type GroupShape = "sixCopies" | "fullAndTail" | "threeCopies" | "fiveCopies" | "unequalAzs";
 
 /** What a volume is asked to have. */
 export interface VolumeLayout {
@@ -53,23 +53,21 @@ export type VolumeEvent =
   | { readonly type: "create"; readonly plan: VolumeLayout }
   | { readonly type: "raiseEpoch" };
 
-const AZS: readonly AzId[] = ["A", "B", "C"];
-
 /** The AZs of each shape, and the number of copies in each of them. */
 const COPIES_PER_AZ: Readonly<
-  Record<GroupShape, { readonly azs: readonly AzId[]; readonly each: number }>
+  Record<GroupShape, Readonly<Record<AzId, number>>>
 > = {
-  sixCopies: { azs: AZS, each: 2 },
-  fullAndTail: { azs: AZS, each: 2 },
-  threeCopies: { azs: AZS, each: 1 },
-  fiveCopies: { azs: [...AZS, "D", "E"], each: 1 },
+  sixCopies: { A: 2, B: 2, C: 2 },
+  fullAndTail: { A: 2, B: 2, C: 2 },
+  threeCopies: { A: 1, B: 1, C: 1 },
+  fiveCopies: { A: 1, B: 1, C: 1, D: 1, E: 1 },
+  unequalAzs: { A: 2, B: 2, C: 1 },
 };
 
 /** The n-th group, with copies `a1 a2 b1 b2 c1 c2`, then `a3 a4 b3 ...`; the letter tells the AZ. */
 export function layoutOf(shape: GroupShape, nth: number): GroupLayout {
-  const { azs, each } = COPIES_PER_AZ[shape];
   const members: Record<SegmentId, { readonly az: AzId; readonly kind: SegmentKind }> = {};
-  for (const az of azs) {
+  for (const [az, each] of Object.entries(COPIES_PER_AZ[shape])) {
     for (let copy = 1; copy <= each; copy++) {
       const kind = shape === "fullAndTail" && copy > 1 ? "tail" : "full";
       members[`${az.toLowerCase()}${nth * each + copy}`] = { az, kind };
@@ -84,6 +82,7 @@ const QUORUM_RULES: Readonly<Record<GroupShape, Pick<GroupLayout, "write" | "rea
   fullAndTail: fullAndTail,
   threeCopies: twoOfThree,
   fiveCopies: threeOfFive,
+  unequalAzs: threeOfFive,
 };
 
 /** A layout with its members as a list, as `meets` takes them. */

@@ -81,10 +81,13 @@ function fence({ segment }: SegmentLocation, epoch: Epoch): StorageMove {
   return move(
     `${segment}.enters.epoch.${epoch}`,
     { action: "fence", segment, epoch },
-    (state) =>
-      state.part("recovery", epochIn("fencing")) === epoch || state.part(segment, epochOf) < epoch
-        ? [lossy(request)]
-        : undefined,
+    (state) => {
+      const entered = state.part(segment, epochOf);
+      // The fence of an older recovery arrives late: it is for the segment to refuse it.
+      if (entered > epoch) return [{ ...request, routes: { fence: segment } }];
+      const isAwaited = state.part("recovery", epochIn("fencing")) === epoch;
+      return isAwaited || entered < epoch ? [lossy(request)] : undefined;
+    },
   );
 }
 

@@ -10,11 +10,16 @@ import {
   FIRST_EPOCH,
   inFlightTransactions,
   type Lsn,
+  meets,
   NO_LSN,
+  recoveredPgcls,
   recoverFrom,
   type RecoveryAnswer,
   type RecoveryContext,
+  sortedByLsn,
   unionOfRecords,
+  vclOf,
+  vdlOf,
 } from "../../model/basics.ts";
 import { meetEveryQuorum, segmentLocations, writerConfig } from "../../model/mod.ts";
 import type { StorageMutant } from "../mutant.ts";
@@ -24,6 +29,10 @@ const answersWith = (answers: RecoveryContext["answers"], change: Partial<Recove
   Object.fromEntries(
     Object.entries(answers).map(([segment, answer]) => [segment, { ...answer, ...change }]),
   );
+
+/** The transactions that a correct recovery undoes. */
+const unfinished = ({ recovered: { inBlocks, records } }: RecoveryContext) =>
+  inFlightTransactions(sortedByLsn([...inBlocks, ...records]));
 
 const NEXT_EPOCH = FIRST_EPOCH + 1;
 
@@ -143,6 +152,35 @@ export const recoveryMutants: readonly StorageMutant[] = [
     })),
   },
   {
+    name: "last-annulled-range-only",
+    summary: "A recovery heeds only the last annulled range, and takes older ones for gaps.",
+    scope: "recovery-thrice",
+    caughtBy: "D1",
+    rule: "recovery.noteAnswer",
+    replacement: assign(({ context: { answers }, event }) => {
+      if (event.type !== "answer") return {};
+      const answer = { ...event.answer, annulled: event.answer.annulled.slice(-1) };
+      return { answers: { ...answers, [event.from]: answer } };
+    }),
+  },
+  {
+    name: "gap-between-groups-overlooked",
+    summary:
+      "A recovery follows the back-links of each group, and overlooks a record that no copy has.",
+    scope: "recovery-across-groups",
+    caughtBy: "D2",
+    rule: "recovery.computePoints",
+    replacement: assign(({ context: { answers } }) => {
+      const found = recoverFrom(answers);
+      const records = unionOfRecords(Object.values(answers));
+      const pgcls = recoveredPgcls(Object.values(answers));
+      const vcl = vclOf(records, (pg) => pgcls[pg]!, found.vcl);
+      const vdl = vdlOf(records, vcl, found.vdl);
+      const beyond = records.filter(({ lsn }) => lsn > found.vdl && lsn <= vdl);
+      return { recovered: { ...found, vcl, vdl, records: [...found.records, ...beyond] } };
+    }),
+  },
+  {
     name: "recovery-from-nothing",
     summary: "A recovery goes by the records in the logs of segments, and ignores GC points.",
     scope: "recovery-background",
@@ -185,6 +223,61 @@ export const recoveryMutants: readonly StorageMutant[] = [
     caughtBy: "D2",
     rule: "recovery.isWrittenBack",
     replacement: () => true,
+  },
+  {
+    name: "write-back-to-a-read-quorum",
+    summary: "A volume is opened once each recovered record is on a read quorum.",
+    scope: "recovery-quorums",
+    caughtBy: "D2",
+    rule: "recovery.isWrittenBack",
+    replacementFor(bounds) {
+      const { groups } = writerConfig(bounds);
+      return ({ context: { recovered, recordsBySegment: held } }) =>
+        recovered.records.every(({ lsn, pg }) => {
+          const { read, members } = groups[pg]!;
+          return meets(read, Object.keys(held).filter((id) => held[id]!.includes(lsn)), members);
+        });
+    },
+  },
+  {
+    name: "truncation-on-a-read-quorum",
+    summary: "A volume is opened once a read quorum knows what is annulled.",
+    scope: "recovery-quorums",
+    caughtBy: "R9",
+    rule: "recovery.isTruncated",
+    replacementFor: (bounds) => ({ context }) =>
+      meetEveryQuorum("read", Object.keys(context.truncatedSegments), writerConfig(bounds)),
+  },
+  {
+    name: "undo-in-log-order",
+    summary: "The changes of a transaction are undone from the first to the last.",
+    scope: "undo-two-changes",
+    caughtBy: "U1",
+    rule: "recovery.listInFlight",
+    replacement: assign(({ context }) => ({
+      inFlight: unfinished(context).map(({ txn, changes }) => ({
+        txn,
+        changes: changes.toReversed(),
+      })),
+    })),
+  },
+  {
+    name: "one-transaction-undone",
+    summary: "A recovery undoes only the first of the unfinished transactions.",
+    scope: "undo-two-transactions",
+    caughtBy: "U1",
+    rule: "recovery.listInFlight",
+    replacement: assign(({ context }) => ({ inFlight: unfinished(context).slice(0, 1) })),
+  },
+  {
+    name: "undo-not-resumed",
+    summary: "A recovery leaves undo to the one before it, which may have crashed first.",
+    scope: "undo-twice",
+    caughtBy: "U1",
+    rule: "recovery.listInFlight",
+    replacement: assign(({ context }) => ({
+      inFlight: context.recovered.annulled.length > 0 ? [] : unfinished(context),
+    })),
   },
   {
     name: "committed-change-undone",

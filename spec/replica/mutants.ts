@@ -3,9 +3,14 @@
  *
  * @module
  */
-import { assign } from "xstate";
+import { assign, emit } from "xstate";
 import { pageOfRecord } from "../../model/basics.ts";
-import { applicableRecords, NEW_REPLICA, withRecordsInCache } from "../../model/mod.ts";
+import {
+  applicableRecords,
+  NEW_REPLICA,
+  readPointOf,
+  withRecordsInCache,
+} from "../../model/mod.ts";
 import type { StorageMutant } from "../mutant.ts";
 
 export const replicaMutants: readonly StorageMutant[] = [
@@ -85,6 +90,31 @@ export const replicaMutants: readonly StorageMutant[] = [
     caughtBy: "E4",
     rule: "replica.applyRecovered",
     replacement: assign(({ context }) => withRecordsInCache(context, context.pending)),
+  },
+  {
+    name: "read-point-of-the-newest-view",
+    summary: "A replica reports the read point of its newest read view, not of its oldest.",
+    scope: "replica-two-views",
+    caughtBy: "G1",
+    rule: "replica.sendReadPoint",
+    replacement: emit(({ context }) => {
+      const newest = Object.entries(context.views).sort(([, a], [, b]) => Number(a - b)).slice(-1);
+      const readPoint = readPointOf({ ...context, views: Object.fromEntries(newest) });
+      return { type: "hear", readPoint } as const;
+    }),
+  },
+  {
+    name: "one-group-for-each-mtr",
+    summary: "A replica notes the end of only that group in which an MTR ends.",
+    scope: "replica-two-groups",
+    caughtBy: "P3",
+    rule: "replica.advanceGroupEnds",
+    replacement: assign(({ context }) => {
+      const ends = applicableRecords(context).filter(({ cpl }) => cpl).map((
+        { pg, lsn },
+      ) => [pg, lsn]);
+      return { groupEnds: { ...context.groupEnds, ...Object.fromEntries(ends) } };
+    }),
   },
   {
     name: "view-above-vdl",

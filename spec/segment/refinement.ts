@@ -20,6 +20,7 @@ import {
 } from "../../model/basics.ts";
 import { segmentIn, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
+import { epochEntryEvents } from "../membership/refinement.ts";
 import { requestEpochs, type StorageStep } from "../observable_system.ts";
 import { lastRecovery, withoutAnnulledRecords } from "../recovery/refinement.ts";
 import type { KnownAnnulments, RecordSetFacts, SegmentFacts } from "./view.ts";
@@ -182,6 +183,19 @@ function newLsns(old: readonly RedoRecord[], now: readonly RedoRecord[]): Lsn[] 
 export function volumeEpochEvent({ after }: StorageStep, seg: SegmentId): TraceEvent {
   return { kind: "volume-epoch", vepoch: segmentIn(after, seg).epoch, seg };
 }
+
+/** The epochs that a crash changes on segments: none, unless they are kept in memory only. */
+export function epochsLostInCrash(step: StorageStep): TraceEvent[] {
+  const { system: { bounds, locations }, before, after } = step;
+  return locations.flatMap(({ segment }) => [
+    ...epochEntryEvents(step, segment),
+    ...bounds.recovery && before.part(segment, epochOf) !== after.part(segment, epochOf)
+      ? [volumeEpochEvent(step, segment)]
+      : [],
+  ]);
+}
+
+const epochOf = ({ context }: SegmentState) => context.epoch;
 
 /**
  * A segment that was down during a recovery enters its epoch and learns what is annulled. Its SCL is

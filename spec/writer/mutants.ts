@@ -4,17 +4,19 @@
  *
  * @module
  */
-import { assign } from "xstate";
+import { assign, emit } from "xstate";
 import {
   acknowledgeCommitsWhere,
   hasQuorum,
   holders,
   knownAfterAck,
   maxLsn,
+  meets,
   minLsn,
   nextMtr,
   NO_LSN,
   pgclOfEachGroup,
+  pgmrplOf,
   vdlOf,
 } from "../../model/basics.ts";
 import { newWriterConfig, writerConfig } from "../../model/mod.ts";
@@ -217,6 +219,24 @@ export const writerMutants: readonly StorageMutant[] = [
     },
   },
   {
+    name: "quorum-of-the-first-group",
+    summary: "The write rule of the first group is applied to every group.",
+    scope: "unequal-groups",
+    caughtBy: "D1",
+    rule: "writer.advancePgcl",
+    replacementFor(bounds) {
+      const config = writerConfig(bounds);
+      const { write } = Object.values(config.groups)[0]!;
+      return assign(({ context }) => ({
+        pgcl: pgclOfEachGroup(
+          context,
+          config,
+          ({ lsn, pg }) => meets(write, holders(context, lsn), config.groups[pg]!.members),
+        ),
+      }));
+    },
+  },
+  {
     name: "three-tails-are-enough",
     summary: "The writer takes three tail segments for a write quorum.",
     scope: "full-tail",
@@ -296,6 +316,40 @@ export const writerMutants: readonly StorageMutant[] = [
     replacement: assign(({ context: { log, vcl }, event }) =>
       event.type === "ack" ? { vdl: vdlOf(log, minLsn(vcl, event.lsn)) } : {}
     ),
+  },
+  {
+    name: "pgmrpl-of-the-last-replica-heard",
+    summary: "A writer keeps the read point of the replica that it heard last, not the lowest.",
+    scope: "replica-pair",
+    caughtBy: "G1",
+    rule: "writer.gatherReadPoint",
+    replacement: assign(({ context: { replicaReadPoints, vdl }, event }) => {
+      if (event.type !== "join" && event.type !== "hear") return {};
+      const last = event.type === "hear" ? event.readPoint : vdl;
+      const replicas = [...Object.keys(replicaReadPoints), event.from];
+      return { replicaReadPoints: Object.fromEntries(replicas.map((id) => [id, last])) };
+    }),
+  },
+  {
+    name: "all-replicas-forgotten",
+    summary: "When one replica is gone, a writer forgets the read points of all.",
+    scope: "replica-pair",
+    caughtBy: "G1",
+    rule: "writer.forgetReader",
+    replacement: assign({ replicaReadPoints: {} }),
+  },
+  {
+    name: "pgmrpl-of-replicas-alone",
+    summary: "A writer that has replicas leaves its own reads out of PGMRPL.",
+    scope: "replica-beside-reads",
+    caughtBy: "G1",
+    rule: "writer.sendPgmrpl",
+    replacement: emit(({ context, event }) => {
+      const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+      const isAlone = Object.keys(context.replicaReadPoints).length === 0;
+      const pgmrpl = pgmrplOf(context, pg, isAlone ? readPoint : context.vdl);
+      return { type: "collect", pgmrpl, epoch: context.start.epoch } as const;
+    }),
   },
   {
     name: "pgmrpl-without-replicas",

@@ -1,0 +1,136 @@
+/**
+ * Scopes that have two of something of which the others have one, or in which two things differ that
+ * are equal elsewhere. To stay small, most let no more copies respond than a write quorum needs.
+ *
+ * @module
+ */
+import type { Scopes } from "./bounded_system.ts";
+import { type Bounds, ONCE, ONE_COMMIT, tiny } from "./bounds.ts";
+
+const oneGroup: Bounds = { ...tiny, workload: ONE_COMMIT, silent: ["c1"] };
+const twoGroups: Bounds = {
+  ...tiny,
+  volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
+  silent: ["c1", "c2"],
+};
+
+export const narrowScopes: Scopes<Bounds> = {
+  "unequal-groups": {
+    summary: "Two groups have different quorums, and one of them AZs of different sizes.",
+    bounds: {
+      ...tiny,
+      volume: { groups: { p1: "threeCopies", p2: "unequalAzs" } },
+      workload: [[{ pg: "p2", commits: "T1" }]],
+      faults: { azs: 1, copies: 0 },
+    },
+  },
+  "recovery-quorums": {
+    summary: "A record is recovered from three copies of six, and must be written back to four.",
+    bounds: {
+      ...oneGroup,
+      volume: { groups: { p1: "sixCopies" } },
+      silent: ["c1", "c2"],
+      lal: 1n,
+      recovery: ONCE,
+    },
+  },
+  "recovery-across-groups": {
+    summary: "An MTR spans two groups: a recovery may find its end, and not its beginning.",
+    bounds: {
+      ...twoGroups,
+      workload: [[{ pg: "p1" }, { pg: "p2", commits: "T1" }]],
+      lal: 2n,
+      recovery: ONCE,
+    },
+  },
+  "recovery-thrice": {
+    summary: "Three recoveries with writes between them: each annuls a range of its own.",
+    bounds: {
+      ...oneGroup,
+      workload: [],
+      lal: 1n,
+      recovery: { ...ONCE, attempts: 3, workload: [[{ pg: "p1", commits: "T2" }]] },
+    },
+  },
+  "recovery-queues": {
+    summary: "A record is still in a queue of a copy when a recovery fences it.",
+    bounds: { ...oneGroup, lal: 1n, steps: "apart", recovery: { ...ONCE, writer: "alive" } },
+  },
+  "undo-two-changes": {
+    summary: "A transaction has changed one page twice: the later change is undone first.",
+    bounds: {
+      ...oneGroup,
+      workload: [[{ pg: "p1", txn: "T1" }, { pg: "p1", txn: "T1" }]],
+      lal: 2n,
+      recovery: ONCE,
+    },
+  },
+  "undo-two-transactions": {
+    summary: "Two transactions are unfinished when the writer dies.",
+    bounds: {
+      ...oneGroup,
+      workload: [[{ pg: "p1", txn: "T1" }, { pg: "p1", txn: "T2" }]],
+      lal: 2n,
+      recovery: ONCE,
+    },
+  },
+  "undo-twice": {
+    summary: "The writer that undoes a change crashes, too: the next one finishes the rollback.",
+    bounds: {
+      ...oneGroup,
+      workload: [[{ pg: "p1", txn: "T1" }]],
+      lal: 1n,
+      recovery: { ...ONCE, attempts: 2 },
+    },
+  },
+  "replica-pair": {
+    summary: "Two replicas lag by different amounts: copies keep what the slower one may read.",
+    bounds: {
+      ...oneGroup,
+      background: "merged",
+      replicas: { count: 2, pages: [], views: 0, crash: true },
+    },
+  },
+  "replica-two-views": {
+    summary: "A replica has two read views open, at different points.",
+    bounds: {
+      ...oneGroup,
+      background: "merged",
+      replicas: { count: 1, pages: [], views: 2, crash: false },
+    },
+  },
+  "replica-two-groups": {
+    summary: "A replica reads from two groups that collect their logs, each to its own point.",
+    bounds: {
+      ...twoGroups,
+      workload: [[{ pg: "p1", page: "x" }, { pg: "p2", page: "y", commits: "T1" }]],
+      background: "merged",
+      replicas: { count: 1, pages: ["x"], views: 0, crash: false },
+    },
+  },
+  "replica-beside-reads": {
+    summary: "The writer and a replica both read: either may have the lowest read point.",
+    bounds: {
+      ...oneGroup,
+      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
+      background: "paired",
+      reads: { pages: { x: "p1" } },
+      replicas: { count: 1, pages: [], views: 0, crash: false },
+    },
+  },
+  "replacement-outage": {
+    summary: "An AZ goes down and comes back while a copy is being replaced.",
+    bounds: {
+      ...tiny,
+      workload: [],
+      faults: { azs: 1, copies: 0 },
+      membership: {
+        replacements: [{ suspect: "c1", newcomer: "c2" }],
+        transitions: 2,
+        steps: "merged",
+        reversals: false,
+        discards: false,
+      },
+    },
+  },
+};
