@@ -103,6 +103,7 @@ export const narrowScopes: Scopes<Bounds> = {
     summary: "A replica reads from two groups that collect their logs, each to its own point.",
     bounds: {
       ...twoGroups,
+      silent: ["c2"],
       workload: [[{ pg: "p1", page: "x" }, { pg: "p2", page: "y", commits: "T1" }]],
       background: "merged",
       replicas: { count: 1, pages: ["x"], views: 0, crash: false },

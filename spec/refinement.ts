@@ -346,8 +346,8 @@ function storageEvents(
     case "replica":
       return [
         ...replicaEvents(step, label),
-        // PGMRPL moves when a replica reports its read point, or is gone.
-        ...label.step === "crash" || label.step === "hear" ? pointEvents(step) : [],
+        // PGMRPL moves when a replica comes, reports its read point, or is gone.
+        ...["attach", "hear", "crash"].includes(label.step) ? pointEvents(step) : [],
       ];
     default:
       return [...epochEntryEvents(step, label.segment), ...pipelineEvents(step, label.segment)];
@@ -368,6 +368,10 @@ function volumeCreationEvents(step: StorageStep, lal: Lsn): TraceEvent[] {
       ? changingGroupFacts(system, after).groups[pg]!
       : groupOf(placement);
     events.push({ kind: "group", pg, ...group });
+    // Otherwise a trace would know of no reader but the replicas, until the writer announces a point.
+    if (system.bounds.reads && system.bounds.replicas) {
+      events.push({ kind: "pgmrpl", pg, lsn: NO_LSN });
+    }
   }
   events.push({ kind: "lal", records: lal });
   if (system.bounds.recovery) events.push(...firstOpenEvents(step));

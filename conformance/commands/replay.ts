@@ -176,8 +176,8 @@ export interface JudgedCounterexample {
   readonly violation: Counterexample;
   /** The files that were written, the trace first. */
   readonly files: readonly string[];
-  /** What the judge says of the trace. */
-  readonly report: FileReport;
+  /** What the judge says of the trace; absent if the violation does not show in it. */
+  readonly report?: FileReport;
 }
 
 /** Where counterexamples are written. */
@@ -195,8 +195,7 @@ interface SearchResult extends ScopeVariant {
 
 /**
  * Writes every counterexample of a search and judges its trace by the same invariant.
- *
- * @throws {Error} where the judge does not find it violated: model or judge have a bug.
+ * Warns where only the states show the violation, as when a changed rule loses data without an event.
  */
 export async function writeCounterexamples(
   search: SearchResult,
@@ -235,5 +234,9 @@ async function writeCounterexample(
   );
   const report = await checkTrace(text, { file, only: [code] });
   if (report.verdict === "violated") return { violation, files, report: report.files[0]! };
-  throw new Error(`the model breaks ${code}, but its trace ${file} is ${report.verdict}`);
+  io.err(
+    `warning: the states of the model violate ${code}: ${violation.why}\n` +
+      `  ${file} does not show that: some step changes more than its events tell.\n`,
+  );
+  return { violation, files };
 }

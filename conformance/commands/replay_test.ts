@@ -1,6 +1,11 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { assign } from "xstate";
+import { verify } from "../../spec/verification.ts";
+import { capturedIo } from "../terminal.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
+import { writeCounterexamples } from "./replay.ts";
+import { mutantNamed } from "./scopes.ts";
 
 const COMMIT = "volume.creates,writer.allocates,a1.stores.1,b1.stores.1,a1.acks.1,b1.acks.1";
 
@@ -121,3 +126,16 @@ describe("verify --replay", () => {
     });
   }
 });
+
+Deno.test("a violation that no event shows is reported with a warning", () =>
+  inTempFolder(async (folder) => {
+    const mutant = {
+      ...mutantNamed("volume-epoch-in-memory-only"),
+      replacement: assign({ hotLog: [], scl: 0n }),
+    };
+    const { io, written } = capturedIo();
+    const out = [`${folder}/lost.trace`];
+    const [found] = await writeCounterexamples(verify("outage", { mutant }), { out }, io);
+    assertEquals([found!.files, found!.report], [out, undefined]);
+    assertMatch(written.err, /^warning: the states of the model violate L\d+: .*\n.*does not show/);
+  }));

@@ -100,7 +100,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     written.push(...found?.files ?? []);
     if (values.json) continue;
     io.out(simulationText(run, pageFor(io), values));
-    if (found) io.out(`${fileText(found.report, pageFor(io))}\n`);
+    if (found?.report) io.out(`${fileText(found.report, pageFor(io))}\n`);
   }
   if (values.json) io.out(resultsAsJson(runs.map(simulationToJson)));
   reportWritten(written, io);

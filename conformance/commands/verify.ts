@@ -185,7 +185,8 @@ async function verifyScopes(
     }
     if (runs.length > 1) io.out("\n");
     io.out(verificationText(run, page, { ...values, counterexamples }));
-    if (counterexamples.length === 1) io.out(`${fileText(counterexamples[0]!.report, page)}\n`);
+    const report = counterexamples.length === 1 && counterexamples[0]!.report;
+    if (report) io.out(`${fileText(report, page)}\n`);
   }
   if (values.json) io.out(resultsAsJson(runs.map(verificationToJson)));
   else printSummary(runs, args, values, io);
