@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { type CoverageMark, type MachineTransitions, visitChart } from "./machine_transitions.ts";
+import { type CoverageMark, visitChart } from "./chart_parts.ts";
+import type { MachineTransitions } from "./machine_transitions.ts";
 import type { Machine } from "./system.ts";
 import type { TransitionSystem } from "./transition_system.ts";
 

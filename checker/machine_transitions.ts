@@ -8,18 +8,18 @@ import {
   type AnyEventObject,
   type AnyMachineSnapshot,
   type AnyStateMachine,
-  type AnyStateNode,
-  type AnyTransitionDefinition,
   createEmptyActor,
   getNextTransitions,
   initialTransition,
   StateMachine,
 } from "xstate";
+import { ImpurityError } from "./actors/impurity.ts";
+import { refuseImpureRule } from "./actors/observed_machine.ts";
+import { type CoverageMark, matchesEventType, visitChart } from "./chart_parts.ts";
 import type { VariablePart } from "./memoized_rule.ts";
 import { asModelError, ModelError } from "./model_error.ts";
 import { deepFreeze, keyOf, ValueTable } from "./plain_values.ts";
 import { PairTable } from "./state_compression.ts";
-import type { Machine } from "./system.ts";
 
 /**
  * One machine with its interned local states. Actors with the same machine share its transitions.
@@ -285,9 +285,6 @@ function instrumented({ config, implementations }: AnyStateMachine): AnyStateMac
   return copy;
 }
 
-/** What a prepared machine tells of a step: a state that it entered or a transition that it took. */
-export type CoverageMark = { readonly state: string } | { readonly transition: string };
-
 const COVERAGE_MARK = "xstate.mark";
 
 /** An action that does nothing: XState hands it out where it runs those of the machine. */
@@ -341,12 +338,26 @@ class PureMachine {
    */
   step(before: AnyMachineSnapshot, event: AnyEventObject): XStateStep {
     [this.#outputs, this.#marks] = [[], []];
-    const after = this.machine.transition(before, event, this.#scope);
+    const after = this.#transition(before, event);
     this.#assertNoActors(after);
     // XState returns the same snapshot for a step without effect and for no step at all.
     const isTaken = after !== before || before.can(event);
     if (!isTaken) this.#assertMentioned(before, event);
     return { after, isTaken, outputs: this.#outputs, marks: this.#marks };
+  }
+
+  #transition(before: AnyMachineSnapshot, event: AnyEventObject): AnyMachineSnapshot {
+    try {
+      return this.machine.transition(before, event, this.#scope);
+    } catch (error) {
+      if (error instanceof ImpurityError) {
+        refuseImpureRule(
+          this.machine,
+          (copy) => copy.transition(copy.resolveState(before), event, this.#scope),
+        );
+      }
+      throw error;
+    }
   }
 
   #assertNoActors({ children }: AnyMachineSnapshot): void {
@@ -388,8 +399,6 @@ function actorScope(tell: (action: XStateAction) => void): ActorScope {
   } as unknown as ActorScope;
 }
 
-// Names of events: which are the model's own, and which a chart speaks of.
-
 /**
  * What the system sends is an event of the model.
  *
@@ -401,92 +410,6 @@ function assertModelEvent({ type }: AnyEventObject): void {
     throw new TypeError('names that begin with "xstate." are XState\'s own');
   }
   if (type === "*") throw new TypeError("it is a pattern, not an event");
-}
-
-/** Whether a transition could be for an event: by its name, as `*`, or as `prefix.*`. */
-export function matchesEventType(eventType: string, { type }: AnyEventObject): boolean {
-  if (eventType === type || eventType === "*") return true;
-  return eventType.endsWith(".*") && `${type}.`.startsWith(eventType.slice(0, -1));
-}
-
-// The states and transitions of a chart, each with a name that a reader finds again in the machine.
-
-/** Told of each part of a chart, in the order in which it is written down. */
-export interface ChartVisitor {
-  /** A state that can be active. */
-  state(name: string, node: AnyStateNode): void;
-  /** A transition that can be taken: an event that is ignored explicitly has none. */
-  transition(name: string, definition: AnyTransitionDefinition): void;
-}
-
-/**
- * Visits the parts of a chart. A state is named by its path, such as `on.x`, and the machine itself
- * by its id; a transition as `online --crash--> crashed`, with its guard where that has a name. A
- * transition without a target stays where it is. History states are never active, so they are
- * targets only.
- */
-export function visitChart(machine: Machine, visitor: ChartVisitor): void {
-  const { root } = machine as AnyStateMachine;
-  for (const node of activatableStates(root)) {
-    // The machine itself is always active: that says something only where it has no states.
-    if (node.parent !== undefined || Object.keys(node.states).length === 0) {
-      visitor.state(stateName(node), node);
-    }
-    const taken = new Map<string, number>();
-    for (const definition of transitionsOf(node)) {
-      const text = transitionName(definition);
-      const nth = (taken.get(text) ?? 0) + 1;
-      taken.set(text, nth);
-      visitor.transition(nth === 1 ? text : `${text} (${nth})`, definition);
-    }
-  }
-}
-
-/** The states that can be active, in the order in which they are written down. */
-function activatableStates(node: AnyStateNode): AnyStateNode[] {
-  if (node.type === "history") return [];
-  return [node, ...Object.values(node.states).flatMap(activatableStates)];
-}
-
-/** The transitions of a state that can be taken: an event that is ignored explicitly has none. */
-function transitionsOf(node: AnyStateNode): AnyTransitionDefinition[] {
-  const all = [...[...node.transitions.values()].flat(), ...node.always ?? []];
-  return all.filter(({ target, actions }) => target !== undefined || actions.length > 0);
-}
-
-function transitionName({ source, eventType, guard, target }: AnyTransitionDefinition): string {
-  const condition = typeof guard === "string" ? guard : (guard as { type?: unknown })?.type;
-  const event = [
-    eventName(eventType, source),
-    ...typeof condition === "string" ? [`[${condition}]`] : [],
-  ];
-  const targets = (target ?? [source]).map(stateName);
-  return `${stateName(source)} --${event.join(" ")}--> ${targets.join(", ")}`;
-}
-
-/** XState's own events are named as a chart has them: `done`, `after(500)`, `load.error`. */
-function eventName(eventType: string, source: AnyStateNode): string {
-  if (eventType === "") return "always";
-  if (eventType.startsWith("xstate.done.state.")) return "done";
-  const delayed = source.after.find((one) => one.eventType === eventType);
-  if (delayed) return `after(${delayed.delay})`;
-  const [, outcome, id] = /^xstate\.(done|error|snapshot)\.(?:actor\.)?(.*)$/.exec(eventType) ?? [];
-  if (outcome === undefined) return eventType;
-  const index = source.invoke.findIndex((_, index) => id === `${index}.${source.id}`);
-  return `${index < 0 ? id : invokedName(source, index)}.${outcome}`;
-}
-
-/** The name of an invoked actor without an id: that of its logic, else that of its state. */
-export function invokedName(node: AnyStateNode, index: number): string {
-  const { src } = [node.config.invoke!].flat()[index]!;
-  if (typeof src === "string") return src;
-  return (src as Partial<AnyStateMachine>).config?.id ??
-    `${stateName(node)}${node.invoke.length > 1 ? `#${index + 1}` : ""}`;
-}
-
-/** The path of a state, or the id of the machine. */
-export function stateName(node: AnyStateNode): string {
-  return node.path.length > 0 ? node.path.join(".") : node.id;
 }
 
 // The local states of one machine, numbered.

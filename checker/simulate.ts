@@ -5,12 +5,8 @@
  */
 import { refusingImpurity, unwatched } from "./actors/impurity.ts";
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
-import {
-  type CoverageMark,
-  EMIT,
-  type MachineTransitions,
-  REFUSED,
-} from "./machine_transitions.ts";
+import { EMIT, type MachineTransitions, REFUSED } from "./machine_transitions.ts";
+import type { CoverageMark } from "./chart_parts.ts";
 import { ModelError } from "./model_error.ts";
 import {
   type Counterexample,

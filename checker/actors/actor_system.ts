@@ -6,9 +6,8 @@
  * @module
  */
 import { type AnyStateMachine, createActor } from "xstate";
-import { invokedName } from "../machine_transitions.ts";
+import { invokedName } from "../chart_parts.ts";
 import type { Event } from "../system.ts";
-import { listening } from "./impurity.ts";
 import {
   ObservedMachine,
   type Observer,
@@ -128,10 +127,7 @@ export class ActorSystem implements Observer {
     [this.record, this.#failures] = [record, []];
     const seen = unknownUses.seen;
     try {
-      listening((sentence, real) => {
-        record.impurity ??= { sentence, place: record.place };
-        return real();
-      }, happen);
+      record.listen(happen);
     } finally {
       this.record = undefined;
     }

@@ -18,6 +18,7 @@ const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "Date.now": CLOCK,
   "Date": CLOCK,
   "Date.prototype.constructor": CLOCK,
+  "Intl.DateTimeFormat.prototype.formatToParts": CLOCK,
   "performance.now": CLOCK,
   "process.hrtime.bigint": CLOCK,
   "process.hrtime": CLOCK,
@@ -76,10 +77,35 @@ export function watchImpureFunctions(): () => void {
     Object.defineProperty(owner, name, { value, configurable: true, writable: true });
     return [() => own ? Object.defineProperty(owner, name, own) : delete owner[name]];
   });
+  undo.push(watchDateFormat());
   // Without this, `import { randomInt }` keeps the function that it had.
   const updateImports = () => builtIn("node:module")?.syncBuiltinESMExports();
   updateImports();
   return () => [...undo, updateImports].forEach((restore) => restore());
+}
+
+/** Without a date, `format` reads the clock. It is a getter, with a function for each formatter. */
+function watchDateFormat(): () => void {
+  const { prototype } = Intl.DateTimeFormat;
+  const own = Object.getOwnPropertyDescriptor(prototype, "format")!;
+  Object.defineProperty(prototype, "format", {
+    get() {
+      const real = own.get!.call(this);
+      return replacements.get(real) ?? replacementOf(real, "Intl.DateTimeFormat", CLOCK);
+    },
+  });
+  return () => Object.defineProperty(prototype, "format", own);
+}
+
+/** The real time, whatever is watched. Unit: milliseconds. */
+export const clockTime: () => number = unwatched((globalThis as Global).Date.now as () => number)!;
+
+/**
+ * Waits until the clock has left a time, so that a copy of `Date.now` that was made before it could
+ * be watched gives another result. A test's fake clock never does, so the wait has an end.
+ */
+export function awaitClockTick(time: number): void {
+  for (let tries = 0; tries < 100_000 && clockTime() === time; tries++);
 }
 
 /** A module of Node.js; a browser has none. */
@@ -98,7 +124,10 @@ function replacementOf(real: Global, path: string, verb: string): object {
     }
   };
   const replacement: Global = new Proxy(real, {
-    apply: (_, self, args) => heard(() => Reflect.apply(real, self, args)),
+    apply(_, self, args) {
+      const call = () => Reflect.apply(real, self, args);
+      return path.startsWith("Intl.") && args[0] !== undefined ? call() : heard(call);
+    },
     construct(_, args, kind) {
       const make = () => Reflect.construct(real, args, kind);
       return args.length === 0 ? heard(make) : make();
@@ -113,8 +142,11 @@ export function watchedFunction<F extends object>(rule: F): F {
   return (replacements.get(rule) ?? rule) as F;
 }
 
+/** What an impure function throws in a search. */
+export class ImpurityError extends Error {}
+
 function refuse(sentence: string): never {
-  throw new Error(`it ${sentence}. Let an event bring the value`);
+  throw new ImpurityError(`it ${sentence}. Let an event bring the value`);
 }
 
 /** Runs a search in which each impure function throws, so that the rule that calls it fails. */

@@ -13,6 +13,7 @@ const going = (go: LooseConfig) => machineOf({ states: { a: { on: { go } } } });
 
 describe("a rule is refused, whatever its luck, that", () => {
   let next = 0;
+  const unwatched = { now: Date.now, random: Math.random };
   const restore = watchImpureFunctions();
   const { now } = Date;
   restore();
@@ -25,6 +26,18 @@ describe("a rule is refused, whatever its luck, that", () => {
     "has the clock by another name": [
       { guard: () => now() > 0, target: "a" },
       "the guard of a --go--> a reads",
+    ],
+    "has a copy of the clock that was never watched": [
+      { actions: assign({ at: () => unwatched.now() }) },
+      "the assign of a --go--> a gives two results for context.at",
+    ],
+    "tosses a coin that was never watched": [
+      { guard: () => unwatched.random() < 0.5, target: "a" },
+      "the guard of a --go--> a gives two results",
+    ],
+    "formats today": [
+      { actions: assign({ day: () => new Intl.DateTimeFormat("en").format() }) },
+      "reads the clock (Intl.DateTimeFormat) for context.day",
     ],
     "draws, and nearly always the same": [
       { guard: () => Math.random() < 1e-9, target: "a" },
@@ -70,7 +83,9 @@ describe("a rule is refused, whatever its luck, that", () => {
     "counts outside": [{ actions: assign({ id: () => next++ }) }, "two results for context.id"],
   };
   for (const [name, [go, text]] of Object.entries(rules)) {
-    it(name, () => assertStringIncludes(refusalOf(going(go)), text));
+    it(name, () => {
+      for (let run = 0; run < 10; run++) assertStringIncludes(refusalOf(going(go)), text);
+    });
   }
 });
 
@@ -90,7 +105,13 @@ it("a rule prints nothing", () => {
 
 describe("the clock", () => {
   it("is not read by a given date, nor by an action that is not run", () => {
-    const actions = [assign({ at: () => new Date(5) }), { type: "log", params: () => Date.now() }];
+    const actions = [
+      assign({ at: () => new Date(5), day: () => new Intl.DateTimeFormat("en").format(5) }),
+      {
+        type: "log",
+        params: () => Date.now(),
+      },
+    ];
     assertEquals(verifyMachine(going({ actions })).states, 2);
   });
 
@@ -108,15 +129,15 @@ describe("the clock", () => {
 });
 
 it("a system is refused by every search if a rule reads the clock, which a report of progress may", () => {
-  const system = (guard: () => boolean) => ({
+  const system = (isLate: () => boolean) => ({
     name: "s",
-    actors: { one: going({ guard, actions: assign({ n: 1 }) }) },
+    actors: { one: going({ actions: assign({ n: 1, isLate }) }) },
     moves: [{ name: "go", plan: () => [{ to: "one", event: { type: "go" } }] }],
   });
   for (const search of [explore, livenessChecker, simulate, verifyMachine]) {
-    const text = 'Machine "m" in state "a" fails on event "go"';
+    const text = 'Machine "m", state "a": the assign of a --go--> a';
     const { message } = assertThrows(() => search(system(() => Date.now() > 0)), ModelError, text);
-    assertStringIncludes(message, "reads the clock");
+    assertStringIncludes(message, "reads the clock (Date.now) for context.isLate.");
     search(system(() => true), {
       onProgress: () => Date.now(),
       ...search === simulate && { steps: 300 },

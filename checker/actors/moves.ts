@@ -6,7 +6,7 @@
  */
 import type { AnyStateNode } from "xstate";
 import { patternOf } from "../liveness/temporal_properties.ts";
-import { matchesEventType, stateName } from "../machine_transitions.ts";
+import { matchesEventType, stateName } from "../chart_parts.ts";
 import { asModelError } from "../model_error.ts";
 import type { Event } from "../system.ts";
 import {

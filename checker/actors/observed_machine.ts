@@ -5,9 +5,15 @@
  * @module
  */
 import { and, type AnyStateMachine, type AnyStateNode } from "xstate";
-import { type CoverageMark, stateName, visitChart } from "../machine_transitions.ts";
+import { type CoverageMark, stateName, visitChart } from "../chart_parts.ts";
 import { ModelError } from "../model_error.ts";
-import { underOtherLuck, watchedFunction } from "./impurity.ts";
+import {
+  awaitClockTick,
+  clockTime,
+  listening,
+  underOtherLuck,
+  watchedFunction,
+} from "./impurity.ts";
 import type { Environment } from "./specification.ts";
 import type { Context, TrackedContext } from "./tracked_context.ts";
 import {
@@ -37,6 +43,9 @@ const MAX_RULES = 10_000;
 
 /** The first calls of each rule are made twice: one that counts in a variable outside shows it. */
 const REPEATED_CALLS = 16;
+
+/** The very first call is made so often: a coin that cannot be watched shows both sides. */
+const FIRST_CALLS = 64;
 
 /** What is seen of one step. */
 export class StepRecord {
@@ -89,6 +98,14 @@ export class StepRecord {
   refuse(what: string, { machine, state, rule }: Place = this.place): never {
     const where = state === undefined || state === machine ? "" : `, state "${state}"`;
     throw this.refusal ??= new ModelError(`Machine "${machine}"${where}: ${rule} ${what}`);
+  }
+
+  /** Runs a step, and notes its first impure call. */
+  listen(step: () => unknown): void {
+    listening((sentence, real) => {
+      this.impurity ??= { sentence, place: this.place };
+      return real();
+    }, step);
   }
 
   /** Refuses the machine if an impure function was called. */
@@ -155,6 +172,8 @@ export class ObservedMachine {
   /** What was entered and taken so far. */
   readonly marks = new Set<CoverageMark>();
   readonly #observer: Observer;
+  /** The assignments so far, by place and fields: `enqueue.assign` makes a new one each time. */
+  readonly #assigning = new Set<string>();
 
   constructor(readonly original: AnyStateMachine, readonly name: string, observer: Observer) {
     this.#observer = observer;
@@ -366,7 +385,9 @@ export class ObservedMachine {
         record.assertPure(fields.length > 0 ? fields : Object.keys(assigned));
       }
       if (isRepeatable && calls++ < REPEATED_CALLS) {
-        this.#assertStable(run, assigned, args[0].context);
+        const where = `${place.state} ${place.rule} ${Object.keys(assigned)}`;
+        this.#assertStable(run, assigned, args[0].context, !this.#assigning.has(where));
+        this.#assigning.add(where);
       }
       const readsUnknown = unknownUses.seen > seen;
       if (isRepeatable) this.#blurDecided(assignment, args, assigned);
@@ -404,12 +425,22 @@ export class ObservedMachine {
   }
 
   /** Runs an assignment again, which must give the same and change nothing. */
-  #assertStable(run: () => Context, assigned: Context, context: Context = {}): void {
+  #assertStable(
+    run: () => Context,
+    assigned: Context,
+    context: Context = {},
+    isFirst: boolean,
+  ): void {
     // By descriptors, so that a tracked field does not count as read.
     const texts = () =>
       mapValues(Object.getOwnPropertyDescriptors(context), ({ value }) => displayed(value));
     const before = texts();
-    const unstable = differing(assigned, run());
+    const start = clockTime();
+    let unstable = differing(assigned, run());
+    for (let calls = 1; isFirst && calls < FIRST_CALLS && unstable.length === 0; calls++) {
+      if (calls === FIRST_CALLS - 1) awaitClockTick(start);
+      unstable = differing(assigned, run());
+    }
     const [changed] = differing(before, texts());
     if (changed) this.#record.refuse(inPlaceText(`context.${changed}`));
     if (unstable.length > 0) this.#record.refuse(unstableText(unstable, this.#record.place));
@@ -448,12 +479,34 @@ export class ObservedMachine {
       }
       if (calls++ < REPEATED_CALLS) {
         record.assertUnchanged(record.place);
-        if (ask() !== answer) record.refuse(unstableText([]));
+        const again = Array.from({ length: calls === 1 ? FIRST_CALLS : 1 }, ask);
+        if (again.includes(!answer)) record.refuse(unstableText([]));
       }
       if (!answer) record.refusedBy.push(name);
       return answer;
     };
   }
+}
+
+/**
+ * Takes an impure step again, with an observed copy of its machine.
+ *
+ * @throws {ModelError} that names the rule and its context fields, if the step is impure again.
+ */
+export function refuseImpureRule(
+  machine: AnyStateMachine,
+  step: (copy: AnyStateMachine) => unknown,
+): void {
+  const record = new StepRecord(machine.id);
+  const { copy } = new ObservedMachine(machine, machine.id, {
+    record,
+    environment: { runActions: false },
+    skippedActions: new Set(),
+    blindRules: new Set(),
+    keepsUnknown: false,
+  });
+  record.listen(() => step(copy));
+  record.assertPure();
 }
 
 function needs(name: string): string {
@@ -464,7 +517,7 @@ function needs(name: string): string {
 export function unstableText(fields: readonly string[], place?: Place): string {
   return `gives two results${
     forFields(fields)
-  } when asked twice: it draws at random, counts in a ` +
+  } when asked twice: it reads the clock, draws at random, counts in a ` +
     `variable outside, or changes its arguments in place. ${purityAdvice(place)}`;
 }
 
