@@ -115,7 +115,10 @@ function warn(error: unknown): void {
  */
 async function exportsOf(path: string): Promise<Record<string, unknown>> {
   const url = pathToFileURL(path).href;
-  if (process.versions.deno && !isInNodeProject(dirname(path))) return await import(url);
+  if (process.versions.deno && !isInNodeProject(dirname(path))) {
+    // Written out, the scheme tells `deno publish` that no import map is needed here.
+    return await import(`file://${url.slice("file://".length)}`);
+  }
   const { createJiti } = await import("jiti");
   const options = {
     fsCache: false,

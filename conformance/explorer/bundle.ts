@@ -19,6 +19,15 @@ const ENTRIES: Parts = {
   layout: "engine/layout_worker.ts",
 };
 
+/** What the page imports. Deno downloads a package when it is first imported. */
+const PAGE_PACKAGES: Readonly<Record<string, () => Promise<unknown>>> = {
+  "d3-scale": () => import("d3-scale"),
+  "d3-selection": () => import("d3-selection"),
+  "d3-zoom": () => import("d3-zoom"),
+  "ohm-js": () => import("ohm-js"),
+  preact: () => import("preact"),
+};
+
 /**
  * Finds packages in `node_modules`, else where the runtime has them. The modules of Node.js are
  * empty: what reads files is never called in a page.
@@ -46,8 +55,7 @@ const packages: Plugin = {
         try {
           return { path: createRequire(importer).resolve(path) };
         } catch {
-          // Deno downloads a package when it is first imported.
-          await import(path);
+          await PAGE_PACKAGES[path.split("/")[0]!]?.();
           return { path: fileURLToPath(import.meta.resolve(path)) };
         }
       },
