@@ -94,9 +94,8 @@ export class Successors {
   }
 
   get steps(): number {
-    const { times } = this.#tree;
     return this.#nodes.reduce(
-      (sum, { transitions }, node) => sum + times[node]! * transitions.length,
+      (sum, { transitions }, node) => sum + this.#tree.passes(node) * transitions.length,
       this.#settledSteps,
     );
   }
@@ -111,12 +110,12 @@ export class Successors {
 
   /** Adds up the passes through each node since the last call. */
   settle(): void {
-    const { times } = this.#tree;
     this.#nodes.forEach(({ transitions, results }, node) => {
-      for (const { move } of transitions) this.#count(move, times[node]!);
-      for (const result of results) result.times += times[node]!;
+      const passes = this.#tree.passes(node);
+      for (const { move } of transitions) this.#count(move, passes);
+      for (const result of results) result.times += passes;
     });
-    times.fill(0);
+    this.#tree.resetPasses();
   }
 
   /** Builds a new tree: at first, and when fewer properties are checked. */
@@ -256,7 +255,7 @@ function isTested(
   return false;
 }
 
-// The tree in flat arrays: to follow a state vector touches no object.
+// The tree in one array: to follow a state vector touches no object.
 
 /** The value of a test that leads to no node. */
 export const NO_NODE = -1;
@@ -276,36 +275,38 @@ type OnUnknownValue = (
   vector: Int32Array,
 ) => number;
 
-/** The tests and nodes of a decision tree. */
+// The words of a node: how often it was passed, the test that comes next, how many transitions it
+// enables, and these.
+const PASSES = 0, NEXT = 1, COUNT = 2, NODE_WORDS = 3;
+
+// The words of a test: its variable, or the complement where a part is read; the test that comes
+// next if its value has no node; the offset and the capacity of its answers; its number; how many
+// values it has seen.
+const VARIABLE = 0, ANSWERS = 2, CAPACITY = 3, NUMBER = 4, SEEN = 5, TEST_WORDS = 6;
+
+// An answer is one of these, or the offset of a node.
+const NEVER_SEEN = 0, SEEN_ONCE = 1;
+
+/** The offset of the first test, and what comes after the last. */
+const FIRST_TEST = 2, END = 0;
+
+/** The tests and nodes of a decision tree. Each knows the test after it, so no stack is needed. */
 export class DecisionTree {
   /** The transitions of the vector followed last: the first `size` count. */
   found: Int32Array<ArrayBuffer> = new Int32Array(64);
   size = 0;
-  /** How often each node was passed since that was last set to 0. */
-  times: Int32Array<ArrayBuffer> = new Int32Array(64);
-  nodes = 0;
-  readonly #onUnknown: OnUnknownValue;
-  #tests = 0;
-  /** By test: which variable is read, and which part of it. */
-  #variables = new Int32Array(64);
+  #words = new Int32Array(1024);
+  #end = FIRST_TEST;
+  /** The offset of each node. */
+  readonly #nodes: number[] = [];
+  /** The part that each test reads. */
   readonly #parts: (VariablePart | undefined)[] = [];
-  /** By test: the offset and the capacity of its slice of `#answers`. */
-  #starts = new Int32Array(64);
-  #rooms = new Int32Array(64);
-  /** By test: how many entries of its slice are in use. */
-  #filed = new Int32Array(64);
-  /** By test and value: the node plus two; 1 if the value was seen once, 0 if never. */
-  #answers = new Int32Array(1024);
-  #answersEnd = 0;
-  /** The same for values too sparse for that array, by the number of the pair (test, value). */
+  /** The answers to values too sparse for an array, by the number of the pair (test, value). */
   readonly #sparse: number[] = [];
   readonly #sparsePairs = new PairTable();
-  /** By node, where its tests end: those of the next one begin there. */
-  #testEnds = new Int32Array(64);
-  /** By node, its enabled transitions. */
-  readonly #yields = new NumberLists();
-  #open = new Int32Array(64);
-  readonly #roots: number;
+  /** The test that comes after the node that is being made, and after all below it. */
+  #following = END;
+  readonly #onUnknown: OnUnknownValue;
   readonly #most: number;
 
   /**
@@ -315,142 +316,139 @@ export class DecisionTree {
    */
   constructor(first: readonly Reading[], onUnknown: OnUnknownValue, most = MAX_NODES) {
     this.#most = most;
-    this.#roots = first.length;
     this.#onUnknown = onUnknown;
-    for (const { variable, part } of first) this.#ask(variable, part);
-    this.#testEnds[0] = first.length;
+    this.#addTests(first);
+  }
+
+  get nodes(): number {
+    return this.#nodes.length;
+  }
+
+  /** How often a node was passed since the last reset. */
+  passes(node: number): number {
+    return this.#words[this.#nodes[node]! + PASSES]!;
+  }
+
+  resetPasses(): void {
+    for (const node of this.#nodes) this.#words[node + PASSES] = 0;
   }
 
   /** Adds a node with its enabled transitions and its further tests, which get the next numbers. */
-  node(yields: readonly number[], tests: readonly Reading[]): number {
-    const node = this.nodes++;
-    if (node + 2 > this.times.length) {
-      this.times = doubled(this.times);
-      this.#testEnds = doubled(this.#testEnds);
-    }
-    for (const { variable, part } of tests) this.#ask(variable, part);
-    this.#testEnds[node + 1] = this.#tests;
-    this.#yields.add(yields);
-    return node;
+  node(transitions: readonly number[], tests: readonly Reading[]): number {
+    const node = this.#allocate(NODE_WORDS + transitions.length);
+    this.#words[node + NEXT] = tests.length > 0 ? this.#end : this.#following;
+    this.#words[node + COUNT] = transitions.length;
+    this.#words.set(transitions, node + NODE_WORDS);
+    this.#addTests(tests);
+    return this.#nodes.push(node) - 1;
   }
 
   /** Passes all nodes that the values of a state vector lead to, and collects their transitions. */
   follow(vector: Int32Array): void {
-    let { times } = this;
-    let variables = this.#variables;
-    const parts = this.#parts;
-    let starts = this.#starts;
-    let rooms = this.#rooms;
-    let answers = this.#answers;
-    let testEnds = this.#testEnds;
-    let { begins, numbers } = this.#yields;
-    let open = this.#open;
-    let top = 0;
     this.size = 0;
-    for (let test = this.#roots - 1; test >= 0; test--) open[top++] = test;
-    while (top > 0) {
-      const test = open[--top]!;
-      const part = parts[test];
-      let answer = vector[variables[test]!]!;
-      if (part !== undefined) answer = part.of(answer);
-      let node = -2;
-      if (answer < rooms[test]!) node = answers[starts[test]! + answer]! - 2;
-      if (node < 0) {
-        node = this.#lead(test, answer, vector);
-        if (node < 0) continue;
-        times = this.times;
-        variables = this.#variables;
-        starts = this.#starts;
-        rooms = this.#rooms;
-        answers = this.#answers;
-        testEnds = this.#testEnds;
-        ({ begins, numbers } = this.#yields);
-        open = this.#open;
-      }
-      times[node]!++;
-      const end = begins[node + 1]!;
-      for (let i = begins[node]!; i < end; i++) this.find(numbers[i]!);
-      const first = testEnds[node]!;
-      for (let next = testEnds[node + 1]! - 1; next >= first; next--) open[top++] = next;
+    for (let test = this.#run(FIRST_TEST, vector); test !== END; test = this.#run(test, vector)) {
+      const node = this.#lead(test, this.#valueOf(test, vector), vector);
+      test = node === NO_NODE ? this.#words[test + NEXT]! : this.#pass(node);
     }
   }
 
   /** Adds a transition of the current vector. */
-  find(what: number): void {
+  find(transition: number): void {
     if (this.size === this.found.length) this.found = doubled(this.found);
-    this.found[this.size++] = what;
+    this.found[this.size++] = transition;
   }
 
-  /** The node for a value that the fast path did not find. */
-  #lead(test: number, answer: number, vector: Int32Array): number {
-    const isNear = answer < this.#rooms[test]!;
-    let known = isNear ? this.#answers[this.#starts[test]! + answer]! : 0;
-    const pair = known === 0 ? this.#sparsePairs.find(test, answer) : -1;
+  /** The fast path: goes on up to a test whose array has no node for its value. */
+  #run(test: number, vector: Int32Array): number {
+    const words = this.#words;
+    while (test !== END) {
+      const value = this.#valueOf(test, vector);
+      if (value >= words[test + CAPACITY]!) break;
+      const node = words[words[test + ANSWERS]! + value]!;
+      if (node <= SEEN_ONCE) break;
+      test = this.#pass(node);
+    }
+    return test;
+  }
+
+  #valueOf(test: number, vector: Int32Array): number {
+    const variable = this.#words[test + VARIABLE]!;
+    if (variable >= 0) return vector[variable]!;
+    return this.#parts[this.#words[test + NUMBER]!]!.of(vector[~variable]!);
+  }
+
+  /** Passes a node, and gives the next test. */
+  #pass(node: number): number {
+    const words = this.#words;
+    words[node + PASSES]!++;
+    const end = node + NODE_WORDS + words[node + COUNT]!;
+    for (let at = node + NODE_WORDS; at < end; at++) this.find(words[at]!);
+    return words[node + NEXT]!;
+  }
+
+  /** The offset of the node for a value that the fast path did not find, or `NO_NODE`. */
+  #lead(test: number, value: number, vector: Int32Array): number {
+    const words = this.#words;
+    let known = value < words[test + CAPACITY]!
+      ? words[words[test + ANSWERS]! + value]!
+      : NEVER_SEEN;
+    const pair = known === NEVER_SEEN ? this.#sparsePairs.find(test, value) : -1;
     if (pair >= 0) known = this.#sparse[pair]!;
-    if (known > 1) {
-      if (isNear) this.#file(test, answer, known);
-      return known - 2;
+    if (known > SEEN_ONCE) {
+      if (this.#isDense(test, value)) this.#file(test, value, known);
+      return known;
     }
     // A full tree gets no more nodes.
     const isFull = this.nodes >= this.#most;
-    if (known === 0 && !isFull) this.#file(test, answer, 1);
-    const node = this.#onUnknown(test, answer, known === 0 || isFull, vector);
-    if (node !== NO_NODE) this.#file(test, answer, node + 2);
-    return node;
-  }
-
-  /** Values are an index into an array as long as at least a quarter of it is used. */
-  #file(test: number, answer: number, value: number): void {
-    const room = this.#rooms[test]!;
-    if (answer >= room) {
-      const more = Math.max(4, 2 ** Math.ceil(Math.log2(answer + 1)));
-      if (4 * (this.#filed[test]! + 4) < more) {
-        this.#sparse[this.#sparsePairs.intern(test, answer)] = value;
-        return;
-      }
-      this.#extend(test, more);
+    if (known === NEVER_SEEN && !isFull) {
+      words[test + SEEN]!++;
+      this.#file(test, value, SEEN_ONCE);
     }
-    const at = this.#starts[test]! + answer;
-    if (this.#answers[at] === 0) this.#filed[test]!++;
-    this.#answers[at] = value;
+    this.#following = words[test + NEXT]!;
+    const node = this.#onUnknown(
+      words[test + NUMBER]!,
+      value,
+      known === NEVER_SEEN || isFull,
+      vector,
+    );
+    if (node === NO_NODE) return NO_NODE;
+    this.#file(test, value, this.#nodes[node]!);
+    return this.#nodes[node]!;
   }
 
-  #extend(test: number, room: number): void {
-    const [start, end] = [this.#answersEnd, this.#answersEnd + room];
-    while (end > this.#answers.length) this.#answers = doubled(this.#answers);
-    const old = this.#starts[test]!;
-    this.#answers.copyWithin(start, old, old + this.#rooms[test]!);
-    this.#answersEnd = end;
-    this.#starts[test] = start;
-    this.#rooms[test] = room;
+  /** Values are an index into an array as long as about a sixteenth of it is used. */
+  #isDense(test: number, value: number): boolean {
+    return value < Math.max(this.#words[test + CAPACITY]!, 16 * (this.#words[test + SEEN]! + 1));
   }
 
-  #ask(variable: number, part: VariablePart | undefined): void {
-    const test = this.#tests++;
-    if (test === this.#variables.length) {
-      this.#variables = doubled(this.#variables);
-      this.#starts = doubled(this.#starts);
-      this.#rooms = doubled(this.#rooms);
-      this.#filed = doubled(this.#filed);
-      this.#open = doubled(this.#open);
+  #file(test: number, value: number, answer: number): void {
+    if (!this.#isDense(test, value)) {
+      this.#sparse[this.#sparsePairs.intern(test, value)] = answer;
+      return;
     }
-    this.#variables[test] = variable;
-    this.#parts.push(part);
+    const [old, capacity] = [this.#words[test + ANSWERS]!, this.#words[test + CAPACITY]!];
+    if (value >= capacity) {
+      const more = 1 << 32 - Math.clz32(value | 3);
+      const answers = this.#allocate(more);
+      this.#words.copyWithin(answers, old, old + capacity);
+      this.#words[test + ANSWERS] = answers;
+      this.#words[test + CAPACITY] = more;
+    }
+    this.#words[this.#words[test + ANSWERS]! + value] = answer;
   }
-}
 
-/** Short lists of numbers in one piece of memory, numbered in the order in which they are added. */
-class NumberLists {
-  size = 0;
-  /** Where each list begins, by its number: it ends where the next one begins. */
-  begins: Int32Array<ArrayBuffer> = new Int32Array(64);
-  numbers: Int32Array<ArrayBuffer> = new Int32Array(64);
+  #addTests(tests: readonly Reading[]): void {
+    tests.forEach(({ variable, part }, nth) => {
+      const test = this.#allocate(TEST_WORDS);
+      this.#words[test + VARIABLE] = part ? ~variable : variable;
+      this.#words[test + NEXT] = nth + 1 < tests.length ? this.#end : this.#following;
+      this.#words[test + NUMBER] = this.#parts.push(part) - 1;
+    });
+  }
 
-  add(list: readonly number[]): void {
-    let end = this.begins[this.size]!;
-    while (end + list.length > this.numbers.length) this.numbers = doubled(this.numbers);
-    for (const each of list) this.numbers[end++] = each;
-    if (++this.size === this.begins.length) this.begins = doubled(this.begins);
-    this.begins[this.size] = end;
+  #allocate(words: number): number {
+    this.#end += words;
+    while (this.#end > this.#words.length) this.#words = doubled(this.#words);
+    return this.#end - words;
   }
 }

@@ -65,7 +65,7 @@ export class SleepSets {
 
   /** Does a change sleep in the state at hand? Then it need not be taken. */
   has(change: number): boolean {
-    return this.#sleepsIn[change] === this.#at + 1;
+    return change < this.#sleepsIn.length && this.#sleepsIn[change] === this.#at + 1;
   }
 
   /**

@@ -8,9 +8,12 @@
 const CHUNK = 1 << 16;
 const CHUNK_BITS = 16;
 
+/** Entries of a table of hashes up to which time counts more than memory: 16 MB. */
+const SMALL_TABLE = 1 << 22;
+
 /**
- * An exact set of pairs: nothing is hashed away. A pair takes 8 bytes and its place in a table of
- * hashes at most 7 more. It grows in small steps, so that little of what is taken lies idle.
+ * An exact set of pairs: nothing is hashed away. A pair takes 8 bytes and its place in a large
+ * table of hashes at most 7 more.
  */
 export class PairTable {
   size = 0;
@@ -98,9 +101,12 @@ export class PairTable {
     }
   }
 
-  /** By a quarter: each pair is put into a new table four times or so in its life. */
+  /** A small table doubles, to save time; a large one grows by a quarter, to save memory. */
   #grow(): void {
-    const table = this.#table = new Int32Array(Math.ceil(this.#table.length * 1.25));
+    const { length } = this.#table;
+    const table = this.#table = new Int32Array(
+      Math.ceil(length * (length < SMALL_TABLE ? 2 : 1.25)),
+    );
     this.#room = Math.floor(table.length * 3 / 4);
     this.#numberBits = 32 - Math.clz32(this.#room + 1);
     for (let at = 0; at < this.size; at++) {
@@ -114,7 +120,7 @@ export class PairTable {
 
 /** Spreads hashes over a table of any length: its tag is made of other bits than its place. */
 function tableIndexOf(hash: number, length: number): number {
-  return Math.floor((hash >>> 0) * length / 2 ** 32);
+  return (hash >>> 0) * length * 2 ** -32 | 0;
 }
 
 /** A copy of twice the length. */
@@ -230,7 +236,7 @@ class VariableTree implements StateCompression {
   }
 
   with(id: number, variable: number, value: number): number {
-    const [left, right] = [this.#pairs.left(id), this.#pairs.right(id)];
+    const left = this.#pairs.left(id), right = this.#pairs.right(id);
     return this.#isFirst[variable]
       ? this.#pairs.intern(this.#first.with(left, variable, value), right)
       : this.#pairs.intern(left, this.#second.with(right, variable, value));

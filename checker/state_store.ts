@@ -287,7 +287,7 @@ export class StateEncoder {
     { change, variables, values, sends }: VectorTransition,
   ): typeof ENCODED | typeof REPEATED | typeof UNCHANGED {
     if (this.#taken[change] === at + 1) return REPEATED;
-    let [left, right] = [rest, symmetric];
+    let left = rest, right = symmetric;
     for (let i = 0; i < variables.length; i++) {
       const variable = variables[i]!;
       if (this.#isRest[variable]) left = this.rest.with(left, variable, values[i]!);
