@@ -31,7 +31,7 @@ export interface Image {
 export interface BackupContents {
   /** The blocks as of the oldest time that can be restored. */
   readonly base: Image;
-  /** The staged records behind them, in order. */
+  /** The staged records after `base.at`, in LSN order. */
   readonly log: readonly TimedRecord[];
   /** Snapshots, each with blocks of its own. */
   readonly snapshots: Readonly<Record<string, Image>>;

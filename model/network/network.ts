@@ -60,7 +60,7 @@ export function deliverAck(
     label: { action: "ack", segment, pg, lsn },
     plan(state) {
       const epoch = state.part(to, epochOfWriter);
-      // Of several membership epochs, the acknowledgement of the latest.
+      // If the record was acknowledged in several membership epochs, deliver the latest ack.
       const ack = state.part(segment, sent).findLast((ack) => ack.epoch === epoch);
       return ack && [{ to, event: ackEvent(segment, pg, ack) }];
     },

@@ -220,7 +220,7 @@ export interface SegmentContext extends Blocks {
   readonly collected: Lsn;
   /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
   readonly inBlocks: readonly RedoRecord[];
-  /** The latest volume epoch that it knows: it refuses requests of any other. */
+  /** The latest volume epoch that it knows: it refuses reads and writes of any other. */
   readonly epoch: Epoch;
   /** The volume epoch whose truncation it knows. */
   readonly truncationEpoch: Epoch;
@@ -281,7 +281,7 @@ export function holds(durable: DurableLog, lsn: Lsn): boolean {
   return hasCollected(durable, lsn) || durableRecords(durable).some((record) => record.lsn === lsn);
 }
 
-/** Was a record collected? Annulled LSNs below the GC point are of no record. */
+/** Was a record collected? An annulled LSN does not count, even below the GC point. */
 function hasCollected({ collected, annulled }: DurableLog, lsn: Lsn): boolean {
   return lsn <= collected && !isAnnulled(annulled, lsn);
 }

@@ -57,7 +57,7 @@ export type WriterEvent =
 /** A segment that wants a baseline as of `upto` asks for the lowest read point of its group. */
 type PgmrplRequest = { readonly type: "fetchPgmrpl"; readonly pg: PgId; readonly upto: Lsn };
 
-/** A message is sent, or sent again: it is taken in the same step, however late that is. */
+/** Sends or resends a message and delivers it in one step: a delay is modelled as a late send. */
 type SendEvent =
   | {
     readonly type: "tellRecord";
@@ -72,7 +72,7 @@ type SendEvent =
     /** The lowest read point of this instance; absent: VDL. */
     readonly readPoint?: Lsn;
   }
-  /** The stream to a replica goes on behind what the replica has. */
+  /** Sends a replica the next MTR after the last LSN that it has. */
   | { readonly type: "tellMtr"; readonly after: Lsn }
   | { readonly type: "tellVdl"; readonly vdl: Lsn }
   | { readonly type: "tellCommit"; readonly after: Lsn; readonly scn: Lsn };
