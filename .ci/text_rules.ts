@@ -8,16 +8,10 @@
 /** What is wrong with a file, each with its line where it has one. */
 export type TextRule = (path: string, text: string) => string[];
 
-/** Files that are clearer in one piece, and the lines that each may have. */
-const LONG_FILES: Readonly<Record<string, number>> = {
-  // All that the checker assumes about XState's transitions, to be reviewed together on an upgrade.
-  "checker/machine_transitions.ts": 700,
-};
-
 /** A file holds one idea: that takes up to 600 lines. */
 const isOneIdea: TextRule = (path, text) => {
   const lines = text.trimEnd().split("\n").length;
-  const isLong = /\.tsx?$/.test(path) && lines > (LONG_FILES[path] ?? 600);
+  const isLong = /\.tsx?$/.test(path) && lines > 600;
   return isLong ? [`${lines} lines: more than one idea`] : [];
 };
 

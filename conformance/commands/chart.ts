@@ -63,7 +63,7 @@ export const options = {
   format: {
     type: "string",
     value: "FORMAT",
-    summary: `${FORMATS.join(", ")}; mermaid, unless --out tells another`,
+    summary: `${FORMATS.join(", ")}; by the extension of --out, else mermaid`,
   },
   out: {
     type: "string",
