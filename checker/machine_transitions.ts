@@ -174,10 +174,11 @@ export class MachineTransitions {
 
   #answer(state: number, event: number): MachineTransition {
     const known = this.#answers[state] ??= [];
-    return known[event] ??= this.#compute(this.snapshot(state), this.event(event));
+    return known[event] ??= this.compute(this.snapshot(state), this.event(event));
   }
 
-  #compute(before: AnyMachineSnapshot, event: AnyEventObject): MachineTransition {
+  /** Asks XState, and remembers only the state after. */
+  compute(before: AnyMachineSnapshot, event: AnyEventObject): MachineTransition {
     if (before.status !== "active") return REFUSED_TRANSITION;
     this.computed++;
     const where = () => `Machine "${this.id}" in state ${JSON.stringify(before.value)}`;

@@ -56,6 +56,7 @@ function withSwitches(file: string, code: string, numbers: ReadonlyMap<string, n
   const from = `${"../".repeat(file.split("/").length - 1)}conformance/mutation/switches.ts`;
   const renumber = (ids: string) => ids.match(/\d+/g)!.flatMap((id) => numbers.get(id) ?? []);
   return `import { hit as $hit, reach as $reach, switches as $switches } from "${from}";\n` +
+    (file.startsWith("model/") ? `import { Cache as WeakMap } from "${from}";\n` : "") +
     code.replace(/stry(MutAct|Cov)_9fa48\((.*?)\)/g, (_, call, ids) => {
       const mutants = renumber(ids);
       if (mutants.length === 0) return "false";

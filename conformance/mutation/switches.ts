@@ -24,3 +24,14 @@ export function hit(): true {
 export function reach(...mutants: number[]): void {
   for (const mutant of mutants) switches.reached!(mutant);
 }
+
+/** The caches of the model must neither hide a mutant, nor keep its results for the next one. */
+export class Cache<Key extends WeakKey, Value> extends WeakMap<Key, Value> {
+  override get(key: Key): Value | undefined {
+    return switches.active < 0 && !switches.reached ? super.get(key) : undefined;
+  }
+
+  override set(key: Key, value: Value): this {
+    return switches.active < 0 && !switches.reached ? super.set(key, value) : this;
+  }
+}

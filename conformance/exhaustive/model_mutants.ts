@@ -1,0 +1,32 @@
+import { assert, assertEquals } from "@std/assert";
+import { instrument } from "../mutation/instrument.ts";
+
+/** Rules, plans and the making of moves; the invariants call nothing in these files. */
+const FILES = [
+  "model/writer/writer.ts",
+  "model/recovery/recovery_moves.ts",
+  "model/growth/geometry.ts",
+];
+const SCOPES = ["growth", "recovery-collected-twice"];
+
+Deno.test("the shared search kills the mutants that a search of their own kills", async () => {
+  await using copy = await instrument(FILES);
+  const searches: typeof import("../mutation/testing/plain_search.ts") = await import(
+    `file://${copy.path}/conformance/mutation/testing/plain_search.ts`
+  );
+  const seen = new Set<string>();
+  for (const run of searches.mutationScopes.filter(({ scope }) => SCOPES.includes(scope))) {
+    const mutants = [...searches.reachedIn(run)].filter((number) => number % 3 === 0);
+    for (const [number, outcome] of searches.judgeModelMutants(mutants, undefined, [run])) {
+      const [{ name }, plain] = [copy.mutants[number]!, searches.plainOutcome(number, run)];
+      assertEquals(outcome.kind === "killed", plain === "killed", name);
+      seen.add(`${outcome.kind}: ${plain}`);
+      if (outcome.kind !== "killed" || outcome.path === undefined) continue;
+      assert(searches.violatedBy(number, run.scope, outcome.path).includes(outcome.by), name);
+      seen.add("replayed");
+    }
+  }
+  for (const one of ["replayed", "equivalent: same counts", "survived: other counts"]) {
+    assert(seen.has(one), one);
+  }
+});

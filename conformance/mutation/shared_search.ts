@@ -1,0 +1,319 @@
+/**
+ * Breadth-first searches of one scope under many mutants, which share what they have computed. A
+ * step of XState is computed again only for a mutant that may change it; what the invariants say of
+ * some events in some state is the same for all.
+ *
+ * @module
+ */
+import {
+  type Delivery,
+  type Event,
+  type GlobalState,
+  keyOf,
+  type Move,
+  type Properties,
+  type PropertyResults,
+  routed,
+} from "../../checker/mod.ts";
+import {
+  EMIT,
+  MemoizedRule,
+  PairTable,
+  type ReadVariable,
+  REFUSED,
+  StateEncoder,
+  TransitionSystem,
+} from "../../checker/tables.ts";
+import { checkableInvariants, modelProperties, witnesses } from "../../spec/verification.ts";
+import type { TraceEvent } from "../../traces/mod.ts";
+import { Labels, type VisibleGraph } from "./visible_graph.ts";
+import { cached, CORRECT, type SwitchedSystem } from "./switched_system.ts";
+
+/** Why a mutant is dead: an invariant with a shortest path, a witness, an error, or growth. */
+export interface Kill {
+  readonly by: string;
+  readonly path?: string[];
+}
+
+/** What a machine does with an event. `next` is absent where a rule throws. */
+interface LocalStep {
+  readonly next?: number;
+  readonly emitted: readonly Event[];
+  /** The mutants under which it may be another. */
+  readonly changing: ReadonlySet<number>;
+}
+
+/** What some deliveries do to a state. */
+interface Effect {
+  readonly steps: readonly LocalStep[];
+  /** Variables and their new values. */
+  readonly changes: readonly (readonly [number, number])[];
+  /** Absent where the move cannot happen. */
+  readonly shown: MemoizedRule<Shown> | undefined;
+}
+
+/** The events of a step: their label in the graph, and what is said of them in each state. */
+interface Shown {
+  readonly label: number;
+  readonly results: MemoizedRule<Pick<PropertyResults, "violation" | "witnessed">>;
+}
+
+/** A move with its deliveries, and their effects in the correct system. */
+interface Plan {
+  readonly move: Move;
+  readonly deliveries: readonly Delivery[];
+  readonly effects: MemoizedRule<Effect>;
+}
+
+type Plans = readonly MemoizedRule<Plan | undefined>[];
+
+/** Gives each move of a state with what it shows, and the next state if that is another. */
+type Expand = (
+  vector: Int32Array,
+  visit: (move: Move, shown: Shown, after: Int32Array | undefined) => void,
+) => void;
+
+/** The searches of one scope. */
+export class SharedSearch {
+  /** How many results are kept for all mutants: a measure of memory. */
+  kept = 0;
+  readonly #switched: SwitchedSystem;
+  readonly #model: TransitionSystem;
+  readonly #encoder: StateEncoder;
+  readonly #properties: Properties;
+  readonly #correctPlans: Plans;
+  readonly #correctSteps = this.#localSteps(CORRECT);
+  readonly #plans = new Map<string, Plan>();
+  readonly #shown = new Map<string, Shown>();
+  /** To the properties, each list of events is a move of its own. */
+  readonly #events = new Map<Move, TraceEvent[]>();
+
+  constructor(switched: SwitchedSystem, readonly labels = new Labels(switched.system)) {
+    this.#switched = switched;
+    this.#model = new TransitionSystem(switched.system);
+    // The first state is computed once.
+    for (const mutant of switched.changing) switched.rebuilt.add(mutant);
+    this.#encoder = new StateEncoder(this.#model);
+    this.#properties = modelProperties(
+      { ...switched.system, eventsOf: ({ move }) => this.#events.get(move)! },
+      checkableInvariants,
+      witnesses.filter(({ scopes }) => scopes.includes(switched.scope)),
+    );
+    this.#correctPlans = this.#plansOf(switched.correctMoves());
+  }
+
+  /** Explores the scope under a mutant, to its end or to what kills the mutant. */
+  search(mutant: number, maxStates: number): Kill | VisibleGraph {
+    const { inPlans } = this.#switched;
+    const hasOwnPlans = inPlans.has(mutant);
+    const plans = hasOwnPlans ? this.#plansOf(this.#switched.movesOf(mutant)) : this.#correctPlans;
+    let found: Kill | VisibleGraph;
+    try {
+      found = this.#explore(this.#expansion(mutant, plans), maxStates);
+    } catch {
+      found = { by: "error" };
+    }
+    // A plan may reach the mutant in a state that only the mutant has.
+    return inPlans.has(mutant) === hasOwnPlans ? found : this.search(mutant, maxStates);
+  }
+
+  #explore(expand: Expand, maxStates: number): Kill | VisibleGraph {
+    const { always, sometimes } = this.#properties;
+    const [encoder, states, parents] = [this.#encoder, new PairTable(), [-1]];
+    const graph: VisibleGraph = { offsets: [0], labels: [], targets: [] };
+    const missing = new Set(sometimes.keys());
+    const end = this.#shownOf([{ kind: "end" }]);
+    const vector = this.#model.initial.slice();
+    const numberOf = (state: Int32Array) => {
+      encoder.make(state);
+      return states.intern(encoder.left, encoder.right);
+    };
+    const violates = ({ results }: Shown, state: Int32Array) => {
+      const { violation, witnessed } = results.ask(state);
+      if (missing.size > 0) witnessed.forEach((witness) => missing.delete(witness));
+      return violation && always[violation.property];
+    };
+    for (let at = numberOf(vector); at < states.size; at++) {
+      if (states.size > maxStates) return { by: "growth" };
+      encoder.read(states.left(at), states.right(at), vector);
+      let isTerminal = true, by: string | undefined;
+      expand(vector, (move, shown, after) => {
+        by ??= violates(shown, vector);
+        const to = after ? numberOf(after) : at;
+        if (to === parents.length) parents.push(at);
+        if (after && !move.fault) isTerminal = false;
+        graph.labels.push(shown.label);
+        graph.targets.push(to);
+      });
+      graph.offsets.push(graph.targets.length);
+      const goals: Goal[] = by ? [(shown, before) => violates(shown, before) === by] : [];
+      if (isTerminal) by ??= violates(end, vector);
+      if (by === undefined) continue;
+      for (let state = at; state > 0; state = parents[state]!) {
+        goals.unshift((_, before, after) => numberOf(after ?? before) === state);
+      }
+      return { by, path: pathThrough(goals, this.#model.initial, expand) };
+    }
+    const [witness] = missing;
+    return witness === undefined ? graph : { by: sometimes[witness]! };
+  }
+
+  #expansion(mutant: number, plans: Plans): Expand {
+    const ownSteps = this.#localSteps(mutant);
+    const isChanged = ({ changing }: LocalStep) => changing.has(mutant);
+    const stepOf: StepOf = (...which) => {
+      const correct = this.#correctSteps(...which);
+      return isChanged(correct) ? ownSteps(...which) : correct;
+    };
+    const ownEffects = cached((plan: Plan) => this.#effectsOf(plan, stepOf, mutant));
+    const after = this.#model.initial.slice();
+    return (vector, visit) => {
+      for (const rule of plans) {
+        const plan = rule.ask(vector);
+        if (plan === undefined) continue;
+        let effect = plan.effects.ask(vector);
+        if (effect.steps.some(isChanged)) effect = ownEffects(plan).ask(vector);
+        const { changes, shown } = effect;
+        if (shown === undefined) continue;
+        if (changes.length > 0) after.set(vector);
+        for (const change of changes) after[change[0]] = change[1];
+        visit(plan.move, shown.ask(vector), changes.length > 0 ? after : undefined);
+      }
+    };
+  }
+
+  #plansOf(moves: readonly Move[]): Plans {
+    return moves.map(({ plan, ...fields }) => {
+      const name = keyOf(fields);
+      return new MemoizedRule((read) => {
+        const deliveries = plan(this.#model.globalStateThrough(read));
+        if (deliveries === undefined) return undefined;
+        const key = name + keyOf(deliveries);
+        if (!this.#plans.has(key)) {
+          const planned = { move: { ...fields, plan: () => deliveries }, deliveries };
+          const effects = this.#effectsOf(planned, this.#correctSteps, CORRECT);
+          this.#plans.set(key, { ...planned, effects });
+        }
+        return this.#plans.get(key);
+      });
+    });
+  }
+
+  /** As in the checker: all actors take their events or none, but for a message that may be lost. */
+  #effectsOf(
+    { move, deliveries }: Omit<Plan, "effects">,
+    stepOf: StepOf,
+    mutant: number,
+  ): MemoizedRule<Effect> {
+    return new MemoizedRule((read): Effect => {
+      if (mutant === CORRECT) this.kept++;
+      const steps: LocalStep[] = [];
+      const locals = new Map<number, number>();
+      const waiting = [...deliveries];
+      for (let delivery; (delivery = waiting.shift());) {
+        const variable = this.#model.variable(delivery.to);
+        const local = locals.get(variable) ?? read(variable);
+        const step = stepOf(variable, local, delivery.event);
+        steps.push(step);
+        if (step.next === undefined) return { steps, changes: NO_CHANGES, shown: FAILING };
+        if (step.next === REFUSED && (!delivery.lossy || deliveries.includes(delivery))) {
+          return { steps, changes: NO_CHANGES, shown: undefined };
+        }
+        locals.set(variable, step.next === REFUSED ? local : step.next);
+        waiting.unshift(...step.emitted.flatMap((event) => routed(delivery!, event)));
+      }
+      const changes = [...locals].filter(([variable, local]) => local !== read(variable));
+      const isLost = changes.length === 0 && steps.some(({ next }) => next === REFUSED);
+      return { steps, changes, shown: isLost ? undefined : this.#showing(move, locals, mutant) };
+    });
+  }
+
+  /** @param locals The states after the step, of the actors that take part. */
+  #showing(move: Move, locals: ReadonlyMap<number, number>, mutant: number): MemoizedRule<Shown> {
+    const stateOf = (read: ReadVariable): GlobalState => {
+      const state = this.#model.globalStateThrough(read);
+      // What an actor emits is a part of its state, which is not the same under a mutant.
+      return mutant === CORRECT ? state : {
+        local: (actor) => state.local(actor),
+        part: (actor, of) =>
+          locals.has(this.#model.variable(actor)) ? of(state.local(actor)) : state.part(actor, of),
+      };
+    };
+    return new MemoizedRule((read) => {
+      for (const variable of locals.keys()) read(variable);
+      const after = stateOf((variable, part) => {
+        const local = locals.get(variable);
+        return local === undefined ? read(variable, part) : part ? part.of(local) : local;
+      });
+      this.#switched.active = mutant;
+      return this.#shownOf(this.#switched.system.eventsOf({ move, before: stateOf(read), after }));
+    });
+  }
+
+  #shownOf(events: TraceEvent[]): Shown {
+    const name = keyOf(events);
+    if (this.#shown.has(name)) return this.#shown.get(name)!;
+    const move = { name, plan: () => undefined };
+    this.#events.set(move, events);
+    const results: Shown["results"] = new MemoizedRule((read) => {
+      this.kept++;
+      const before = this.#model.globalStateThrough(read);
+      const { violation, witnessed } = this.#properties
+        .onTransition({ move, before, after: before }, () => true, () => true);
+      return { witnessed, ...violation && { violation } };
+    });
+    return this.#shown.set(name, { label: this.labels.of(events), results }).get(name)!;
+  }
+
+  #localSteps(mutant: number): StepOf {
+    const tableOf = cached((_machine: object) => ({
+      pairs: new PairTable(),
+      steps: [] as LocalStep[],
+    }));
+    return (variable, local, event) => {
+      const machine = this.#model.machines[variable]!;
+      const [{ pairs, steps }, id] = [tableOf(machine), machine.eventId(event)];
+      const at = pairs.intern(local, id);
+      if (steps[at]) return steps[at];
+      const changing = this.#switched.changing = new Set();
+      this.#switched.active = mutant;
+      try {
+        const { next, outputs } = machine.compute(machine.snapshot(local), machine.event(id));
+        const emitted = outputs.flatMap(({ type, params }) =>
+          type === EMIT ? [params as Event] : []
+        );
+        return steps[at] = { next, emitted, changing: changing.size > 0 ? changing : NO_MUTANTS };
+      } catch {
+        return steps[at] = { emitted: [], changing };
+      } finally {
+        this.#switched.changing = new Set();
+      }
+    };
+  }
+}
+
+type StepOf = (variable: number, local: number, event: Event) => LocalStep;
+
+const NO_CHANGES: Effect["changes"] = [];
+const NO_MUTANTS: ReadonlySet<number> = new Set();
+
+/** A correct rule may throw in a state of a mutant: that counts only if the mutant uses the result. */
+const FAILING = new MemoizedRule<Shown>(() => {
+  throw new Error("a rule fails");
+});
+
+type Goal = (shown: Shown, before: Int32Array, after: Int32Array | undefined) => boolean;
+
+/** A move for each goal. Stored states are renamed, so the path is found again from the start. */
+function pathThrough(goals: readonly Goal[], vector: Int32Array, expand: Expand): string[] {
+  return goals.map((isMet) => {
+    const before = vector;
+    let name: string | undefined;
+    expand(before, (move, shown, after) => {
+      if (name !== undefined || !isMet(shown, before, after)) return;
+      [name, vector] = [move.name, after?.slice() ?? before];
+    });
+    if (name === undefined) throw new Error("the mutant tells interchangeable copies apart");
+    return name;
+  });
+}

@@ -1,0 +1,227 @@
+/**
+ * The system of a scope with all its mutants inside. Each call of a guard, an action or a plan is
+ * repeated under the mutants that it reaches: one that never gives another result cannot change the
+ * scope, and needs no search. Source: Just, Ernst and Fraser, "Efficient mutation analysis by
+ * propagating and partitioning infected execution states", ISSTA 2014.
+ *
+ * A mutant is on only within these calls, so the invariants judge by the correct helper functions.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import type { GlobalState, LocalState, Machine, Move } from "../../checker/mod.ts";
+import type { ObservableSystem } from "../../spec/mod.ts";
+import { scopes } from "../../spec/verification.ts";
+import { switches } from "./switches.ts";
+
+/** The number of the model as it is written. */
+export const CORRECT = -1;
+
+type Rule = (...args: unknown[]) => unknown;
+type Part = (state: LocalState) => unknown;
+
+/** Runs code of the model under a mutant. */
+export function under<T>(mutant: number, run: () => T, reached?: (mutant: number) => void): T {
+  const { active, reached: outer } = switches;
+  switches.active = mutant;
+  switches.reached = reached;
+  switches.hits = 0;
+  try {
+    return run();
+  } finally {
+    switches.active = active;
+    switches.reached = outer;
+  }
+}
+
+/** A scope, and which of some mutants make a difference to it. */
+export class SwitchedSystem {
+  /** The system, whose machines follow {@link active}. */
+  readonly system: ObservableSystem;
+  /** The mutant by which guards and actions work. */
+  active = CORRECT;
+  /** False once the correct system is explored: from then on, what is reached counts as changed. */
+  isComparing = true;
+  readonly reached = new Set<number>();
+  /** The mutants that gave another result in the correct system. */
+  readonly differing = new Set<number>();
+  /** The mutants with other actors, charts or symmetries: they share nothing with this system. */
+  readonly rebuilt = new Set<number>();
+  /** The mutants whose plans may differ. */
+  readonly inPlans = new Set<number>();
+  /** Collects the mutants that may change the step at hand. */
+  changing = new Set<number>();
+  readonly #mutants: ReadonlySet<number>;
+  /** The moves and rules of mutants that take part in making them: closures may hold other values. */
+  readonly #moves = new Map<number, readonly Move[]>();
+  readonly #rules = new Map<number, Map<string, Rule>>();
+
+  /** @param built The mutant that stands in for the correct model: one of another's `rebuilt`. */
+  constructor(readonly scope: string, mutants: Iterable<number>, readonly built = CORRECT) {
+    this.#mutants = new Set(mutants);
+    // The copy evaluates getters, such as the symmetry.
+    const build = () => ({ ...scopes[scope]!.system() });
+    const inMachines = new Set<number>();
+    under(built, scopes[scope]!.machines, (mutant) => inMachines.add(mutant));
+    const system = under(built, build, (one) => this.#mutants.has(one) && this.inPlans.add(one));
+    for (const mutant of this.inPlans) {
+      this.reached.add(mutant);
+      const other = attempt(mutant, build);
+      if (other === FAILED || !isSame(frameOf(system), frameOf(other))) this.rebuilt.add(mutant);
+      else {
+        this.#moves.set(mutant, other.moves);
+        if (inMachines.has(mutant)) this.#rules.set(mutant, rulesOf(other));
+        if (isSame(system.moves, other.moves)) continue;
+      }
+      this.differing.add(mutant);
+    }
+    this.system = { ...system, actors: mapRules(system, (rule, at) => this.#switched(rule, at)) };
+  }
+
+  /** The moves of the correct system, which tell what they reach. */
+  correctMoves(): Move[] {
+    const partOf = cached((of: Part): Part => (local) => this.#planning(() => of(local), []));
+    return this.system.moves.map((move, nth) => ({
+      ...move,
+      plan: (state) => {
+        const { noting, limited } = readLimit(withParts(state, partOf));
+        return this.#planning(
+          (mutant) =>
+            (this.#moves.get(mutant)?.[nth] ?? move).plan(mutant === this.built ? noting : limited),
+          this.#moves.keys(),
+        );
+      },
+    }));
+  }
+
+  /** The moves of a mutant. */
+  movesOf(mutant: number): Move[] {
+    const partOf = cached((of: Part): Part => (local) => under(mutant, () => of(local)));
+    return (this.#moves.get(mutant) ?? this.system.moves).map((move) => ({
+      ...move,
+      plan: (state) => under(mutant, () => move.plan(withParts(state, partOf))),
+    }));
+  }
+
+  #planning<T>(call: (mutant: number) => T, suspects: Iterable<number>): T {
+    const reached = new Set<number>();
+    const result = under(this.built, () => call(this.built), (mutant) => {
+      if (this.#mutants.has(mutant)) reached.add(mutant), this.inPlans.add(mutant);
+    });
+    if (!this.isComparing) return result;
+    for (const mutant of [...reached, ...suspects]) {
+      if (!this.differing.has(mutant)) this.#differs(mutant, call, result);
+    }
+    return result;
+  }
+
+  #switched(rule: Rule, place: string): Rule {
+    return (...args) => {
+      const call = (mutant: number) => (this.#rules.get(mutant)?.get(place) ?? rule)(...args);
+      if (this.active !== CORRECT) return under(this.active, () => call(this.active));
+      const reached = this.isComparing ? new Set<number>() : this.changing;
+      for (const mutant of this.#rules.keys()) reached.add(mutant);
+      const note = (mutant: number) => this.#mutants.has(mutant) && reached.add(mutant);
+      const result = under(this.built, () => rule(...args), note);
+      if (!this.isComparing) return result;
+      for (const mutant of reached) {
+        if (this.#differs(mutant, call, result)) this.changing.add(mutant);
+      }
+      return result;
+    };
+  }
+
+  #differs(mutant: number, call: (mutant: number) => unknown, correct: unknown): boolean {
+    this.reached.add(mutant);
+    if (isSame(correct, attempt(mutant, () => call(mutant)))) return false;
+    this.differing.add(mutant);
+    return true;
+  }
+}
+
+const FAILED = Symbol("failed");
+
+function attempt<T>(mutant: number, run: () => T): T | typeof FAILED {
+  try {
+    return under(mutant, run);
+  } catch {
+    return FAILED;
+  }
+}
+
+/** The same function, which computes once for each argument. */
+export function cached<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const known = new Map<Key, Value>();
+  return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
+}
+
+function withParts(state: GlobalState, partOf: (of: Part) => Part): GlobalState {
+  return {
+    local: (actor) => state.local(actor),
+    part: (actor, of) => state.part(actor, partOf(of) as typeof of),
+  };
+}
+
+/**
+ * One call of a plan stands for all states that agree in what it reads. So a mutant's plan fails
+ * where it reads more from `limited` than the correct one has read from `noting`.
+ */
+function readLimit(state: GlobalState): { noting: GlobalState; limited: GlobalState } {
+  const reads: { actor: string; of?: Part }[] = [];
+  const checking = (check: (read: typeof reads[number]) => void): GlobalState => ({
+    local: (actor) => (check({ actor }), state.local(actor)),
+    part: (actor, of) => (check({ actor, of }), state.part(actor, of)),
+  });
+  return {
+    noting: checking((read) => reads.push(read)),
+    limited: checking(({ actor, of }) => {
+      if (!reads.some((read) => read.actor === actor && read.of === of)) throw FAILED;
+    }),
+  };
+}
+
+/** All of a system but its moves and rules. */
+function frameOf({ actors, symmetry, eventKinds }: ObservableSystem): unknown {
+  return [Object.entries(actors).map(([name, { config }]) => [name, config]), symmetry, eventKinds];
+}
+
+/** Equality of plain data. Functions count as equal: they are compared call by call. */
+function isSame(one: unknown, other: unknown): boolean {
+  if (one === other || typeof one === "function" && typeof other === "function") return true;
+  if (typeof one !== "object" || typeof other !== "object" || !one || !other) return false;
+  if (Array.isArray(one) !== Array.isArray(other)) return false;
+  const fields = Object.keys(one) as (keyof object)[];
+  return fields.length === Object.keys(other).length &&
+    fields.every((field) => field in other && isSame(one[field], other[field]));
+}
+
+function rulesOf(system: ObservableSystem): Map<string, Rule> {
+  const rules = new Map<string, Rule>();
+  mapRules(system, (rule, place) => (rules.set(place, rule), rule));
+  return rules;
+}
+
+/** The actors of a system, with each function of their guards and actions replaced. */
+function mapRules(
+  { actors }: ObservableSystem,
+  map: (rule: Rule, place: string) => Rule,
+): Record<string, Machine> {
+  const within = (value: unknown, place: string): unknown => {
+    if (Object(value) !== value) return value;
+    // XState's own rules are functions with fields, among which stands the code of the model.
+    const fields = Object.entries(value!);
+    if (typeof value === "function" && fields.length === 0) return map(value as Rule, place);
+    const inner = fields.filter(([name]) => typeof value === "object" || RULE_FIELDS.includes(name))
+      .map(([name, one]) => [name, within(one, `${place}.${name}`)]);
+    const empty = typeof value === "function" ? () => {} : Array.isArray(value) ? [] : {};
+    return Object.assign(empty, value, Object.fromEntries(inner));
+  };
+  const replaced = cached((machine: Machine) => {
+    const first = Object.keys(actors).find((name) => actors[name] === machine)!;
+    return (machine as AnyStateMachine).provide(within(machine.implementations, first)!);
+  });
+  return Object.fromEntries(Object.entries(actors).map(([name, one]) => [name, replaced(one)]));
+}
+
+/** Where `assign`, `emit` and `and` keep their arguments. */
+const RULE_FIELDS = ["assignment", "event", "guards"];
