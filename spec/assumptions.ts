@@ -4,14 +4,14 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN } from "../model/basics.ts";
 import type { TraceEvent } from "../traces/mod.ts";
+import { highestExposedVdl } from "./history.ts";
 import type { Invariant } from "./invariant.ts";
-import { nameRecords } from "./recovery/elections.ts";
+import { hasLsn, highestPromised, nameRecords } from "./recovery/elections.ts";
 import type { View } from "./view.ts";
 
 /** What a verdict on the invariant takes for granted in one view, each in a sentence. */
-function* assumptionsIn(view: View, { code, needs }: Invariant): Generator<string> {
+function* assumptionsIn(view: View, { code, needs, on }: Invariant): Generator<string> {
   const seesVdl = view.isVisible("vdl");
   // An announced VDL may be all that an invariant needs to know about the segments.
   const looksAtCopies = needs.some((kinds) =>
@@ -26,10 +26,11 @@ function* assumptionsIn(view: View, { code, needs }: Invariant): Generator<strin
   if (looksAtCopies && view.log.isStarted && !view.log.isWhole) {
     yield "what was written before the trace begins is on every copy";
   }
-  if (
-    looksAtCopies && view.terms?.areUsed && !view.terms.areInLsns && !view.isVisible("recovery")
-  ) {
-    yield "a leader without `by` goes on from the latest record of an LSN: no `recovery` is shown";
+  const { assumesLatest, violated, others } = view.reading ?? {};
+  const holdsWithStaleLeader = violated?.has(code) &&
+    others!.some(({ reading }) => !reading!.violated.has(code));
+  if (assumesLatest && on.some(hasLsn) || holdsWithStaleLeader) {
+    yield "a new leader has the latest record of its voters: a `recovery` has no `by`";
   }
   if (code === "D1" && view.config.groups.some(({ areAzsKnown }) => !areAzsKnown)) {
     yield "copies are lost one at a time: their AZs are not known";
@@ -55,27 +56,24 @@ export function missingWord(
   if (code === "C4" || code === "C6") {
     return "its client was cut off or timed out: then write `commit-unknown`";
   }
+  const mayLackTerms = !view.terms?.areUsed && view.config.lal === undefined;
   if (event.kind === "commit-acked" && ["C1", "C2", "D1"].includes(code)) {
     const { txn, scn = view.commits.scnOf(txn) } = nameRecords(view, event);
+    // Without the records, an annulled LSN may have been given again unseen.
+    const mayBeReused = scn !== undefined && !view.isVisible("write") &&
+      view.recoveries.annulling(scn);
+    if (mayLackTerms && mayBeReused) return WRITE_TERMS;
     if (scn === undefined || view.isDurable(scn) || view.commits.pastScnOf(txn)) return undefined;
     // A writer whose VDL has passed the commit did wait for it.
     if (scn <= view.points.vdl) return undefined;
     return "this commit waits for no copy by design: then write `async`";
   }
   const isOfLeader = assumesNewLsns || code === "L7" ||
-    code === "R7" && event.kind === "recovery" && dropsOnlyRecoveredTail(view, event.vdl) ||
+    code === "R7" && event.kind === "recovery" && event.vdl < highestExposedVdl(view) &&
+      event.vdl >= highestPromised(view) ||
     code === "R2" && event.kind === "recovery" &&
       (event.from > event.vdl || view.terms?.absent(event.from));
-  if (!isOfLeader || view.terms?.areUsed || view.config.lal !== undefined) return undefined;
-  return "leaders are elected: then write `terms` in the first line";
+  return isOfLeader && mayLackTerms ? WRITE_TERMS : undefined;
 }
 
-/** Does a recovery drop only what the one before it kept, and nobody announced, acknowledged or read? */
-function dropsOnlyRecoveredTail(
-  { recoveries, terms, commits, lastSeen, points }: View,
-  vdl: Lsn,
-): boolean {
-  const announced = terms?.isVdlAnnounced ? points.vdl : NO_LSN;
-  const promised = [announced, recoveries.exposed, commits.lastAcked?.scn, lastSeen?.lsn];
-  return vdl < recoveries.vdl && promised.every((lsn = NO_LSN) => lsn <= vdl);
-}
+const WRITE_TERMS = "leaders are elected: then write `terms` in the first line";

@@ -8,7 +8,8 @@ import type { Lsn, PgId, SegmentId } from "../model/basics.ts";
 import type { EventKind, EventOf, TraceEvent } from "../traces/mod.ts";
 import { isLateEvent } from "./history.ts";
 import { lsnText, withLsnsAsWritten } from "./lsn_text.ts";
-import { nameRecords } from "./recovery/elections.ts";
+import { hasLsn, nameRecords } from "./recovery/elections.ts";
+import { checkReadings } from "./recovery/readings.ts";
 import type { View } from "./view.ts";
 import type { LogRecord } from "./writer/log.ts";
 
@@ -89,7 +90,12 @@ export function defineInvariant(
   { example, seesLateEvents, ...definition }: InvariantDefinition,
   checks: EventChecks,
 ): Invariant {
-  const check: Invariant["check"] = (view, recorded) => {
+  const on = Object.keys(checks) as EventKind[];
+  const check = (view: View, recorded: TraceEvent, inOneReading = false): Finding => {
+    if (view.reading !== undefined && !inOneReading) {
+      if (view.reading.isAbandoned && on.some(hasLsn)) return 0;
+      return checkReadings(view, definition.code, (each) => check(each, recorded, true));
+    }
     const event = view.terms === undefined ? recorded : nameRecords(view, recorded);
     if (!seesLateEvents && isLateEvent(view, event)) return 0;
     const finding = (checks[event.kind as keyof EventChecks] as Invariant["check"])(view, event);
@@ -102,7 +108,7 @@ export function defineInvariant(
   };
   return {
     ...definition,
-    on: Object.keys(checks) as EventKind[],
+    on,
     validTrace: exampleWithout("✗", example),
     violatingTrace: exampleWithout("✓", example),
     check,

@@ -8,7 +8,8 @@ import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
 import { assumptionsOf, missingWord } from "./assumptions.ts";
 import type { Invariant, Needs, Violation } from "./invariant.ts";
-import { noteTerms } from "./recovery/elections.ts";
+import { hasLsn, nameRecords, noteTerms } from "./recovery/elections.ts";
+import { readingWith } from "./recovery/readings.ts";
 import { View } from "./view.ts";
 import { EMPTY_SOURCE } from "./view_parts.ts";
 
@@ -66,6 +67,8 @@ export class TraceChecker {
   #declared: Set<string> | undefined;
   /** Does a verdict depend on whether the log has terms, though the trace does not say? */
   #isInDoubt = false;
+  /** The events of `view`, from which another reading is built; undefined once they are too many. */
+  #past: TraceEvent[] | undefined = [];
   #byKind: ReadonlyMap<string, readonly InvariantResult[]>;
 
   /** Checks these invariants, from an empty view or from a given one. */
@@ -78,29 +81,68 @@ export class TraceChecker {
 
   /** Takes the next event: checks it against the view, and then applies it. */
   take(event: TraceEvent, line: number): void {
-    for (const view of this.#viewsFor(event)) {
+    const views = this.#viewsFor(event);
+    for (const view of views) {
       noteTerms(view, event);
+      if (view.terms?.areUsed) this.#addReadings(view, event, line);
       this.#check(view, event, line);
       applyEvent(view, event);
     }
-    this.#note(event);
+    this.#note(event, views);
   }
 
   /** Would an event violate an invariant if it were the next one? */
   wouldViolate(event: TraceEvent): boolean {
     const asked = this.#byKind.get(event.kind) ?? [];
-    return this.#viewsFor(event).some((view) =>
-      asked.some(({ invariant }) => typeof invariant.check(view, event) !== "number")
-    );
+    return this.#viewsFor(event).some((view) => {
+      // The event has not happened: no reading may remember it as a violation.
+      const readings = view.reading &&
+        [view, ...view.reading.others].map(({ reading }) => reading!);
+      const before = readings?.map(({ violated }) => new Set(violated));
+      const isWrong = asked.some(({ invariant }) =>
+        typeof invariant.check(view, event) !== "number"
+      );
+      readings?.forEach((reading, i) => reading.violated = before![i]!);
+      return isWrong;
+    });
   }
 
   /** Takes the next event without a check. */
   follow(event: TraceEvent): void {
-    for (const view of this.#viewsFor(event)) {
+    const views = this.#viewsFor(event);
+    for (const view of views) {
       noteTerms(view, event);
+      if (view.terms?.areUsed) this.#addReadings(view, event);
       applyEvent(view, event);
     }
-    this.#note(event);
+    this.#note(event, views);
+  }
+
+  /** Adds a view for each other record that the event may mean, in any reading. */
+  #addReadings(view: View, event: TraceEvent, line?: number): void {
+    nameRecords(view, event);
+    const first = view.reading;
+    if (first === undefined) return;
+    if (line !== undefined) first.line ??= line;
+    const views = [view, ...first.others];
+    for (const each of views) {
+      noteTerms(each, event);
+      nameRecords(each, event);
+      for (const choices of each.reading!.untried.splice(0)) {
+        if (view !== this.view || this.#past === undefined || views.length === MAX_READINGS) {
+          if (event.kind === "recovery") first.assumesLatest = each.reading!.assumesLatest = true;
+          else first.isAbandoned = true;
+          continue;
+        }
+        const other = new View(undefined, view.limits);
+        other.writesHexLsns = view.writesHexLsns;
+        other.reading = readingWith(choices, each.reading!.violated);
+        for (const earlier of this.#past) applyEvent(other, earlier);
+        views.push(other);
+        first.others.push(other);
+      }
+    }
+    if (first.isAbandoned) first.others.length = 0;
   }
 
   /** The views of the volumes that an event concerns. */
@@ -113,7 +155,11 @@ export class TraceChecker {
     return [this.view, ...this.#views.values()];
   }
 
-  #note(event: TraceEvent): void {
+  #note(event: TraceEvent, views: readonly View[]): void {
+    if (views[0] === this.view) {
+      this.view.reading?.others.forEach((other) => applyEvent(other, event));
+      if (this.#past?.push(event) === MAX_REPLAYED_EVENTS) this.#past = undefined;
+    }
     if (event.kind === "delete-volume") this.#dropView(event.name);
     this.#shown.add(event.kind);
     if (HEADER_KINDS.has(event.kind)) this.#takeHeader(event);
@@ -230,7 +276,8 @@ export class TraceChecker {
       return { invariant, ...counts, verdict: "unjudged", unjudged: TERMS_NOT_TOLD };
     }
     for (const view of this.#allViews()) {
-      const unjudged = invariant.whyInDoubt?.(view);
+      const unjudged = (view.reading && whyAmbiguous(invariant, view)) ??
+        invariant.whyInDoubt?.(view);
       if (unjudged !== undefined) return { invariant, ...counts, verdict: "unjudged", unjudged };
     }
     if (counts.checks > 0) return { invariant, ...counts, verdict: "holds", leansOn };
@@ -266,6 +313,21 @@ export class TraceChecker {
       : `no ${shown.join(" or ")} of the trace put it to the test`;
   }
 }
+
+/** Why an invariant that some reading does not violate cannot be said to hold in all. */
+function whyAmbiguous({ code, on, whyInDoubt }: Invariant, view: View): string | undefined {
+  const { others, isAbandoned, line } = view.reading!;
+  const isOpen = isAbandoned && on.some(hasLsn) ||
+    [view, ...others].some(({ reading }) => reading!.violated.has(code)) ||
+    !whyInDoubt?.(view) && others.some((other) => whyInDoubt?.(other));
+  if (!isOpen) return undefined;
+  return `it depends on which of several records with one LSN a new leader has, first at line ${line}: ` +
+    "write a `recovery` line for each election, with the leader's copy as `by`";
+}
+
+/** Limits on the time and the memory that an ambiguous trace takes. */
+const MAX_READINGS = 32;
+const MAX_REPLAYED_EVENTS = 10_000;
 
 const TERMS_NOT_TOLD =
   "it depends on whether a new leader may reuse LSNs: if so, write `terms` in the `trace` " +

@@ -31,6 +31,24 @@ export interface ViewOptions {
   readonly most?: number;
 }
 
+/** One way to match the ambiguous lines of a trace to records: see `recovery/readings.ts`. */
+export interface Reading {
+  /** For each ambiguity, the index of the record that was chosen. */
+  readonly choices: Map<string, number>;
+  /** The choices of readings that part from this one at the current line. */
+  readonly untried: Map<string, number>[];
+  /** The codes of the invariants that were violated since the first ambiguous line. */
+  violated: Set<string>;
+  /** In the first reading: the views of all others. */
+  readonly others: View[];
+  /** The first ambiguous line. */
+  line?: number;
+  /** Were readings left out in which a leader lacks the latest record of its voters? */
+  assumesLatest?: true;
+  /** Were other readings left out? Then nothing about records is judged any more. */
+  isAbandoned?: true;
+}
+
 /** All that can be seen of a volume. */
 export class View extends ViewParts {
   /** What segments answered to the last read of each page. */
@@ -47,6 +65,8 @@ export class View extends ViewParts {
   lastWriteBy: string | undefined;
   /** The highest volume epoch that was raised, installed or told with a truncation. */
   highestEpoch = 1;
+  /** Undefined until a line fits several records. */
+  reading: Reading | undefined;
   /** Is it the view of one volume of several? */
   readonly isOneOfSeveral: boolean;
   /** After so many writes, and with how many records left, old records are forgotten. */

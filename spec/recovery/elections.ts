@@ -7,6 +7,7 @@
 import {
   type Annulment,
   type Lsn,
+  maxLsn,
   minLsn,
   NO_LSN,
   type SegmentId,
@@ -16,6 +17,7 @@ import { allFieldsOf, type EventOf, KINDS, type TraceEvent } from "../../traces/
 import { highestExposedVdl, isFromFormerWriter } from "../history.ts";
 import type { View } from "../view.ts";
 import { LogRecord } from "../writer/log.ts";
+import { chooseRecord } from "./readings.ts";
 import { type AbsentRecord, LSN_BITS, plainLsn, termBits, Terms } from "./terms.ts";
 
 /** The fields of each kind that hold an LSN. */
@@ -25,6 +27,11 @@ const LSN_FIELDS: ReadonlyMap<string, readonly string[]> = new Map(
     allFieldsOf(kind).filter(({ type }) => type === "lsn").map(({ name }) => name),
   ]),
 );
+
+/** Do events of this kind name a record? */
+export function hasLsn(kind: string): boolean {
+  return (LSN_FIELDS.get(kind)?.length ?? 0) > 0;
+}
 
 /** The event with each LSN qualified by its term; unchanged if the log has no terms. */
 export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
@@ -73,7 +80,7 @@ function noteRecovery(view: View, event: EventOf<"recovery">): void {
   else if (annulsWholeTerms) view.terms = new Terms("declared", true);
   else {
     const terms = view.terms ??= new Terms("undeclared");
-    terms.annulMore ||= event.to > view.highestLsn;
+    terms.annulMore ||= event.to > maxLsn(view.highestLsn, view.recoveries.end);
     if (isElection(view, terms, event)) presumeTerms(view, terms);
   }
   if (event.vepoch >= view.recoveries.vepoch) {
@@ -100,7 +107,7 @@ function isElection(
   }
   const annulsNone = to === from && to < log.highest;
   const keepsLess = from < recoveries.vdl && vepoch > recoveries.vepoch;
-  return revived !== undefined || annulsNone || keepsLess;
+  return (revived ?? recoveries.annulling(from)) !== undefined || annulsNone || keepsLess;
 }
 
 /** Is this the first record of a leader whose recovery was not recorded? */
@@ -148,22 +155,40 @@ function electionBefore(
   const { log, recoveries } = view;
   const { lsn, prev } = event;
   const here = terms.nameOf(prev);
-  // Several terms may have a record with that LSN: a new leader means its own.
-  const own = terms.leader === "replaced" && event.by !== undefined
-    ? terms.absentAt(prev).findLast((name) =>
-      terms.absent(name)!.holders.has(event.by!) && !view.holds(event.by!, here)
-    )
-    : undefined;
-  if ((own ?? here) === log.chain(event.pg)?.end || !log.isStarted) return undefined;
+  const end = log.chain(event.pg)?.end;
+  if (here === end && terms.leader !== "replaced" || !log.isStarted) return undefined;
   const isNew = terms.areInLsns ? termIn(lsn) > presentTerm(view) : terms.leader === "replaced" ||
     isInLog(view, here) && !KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
-  const from = own ?? (isInLog(view, here) ? here : anyNameOf(terms, prev));
+  const from = predecessorOf(view, terms, event);
+  if (from === end) return undefined;
   const vepoch = Math.max(
     recoveries.vepoch + 1,
     terms.areInLsns ? Number(termIn(lsn)) : view.highestEpoch,
   );
-  return { kind: "recovery", vepoch, responders: [], vcl: from, vdl: from, from, to: log.highest };
+  const points = { vcl: from, vdl: from, from, to: log.highest };
+  return { kind: "recovery", vepoch, responders: [], ...points, ...event.by && { by: event.by } };
+}
+
+/** The record from which a new leader goes on: its own with that LSN, or else that of any member. */
+function predecessorOf(view: View, terms: Terms, { prev, pg, by }: EventOf<"write">): Lsn {
+  const [own] = by !== undefined && view.config.wasSegment(by) ? heldAt(view, prev, [by]) : [];
+  const here = terms.nameOf(prev);
+  const latest = isInLog(view, here) ? here : anyNameOf(terms, prev);
+  const possible = view.areHoldersVisible()
+    ? heldAt(view, prev, view.config.group(pg)?.segments ?? [])
+    : terms.absentAt(prev);
+  return own ?? chooseRecord(view, `write ${terms.vepoch} ${terms.takeovers}`, latest, possible);
+}
+
+/** The records with an LSN that any of these segments holds: the present one, then the latest. */
+function heldAt(view: View, lsn: Lsn, segments: readonly SegmentId[]): Lsn[] {
+  const terms = view.terms!;
+  const here = terms.nameOf(lsn);
+  const isHeld = isInLog(view, here) && segments.some((segment) => view.holds(segment, here));
+  const absent = terms.absentAt(lsn)
+    .filter((name) => segments.some((segment) => terms.absent(name)!.holders.has(segment)));
+  return [...isHeld ? [here] : [], ...absent.reverse()];
 }
 
 const KINDS_TELLING_OF_LEADERS = ["recovery", "volume-epoch", "open", "promote"] as const;
@@ -207,11 +232,19 @@ function isGivenAgain(view: View, event: EventOf<"write">): boolean {
   return isFromFormerWriter(view, event) ? !isAnnulled && !terms!.annulMore : isAnnulled;
 }
 
-function presumeTerms({ recoveries, points }: View, terms: Terms): void {
+/** The highest LSN that was announced, acknowledged or read; what a recovery merely kept is not. */
+export function highestPromised({ terms, recoveries, points, commits, lastSeen }: View): Lsn {
+  const announced = recoveries.vepoch === 0 || terms?.isVdlAnnounced ? points.vdl : NO_LSN;
+  return [terms?.promised, commits.lastAcked?.scn, lastSeen?.lsn]
+    .reduce((highest: Lsn, lsn = NO_LSN) => maxLsn(highest, lsn), announced);
+}
+
+function presumeTerms(view: View, terms: Terms): void {
+  const { recoveries, points } = view;
   // The end of a leader's log is not a promise of durability.
-  if (recoveries.vepoch > 0 && !terms.isVdlAnnounced) {
-    points.vdl = minLsn(points.vdl, recoveries.exposed);
-  }
+  const promised = highestPromised(view);
+  points.vdl = minLsn(points.vdl, promised);
+  recoveries.exposed = minLsn(recoveries.exposed, promised);
   terms.use = "presumed";
   terms.isInDoubt = true;
   recoveries.annulNothing();
@@ -273,21 +306,19 @@ function oldWriterNamer(view: View, terms: Terms, event: EventOf<"write">): Name
 }
 
 /**
- * The last record of a new leader: that of the node that reports the election, or else the one with
- * the latest term among its voters.
+ * The last record of a new leader: that of the node that reports the election, or else that of a
+ * voter, most likely the one with the latest term.
  */
 function lastOfLeader(view: View, terms: Terms, event: EventOf<"recovery">): Lsn {
   const { from, by = "" } = event;
   const responders = view.config.wasSegment(by) ? [by] : event.responders;
   const here = terms.nameOf(from);
   const names = [...isInLog(view, here) ? [here] : [], ...terms.absentAt(from)];
-  const isHeld = (name: Lsn) =>
-    responders.some((segment) =>
-      name === here ? view.holds(segment, name) : terms.absent(name)!.holders.has(segment)
-    );
-  const held = names.filter(isHeld);
-  return (held.length > 0 ? held : names).reduce((one, other) => one > other ? one : other, 0n) ||
-    here;
+  const held = heldAt(view, from, responders);
+  const latest =
+    (held.length > 0 ? held : names).reduce((one, other) => maxLsn(one, other), NO_LSN) || here;
+  if (view.config.wasSegment(by) || view.reading?.assumesLatest) return latest;
+  return chooseRecord(view, `recovery ${event.vepoch}`, latest, held);
 }
 
 /** The commit record of a transaction with this LSN. */
@@ -310,9 +341,14 @@ function recordOn(
   const own = names.findLast((name) => terms.absent(name)!.holders.has(segment));
   const absent = isInLog(view, here) ? undefined : own ?? names.at(-1);
   if (terms.areInLsns) return absent ?? here;
+  // A leader that has not written yet may have records that its predecessor lacked.
+  const fromLeader = () => {
+    if (terms.leader !== "replaced" || view.isVisible("recovery")) return absent ?? here;
+    const held = heldAt(view, lsn, view.config.groupOf(segment)?.segments ?? []);
+    return chooseRecord(view, `on ${segment} ${terms.takeovers}`, absent ?? here, held);
+  };
   if ("vepoch" in event && event.vepoch !== undefined) {
-    // A leader that has not written yet may have records that its predecessor lacked.
-    return event.vepoch > terms.vepoch ? absent ?? here : terms.nameIn(event.vepoch, lsn);
+    return event.vepoch > terms.vepoch ? fromLeader() : terms.nameIn(event.vepoch, lsn);
   }
   // A segment whose truncations are recorded still has every record that it did not truncate.
   if (own !== undefined && terms.tellTruncations) return own;
@@ -320,7 +356,7 @@ function recordOn(
   if (installed > 0 && installed < terms.vepoch) return terms.nameIn(installed, lsn);
   return own !== undefined && installed === 0 && view.isVisible("volume-epoch")
     ? own
-    : absent ?? here;
+    : fromLeader();
 }
 
 // Elections.
@@ -362,6 +398,7 @@ export function cutOf(view: View, event: EventOf<"recovery">): EventOf<"recovery
   const { terms } = view;
   if (terms === undefined) return event;
   terms.leader = "elected";
+  terms.promised = highestPromised(view);
   terms.isVdlAnnounced = false;
   terms.tellTruncations ||= !terms.areInLsns && view.isVisible("truncate");
   const { from } = takenBack(view, event);

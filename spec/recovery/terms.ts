@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Lsn, SegmentId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { countWhile, type LogRecord } from "../writer/log.ts";
 
@@ -96,10 +96,14 @@ export class Terms {
   areInLsns: boolean;
   /** The lowest term that the leader may write in LSNs, where that is below its volume epoch. */
   firstTerm: bigint | undefined = undefined;
+  /** The highest LSN that was announced, acknowledged or read before the last recovery. */
+  promised: Lsn = NO_LSN;
   /** Was a VDL announced since the last recovery? */
   isVdlAnnounced = false;
   /** Does the leader write, was it elected before its first record, or did another take over? */
   leader: "writes" | "elected" | "replaced" = "writes";
+  /** How often a leader that had written was replaced. */
+  takeovers = 0;
   /** The unrecorded election before the current record. */
   election: EventOf<"recovery"> | undefined = undefined;
   /** The volume epoch of the leader, while only its records have told of its election. */
@@ -133,7 +137,9 @@ export class Terms {
   /** Another writer opens the volume, or raises an epoch. */
   replaceLeader(): void {
     this.announced.clear();
-    if (this.leader === "writes") this.leader = "replaced";
+    if (this.leader !== "writes") return;
+    this.leader = "replaced";
+    this.takeovers++;
   }
 
   /** Would an event that is invalid without terms be valid with them? */

@@ -49,7 +49,7 @@ function tellHoldersBy(kind: string, lines: readonly string[]): string[] {
 }
 
 /** The trace declares the kinds that occur and those behind `sees`. Default: three copies in three AZs. */
-function traceOf(steps: readonly string[], holdersBy: string): string {
+export function traceOf(steps: readonly string[], holdersBy: string): string {
   const hasMembers = steps.some((step) => step.startsWith("members"));
   const withMembers = hasMembers ? steps : ["members a@A,b@B,c@C 2/all 2/all", ...steps];
   const lines = tellHoldersBy(
