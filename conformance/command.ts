@@ -142,6 +142,9 @@ export const SHARD_OPTIONS = {
   results: { type: "string", value: "DIR", summary: "Where --shard writes; shards/ if absent" },
 } as const satisfies Options;
 
+/** Their names, for `besides`. */
+export const SHARDING: readonly string[] = Object.keys(SHARD_OPTIONS);
+
 type OptionValue<O extends Option> = O["type"] extends "boolean" ? boolean
   : O["type"] extends "number" ? number
   : O["type"] extends "list" ? readonly string[]

@@ -17,7 +17,8 @@ import {
   type SHARD_OPTIONS,
   UsageError,
 } from "./command.ts";
-import { filesIn, readable, tryOutput, writeOutput } from "./files.ts";
+import { openStream } from "./file_system.ts";
+import { filesIn, readable, STDIN, tryOutput, writeOutput } from "./files.ts";
 import { redoubt } from "./installation.ts";
 import { shellQuoted } from "./reports/explain.ts";
 import { hashOf, programRevision } from "./revision.ts";
@@ -95,8 +96,13 @@ function jobsOf<Job>({ shard, of }: Part, all: readonly Job[]): Job[] {
 
 const jsonHash = (value: unknown) => hashOf([JSON.stringify(value)]);
 
-async function inputHash<Job>({ input }: Jobs<Job, unknown>, job: Job) {
-  return input && await hashOf(await input(job));
+async function inputHash<Job>({ file }: Jobs<Job, unknown>, job: Job) {
+  if (file === undefined) return undefined;
+  const path = file(job);
+  if (path === STDIN || !(await readable(path, stat(path))).isFile()) {
+    throw new UsageError(`${path} can be read only once; --shard needs files`);
+  }
+  return await readable(path, openStream(path).then(hashOf));
 }
 
 const MERGE_OPTIONS = {

@@ -35,8 +35,8 @@ export interface Jobs<Job, Result> {
   /** In the same order on every machine. */
   readonly all: readonly Job[];
   readonly name: (job: Job) => string;
-  /** The file that a job reads. */
-  readonly input?: (job: Job) => Promise<AsyncIterable<Uint8Array>>;
+  /** The path of the file that a job reads. */
+  readonly file?: (job: Job) => string;
   /** A result for each of these jobs: plain JSON, and the same whichever jobs run beside it. */
   readonly run: (some: readonly Job[]) => readonly Result[] | Promise<readonly Result[]>;
 }

@@ -1,7 +1,15 @@
 import { dirname } from "node:path";
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { inTempFolder } from "../../conformance/testing/commands.ts";
 import { checkTrace } from "../../package/judge.ts";
-import { assertRunsAsShown, codeBlocks, consoleBlocks, pages, runDeno } from "../console_blocks.ts";
+import {
+  assertRunsAsShown,
+  codeBlocks,
+  consoleBlocks,
+  outputMismatch,
+  pages,
+  runDeno,
+} from "../console_blocks.ts";
 import { ROOT, sourceFiles } from "../text_rules.ts";
 
 for (const { path, text } of pages) {
@@ -83,3 +91,27 @@ Deno.test("an invariant and its mutant are added as the how-to says", async () =
     await Deno.remove(copy, { recursive: true });
   }
 });
+
+Deno.test("GNU parallel and merge report what one machine does, as the how-to says", () =>
+  inTempFolder(async (cwd) => {
+    const blocks = codeBlocks(pages.find(({ path }) => path === "docs/use_many_machines.md")!.text);
+    const sh = async (script: string) => {
+      const line = script.replaceAll(
+        "deno task",
+        `${Deno.execPath()} task -q -c ${ROOT.pathname}deno.json`,
+      );
+      const env = { INIT_CWD: cwd, PARALLEL_HOME: cwd };
+      const { code, stdout, stderr } = await new Deno.Command("sh", {
+        args: ["-ec", line],
+        cwd,
+        env,
+      }).output();
+      return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
+    };
+    await Deno.symlink(new URL("traces", ROOT), `${cwd}/traces`);
+    const { code, out, err } = await sh(blocks[0]!.lines.join("\n"));
+    assertEquals([code, out], [0, (await sh("deno task check traces/conforming")).out], err);
+    const died = await sh("rm shards/check-2-of-4.json; deno task merge shards");
+    const printed = died.err.replace(/deno run -A \S+/, "deno task");
+    assertEquals(outputMismatch([...blocks.at(-1)!.lines, "..."], printed), undefined);
+  }));

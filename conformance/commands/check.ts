@@ -17,6 +17,8 @@ import {
   type Options,
   type OptionValues,
   readArguments,
+  SHARD_OPTIONS,
+  SHARDING,
   UsageError,
 } from "../command.ts";
 import {
@@ -59,7 +61,17 @@ export const options = {
   json: {
     type: "boolean",
     summary: "Prints the report as one JSON document",
-    besides: ["list", "html", "junit", "merge", "separate", "only", "except", "strict"],
+    besides: [
+      "list",
+      "html",
+      "junit",
+      "merge",
+      "separate",
+      "only",
+      "except",
+      "strict",
+      ...SHARDING,
+    ],
   },
   merge: {
     type: "boolean",
@@ -80,7 +92,7 @@ export const options = {
   tap: {
     type: "boolean",
     summary: "Prints the report in the Test Anything Protocol",
-    besides: ["html", "junit", "merge", "separate", "only", "except", "strict"],
+    besides: ["html", "junit", "merge", "separate", "only", "except", "strict", ...SHARDING],
   },
   strict: { type: "boolean", summary: "Exits with 2 if any invariant is unjudged" },
   shrink: {
@@ -94,6 +106,7 @@ export const options = {
     besides: ["json", "only", "except"],
   },
   quiet: { type: "boolean", summary: "Prints violations and errors only" },
+  ...SHARD_OPTIONS,
 } as const satisfies Options;
 
 type CheckValues = OptionValues<typeof options>;
@@ -123,12 +136,23 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   }
   const isOneRun = values.merge ||
     !values.separate && named.length > 1 && await areLogsOfOneRun(named);
+  if (isOneRun && io.distribute) {
+    throw new UsageError(
+      "the logs of one run are one trace, which --shard cannot split; --separate judges each on its own",
+    );
+  }
   const found = isOneRun ? [mergedTrace(named, (note) => io.err(`note: ${note}\n`))] : named;
   if (values.shrink) return await printShrunk(found, asked, io);
   const some = asked.length < invariants.length;
+  const merged = await io.distribute?.({
+    all: found,
+    name: ({ name }) => name,
+    file: ({ name }) => name,
+    run: (traces) => Array.fromAsync(traces, (trace) => judgeFile(trace, asked, io)),
+  });
   const files: FileReport[] = [];
-  for (const source of found) {
-    const judged = await judgeFile(source, asked, io);
+  for (const [i, source] of found.entries()) {
+    const judged = merged?.[i] ?? await judgeFile(source, asked, io);
     const file = source.placed?.(judged) ?? judged;
     files.push(file);
     printFile(file, { ...values, some, isOnly: found.length === 1 }, io);

@@ -117,7 +117,7 @@ export function cleanScopeRow({ scope, exploration }: TimedVerification, { style
 }
 
 /**
- * What was found in one scope. With `all` also its speed, what of each chart was exercised, and
+ * What was found in one scope. With `all` also what of each chart was exercised, and
  * each invariant and witness.
  *
  * @param counterexamples Those that were written to files.
@@ -125,7 +125,8 @@ export function cleanScopeRow({ scope, exploration }: TimedVerification, { style
 export function verificationText(
   run: TimedVerification,
   page: Page,
-  { all = false, counterexamples = [] }: TextOptions & {
+  { all = false, speed = false, counterexamples = [] }: TextOptions & {
+    speed?: boolean;
     counterexamples?: readonly JudgedCounterexample[];
   } = {},
 ): string {
@@ -137,7 +138,7 @@ export function verificationText(
     ...mutant ? row("Rule", replacedRule(mutant, scope)) : [],
     ...row("Bounds", size),
     ...row("States", searchSizes(run)),
-    ...all ? row("Speed", searchSpeed(run)) : [],
+    ...speed ? row("Speed", searchSpeed(run)) : [],
     ...all && isWhole ? chartRows(exploration.charts, page) : [],
     ...mutant || exploration.violation
       ? []
@@ -199,13 +200,10 @@ function witnessRows(
   style: Style,
   all: boolean,
 ): string[] {
-  const rows = Object.entries(exploration.witnesses).flatMap(([id, path]) => {
-    if (missing.includes(id)) return [`  ${style.bad("NOT SEEN")}  ${id}`];
-    const showsPath = all && path !== undefined;
-    return showsPath
-      ? [`  ${style.good("seen")}      ${id}, after ${countOf(path.length, "step")}`]
-      : [];
-  });
+  const seen = Object.entries(exploration.witnesses).flatMap(([id, path]) =>
+    all && path ? [`  ${style.good("seen")}      ${id}, after ${countOf(path.length, "step")}`] : []
+  );
+  const rows = [...seen, ...missing.map((id) => `  ${style.bad("NOT SEEN")}  ${id}`)];
   return rows.length > 0 ? ["", ...rows] : [];
 }
 
@@ -278,14 +276,14 @@ function conclusion(run: TimedVerification, page: Page): string[] {
 }
 
 /** The same as plain data. */
-export function verificationToJson(run: TimedVerification): unknown {
+export function verificationToJson(run: TimedVerification, { speed = false }): unknown {
   const { scope, mutant, size, exploration, missing, seconds } = run;
   const { timesTaken: _, violations, ...counts } = exploration;
   return {
     scope,
     ...mutant && { mutant: mutant.name },
     bounds: size,
-    seconds: Number(seconds.toFixed(3)),
+    ...speed && { seconds: Number(seconds.toFixed(3)) },
     ...counts,
     violations: violations.map((violation) => ({
       ...violation,

@@ -23,6 +23,8 @@ import {
   type OptionValues,
   readArguments,
   resultsAsJson,
+  SHARD_OPTIONS,
+  SHARDING,
   UsageError,
 } from "../command.ts";
 import { tryExports } from "../export_formats.ts";
@@ -72,7 +74,7 @@ export const options = {
     type: "boolean",
     summary: "Checks what must eventually happen, under the fairness that it lists; a violation " +
       "is a path into a cycle",
-    besides: ["json", "max-states", "mutant", "no-symmetry", "only"],
+    besides: ["json", "max-states", "mutant", "no-symmetry", "only", "speed", ...SHARDING],
   },
   replay: {
     type: "string",
@@ -100,7 +102,11 @@ export const options = {
     type: "string",
     value: "FILE",
     summary: "Records the sizes of what was explored, and keeps what is known of other scopes",
-    besides: ["all", "json", "large", "out"],
+    besides: ["all", "json", "large", "out", "speed", ...SHARDING],
+  },
+  speed: {
+    type: "boolean",
+    summary: "Adds how long each search took, which differs from run to run",
   },
   machine: { type: "string", value: "NAME", summary: "Of a FILE: only this export" },
   input: { type: "string", value: "JSON", summary: "Of a FILE: the input of its machines" },
@@ -116,6 +122,7 @@ export const options = {
       "Of a FILE: a dead end, an unhandled error and an unused part of a chart are violations",
   },
   json: { type: "boolean", summary: "Prints one JSON document" },
+  ...SHARD_OPTIONS,
 } as const satisfies Options;
 
 /** What the help lists. */
@@ -130,7 +137,7 @@ const FOR_BOTH = ["all", "json", "max-states", "replay"];
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const areFiles = positionals.some(isFileName);
-  for (const option of Object.keys(values)) {
+  for (const option of [...Object.keys(values), ...io.distribute ? ["shard"] : []]) {
     if (FOR_BOTH.includes(option) || FOR_FILES.includes(option) === areFiles) continue;
     const what = areFiles
       ? "scopes of the storage model"
@@ -155,7 +162,7 @@ async function verifyScopes(
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
   if (values.liveness) {
     const scopes = livenessScopes(positionals, mutant);
-    return runLiveness({ ...values, scopes, mutant, limit: values["max-states"] }, io);
+    return await runLiveness({ ...values, scopes, mutant, limit: values["max-states"] }, io);
   }
   const names = values.large
     ? allLargeScopes(positionals, mutant)
@@ -170,16 +177,17 @@ async function verifyScopes(
   const { ledger, html } = values;
   if (html !== undefined) await tryOutput(html, "page of the explorer");
   if (ledger !== undefined) await tryOutput(ledger, "ledger of scopes");
+  const merged = await distributeScopes(names, search, io);
   const runs: TimedVerification[] = [];
   const written: string[] = [];
-  for (const scope of names) {
-    const run = exploreScope(scope, search, io);
+  for (const [i, scope] of names.entries()) {
+    const run = merged?.[i] ?? exploreScope(scope, search, io);
     runs.push(run);
     const counterexamples = await writeCounterexamples(run, values, io);
     written.push(...counterexamples.flatMap(({ files }) => files));
     if (values.json) continue;
     const page = pageFor(io);
-    if (names.length > 1 && !values.all && isClean(run)) {
+    if (names.length > 1 && !values.all && !values.speed && isClean(run)) {
       io.out(cleanScopeRow(run, page));
       continue;
     }
@@ -188,7 +196,7 @@ async function verifyScopes(
     const report = counterexamples.length === 1 && counterexamples[0]!.report;
     if (report) io.out(`${fileText(report, page)}\n`);
   }
-  if (values.json) io.out(resultsAsJson(runs.map(verificationToJson)));
+  if (values.json) io.out(resultsAsJson(runs.map((run) => verificationToJson(run, values))));
   else printSummary(runs, args, values, io);
   reportWritten(written, io);
   requireChecks(runs);
@@ -196,6 +204,21 @@ async function verifyScopes(
   if (html !== undefined) await writeExplorer(html, runs, io);
   if (ledger && code === EXIT.holds) await writeLedger(ledger, runs, io);
   return code;
+}
+
+/** A mutant has functions and a trace has BigInts, so neither goes into the result of a shard. */
+async function distributeScopes(names: readonly string[], search: VerifyOptions, io: Io) {
+  const { mutant } = search;
+  const runs = await io.distribute?.({
+    all: names,
+    name: (scope) => scope,
+    run: (some) =>
+      some.map((scope) => {
+        const { size, exploration, missing, seconds } = exploreScope(scope, search, io);
+        return { scope, size, exploration, missing, seconds };
+      }),
+  });
+  return runs?.map((run): TimedVerification => ({ ...run, ...mutant && { mutant } }));
 }
 
 async function writeLedger(

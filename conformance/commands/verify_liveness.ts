@@ -35,17 +35,24 @@ export interface LivenessSearch {
   readonly limit?: number | undefined;
   /** Requirements by code or id; all if absent. */
   readonly only?: readonly string[];
+  readonly speed?: boolean;
   readonly json?: boolean | undefined;
 }
 
 /** Judges what must eventually happen, and gives the exit code. */
-export function runLiveness(search: LivenessSearch, io: Io): ExitCode {
+export async function runLiveness(search: LivenessSearch, io: Io): Promise<ExitCode> {
   const { mutant, json = false } = search;
   const requirements = livenessInvariantsNamed(search.only);
   const promised = [...new Set(requirements.flatMap(({ scopes }) => scopes))];
   const named = search.scopes.length > 0 ? search.scopes : mutant ? [mutant.scope] : promised;
-  const runs = named.map((scope) => {
-    const run = judgeScope(scope, search.only === undefined ? undefined : requirements, search, io);
+  const judge = (scope: string) => judgeScope(scope, search.only && requirements, search, io);
+  const merged = await io.distribute?.({
+    all: named,
+    name: (scope) => scope,
+    run: (some) => some.map(judge),
+  });
+  const runs = named.map((scope, i) => {
+    const run = { ...merged?.[i] ?? judge(scope), ...mutant && { mutant } };
     if (!json) io.out(livenessText(run, pageFor(io)));
     return run;
   });
@@ -80,20 +87,20 @@ function requireChecks(
 function judgeScope(
   scope: string,
   requirements: readonly LivenessRequirement[] | undefined,
-  { mutant, limit }: LivenessSearch,
+  { mutant, limit, speed }: LivenessSearch,
   io: Io,
 ): TimedLiveness {
   const { show, done } = statusLine(io);
   const start = performance.now();
   try {
-    const found = verifyLiveness(scope, {
+    const { size, findings } = verifyLiveness(scope, {
       ...mutant && { mutant },
       ...limit !== undefined && { maxStates: limit },
       ...requirements && { requirements },
       onProgress: ({ states, frontier }) =>
         show(() => `${scope}  ${formatCount(states)} states  ${formatCount(frontier)} to go`),
     });
-    return { ...found, seconds: (performance.now() - start) / 1000 };
+    return { scope, size, findings, ...speed && { seconds: (performance.now() - start) / 1000 } };
   } finally {
     done();
   }
@@ -112,9 +119,9 @@ function livenessInvariantsNamed(
 
 // Reports of liveness checks, as text and as JSON. Every verdict lists its assumptions.
 
-/** One scope judged, and how long it took. Unit: seconds. */
+/** One scope judged, and with `--speed` how long it took. Unit: seconds. */
 interface TimedLiveness extends LivenessVerification {
-  readonly seconds: number;
+  readonly seconds?: number;
 }
 
 /** The worst verdict over the goals of a requirement. */
@@ -139,7 +146,7 @@ function livenessText(run: TimedLiveness, page: Page): string {
     ...scopeTitle(run, page),
     ...labelled("Bounds", size, page),
     ...sizes.flatMap((text) => labelled("States", text, page)),
-    ...labelled("Time", `${seconds.toFixed(2)} s`, page),
+    ...seconds === undefined ? [] : labelled("Time", `${seconds.toFixed(2)} s`, page),
     "",
     ...findings.flatMap((finding) => livenessRows(finding, page)),
     ...findings.flatMap((finding) => lassoLines(run, finding, page)),
@@ -231,7 +238,7 @@ function livenessToJson(run: TimedLiveness): unknown {
     scope,
     ...mutant && { mutant: mutant.name },
     bounds: size,
-    seconds: Number(seconds.toFixed(3)),
+    ...seconds !== undefined && { seconds: Number(seconds.toFixed(3)) },
     liveness: findings.map((finding) => {
       const { requirement: { code, id }, assumes, liveness: { verdicts, ...sizes } } = finding;
       return {
