@@ -155,6 +155,7 @@ async function runCommand([name, ...args]: readonly string[], io: Io): Promise<n
     return EXIT.holds;
   }
   for (const arg of args) {
+    if (arg === "--") break;
     if (!/^--(shard|results)(=|$)/.test(arg)) continue;
     return await (await import("./shards.ts")).runShard(command, args, io);
   }

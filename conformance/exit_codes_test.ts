@@ -39,6 +39,10 @@ describe("exit code 2", () => {
     const { code, out } = await runCli("verify", "tiny");
     assertStringIncludes(out, "impossible");
     assertEquals(code, 2);
+    await inTempFolder(async (folder) => {
+      await runCli("verify", "tiny", "--shard", "1/1", "--results", folder);
+      assertEquals(await runCli("merge", folder), { code, out, err: "" });
+    });
   });
 });
 

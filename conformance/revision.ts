@@ -25,11 +25,14 @@ export function modelRevision(): Promise<string> {
   return hashOfSources(MODEL_SOURCES);
 }
 
+let codeHash: Promise<string> | undefined;
+
 /** The version of Redoubt, with a hash of its code where that lies in files, which can be edited. */
 export async function programRevision(): Promise<string> {
   if (ROOT.protocol !== "file:") return VERSION;
   const paths = import.meta.url.endsWith(".js") ? ["dist"] : [...MODEL_SOURCES, "conformance"];
-  return `${VERSION}+${await hashOfSources(paths)}`;
+  codeHash ??= hashOfSources(paths);
+  return `${VERSION}+${await codeHash}`;
 }
 
 function hashOfSources(paths: readonly string[]): Promise<string> {

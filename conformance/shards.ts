@@ -56,9 +56,13 @@ export async function runShard(command: Command, line: string[], io: Io): Promis
   const { values } = readArguments(line, options as typeof SHARD_OPTIONS);
   const part = parsePart(values.shard);
   const { results: folder = DEFAULT_FOLDER } = values;
-  if (/^-?$/.test(folder)) throw new UsageError("--results takes the name of a folder");
+  if (!/^[^-]/.test(folder)) {
+    throw new UsageError(`--results takes a folder, not ${folder || "nothing"}`);
+  }
   const path = `${folder.replace(/\/$/, "")}/${command.name}-${part.shard}-of-${part.of}.json`;
+  const endOfOptions = [...line, "--"].indexOf("--");
   const args = line.filter((arg, i) =>
+    i >= endOfOptions ||
     !/^--(shard|results)(=|$)/.test(arg) && !/^--(shard|results)$/.test(line[i - 1] ?? "")
   );
   const head = { redoubt: await programRevision(), ...part, command: [command.name, ...args] };
@@ -118,7 +122,18 @@ export function mergeCommand(commands: readonly Command[]): CommandModule {
     const command = await commands.find((command) => command.name === name)?.load();
     if (!command?.options.shard) throw new UsageError(`${path}: ${name} has no shards`);
     if (values.json) args.unshift("--json");
-    return await command.run(args, { ...io, distribute: (jobs) => mergedResults(jobs, shards) });
+    let hasJobs = false;
+    const distribute: Io["distribute"] = (jobs) => {
+      hasJobs = true;
+      return mergedResults(jobs, shards);
+    };
+    return await command.run(args, { ...io, distribute }).catch((error) => {
+      if (hasJobs || !(error instanceof UsageError)) throw error;
+      // The error is about an argument that the user of `merge` did not type.
+      throw new UsageError(
+        `${error.message}\n  merge uses the files and options of: ${commandLine(shards[0]!)}`,
+      );
+    });
   };
   return { options: MERGE_OPTIONS, run };
 }
@@ -164,7 +179,10 @@ async function readShards(paths: readonly string[]): Promise<ShardFile[]> {
 async function readShard(path: string): Promise<ShardFile> {
   const text = await readable(path, readFile(path, "utf8"));
   if (!'{"redoubt":'.startsWith(text.slice(0, 40).replace(/\s/g, "").slice(0, 11))) {
-    throw new UsageError(`${path} is no result of a shard; expected a file that --shard wrote`);
+    throw new UsageError(
+      `${path} is no result of a shard; expected a file that --shard wrote\n` +
+        `  the logs of several nodes are merged by ${redoubt("check --merge")}`,
+    );
   }
   try {
     const { checksum, ...shard } = JSON.parse(text);

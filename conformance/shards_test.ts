@@ -27,8 +27,8 @@ describe("merge prints, writes and exits as one machine does", () => {
     [1, `check ${MIXED} --junit OUT`],
     [3, `check ${MIXED} ${DATA}/cut.trace --tap`],
     [2, `check ${GOOD} --strict --json`],
-    [0, "verify tiny --all"],
-    [2, "verify tiny small --max-states 20 --json"],
+    [2, "verify tiny --max-states 20 --all"],
+    [2, "verify tiny undo-alone --max-states 20 --json"],
     [1, "verify --mutant lal-ignored --out OUT"],
     [2, "verify tiny --liveness --max-states 20"],
     [0, "mutants lal-ignored --json --ledger OUT"],
@@ -132,6 +132,8 @@ describe("merge", () => {
       await assertRefused(`merge ${folder}`, /2-of-2.json is of another version of .*b.trace/);
       await Deno.rename(`${folder}/c.trace`, `${folder}/d.trace`);
       await assertRefused(`merge ${folder}`, /added, removed or renamed/);
+      for (const name of "abd") await Deno.remove(`${folder}/${name}.trace`);
+      await assertRefused(`merge ${folder}`, /no trace[^]*files and options of: deno task check/);
       await forge(second(folder), /\+\w+/, "+other");
       await assertRefused(`merge ${folder}`, /2-of-2.json was written by revision .*\+other/);
     }),
@@ -155,6 +157,11 @@ Deno.test("--shard refuses what it cannot split", () =>
     ) await assertRefused(`${line} --results ${folder}`, why);
     assertEquals([...Deno.readDirSync(folder)], []);
   }));
+
+Deno.test("after --, --shard is the name of a file", async () => {
+  await assertRefused("check -- --shard", /no file --shard/);
+  await assertRefused("check --shard 1/2 -- --shard", /no file --shard/);
+});
 
 Deno.test("verify --speed adds the times that reports lack", async () => {
   for (const line of ["verify tiny", "verify tiny --liveness"]) {

@@ -46,6 +46,7 @@ export async function runLiveness(search: LivenessSearch, io: Io): Promise<ExitC
   const promised = [...new Set(requirements.flatMap(({ scopes }) => scopes))];
   const named = search.scopes.length > 0 ? search.scopes : mutant ? [mutant.scope] : promised;
   const judge = (scope: string) => judgeScope(scope, search.only && requirements, search, io);
+  // A merged requirement has lost its functions; reports read only its texts.
   const merged = await io.distribute?.({
     all: named,
     name: (scope) => scope,

@@ -175,6 +175,10 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
       "import needs DuckDB",
     );
   });
+  await t.step("merges shards", async () => {
+    await sh(`${redoubt} check run.trace --shard 1/1`);
+    assertEquals(await sh(`${redoubt} merge`, 1), await sh(`${redoubt} check run.trace`, 1));
+  });
   await t.step("loads the project's machines", async () => {
     assertMatch(
       await sh(`LIMIT=2 ${redoubt} verify src/machine.ts src/common.js`),
