@@ -275,12 +275,12 @@ type OnUnknownValue = (
   vector: Int32Array,
 ) => number;
 
-// The words of a node: how often it was passed, the test that comes next, how many transitions it
+// The words of a node: how often it was passed, its first test if it has any, how many transitions it
 // enables, and these.
 const PASSES = 0, NEXT = 1, COUNT = 2, NODE_WORDS = 3;
 
 // The words of a test: its variable, or the complement where a part is read; the test that comes
-// next if its value has no node; the offset and the capacity of its answers; its number; how many
+// after it and all below it; the offset and the capacity of its answers; its number; how many
 // values it has seen.
 const VARIABLE = 0, ANSWERS = 2, CAPACITY = 3, NUMBER = 4, SEEN = 5, TEST_WORDS = 6;
 
@@ -336,7 +336,7 @@ export class DecisionTree {
   /** Adds a node with its enabled transitions and its further tests, which get the next numbers. */
   node(transitions: readonly number[], tests: readonly Reading[]): number {
     const node = this.#allocate(NODE_WORDS + transitions.length);
-    this.#words[node + NEXT] = tests.length > 0 ? this.#end : this.#following;
+    this.#words[node + NEXT] = tests.length > 0 ? this.#end : END;
     this.#words[node + COUNT] = transitions.length;
     this.#words.set(transitions, node + NODE_WORDS);
     this.#addTests(tests);
@@ -348,7 +348,7 @@ export class DecisionTree {
     this.size = 0;
     for (let test = this.#run(FIRST_TEST, vector); test !== END; test = this.#run(test, vector)) {
       const node = this.#lead(test, this.#valueOf(test, vector), vector);
-      test = node === NO_NODE ? this.#words[test + NEXT]! : this.#pass(node);
+      test = (node === NO_NODE ? END : this.#pass(node)) || this.#words[test + NEXT]!;
     }
   }
 
@@ -360,14 +360,22 @@ export class DecisionTree {
 
   /** The fast path: goes on up to a test whose array has no node for its value. */
   #run(test: number, vector: Int32Array): number {
-    const words = this.#words;
+    const words = this.#words, { found } = this;
+    let { size } = this;
     while (test !== END) {
-      const value = this.#valueOf(test, vector);
+      const variable = words[test + VARIABLE]!;
+      const value = variable >= 0 ? vector[variable]! : this.#valueOf(test, vector);
       if (value >= words[test + CAPACITY]!) break;
       const node = words[words[test + ANSWERS]! + value]!;
       if (node <= SEEN_ONCE) break;
-      test = this.#pass(node);
+      // As `#pass`, on local variables.
+      const count = words[node + COUNT]!;
+      if (size + count > found.length) break;
+      for (let i = 0; i < count; i++) found[size++] = words[node + NODE_WORDS + i]!;
+      words[node + PASSES]!++;
+      test = words[node + NEXT] || words[test + NEXT]!;
     }
+    this.size = size;
     return test;
   }
 
@@ -377,7 +385,7 @@ export class DecisionTree {
     return this.#parts[this.#words[test + NUMBER]!]!.of(vector[~variable]!);
   }
 
-  /** Passes a node, and gives the next test. */
+  /** Passes a node, and gives its first test, or `END`. */
   #pass(node: number): number {
     const words = this.#words;
     words[node + PASSES]!++;

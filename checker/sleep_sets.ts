@@ -56,8 +56,10 @@ export class SleepSets {
     if (this.#first < 0) this.#first = this.#size;
     if (at < this.#first) return;
     this.#first++;
-    for (let count = this.#shift(); count > 0; count--) {
-      const change = this.#shift();
+    const words = this.#words, mask = words.length - 1, start = this.#start;
+    const end = this.#start = start + 1 + words[start & mask]!;
+    for (let word = start + 1; word < end; word++) {
+      const change = words[word & mask]!;
       while (change >= this.#sleepsIn.length) this.#sleepsIn = doubled(this.#sleepsIn);
       this.#sleepsIn[change] = at + 1;
     }
@@ -78,25 +80,26 @@ export class SleepSets {
   took({ ids, size }: OrderedTransitions, nth: number): void {
     if (this.#store.size === this.#size) return;
     this.#size = this.#store.size;
-    const count = this.#end;
-    this.#push(0);
-    if (count - this.#start >= this.#most) return;
-    const taken = ids[nth]!;
-    const { changes } = this.#model.transitions;
-    this.#sleep(this.#undoing[taken] ??= this.#undo(taken));
-    this.#dependence.select(taken);
-    for (let i = 0; i < size; i++) {
-      const change = changes[ids[i]!]!;
-      if (i >= nth && !this.has(change)) continue;
-      if (!this.#dependence.disturbs(ids[i]!)) this.#sleep(change);
+    while (this.#end - this.#start + size + 2 > this.#words.length) this.#grow();
+    const words = this.#words, mask = words.length - 1, head = this.#end;
+    let end = head + 1;
+    if (head - this.#start < this.#most) {
+      const taken = ids[nth]!, dependence = this.#dependence;
+      const undoing = this.#undoing[taken] ??= this.#undo(taken);
+      const { changes } = this.#model.transitions, { encoder } = this.#store;
+      dependence.select(taken);
+      for (let i = 0; i < size; i++) {
+        const change = i === nth ? undoing : changes[ids[i]!]!;
+        if (i === nth ? change < 0 : i > nth && !this.has(change) || dependence.disturbs(ids[i]!)) {
+          continue;
+        }
+        // It sleeps by the name that it has in the new state.
+        const renamed = encoder.renamedChange(change);
+        if (renamed >= 0) words[end++ & mask] = renamed;
+      }
     }
-    this.#words[count & (this.#words.length - 1)] = this.#end - count - 1;
-  }
-
-  /** Puts a change to sleep in the state that was found last, by the name that it has there. */
-  #sleep(change: number): void {
-    const renamed = change < 0 ? -1 : this.#store.encoder.renamedChange(change);
-    if (renamed >= 0) this.#push(renamed);
+    words[head & mask] = end - head - 1;
+    this.#end = end;
   }
 
   /** The change that undoes a transition, or -1: what was sent stays sent. */
@@ -107,15 +110,6 @@ export class SleepSets {
       variables,
       variables.map((variable) => known.get(variable)!),
     );
-  }
-
-  #push(word: number): void {
-    if (this.#end - this.#start === this.#words.length) this.#grow();
-    this.#words[this.#end++ & (this.#words.length - 1)] = word;
-  }
-
-  #shift(): number {
-    return this.#words[this.#start++ & (this.#words.length - 1)]!;
   }
 
   #grow(): void {

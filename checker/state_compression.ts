@@ -4,59 +4,45 @@
  * @module
  */
 
-/** Pairs in one piece of memory: a power of two. */
-const CHUNK = 1 << 16;
-const CHUNK_BITS = 16;
-
 /** Entries of a table of hashes up to which time counts more than memory: 16 MB. */
 const SMALL_TABLE = 1 << 22;
 
-/**
- * An exact set of pairs: nothing is hashed away. A pair takes 8 bytes and its place in a large
- * table of hashes at most 7 more.
- */
+/** An exact set of pairs: nothing is hashed away. In a large one a pair takes at most 17 bytes. */
 export class PairTable {
   size = 0;
-  /** Chunks of equal size; the first one starts small and grows. */
-  readonly #chunks: Int32Array<ArrayBuffer>[] = [new Int32Array(1 << 7)];
-  /** How many pairs the pieces take. */
-  #end = 1 << 6;
+  /** The pairs, by number. There is room for three quarters of the entries of the table. */
+  #pairs = new Int32Array(2 * 48);
   /** Open addressing. 0 is free; else the number plus one, and above it bits of the hash. */
-  #table = new Int32Array(1 << 7);
+  #table = new Int32Array(64);
   /** Bits of an entry that hold the number. */
   #numberBits = 8;
-  /** How many pairs the table takes: three quarters of it. */
-  #room = (1 << 7) * 3 / 4;
 
   /** Memory in use. */
   get bytes(): number {
-    return (this.#chunks.length - 1) * CHUNK * 8 + this.#chunks[0]!.byteLength +
-      this.#table.byteLength;
+    return this.#pairs.byteLength + this.#table.byteLength;
   }
 
   /** The first number of a pair. */
   left(at: number): number {
-    return this.#chunks[at >>> CHUNK_BITS]![2 * (at & (CHUNK - 1))]!;
+    return this.#pairs[2 * at]!;
   }
 
   /** The second number of a pair. */
   right(at: number): number {
-    return this.#chunks[at >>> CHUNK_BITS]![2 * (at & (CHUNK - 1)) + 1]!;
+    return this.#pairs[2 * at + 1]!;
   }
 
   /** The number of a pair. One that was not known gets the next number: the size before. */
   intern(left: number, right: number): number {
     const place = this.#find(left, right);
     if (place >= 0) return (this.#table[place]! & ((1 << this.#numberBits) - 1)) - 1;
-    if (this.size >= this.#room) {
+    if (2 * this.size === this.#pairs.length) {
       this.#grow();
       return this.intern(left, right);
     }
     const at = this.size++;
-    if (at === this.#end) this.#extend();
-    const chunk = this.#chunks[at >>> CHUNK_BITS]!;
-    chunk[2 * (at & (CHUNK - 1))] = left;
-    chunk[2 * (at & (CHUNK - 1)) + 1] = right;
+    this.#pairs[2 * at] = left;
+    this.#pairs[2 * at + 1] = right;
     this.#table[~place] = this.#entry(hashPair(left, right), at);
     return at;
   }
@@ -78,9 +64,7 @@ export class PairTable {
     for (let entry = table[place]!; entry !== 0; entry = table[place]!) {
       if ((entry & ~mask) === tag) {
         const at = (entry & mask) - 1;
-        const chunk = this.#chunks[at >>> CHUNK_BITS]!;
-        const pair = 2 * (at & (CHUNK - 1));
-        if (chunk[pair] === left && chunk[pair + 1] === right) return place;
+        if (this.left(at) === left && this.right(at) === right) return place;
       }
       if (++place === table.length) place = 0;
     }
@@ -91,24 +75,16 @@ export class PairTable {
     return (h << this.#numberBits) | (at + 1);
   }
 
-  #extend(): void {
-    if (this.#end < CHUNK) {
-      this.#chunks[0] = doubled(this.#chunks[0]!);
-      this.#end *= 2;
-    } else {
-      this.#chunks.push(new Int32Array(2 * CHUNK));
-      this.#end += CHUNK;
-    }
-  }
-
-  /** A small table doubles, to save time; a large one grows by a quarter, to save memory. */
+  /** A small table grows fourfold, to save time; a large one grows by a quarter, to save memory. */
   #grow(): void {
     const { length } = this.#table;
     const table = this.#table = new Int32Array(
-      Math.ceil(length * (length < SMALL_TABLE ? 2 : 1.25)),
+      Math.ceil(length * (length < SMALL_TABLE ? 4 : 1.25)),
     );
-    this.#room = Math.floor(table.length * 3 / 4);
-    this.#numberBits = 32 - Math.clz32(this.#room + 1);
+    const room = Math.floor(table.length * 3 / 4);
+    const pairs = this.#pairs;
+    (this.#pairs = new Int32Array(2 * room)).set(pairs);
+    this.#numberBits = 32 - Math.clz32(room + 1);
     for (let at = 0; at < this.size; at++) {
       const h = hashPair(this.left(at), this.right(at));
       let place = tableIndexOf(h, table.length);
@@ -205,6 +181,9 @@ class OneVariable implements StateCompression {
   }
 }
 
+/** Where actors have few states, a step is one lookup in an array, not a hash for each level. */
+const MAX_REMEMBERED_ID = 1 << 13, MAX_REMEMBERED_VALUE = 8;
+
 class VariableTree implements StateCompression {
   readonly variables: readonly number[];
   readonly #first: StateCompression;
@@ -212,6 +191,8 @@ class VariableTree implements StateCompression {
   readonly #pairs = new PairTable();
   /** The half of each variable: is it the first one? */
   readonly #isFirst: boolean[] = [];
+  /** The results of `with` plus one, by variable and value, then by id. */
+  readonly #results: Int32Array[] = [];
 
   constructor(first: StateCompression, second: StateCompression) {
     this.#first = first;
@@ -236,6 +217,16 @@ class VariableTree implements StateCompression {
   }
 
   with(id: number, variable: number, value: number): number {
+    if (id >= MAX_REMEMBERED_ID || value >= MAX_REMEMBERED_VALUE) {
+      return this.#with(id, variable, value);
+    }
+    const results = this.#results[variable * MAX_REMEMBERED_VALUE + value] ??= new Int32Array(
+      MAX_REMEMBERED_ID,
+    );
+    return (results[id] ||= this.#with(id, variable, value) + 1) - 1;
+  }
+
+  #with(id: number, variable: number, value: number): number {
     const left = this.#pairs.left(id), right = this.#pairs.right(id);
     return this.#isFirst[variable]
       ? this.#pairs.intern(this.#first.with(left, variable, value), right)

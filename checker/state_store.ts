@@ -13,7 +13,7 @@ import type { TransitionSystem, VectorTransition } from "./transition_system.ts"
 /** States between two marks. */
 const STATES_PER_MARK = 256;
 /** Counts in one piece of memory. */
-const CHUNK = 1 << 16;
+const CHUNK_BITS = 16, CHUNK = 1 << CHUNK_BITS;
 
 /**
  * The state from which each state was found. A breadth-first search numbers states in the order of
@@ -36,7 +36,7 @@ export class ParentLinks {
   /** The next state, in the order of their numbers, is found from a parent. Parents never decrease. */
   add(parent: number): void {
     this.#markUpTo(parent);
-    const counts = this.#counts[Math.floor(parent / CHUNK)]!;
+    const counts = this.#counts[parent >>> CHUNK_BITS]!;
     const count = ++counts[parent % CHUNK]!;
     if (count === 256) this.#more.set(parent, (this.#more.get(parent) ?? 0) + 256);
     this.#children++;
@@ -54,7 +54,7 @@ export class ParentLinks {
   }
 
   #countOf(parent: number): number {
-    const counts = this.#counts[Math.floor(parent / CHUNK)]!;
+    const counts = this.#counts[parent >>> CHUNK_BITS]!;
     return counts[parent % CHUNK]! + (this.#more.get(parent) ?? 0);
   }
 

@@ -22,16 +22,15 @@ describe("a table of pairs", () => {
     );
   });
 
-  it("keeps every pair when it grows, millions in 15 bytes each at most", () => {
+  it("keeps every pair when it grows, millions in 17 bytes each at most", () => {
     const pairs = new PairTable();
     const right = (left: number) => (left * 7919) % 65537;
     let most = 0;
     for (let left = 0; left < 3_200_000; left++) {
       pairs.intern(left, right(left));
-      // What is begun of the last piece is not counted: it is half a megabyte.
-      if (left > 2_500_000) most = Math.max(most, (pairs.bytes - (1 << 19)) / pairs.size);
+      if (left > 2_500_000) most = Math.max(most, pairs.bytes / pairs.size);
     }
-    assert(8 + 4 / 0.75 <= most && most <= 15, `${most} bytes`);
+    assert(8 + 4 / 0.75 <= most && most <= 17, `${most} bytes`);
     for (let left = 0; left < pairs.size; left += 997) {
       assertEquals([pairs.left(left), pairs.right(left)], [left, right(left)]);
       assertEquals([pairs.find(left, right(left)), pairs.find(left, 65538)], [left, -1]);
