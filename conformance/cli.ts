@@ -47,7 +47,7 @@ export const commands: readonly Command[] = [
   {
     name: "mutants",
     summary: "Breaks the model, one rule at a time, and shows which invariant catches it.",
-    usage: "[NAME...] [options]",
+    usage: "[NAME...|PATH...] [options]",
     example: "mutants",
     load: () => import("./commands/mutants.ts"),
   },

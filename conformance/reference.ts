@@ -29,6 +29,9 @@ import { modelMachines } from "./commands/chart.ts";
 import { mutantNamed } from "./commands/scopes.ts";
 import { playPath } from "./commands/replay.ts";
 import { exportText } from "./export_formats.ts";
+import { ALLOWED } from "./mutation/allowed.ts";
+import { modelFiles, specFiles } from "./mutation/instrument.ts";
+import { allowanceOf, countsBy, FOLDERS, readTable, rowsOf } from "./mutation/outcome_table.ts";
 import { formatCount, styleFor } from "./terminal.ts";
 
 /** The root of the repository. */
@@ -47,6 +50,7 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "liveness.md": livenessPage,
   "scopes.md": scopesPage,
   "mutants.md": mutantsPage,
+  "generated_mutants.md": generatedMutantsPage,
   "witnesses.md": witnessesPage,
   "refuted_claims.md": refutedPage,
   "charts.md": chartsPage,
@@ -193,6 +197,33 @@ function mutantsPage(): string {
         `${counterexampleLengths[name]}`,
       ]),
     ),
+  );
+}
+
+function generatedMutantsPage(): string {
+  const recorded = readTable();
+  const rows = rowsOf(recorded);
+  const counts = (paths: readonly string[]) => {
+    const [head, ...body] = countsBy(paths, rows);
+    return table(head!, body);
+  };
+  const missing = [...modelFiles(), ...specFiles()].filter((file) => !recorded.has(file));
+  const allowances = rows.map((row) => allowanceOf(row));
+  return page(
+    "Generated mutants",
+    "How each small change to the model and to the invariants ended when it was last recorded. " +
+      "[Mutation testing](../mutation_testing.md) explains the columns.",
+    counts(FOLDERS),
+    ...missing.length > 0
+      ? [`Files that are not recorded, and not counted: ${missing.length}.`]
+      : [],
+    "## Survivors that are allowed",
+    table(
+      ["Why", "Survivors"],
+      ALLOWED.map((line) => [line.reason, `${allowances.filter((one) => one === line).length}`]),
+    ),
+    "## By file",
+    counts([...recorded.keys()]),
   );
 }
 

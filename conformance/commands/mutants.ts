@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
+import process from "node:process";
 import type { Progress } from "../../checker/mod.ts";
 import { invariants, type Mutant } from "../../spec/mod.ts";
 import {
@@ -15,20 +17,35 @@ import {
 import {
   EXIT,
   type ExitCode,
+  isFileName,
   type NamedArguments,
   type Options,
   readArguments,
   SHARD_OPTIONS,
+  UsageError,
 } from "../command.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
-import { redoubt } from "../installation.ts";
+import { redoubt, ROOT } from "../installation.ts";
 import { countOf, type Io, styleFor } from "../terminal.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
 
 export const options = {
-  all: { type: "boolean", summary: "Lists the mutants that are caught, too" },
+  list: { type: "boolean", summary: "Lists the mutants that are caught, too" },
   ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },
+  all: {
+    type: "boolean",
+    summary:
+      "Runs all mutants that are generated from model/ and spec/, and goes on where it stopped; a PATH chooses some",
+    besides: ["list", "record", "json", "shard", "results"],
+  },
+  sample: { type: "number", value: "N", summary: "Runs N generated mutants, drawn at random" },
+  seed: { type: "number", value: "N", from: 0, summary: "Draws the same sample again" },
+  changed: {
+    type: "boolean",
+    summary: "Runs those of files that changed since they were recorded",
+  },
+  record: { type: "boolean", summary: "Records the outcomes of generated mutants" },
   json: { type: "boolean", summary: "Prints one JSON document" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
@@ -50,7 +67,11 @@ interface MutantSearch {
 /** Explores every mutant, or those that are named, in its scope with the invariant that must catch it. */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
-  const { ledger } = values;
+  const { ledger, all, sample, seed, changed, record } = values;
+  if (all || sample || seed !== undefined || changed || record || positionals.some(isFileName)) {
+    if (ledger !== undefined) throw new UsageError("generated mutants take --record, not --ledger");
+    return await (await loadGenerated()).runGenerated(positionals, values, terminal);
+  }
   const io = reportingBeside([ledger], terminal);
   if (ledger !== undefined) await tryOutput(ledger, "ledger of mutants");
   const chosen = positionals.length > 0 ? positionals.map(mutantNamed) : allMutants;
@@ -59,7 +80,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     name: ({ name }) => name,
     run: (some) => some.map((mutant) => searchMutant(mutant, io)),
   });
-  const isListed = !values.json && (values.all || positionals.length > 0);
+  const isListed = !values.json && (values.list || positionals.length > 0);
   const { strong, good, bad } = styleFor(io.color);
   const heading = strong(`${cells(([title]) => title)}Steps`);
   if (isListed) io.out(`${heading}\n`);
@@ -76,7 +97,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   else {
     io.out(`${isListed ? "\n" : ""}${countOf(searches.length, "mutant")}, `);
     io.out(`${missed.length === 0 ? good("all caught") : bad(`${missed.length} missed`)}\n`);
-    if (!isListed) io.out(`${strong("Next")}  ${redoubt("mutants")} --all\n`);
+    if (!isListed) io.out(`${strong("Next")}  ${redoubt("mutants")} --list\n`);
   }
   if (missed.length > 0) return EXIT.unjudged;
   if (ledger) {
@@ -90,6 +111,15 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     reportWritten([ledger], io);
   }
   return EXIT.holds;
+}
+
+/** The path is computed, so that bundlers leave the folder out of the package. */
+function loadGenerated() {
+  const url = new URL("conformance/mutation/command.ts", ROOT);
+  if (process.versions.deno && url.protocol === "file:" && existsSync(url)) return import(url.href);
+  throw new UsageError(
+    "mutants are generated from the sources: that needs a clone of Redoubt, and Deno",
+  );
 }
 
 function searchMutant(mutant: Mutant, io: Io): MutantFinding {

@@ -4,11 +4,12 @@
  * @module
  */
 import { execFile } from "node:child_process";
-import { cpSync, globSync } from "node:fs";
+import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { promisify, stripVTControlCharacters } from "node:util";
+import { reasonOf, UsageError } from "../command.ts";
 import { temporaryFolder } from "../file_system.ts";
 import { ROOT } from "../installation.ts";
 
@@ -41,19 +42,40 @@ const COPIED = [
   "deno.lock",
 ];
 
-/** The files of the model that are mutated, as paths from the top of the clone. */
+/** The files that match any of these patterns, as sorted paths from the top of the clone. */
+export function sourcesLike(...patterns: string[]): string[] {
+  return globSync(patterns, { cwd: fileURLToPath(ROOT) }).sort();
+}
+
+/** The files of the model that are mutated. */
 export function modelFiles(): string[] {
-  return globSync("model/**/*.ts", { cwd: fileURLToPath(ROOT) })
-    .filter((file) =>
-      !/\/(testing|exhaustive)\/|(_test|scopes|\/mod|\/unexercised)\.ts$/.test(file)
-    )
-    .sort();
+  const excluded = /\/(testing|exhaustive)\/|(_test|scopes|\/mod|\/unexercised)\.ts$/;
+  return sourcesLike("model/**/*.ts").filter((file) => !excluded.test(file));
+}
+
+/** The invariants and the checks that they share. The views that they read are not mutated. */
+export function specFiles(): string[] {
+  const shared = "spec/{invariant,history,quorum/losses,quorum/read_coverage}.ts";
+  return sourcesLike("spec/*/*invariants.ts", shared);
+}
+
+/** A mutant can leave a view in a state in which a loop without any switch never ends. */
+function boundLoopsOfSpec(copy: string): void {
+  const switches = pathToFileURL(join(copy, "conformance/mutation/switches.ts"));
+  for (const path of sourcesLike("spec/**/*.ts").map((file) => join(copy, file))) {
+    const code = readFileSync(path, "utf8").replace(
+      /^ +(while \(|for \((let [^;]*)?; )/gm,
+      "$&$$turn(), ",
+    );
+    writeFileSync(path, `import { hit as $turn } from "${switches}";${code}`);
+  }
 }
 
 /** Copies the sources and instruments `files`. The first call downloads Stryker. */
 export async function instrument(files: readonly string[]): Promise<InstrumentedCopy> {
   const folder = await temporaryFolder();
   const beside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+  if (files.length === 0) return { ...folder, mutants: [] };
   try {
     for (const name of COPIED) {
       cpSync(new URL(name, ROOT), join(folder.path, name), { recursive: true });
@@ -63,9 +85,11 @@ export async function instrument(files: readonly string[]): Promise<Instrumented
       ...["--allow-read", "--allow-write=.", "--allow-env", "--allow-sys"],
       ...[beside("stryker.ts"), ...files],
     ], { cwd: folder.path, maxBuffer: Infinity });
+    if (files.some((file) => file.startsWith("spec/"))) boundLoopsOfSpec(folder.path);
     return { ...folder, mutants: JSON.parse(stdout) };
   } catch (error) {
     await folder[Symbol.asyncDispose]();
-    throw error;
+    const why = /^error: (.*)/m.exec(stripVTControlCharacters(`${error}`))?.[1] ?? reasonOf(error);
+    throw new UsageError(`Stryker, which is downloaded at its first use, made no mutants: ${why}`);
   }
 }

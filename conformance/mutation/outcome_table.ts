@@ -1,0 +1,106 @@
+/**
+ * The recorded outcome of every generated mutant, in `model.tsv` and `spec.tsv`: for each source file
+ * a line with its hash, and then a line for each of its mutants.
+ *
+ * @module
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { UsageError } from "../command.ts";
+import { formatCount } from "../terminal.ts";
+import { type Allowance, ALLOWED } from "./allowed.ts";
+import type { GeneratedMutant } from "./instrument.ts";
+import type { Outcome } from "./outcome.ts";
+
+/** The folders that are mutated. */
+export const FOLDERS = ["model", "spec"] as const;
+export type Folder = typeof FOLDERS[number];
+
+const KINDS = ["killed", "equivalent", "unreached", "survived"] as const;
+
+/** One mutant. `detail` says what killed it and where; for all others, what it changes. */
+export interface OutcomeRow {
+  readonly name: string;
+  readonly kind: Outcome["kind"];
+  readonly detail: string;
+}
+
+/** By source file. */
+export type OutcomeTable = Map<string, { readonly hash: string; readonly rows: OutcomeRow[] }>;
+
+export function rowOf(mutant: GeneratedMutant, outcome: Outcome): OutcomeRow {
+  const detail = outcome.kind === "killed" ? `${outcome.by} in ${outcome.scope}` : changeOf(mutant);
+  return { name: mutant.name, kind: outcome.kind, detail };
+}
+
+export const changeOf = ({ original, replacement }: GeneratedMutant): string =>
+  `${original} → ${replacement}`;
+
+export const rowsOf = (table: OutcomeTable): OutcomeRow[] =>
+  [...table.values()].flatMap(({ rows }) => rows);
+
+/** Throws a {@link UsageError} that names `path` and the line that cannot be read. */
+export function parseTable(path: string, text: string): OutcomeTable {
+  const table: OutcomeTable = new Map();
+  let file = "";
+  for (const [i, line] of text.split("\n").entries()) {
+    const [first, second, detail] = line.split("\t") as [string, string?, string?];
+    const kind = KINDS.find((kind) => kind === second);
+    if (first.endsWith(".ts") && second) table.set(file = first, { hash: second, rows: [] });
+    else if (file && kind && detail) {
+      table.get(file)!.rows.push({ name: `${file}:${first}`, kind, detail });
+    } else if (line !== "") {
+      throw new UsageError(
+        `${path}:${i + 1}: expected FILE HASH or MUTANT OUTCOME DETAIL, with tabs`,
+      );
+    }
+  }
+  return table;
+}
+
+export function printTable(table: OutcomeTable, folder: Folder): string {
+  return [...table.keys()].filter((file) => file.startsWith(folder)).sort().flatMap((file) => [
+    `${file}\t${table.get(file)!.hash}\n`,
+    ...table.get(file)!.rows.map(({ name, kind, detail }) =>
+      `${name.slice(file.length + 1)}\t${kind}\t${detail}\n`
+    ),
+  ]).join("");
+}
+
+const tableUrl = (folder: Folder) => new URL(`${folder}.tsv`, import.meta.url);
+
+export function readTable(): OutcomeTable {
+  return new Map(FOLDERS.flatMap((folder) => [
+    ...parseTable(`conformance/mutation/${folder}.tsv`, readFileSync(tableUrl(folder), "utf8")),
+  ]));
+}
+
+export function writeTable(table: OutcomeTable): void {
+  for (const folder of FOLDERS) writeFileSync(tableUrl(folder), printTable(table, folder));
+}
+
+/** The first line of the list that allows this survivor. */
+export function allowanceOf(row: OutcomeRow, allowed = ALLOWED): Allowance | undefined {
+  if (row.kind !== "survived") return undefined;
+  return allowed.find(({ pattern }) => pattern.test(`${row.name} ${row.detail}`));
+}
+
+export const isUnexplained = (row: OutcomeRow): boolean =>
+  row.kind === "survived" && allowanceOf(row) === undefined;
+
+export function unusedAllowances(rows: readonly OutcomeRow[], allowed = ALLOWED): Allowance[] {
+  const used = new Set(rows.map((row) => allowanceOf(row, allowed)));
+  return allowed.filter((allowance) => !used.has(allowance));
+}
+
+/** A heading, and the counts of the mutants in each of these files or folders. */
+export function countsBy(paths: readonly string[], all: readonly OutcomeRow[]): string[][] {
+  return [
+    ["", "Mutants", "Killed", "Equivalent", "Unreached", "Survived", "Of those unexplained"],
+    ...paths.map((path) => {
+      const rows = all.filter(({ name }) => name.startsWith(path));
+      const byKind = KINDS.map((kind) => rows.filter((row) => row.kind === kind));
+      const columns = [rows, ...byKind, rows.filter(isUnexplained)];
+      return [path, ...columns.map(({ length }) => formatCount(length))];
+    }),
+  ];
+}
