@@ -202,6 +202,6 @@ function resultText(result: MutantResult): string {
     : outcome.kind === "survived"
     ? ` in ${outcome.scope}: ${allowance?.reason ?? outcome.difference}`
     : "";
-  const before = recorded === outcome.kind ? "" : ` (recorded: ${recorded ?? "nothing"})`;
+  const before = recorded && recorded !== outcome.kind ? ` (recorded: ${recorded})` : "";
   return `  ${name}\n    line ${line}: ${changeOf(result)}\n    ${outcome.kind}${how}${before}\n`;
 }

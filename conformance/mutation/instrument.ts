@@ -67,7 +67,7 @@ function boundLoopsOfSpec(copy: string): void {
       /^ +(while \(|for \((let [^;]*)?; )/gm,
       "$&$$turn(), ",
     );
-    writeFileSync(path, `import { hit as $turn } from "${switches}";${code}`);
+    writeFileSync(path, `import { hit as $turn } from "${switches}";\n${code}`);
   }
 }
 

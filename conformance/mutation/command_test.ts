@@ -1,0 +1,87 @@
+import {
+  assert,
+  assertEquals,
+  assertNotEquals,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { pathToFileURL } from "node:url";
+import { EXIT, UsageError } from "../command.ts";
+import { temporaryFolder } from "../file_system.ts";
+import { capturedIo } from "../terminal.ts";
+import { runCli } from "../testing/commands.ts";
+import { ALLOWED } from "./allowed.ts";
+import { report, sampleOf, within } from "./command.ts";
+import { type MutantJudge, outcomesOf } from "./journal.ts";
+import { parseTable, printTable, readTable, rowsOf, unusedAllowances } from "./outcome_table.ts";
+
+const mutants = Array.from({ length: 40 }, (_, number) => ({
+  ...{ number, name: `spec/a.ts:f:${number}`, file: "spec/a.ts", line: 7 },
+  ...{ original: "a < b", replacement: "a <= b" },
+}));
+const names = mutants.map(({ name }) => name);
+
+describe("generated mutants", () => {
+  it("are chosen by whole parts of their names", () => {
+    assertEquals(within(["spec/a.ts:f:1"], names), ["spec/a.ts:f:1"]);
+    assertEquals(within(["spec"], [...names, "model/a.ts:f:1"]), names);
+  });
+
+  it("are sampled by the seed, whichever others there are", () => {
+    const sample = sampleOf(names, 5, 1);
+    assertNotEquals(sampleOf(names, 5, 2), sample);
+    assertEquals(sampleOf(names.filter((name) => name !== sample[0]), 4, 1), sample.slice(1));
+  });
+
+  it("are not made for wrong arguments", async () => {
+    assertStringIncludes((await runCli("mutants", "spec/histor.ts")).err, "mean spec/history.ts?");
+    assertStringIncludes((await runCli("mutants", "--seed", "1")).err, "needs --sample");
+    assertStringIncludes((await runCli("mutants", "--sample=1", "--shard=1/2")).err, "one --seed");
+  });
+
+  it("go on where a run was killed, even within a line of its journal", async () => {
+    await using folder = await temporaryFolder();
+    const journal = pathToFileURL(`${folder.path}/journal`);
+    const asked: number[] = [];
+    const judge: MutantJudge = async function* (numbers) {
+      for (const number of numbers) {
+        if (asked.push(number) === 3) throw new Error("killed");
+        yield [number, { kind: "killed", by: `C${number}`, scope: "tiny" }];
+      }
+    };
+    const run = () => outcomesOf(mutants.slice(0, 4), { judge, journal }, capturedIo().io);
+    await assertRejects(run, Error, "killed");
+    await Deno.truncate(`${folder.path}/journal`, (await Deno.stat(journal)).size - 5);
+    assertEquals(await run(), await run());
+    assertEquals(asked, [0, 1, 2, 1, 2, 3]);
+  });
+
+  it("fail unless they end as recorded, and a survivor is shown either way", () => {
+    const outcome = { kind: "survived", scope: "tiny", difference: "one more ack" } as const;
+    for (const recorded of ["survived", "killed", undefined] as const) {
+      const { io, written } = capturedIo();
+      const code = report([{ ...mutants[0]!, outcome, recorded }], readTable(), {}, io);
+      assertEquals(code, recorded === "survived" ? EXIT.holds : EXIT.unjudged);
+      assertStringIncludes(
+        written.out,
+        "line 7: a < b → a <= b\n    survived in tiny: one more ack",
+      );
+    }
+  });
+});
+
+describe("the table of outcomes", () => {
+  it("is read as it is written, or refused with its line", () => {
+    const text = "spec/a.ts\t12ab\nf:1\tkilled\tC1 in tiny\nspec/b.ts\t34cd\n";
+    assertEquals(printTable(parseTable("t.tsv", text), "spec"), text);
+    assertThrows(() => parseTable("t.tsv", `${text}=======\n`), UsageError, "t.tsv:4: expected");
+  });
+
+  it("has a survivor for each of at most 20 allowances", () => {
+    const idle = { reason: "none", pattern: /^no such file/ };
+    assertEquals(unusedAllowances(rowsOf(readTable()), [...ALLOWED, idle]), [idle]);
+    assert(ALLOWED.length <= 20);
+  });
+});
