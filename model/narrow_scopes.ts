@@ -14,6 +14,8 @@ const twoGroups: Bounds = {
   silent: ["c1", "c2"],
 };
 
+const PAGE_COMMIT: Bounds["workload"] = [[{ pg: "p1", page: "x", commits: "T1" }]];
+
 export const narrowScopes: Scopes<Bounds> = {
   "unequal-groups": {
     summary: "Two groups have different quorums, and one of them AZs of different sizes.",
@@ -40,6 +42,7 @@ export const narrowScopes: Scopes<Bounds> = {
       ...twoGroups,
       workload: [[{ pg: "p1" }, { pg: "p2", commits: "T1" }]],
       lal: 2n,
+      background: "merged",
       recovery: ONCE,
     },
   },
@@ -53,8 +56,14 @@ export const narrowScopes: Scopes<Bounds> = {
     },
   },
   "recovery-queues": {
-    summary: "A record is still in a queue of a copy when a recovery fences it.",
-    bounds: { ...oneGroup, lal: 1n, steps: "apart", recovery: { ...ONCE, writer: "alive" } },
+    summary: "A record is still in a queue of a copy when it crashes, or a recovery fences it.",
+    bounds: {
+      ...oneGroup,
+      lal: 1n,
+      steps: "apart",
+      faults: { azs: 0, copies: 1 },
+      recovery: { ...ONCE, writer: "alive" },
+    },
   },
   "undo-two-changes": {
     summary: "A transaction has changed one page twice: the later change is undone first.",
@@ -81,6 +90,39 @@ export const narrowScopes: Scopes<Bounds> = {
       workload: [[{ pg: "p1", txn: "T1" }]],
       lal: 1n,
       recovery: { ...ONCE, attempts: 2 },
+    },
+  },
+  "undo-reads": {
+    summary: "A page is read while its change is undone: the cache gets the undo, too.",
+    bounds: {
+      ...oneGroup,
+      workload: [[{ pg: "p1", page: "x", txn: "T1" }]],
+      lal: 1n,
+      reads: { pages: { x: "p1" } },
+      recovery: ONCE,
+    },
+  },
+  "scrub-recovery": {
+    summary: "A block is read, damaged and repaired, before and after a recovery.",
+    bounds: {
+      ...oneGroup,
+      workload: PAGE_COMMIT,
+      lal: 1n,
+      background: "merged",
+      damage: 1,
+      reads: { pages: { x: "p1" } },
+      recovery: ONCE,
+    },
+  },
+  "scrub-tails": {
+    summary: "A damaged block is repaired from a full segment: a tail segment has none.",
+    bounds: {
+      ...tiny,
+      volume: { groups: { p1: "fullAndTail" } },
+      silent: ["c1", "c2"],
+      workload: PAGE_COMMIT,
+      background: "merged",
+      damage: 1,
     },
   },
   "replica-pair": {
@@ -113,10 +155,10 @@ export const narrowScopes: Scopes<Bounds> = {
     summary: "The writer and a replica both read: either may have the lowest read point.",
     bounds: {
       ...oneGroup,
-      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
+      workload: PAGE_COMMIT,
       background: "paired",
       reads: { pages: { x: "p1" } },
-      replicas: { count: 1, pages: [], views: 0, crash: false },
+      replicas: { count: 1, pages: [], views: 1, crash: false },
     },
   },
   "replacement-outage": {

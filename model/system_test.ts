@@ -332,3 +332,9 @@ describe("a replay of the storage", () => {
     });
   }
 });
+
+Deno.test("a baseline is taken from full segments only", () => {
+  const { moves } = storageSystem("tails", { ...boundsOf("full-replaced"), background: "merged" });
+  const sources = moves.flatMap(({ label }) => label.action === "hydrate" ? [label.from] : []);
+  assertEquals(new Set(sources), new Set(["a1", "b1", "c1", "c3"]));
+});

@@ -93,9 +93,13 @@ export function hydrationMoves(
 ): StorageMove[] {
   const { pg } = locations[0]!;
   const lsns = workload.flat().map((_, index) => BigInt(index + 1));
-  return locations.filter((location) => location.pg === pg && location.kind === "full").flatMap((
-    location,
-  ) => location.peers.flatMap((peer) => lsns.map((lsn) => takeBaseline(location, peer, lsn))));
+  // A baseline is made of blocks, which tail segments lack.
+  const full = locations.filter((location) => location.pg === pg && location.kind === "full");
+  return full.flatMap((location) =>
+    full.filter((peer) => peer !== location).flatMap(({ segment }) =>
+      lsns.map((lsn) => takeBaseline(location, segment, lsn))
+    )
+  );
 }
 
 /**

@@ -10,7 +10,12 @@ import type { Bounds, ReadBounds } from "../bounds.ts";
 import { epochOfWriter, type WriterRole } from "../network/network.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import type { Lsn, PageId, PgId, RedoRecord } from "../terms.ts";
-import { lastLsnOf, type WriterContext, type WriterStart } from "../writer/writer_state.ts";
+import {
+  lastLsnOf,
+  nextCompensation,
+  type WriterContext,
+  type WriterStart,
+} from "../writer/writer_state.ts";
 import type { ReaderContext } from "./reader.ts";
 
 export function readerIn(state: GlobalState): ReaderContext {
@@ -74,9 +79,10 @@ function readerPart(
   // The pages of a new volume are empty, so they need not be read.
   const empty = Object.fromEntries(Object.keys(reads.pages).map((page) => [page, []]));
   if (label.action === "create") return () => toReader({ type: "open", cache: empty });
-  if (label.action === "allocate") {
+  if (label.action === "allocate" || label.action === "undo") {
+    const recordsOf = label.action === "undo" ? compensationOf : batchOf;
     return (state, [delivery]) =>
-      toReader({ type: "apply", records: state.part(delivery!.to, batchOf) });
+      toReader({ type: "apply", records: state.part(delivery!.to, recordsOf) });
   }
   if (label.action !== "recover") return undefined;
   const isDead = recovery?.writer === "dead";
@@ -142,6 +148,7 @@ const vdlOf = ({ context }: Writer): Lsn => context.vdl;
 const logOf = ({ context }: Writer): readonly RedoRecord[] => context.log;
 const collectedOf = ({ context }: Writer): WriterStart["collected"] => context.start.collected;
 const batchOf = ({ context }: Writer): readonly RedoRecord[] => context.batch;
+const compensationOf = ({ context }: Writer): readonly RedoRecord[] => nextCompensation(context);
 const recoveredVdl = ({ context }: LocalState): Lsn => context.recovered.vdl;
 /** The lowest read point of a reader, as last announced. */
 export const lowestOf = ({ context }: LocalState): Lsn => context.lowest;

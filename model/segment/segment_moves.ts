@@ -129,11 +129,15 @@ export function scrubMoves(
   bounds: Bounds,
   damage: number,
 ): StorageMove[] {
-  return locations.filter(({ kind }) => kind === "full").flatMap((location) =>
+  // A tail segment has no blocks: none to lose, and none to repair from.
+  const full = locations.filter(({ kind }) => kind === "full");
+  return full.flatMap((location) =>
     pagesOf(location.pg, bounds).flatMap((page) => [
       damageBlock(location, page, locations, damage),
       scrub(location, page),
-      ...location.peers.map((peer) => repair(location, page, peer)),
+      ...full.filter(({ segment }) => location.peers.includes(segment)).map(({ segment }) =>
+        repair(location, page, segment)
+      ),
     ])
   );
 }

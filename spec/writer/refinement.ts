@@ -12,6 +12,7 @@ import {
   isAnnulled,
   lastLsnOf,
   type Lsn,
+  minLsn,
   NO_LSN,
   pageOfRecord,
   type PendingCommit,
@@ -103,7 +104,9 @@ function currentPoints(system: StorageSystem, state: GlobalState): Omit<PointFac
       : background
       ? state.part(writer, pgmrplPart(pg))
       : pgmrpl[pg]! || before[pg]!;
-    lowest[pg] = { "": own, ...replicas && replicaReadPoints(system, state, pg) };
+    // What the writer announces holds for its replicas, too.
+    const ofAll = reads && replicas ? minLsn(own, state.part(writer, pgmrplPart(pg))) : own;
+    lowest[pg] = { "": ofAll, ...replicas && replicaReadPoints(system, state, pg) };
   }
   return { ...others, pgmrpl: lowest };
 }
