@@ -61,6 +61,15 @@ export const commands: readonly Command[] = [
     load: async () => (await import("./shards.ts")).mergeCommand(commands),
   },
   {
+    name: "coverage",
+    summary:
+      "Shows in which scopes each rule of the model makes a difference, and which features no " +
+      "scope has together.",
+    usage: "[SCOPE...] [options]",
+    example: "coverage",
+    load: () => import("./commands/coverage.ts"),
+  },
+  {
     name: "chart",
     summary: "Draws a state chart of a machine of the model, or of the XState machines of a file.",
     usage: "MACHINE|FILE [options]",

@@ -123,6 +123,7 @@ const BEGINNINGS = {
   "JUnit report": /^<\?xml[^>]*>\s*<testsuites name="redoubt"/,
   "ledger of scopes": /^\[\s*\{\s*"scope": .*\s*"bounds":/,
   "ledger of mutants": /^\{\n( {2}"[\w-]+": \d+,\n)* {2}"ack-at-three": \d/,
+  "ledger of coverage": /^\{\s*"[\w-]+": \{\s*"rules": "/,
   "result of a shard": /^\{\s*"redoubt":/,
 } as const;
 

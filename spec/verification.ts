@@ -5,6 +5,14 @@
  * @module
  */
 
+export {
+  coverageLedgerText,
+  type CoverageReport,
+  coverageReport,
+  recordedCoverage,
+  type ScopeCoverage,
+  verifyWithCoverage,
+} from "./coverage.ts";
 export { type LivenessRequirement, livenessRequirements } from "./liveness_properties.ts";
 export { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
 export { checkableInvariants, modelProperties } from "./properties.ts";

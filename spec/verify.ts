@@ -53,6 +53,8 @@ export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   readonly invariants?: readonly Invariant[] | undefined;
   /** False: no symmetry reduction. Default: true. */
   readonly symmetry?: boolean;
+  /** Replaces the system by one that behaves the same, and measures the search. */
+  readonly instrument?: (system: ObservableSystem) => ObservableSystem;
 }
 
 /** What was found, with its size. */
@@ -67,10 +69,10 @@ export interface Verification extends ScopeRun {
 
 /** Explores a scope to the end, or to the first violation. */
 export function verify(scope: string, options: VerifyOptions = {}): Verification {
-  const { mutant, invariants = checkableInvariants, symmetry = true, ...explored } = options;
+  const { mutant, invariants = checkableInvariants, symmetry, instrument, ...explored } = options;
   const system = systemOfScope(scope, mutant, symmetry);
   const properties = modelProperties(system, invariants, witnesses);
-  const exploration = explore(system, { ...explored, properties });
+  const exploration = explore(instrument?.(system) ?? system, { ...explored, properties });
   const { violation } = exploration;
   return {
     scope,

@@ -7,6 +7,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { explore } from "../../checker/mod.ts";
 import { parse, print } from "../../traces/mod.ts";
+import { recordedCoverage, verifyWithCoverage } from "../coverage.ts";
 import { invariants } from "../invariants.ts";
 import { livenessRequirements } from "../liveness_properties.ts";
 import { counterexampleLengths, mutants } from "../mutants.ts";
@@ -75,9 +76,9 @@ export const quicklyRefined: readonly string[] = scopesUpTo(1_500);
 export const RECORD_COUNTS =
   "new counts are recorded by deno task verify --ledger spec/ledger.json";
 
-/** Searches a whole scope: no invariant breaks, and all counts are those of the ledger. */
+/** Searches a whole scope: no invariant breaks, and counts and coverage are those on record. */
 export function assertScopeHolds(scope: string): Verification {
-  const run = verify(scope);
+  const run = verifyWithCoverage(scope);
   const { violation, complete, checks, states, depth } = run.exploration;
   const { statesWithoutSymmetry, transitions: steps } = run.exploration;
   assertEquals([violation, complete, run.missing], [undefined, true, []]);
@@ -87,6 +88,8 @@ export function assertScopeHolds(scope: string): Verification {
     recorded,
     RECORD_COUNTS,
   );
+  const hint = `it is recorded by deno task coverage ${scope} --ledger spec/coverage.json`;
+  assertEquals(run.coverage, recordedCoverage[scope], hint);
   return run;
 }
 

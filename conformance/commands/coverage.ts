@@ -1,0 +1,124 @@
+/**
+ * `coverage`: the scopes in which each rule makes a difference, and the features that no scope has
+ * together.
+ *
+ * @module
+ */
+import {
+  coverageLedgerText,
+  type CoverageReport,
+  coverageReport,
+  recordedCoverage,
+  type ScopeCoverage,
+  verifyWithCoverage,
+} from "../../spec/verification.ts";
+import { EXIT, type ExitCode, type Options, readArguments, resultsAsJson } from "../command.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
+import { redoubt } from "../installation.ts";
+import { countOf, type Io, labelled, type Page, pageFor, wrap } from "../terminal.ts";
+import { scopesNamed } from "./scopes.ts";
+import { searchProgress } from "./search.ts";
+
+export { scopeNames as names } from "./scopes.ts";
+
+export const options = {
+  all: { type: "boolean", summary: "Lists the scopes of every rule, feature and pair, one a line" },
+  ledger: {
+    type: "string",
+    value: "FILE",
+    summary: "Searches the scopes again, and records what it saw",
+  },
+  json: { type: "boolean", summary: "Prints one JSON document" },
+} as const satisfies Options;
+
+/** Reports what is recorded of some scopes, and searches those of which nothing is. */
+export async function run(args: string[], terminal: Io): Promise<ExitCode> {
+  const { values: { all, json, ledger }, positionals } = readArguments(args, options);
+  const io = reportingBeside([ledger], terminal);
+  const chosen = scopesNamed(positionals, undefined);
+  if (ledger !== undefined) await tryOutput(ledger, "ledger of coverage");
+  const coverage: Record<string, ScopeCoverage> = {};
+  for (const [at, scope] of chosen.entries()) {
+    const seen = ledger === undefined && recordedCoverage[scope] ||
+      measure(scope, `${at + 1}/${chosen.length}`, io);
+    if (seen === undefined) return EXIT.violated;
+    coverage[scope] = seen;
+  }
+  const report = coverageReport(coverage);
+  const page = pageFor(io);
+  const next = [redoubt("coverage"), ...positionals, "--all"].join(" ");
+  const lines = all
+    ? listLines(report)
+    : [...summaryLines(report, page), `${page.style.strong("Next")}  ${next}`];
+  io.out(json ? resultsAsJson(report) : `${lines.join("\n")}\n`);
+  if (ledger !== undefined) {
+    const text = coverageLedgerText({ ...recordedCoverage, ...coverage });
+    await writeOutput(ledger, "ledger of coverage", text, io);
+    reportWritten([ledger], io);
+  }
+  return EXIT.holds;
+}
+
+/** Undefined if a violation ends the search early. */
+function measure(scope: string, place: string, io: Io): ScopeCoverage | undefined {
+  const { show, done } = searchProgress(io, `${place} ${scope}`);
+  const { coverage, exploration: { violation } } = verifyWithCoverage(scope, { onProgress: show });
+  done();
+  if (violation === undefined) return coverage;
+  io.err(`error: ${scope} violates ${violation.property}; see ${redoubt("verify")} ${scope}\n`);
+  return undefined;
+}
+
+function summaryLines(report: CoverageReport, page: Page): string[] {
+  const rules = Object.keys(report.rules);
+  const idle = rules.filter((rule) => report.rules[rule]!.length === 0);
+  const met = report.pairs.filter(({ scopes }) => scopes.length > 0);
+  return [
+    page.style.strong(countOf(report.scopes.length, "scope")),
+    ...labelled(
+      "Rules",
+      `${
+        rules.length - idle.length
+      } of ${rules.length} refuse an event, change a state or send a message`,
+      page,
+    ),
+    ...idle.length > 0 ? labelled("Never", idle.join(", "), page, "unsure") : [],
+    ...labelled(
+      "Features",
+      `${met.length} of ${report.pairs.length} pairs are seen in one scope`,
+      page,
+    ),
+    "",
+    ...wrap(
+      "Scopes that have both features (-: none); at the end of a row, all that have its own:",
+      page.width,
+    ),
+    ...pairTable(report, page),
+    "",
+  ];
+}
+
+/** A triangle, with a letter for each feature. */
+function pairTable({ features, pairs }: CoverageReport, { style }: Page): string[] {
+  const names = Object.keys(features);
+  const letters = names.map((_, at) => (at + 10).toString(36));
+  const width = Math.max(...names.map(({ length }) => length));
+  const cell = ({ length }: readonly string[]) =>
+    length === 0 ? style.unsure("  -") : `${length}`.padStart(3);
+  return [
+    ...names.map((name, at) => {
+      const row = pairs.filter(({ features: [one] }) => one === name).map(({ scopes }) => scopes);
+      return `${name.padStart(width)} ${style.strong(letters[at]!)}${
+        [...row, features[name]!].map(cell).join("")
+      }`;
+    }),
+    " ".repeat(width + 4) + style.strong(letters.join("  ")),
+  ];
+}
+
+function listLines({ rules, features, pairs }: CoverageReport): string[] {
+  return [
+    ...Object.entries({ ...rules, ...features }),
+    ...pairs.map(({ features, scopes }) => [features.join(" + "), scopes] as const),
+  ].map(([name, scopes]) => `${name}: ${scopes.join(" ") || "no scope"}`);
+}
