@@ -27,13 +27,14 @@ describe("random walks", () => {
   // Random walks do not reach these states: exactly two segments with different gaps answer; of
   // five segments three know the annulled range, one only the epoch, and one nothing; a new member
   // lacks only records that were garbage-collected; a commit survives until a third recovery; a
-  // replica asks the one segment that lags (which takes them some 100,000 steps).
+  // replica asks the one segment that lags; a record stays in memory throughout a recovery.
   const missed = [
     "recovery-by-highest-scl",
     "gossip-before-the-ranges",
     "hydrated-without-a-baseline",
     "last-annulled-range-only",
     "one-group-for-each-mtr",
+    "annulled-record-left-in-memory",
   ];
   for (const mutant of mutants.filter(({ name }) => !missed.includes(name))) {
     it(`find the mutant ${mutant.name}`, () => {
