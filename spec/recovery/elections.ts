@@ -298,7 +298,7 @@ function oldWriterNamer(view: View, terms: Terms, event: EventOf<"write">): Name
   if (!terms.areInLsns && vepoch !== undefined) return (lsn) => terms.nameIn(vepoch, lsn);
   const before = terms.absentAt(prev).at(-1);
   const isOld = isFormer || terms.areInLsns && termIn(lsn) < presentTerm(view) ||
-    before !== undefined && !isInLog(view, terms.nameOf(prev));
+    before !== undefined && prev < lsn && !isInLog(view, terms.nameOf(prev));
   if (!isOld) return undefined;
   const last = before ?? terms.nameOf(prev);
   const term = terms.areInLsns ? termIn(lsn) << LSN_BITS : last - plainLsn(last);
@@ -440,5 +440,7 @@ export function beginTerm(view: View, { vepoch, from, by, responders }: EventOf<
 export function absentRecord(event: EventOf<"write">): AbsentRecord {
   const { lsn, pg, prev, vprev = prev, page, cpl = false, commit, txn } = event;
   const facts = { lsn, pg, prev, cpl, ...commit && txn !== undefined && { commits: txn } };
-  return { record: new LogRecord(facts, page), before: vprev, holders: new Set() };
+  // L7 does not judge a deposed writer, whose links could otherwise form a circle.
+  const before = plainLsn(vprev) < plainLsn(lsn) ? vprev : NO_LSN;
+  return { record: new LogRecord(facts, page), before, holders: new Set() };
 }

@@ -361,7 +361,7 @@ export const newerEpochsFenceOlderOnes = defineInvariant({
     "A segment that has installed a volume epoch takes no record, serves no read and sends " +
     "nothing to a peer on a request of an older one.",
   source: "S18 §2.4",
-  needs: [["volume-epoch"], ["receive", "store", "gossip", "read", "fence"]],
+  needs: [["volume-epoch"], ["receive", "store", "gossip", "baseline", "read", "fence"]],
   seesLateEvents: true,
   example: `
     ✓ declares kinds=volume-epoch,store,fence
@@ -375,7 +375,7 @@ export const newerEpochsFenceOlderOnes = defineInvariant({
     ✗ store seg=a1 lsn=1 vepoch=1
   `,
 }, {
-  ...checkAll(["receive", "store", "gossip", "read"], (view, event) => {
+  ...checkAll(["receive", "store", "gossip", "baseline", "read"], (view, event) => {
     const { vepoch } = event;
     const installed = (segment: string) => view.points.epoch(`volume on ${segment}`);
     return checkRequestEpoch({ event, of: "volume", epoch: vepoch }, installed);

@@ -237,9 +237,10 @@ function safeFromElections(view: View, durable: Lsn, upto = durable): Lsn {
 function checkFailedEarly(view: View, settles: () => Lsn, how: string, field: string): Finding {
   const { failedEarly } = view.commits;
   if (failedEarly.size === 0) return 0;
-  const [before, after] = [settledPoint(view), settles()];
+  // What was settled before has been reported, unless an election settled it: that is not checked.
+  const [before, after] = [view.terms?.areUsed ? NO_LSN : settledPoint(view), settles()];
   for (const [txn, scn] of failedEarly) {
-    if (scn <= before || scn > after) continue;
+    if (scn <= before || scn > after || invalidRangeAt(view, scn) !== undefined) continue;
     const why = `${how} SCN ${scn} of ${txn}, which was reported as failed`;
     return seenThoughFailed(why, { txn, scn }, field);
   }
