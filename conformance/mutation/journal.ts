@@ -41,9 +41,11 @@ export const hashOfFiles = (files: readonly string[]): Promise<string> =>
 
 /** The journal for the sources as they are now. */
 export async function journalOf(folder: Folder): Promise<URL> {
-  const ignored = folder === "model" ? /(\/allowed\.ts|_test\.ts|\.trace)$/ : /\/allowed\.ts$/;
+  const ignored = folder === "model"
+    ? /(\/allowed\.ts|_test\.ts|\.trace|\.txt)$/
+    : /\/allowed\.ts$/;
   const files = sourcesLike(
-    "{checker,model,traces,spec,conformance/mutation}/**/*.{ts,json,ohm,trace,lock}",
+    "{checker,model,traces,spec,conformance/mutation}/**/*.{ts,json,ohm,trace,txt,lock}",
     "deno.lock",
   ).filter((file) => !ignored.test(file));
   return new URL(`coverage/mutants/${folder}_${await hashOfFiles(files)}.jsonl`, ROOT);
