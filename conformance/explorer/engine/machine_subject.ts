@@ -231,7 +231,12 @@ export class MachineSubject implements Subject {
         AnyMachineSnapshot
       >;
       for (const actor in all) actors.add(actor);
-      if (terms.every(({ actor, isTrue }) => all[actor] && isTrue(all[actor]))) {
+      // Every term is asked, so that a misspelt one is told even behind one that is never true.
+      if (
+        terms.map(({ actor, isTrue }) => Object.hasOwn(all, actor) && isTrue(all[actor]!)).every(
+          Boolean,
+        )
+      ) {
         return search.pathTo(at);
       }
       while (at + 1 === search.states && search.advance(64));

@@ -69,6 +69,38 @@ Deno.test("the condition that a frame suggests is about its own machine", () => 
   assertThrows(() => subject.pathWhere(termsOf("a1.crashed")), Error, "no actor a1");
 });
 
+Deno.test("a condition is understood or refused, and never taken for one that is out of reach", () => {
+  const subject = new MachineSubject("m", {
+    machine: setup({}).createMachine({ context: { n: 1, text: "a b", list: [1], none: null } }),
+  });
+  const find = (condition: string) => subject.pathWhere(termsOf(condition));
+  for (
+    const condition of [
+      "m.n = 1.0",
+      'm.text = "a b"',
+      "m.list != null AND m.list.length > 0",
+      "not m.none < 1",
+    ]
+  ) {
+    assertEquals(find(condition), [], condition);
+  }
+  const refusals = {
+    "m.n > many": "a number after >",
+    "m.n => 1": "Expected actor",
+    "m.n === 1": "Expected actor",
+    "m.n >=": "Expected actor",
+    "m.n = 1 or m.n = 2": 'joined by "and"',
+    "m.n.x = 1": "no field x",
+    "m.list > 1": "m.list.length",
+    "m.constructor.x": "no state",
+    "constructor.x": "no actor",
+    "m.n = 2 and m.typo": "no state typo",
+  };
+  for (const [condition, message] of Object.entries(refusals)) {
+    assertThrows(() => find(condition), Error, message);
+  }
+});
+
 Deno.test("a log has a row for each move that is filled in, and ends where it is refused", () => {
   const { overview: { events, lamps, warnings }, actorsAfter } = checkout().openLog(
     logOf(...["pay", "ship", "pay", "pay"].map((type) => ({ type }))),

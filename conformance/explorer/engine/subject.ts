@@ -41,11 +41,14 @@ export const MAX_STATES = 1_000_000;
  * @throws {Error} for a term of another form; the term itself throws for a name that is unknown.
  */
 export function termsOf(condition: string): Term[] {
-  return condition.trim().split(/\s+and\s+/).map((text) => {
+  return condition.trim().split(/\s+and\s+/i).map((text) => {
     const [, not, actor, name, operator, value] =
-      /^(not\s+)?([^.\s]+)\.([^=!<>]+?)(?:\s*(==?|!=|[<>]=?)\s*(\S.*))?$/.exec(text) ?? [];
+      /^(not\s+)?([^.\s]+)\.([^=!<>]+?)(?:\s*(==?|!=|[<>]=?)\s*("[^"]*"|'[^']*'|[^\s=!<>&|"']+))?$/
+        .exec(text) ?? [];
     if (!actor || !name) {
-      throw new Error(`Expected actor.state or actor.field = value, not "${text}"`);
+      throw new Error(
+        `Expected actor.state or actor.field = value, joined by "and", not "${text}"`,
+      );
     }
     const test = operator ? fieldTest(actor, name, operator, value!) : stateTest(actor, name);
     return { actor, isTrue: (state) => test(state) === !not };
@@ -57,7 +60,7 @@ export function exampleOf(actors: readonly (readonly [name: string, state: unkno
   const terms = actors.map(([name, snapshot]) => {
     const { machine, context } = snapshot as AnyMachineSnapshot;
     const state = Object.keys(machine.root.states).at(-1);
-    const field = Object.keys(context).find((one) => /number|bigint/.test(typeof context[one]));
+    const field = Object.keys(context).find((one) => isNumber(context[one]));
     return [state && `${name}.${state}`, field && `${name}.${field} >= 1`].filter(Boolean);
   });
   return terms.toSorted((one, other) => other.length - one.length)[0]?.join(" and ") ||
@@ -67,26 +70,47 @@ export function exampleOf(actors: readonly (readonly [name: string, state: unkno
 function stateTest(actor: string, path: string): Term["isTrue"] {
   return (state) => {
     const { root } = state.machine;
-    if (path.split(".").reduce((node, key) => node?.states[key]!, root)) return state.matches(path);
+    if (path.split(".").reduce((node, key) => node?.states?.[key]!, root)?.id) {
+      return state.matches(path);
+    }
     throw new Error(
       `${actor} has no state ${path}; it has ${Object.keys(root.states).join(", ") || "only one"}`,
     );
   };
 }
 
-function fieldTest(actor: string, path: string, operator: string, wanted: string): Term["isTrue"] {
+function fieldTest(actor: string, path: string, operator: string, text: string): Term["isTrue"] {
   const fields = path.split(".");
+  const [wanted, number] = [text.replace(/^["']|["']$/g, ""), Number(text)];
+  if (/[<>]/.test(operator) && Number.isNaN(number)) {
+    throw new Error(`Expected a number after ${operator}, not ${text}`);
+  }
   return ({ context }) => {
-    if (!(fields[0]! in context)) {
+    if (!Object.hasOwn(context, fields[0]!)) {
       throw new Error(
-        `${actor} has no field ${fields[0]}; it has ${Object.keys(context).join(", ")}`,
+        `${actor} has no field ${fields[0]}; it has ${Object.keys(context).join(", ") || "none"}`,
       );
     }
-    const value = fields.reduce((part, field) => part?.[field], context);
-    if (`${value}` === wanted) return operator.endsWith("=") && operator !== "!=";
-    return operator === "!=" || operator[0] === "<" && value < Number(wanted) ||
-      operator[0] === ">" && value > Number(wanted);
+    const value = fields.reduce((part, field) => {
+      if (isNumber(part)) throw new Error(`In ${actor}.${path}, a number has no field ${field}`);
+      return part?.[field];
+    }, context);
+    const isObject = Object(value) === value;
+    if (isObject && !/^(null|undefined)$/.test(text)) {
+      const part = ["length", "size"].find((one) => one in value) ?? Object.keys(value)[0] ??
+        "NAME";
+      throw new Error(`Expected a single value, such as ${actor}.${path}.${part}`);
+    }
+    if (!isObject && `${value}` === wanted || isNumber(value) && Number(value) === number) {
+      return operator.endsWith("=") && operator !== "!=";
+    }
+    return operator === "!=" || value !== null &&
+        (operator[0] === "<" && value < number || operator[0] === ">" && value > number);
   };
+}
+
+function isNumber(value: unknown): boolean {
+  return typeof value === "number" || typeof value === "bigint";
 }
 
 /** The ids of the active states. */
