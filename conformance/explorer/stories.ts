@@ -59,7 +59,7 @@ export const stories: readonly Story[] = [
         "Six copies, three availability zones (AZs): a commit must outlive one AZ and one more disk."],
       ["writer.allocates",
         "A client commits T1: the writer sends log record 1 to all six, and the client waits."],
-      ["a1.stores.1", "The record reaches the disk of a1, which sends an acknowledgement back."],
+      ["a1.stores.1", "The record reaches the disk of one copy, the segment a1, which acknowledges it."],
       ["a1.acks.1", "The writer gets it: one of the four that it waits for."],
       [acked(1, "a2"), "Two, but both in AZ A: one fire would take them both."],
       [acked(1, "b1"),

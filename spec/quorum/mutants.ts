@@ -74,7 +74,7 @@ export const quorumMutants: readonly StorageMutant[] = [
   {
     name: "write-quorum-of-half",
     summary:
-      "Three of six segments are a write quorum, so two write quorums need not share a segment.",
+      "Three of six segments are a write quorum, which can miss a read quorum or another write quorum.",
     scope: "small",
     caughtBy: "Q2",
     rule: "volume.placeGroups",

@@ -78,7 +78,7 @@ export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
       <div class="argument">
         {shown ? <Argument lamp={shown} goTo={goTo} /> : (
           <p class="quiet">
-            Each lamp is a promise, checked at every step. Choose one to read it.
+            Each lamp is a promise, with the number of its checks. Choose one to read it.
           </p>
         )}
       </div>

@@ -105,7 +105,7 @@ export function Walk(
   return (
     <>
       <Narration walker={walker} frame={value?.frame} catalogue={catalogue} />
-      {panels}
+      {panels ?? <p class="panel quiet">Starting…</p>}
     </>
   );
 }
