@@ -44,7 +44,7 @@ for (let round = 0; round < ROUNDS; round++) {
   );
 }
 report("first paint", starts.map(({ paint }) => paint));
-report("the whole page, its chart laid out", starts.map(({ whole }) => whole));
+report("the whole page, its charts laid out", starts.map(({ whole }) => whole));
 
 /** In the page: from a key until the frame with the longer path is rendered. */
 async function timeStep(): Promise<number> {
@@ -71,13 +71,18 @@ async function timeScrubbing(slider: HTMLInputElement): Promise<number[]> {
 
 const page = await explorer.open();
 const steps = [];
+const openings = [];
 for (const story of stories) {
+  const start = performance.now();
   await visit(page, `story=${story.id}`);
+  // The first was opened with the page.
+  if (story !== stories[0]) openings.push(performance.now() - start);
   for (let step = 1; step < story.steps.length; step++) {
     steps.push(await page.evaluate(timeStep));
     await settled(page);
   }
 }
+report("another story, with all its charts", openings);
 report(`a step, of ${steps.length} in all stories`, steps);
 
 // A story has its frames ahead. Outside it, each is computed when its step is taken.

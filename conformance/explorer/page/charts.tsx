@@ -53,6 +53,22 @@ function moved(actors: readonly ActorFrame[]): ActorFrame {
     actors.findLast(({ events }) => events.length > 0) ?? actors[0]!;
 }
 
+/** Puts the charts of a story on the sheet, hidden, so that no step has to lay out their text. */
+async function drawAhead(
+  sheet: Element,
+  variant: Variant,
+  story: readonly Frame[] = [],
+): Promise<void> {
+  for (const { actors } of story) {
+    const drawing = await drawingOf(variant, moved(actors), story);
+    if (!sheet.isConnected) return;
+    if (drawing.parentNode === sheet) continue;
+    sheet.appendChild(drawing).classList.add("away");
+    // What is hidden is laid out only when it is measured.
+    drawing.querySelector("svg")!.getBBox();
+  }
+}
+
 /** The rules of the protocol come before the bookkeeping of the model. */
 const rank = ({ rule = "" }: RefusingGuard) => Number(rule.endsWith("of the model)."));
 
@@ -70,9 +86,7 @@ export function Charts({ variant, actors, story }: ChartsProps) {
   const wanted = drawingOf(variant, actor, chosen ? undefined : story);
   const drawing = useAnswer(wanted, () => wanted);
   const sheet = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => story?.forEach(({ actors }) => drawingOf(variant, moved(actors), story)), [
-    story,
-  ]);
+  useAnswer(story, () => drawAhead(sheet.current!, variant, story));
   useLayoutEffect(() => {
     if (!drawing.value || drawing.key !== wanted) return;
     // The text of a chart is slow to lay out: those that were seen stay, hidden.
@@ -84,7 +98,7 @@ export function Charts({ variant, actors, story }: ChartsProps) {
   const chooser = (
     <select
       aria-label="Whose chart"
-      value={pinned}
+      value={chosen?.name ?? ""}
       onChange={({ currentTarget }) => pin(currentTarget.value)}
     >
       <option value="">Follow the step</option>
