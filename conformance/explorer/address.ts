@@ -35,8 +35,7 @@ export function placeOf(address: string): WalkPlace | TracePlace {
   }
   const story = stories.find(({ id }) => id === name || name === "");
   if (story === undefined) throw new URIError(`there is no story ${name}`);
-  return {
-    story,
-    trail: rest ? decodeTrail(rest) : { system: story.scope, path: storyPath(story, 1) },
-  };
+  const trail = rest ? decodeTrail(rest) : { system: story.scope, path: storyPath(story, 1) };
+  // An address may be older than the story's scope: its path still leads somewhere.
+  return trail.system === story.scope ? { story, trail } : { trail };
 }

@@ -33,6 +33,7 @@ export function serve(target: object): void {
 export function remote<T>(element: string, signal?: AbortSignal): Remote<T> {
   const waiting: PromiseWithResolvers<unknown>[] = [];
   let worker: Worker | undefined;
+  let failure: Error | undefined;
   const start = () => {
     const source = document.getElementById(element)!.textContent;
     const worker = new Worker(URL.createObjectURL(new Blob([JSON.parse(source)])));
@@ -41,13 +42,19 @@ export function remote<T>(element: string, signal?: AbortSignal): Remote<T> {
       if (error === undefined) resolve(result);
       else reject(new Error(error));
     };
-    worker.onerror = ({ message }) =>
-      waiting.splice(0).forEach(({ reject }) => reject(new Error(message)));
+    // A user's file may throw as it loads, and then nothing would ever answer.
+    worker.onerror = (event) => {
+      event.preventDefault();
+      worker.terminate();
+      failure = new Error(`The code in this page fails in a browser: ${event.message}`);
+      waiting.splice(0).forEach(({ reject }) => reject(failure));
+    };
     signal?.addEventListener("abort", () => worker.terminate());
     return worker;
   };
   return new Proxy({} as Remote<T>, {
     get: (_, method) => (...args: unknown[]) => {
+      if (failure) return Promise.reject(failure);
       (worker ??= start()).postMessage([method, args]);
       waiting.push(Promise.withResolvers());
       return waiting.at(-1)!.promise;

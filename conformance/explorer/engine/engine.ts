@@ -115,11 +115,20 @@ export class Engine {
   #subject({ system, variant }: Variant): Subject {
     const key = `${system}/${variant ?? ""}`;
     if (this.#subjects.has(key)) return this.#subjects.get(key)!;
-    const own = this.own?.[system];
-    if (own) return this.#subjects.set(key, new MachineSubject(system, own)).get(key)!;
-    const mutant = mutants.find(({ name }) => name === variant);
-    if (!Object.hasOwn(scopes, system)) throw new Error(`There is no scope ${system}`);
-    if (variant !== undefined && !mutant) throw new Error(`There is no mutant ${variant}`);
-    return this.#subjects.set(key, new ModelSubject(system, mutant)).get(key)!;
+    const names = Object.keys(this.own ?? scopes);
+    if (!names.includes(system)) {
+      throw new Error(
+        `There is no ${this.own ? "machine" : "scope"} "${system}"; this page has ${
+          names.join(", ")
+        }`,
+      );
+    }
+    const mutant = mutants.find(({ name }) => name === variant && !this.own);
+    if (variant !== undefined && !mutant) throw new Error(`There is no mutant "${variant}"`);
+    const subject = this.own
+      ? new MachineSubject(system, this.own[system]!)
+      : new ModelSubject(system, mutant);
+    this.#subjects.set(key, subject);
+    return subject;
   }
 }

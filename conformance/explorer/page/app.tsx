@@ -20,7 +20,9 @@ function App() {
   const { traces, open, notice } = useTraces();
   // A log is played on the machine that was looked at last.
   const own = useRef(opening.isOwn ? placeOf(opening.start!) as WalkPlace : undefined);
-  if (own.current && "trail" in place) own.current = place;
+  if (
+    own.current && "trail" in place && catalogue.some(({ name }) => name === place.trail.system)
+  ) own.current = place;
   const views = Object.entries(
     own.current ? { Machine: addressOf(own.current), Logs: VIEWS.Traces } : VIEWS,
   );
@@ -44,7 +46,11 @@ function App() {
       </header>
       <main>
         {notice}
-        {"problem" in place && <Problem>This address cannot be read: {place.problem}.</Problem>}
+        {"problem" in place && (
+          <Problem>
+            This address cannot be read: {place.problem}. <a href="#">Start again</a>
+          </Problem>
+        )}
         {"trace" in place && (
           <TraceView
             place={place}

@@ -29,8 +29,14 @@ export function useTraces() {
       ),
     );
     if (!runs) return;
-    const names = new Set(runs.map(({ name }) => name));
-    setTraces((known) => [...runs, ...known.filter(({ name }) => !names.has(name))]);
+    // An address names a trace, so files from different folders must not share a name.
+    const named = new Map<string, Run>();
+    for (const run of runs) {
+      let { name } = run;
+      for (let nth = 2; named.has(name); nth++) name = `${run.name} ${nth}`;
+      named.set(name, { ...run, name });
+    }
+    setTraces((known) => [...named.values(), ...known.filter(({ name }) => !named.has(name))]);
     go(addressOf({ trace: runs[0]!.name }));
   };
   const open = async (chosen: readonly (File | DataTransferItem)[]) => {
@@ -101,7 +107,9 @@ async function tracesIn(entry: FileSystemEntry): Promise<TextFile[]> {
 }
 
 async function textOf(file: File, name: string): Promise<TextFile> {
-  if (!name.endsWith(".gz")) return { name, text: await file.text() };
+  // As for `check`, the first bytes tell gzip: a download may be unpacked and keep its name.
+  const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer());
+  if (first !== 0x1f || second !== 0x8b) return { name, text: await file.text() };
   try {
     const bytes = file.stream().pipeThrough(new DecompressionStream("gzip"));
     return { name, text: await new Response(bytes).text() };

@@ -6,7 +6,7 @@
 import { useRef, useState } from "preact/hooks";
 import type { Engine, Variant } from "../engine/engine.ts";
 import type { Finding, SearchStatus } from "../frame.ts";
-import { useOwnEngine } from "./hooks.ts";
+import { addressNow, useOwnEngine } from "./hooks.ts";
 import { Button, count, explained, Panel, Problem } from "./parts.tsx";
 
 interface SearchProps {
@@ -132,27 +132,35 @@ const SEARCHING = "Searching…";
 
 function Condition({ variant, show, example }: SearchProps) {
   const [answer, setAnswer] = useState("");
+  const [way, setWay] = useState<readonly string[]>();
   const [stops, setStops] = useState(0);
   const searcher = useOwnEngine(stops);
   const find = (condition: string) => {
     setAnswer(answer === SEARCHING ? "Given up." : SEARCHING);
     if (answer === SEARCHING) return setStops(stops + 1);
+    const address = addressNow();
+    setWay(undefined);
     searcher.pathWhere(variant, condition).then((path) => {
       setAnswer(
         path
           ? `The shortest way has ${count(path.length, "step")}.`
           : "No such state can be reached.",
       );
-      if (path) show(path);
+      // A reader who has moved meanwhile is not called away.
+      if (addressNow() !== address) setWay(path);
+      else if (path) show(path);
     }, ({ message }) => setAnswer(message));
   };
   return (
     <form onSubmit={onSubmit(find)}>
       <label>
-        The shortest way to <input required spellcheck={false} placeholder={example} />
+        The shortest way to{" "}
+        <input required={answer !== SEARCHING} spellcheck={false} placeholder={example} />
       </label>
       <button type="submit">{answer === SEARCHING ? "Give up" : "Find"}</button>
-      <small role="status">{answer}</small>
+      <small role="status">
+        {answer} {way && <Button look="link" action={() => show(way)}>Show</Button>}
+      </small>
     </form>
   );
 }

@@ -7,27 +7,28 @@ import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import axe from "axe-core";
 import type { Page } from "playwright-core";
-import { verify } from "../../../spec/verification.ts";
 import { printJson, readTrace } from "../../../traces/mod.ts";
 import { addressOf } from "../address.ts";
 import { stories, storyPath, tellingOf } from "../stories.ts";
 import {
+  addressIn,
   button,
   click,
   drop,
   ETCD,
+  type Explorer,
   launchExplorer,
   pathOf,
   POSTGRESQL,
   sees,
   settled,
   SIZES,
+  type Tests,
+  textOf,
   visit,
 } from "./chromium.ts";
+import { find, SEARCHES } from "./searches.ts";
 import { OWN_VIEWS, VIEWS, weaken } from "./views.ts";
-
-type Explorer = Awaited<ReturnType<typeof launchExplorer>>;
-type Tests = Record<string, (page: Page, explorer: Explorer) => Promise<void>>;
 
 const HEADER = `trace version=1 clock=order
 declares kinds=write,store,commit-acked
@@ -55,9 +56,6 @@ const MARKED = EARLY.replace("clock=order", `$& system="</script><!--${MARKUP}"`
 );
 const LIT = ".lines [aria-current=true]";
 
-const textOf = (page: Page, selector: string) => page.locator(selector).first().innerText();
-const addressIn = (page: Page) =>
-  settled(page).then(() => page.evaluate(() => location.hash.slice(1)));
 const pixelsOf = (page: Page) =>
   page.locator("canvas").evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
 /** Where the panels, the buttons and the rows of the cluster are on the page. */
@@ -280,6 +278,37 @@ const WALKS: Tests = {
       await visit(page, address);
       await sees(page, ".problem", "nowhere");
     }
+    await visit(page, "%");
+    await sees(page, ".problem a", "Start again");
+  },
+  async "a stale address of a story still shows its path"(page) {
+    await visit(page, "story=quorum&tiny/volume.creates");
+    await sees(page, ".position", "After 1 step");
+  },
+  async "a stale address does not keep a user's machine from playing logs"(_, { open, ownFile }) {
+    await using page = await open("", {}, ownFile);
+    for (const address of ["checkout/ack-at-three/", "constructor/", "story="]) {
+      await visit(page, address);
+      await sees(page, ".problem", "There is no m");
+    }
+    await OWN_VIEWS.machine_log!(page);
+  },
+  async "a user's file that throws in a browser is told in every view"(
+    _,
+    { open, ownFile, folderOf },
+  ) {
+    const html = Deno.readTextFileSync(ownFile).replace('id="engine">"', "$&Deno.cwd();");
+    await using page = await open("", {}, `${folderOf({ "x.html": html })}/x.html`);
+    await sees(page, ".problem", "Deno is not defined");
+    await drop(page, [pathOf("docs/examples/machines/unpaid.jsonl")], "unpaid.jsonl");
+    await sees(page, ".problem", "Deno is not defined");
+  },
+  async "a story has its charts ahead, and follows the step if it lacks the chosen actor"(page) {
+    await visit(page, "story=crash");
+    await sees(page, ".sheet > .away [data-state=recovery]", /^/);
+    await page.getByLabel("Whose chart").selectOption("recovery");
+    await visit(page, "story=quorum");
+    await sees(page, ".charts option:checked", "Follow the step");
   },
 };
 
@@ -295,6 +324,16 @@ const TRACES: Tests = {
       await sees(page, ".argument .why", "t1");
       await sees(page, ".cluster", /t1 committed.*on 1/);
     }
+  },
+  async "a name neither tells gzip nor hides another file of that name"(page, { folderOf }) {
+    for (const [name, data] of Object.entries({ packed: gzipSync(EARLY), "plain.gz": EARLY })) {
+      await drop(page, [`${folderOf({ [name]: data })}/${name}`], name);
+      await sees(page, "option:checked", name);
+      await sees(page, LIT, "✕ 7");
+    }
+    await drop(page, [EARLY, SOUND].map((twin) => `${folderOf({ twin })}/twin`), "twin");
+    await page.getByLabel("Trace", { exact: true }).selectOption({ index: 1 });
+    await sees(page, LIT, /^8 commit-acked/);
   },
   async "a file that was mended is judged again, and opens at its first commit"(
     page,
@@ -462,72 +501,6 @@ const COMMANDS: Tests = Object.fromEntries(
     },
   ]),
 );
-
-const ENDLESS = "outage-of-six-apart/";
-
-async function find(page: Page, condition: string): Promise<void> {
-  await page.getByLabel("The shortest way to").fill(condition);
-  await click(page, "Find");
-}
-
-const SEARCHES: Tests = {
-  async "a search stops and goes on; another scope ends it, and counts as verify does"(page) {
-    await visit(page, ENDLESS);
-    let states = 0;
-    for (const start of ["Search every state", "Go on"]) {
-      await click(page, start);
-      await click(page, "Stop");
-      await sees(page, ".counts", "Stopped");
-      const now = Number((await textOf(page, ".counts b")).replace(/\D/g, ""));
-      assert(now > states);
-      states = now;
-    }
-    await click(page, "Go on");
-    await find(page, "writer.vdl > 99");
-    await page.getByLabel("System").selectOption("tiny");
-    await click(page, "Search every state");
-    await sees(
-      page,
-      ".counts",
-      RegExp(`^${verify("tiny").exploration.states} states.*all of them`),
-    );
-  },
-  async "any state is shown, with its neighbours"(page) {
-    await VIEWS.search!(page);
-    const steps = (await addressIn(page)).split(",").length;
-    const parent = await textOf(page, ".neighbours > button");
-    await click(page, parent);
-    await sees(page, ".neighbours b", RegExp(`${parent}$`));
-    assertEquals((await addressIn(page)).split(",").length, steps - 1);
-    await click(page, "State 12");
-    await sees(page, ".neighbours b", "State 12");
-  },
-  async "a search finds the violation of a mutant"(page) {
-    await visit(page, "small/ack-at-three/");
-    await click(page, "Search every state");
-    await page.locator(".findings .why button").first().click();
-    await sees(page, ".lamp.violated", "✕");
-  },
-  async "a condition is reached, out of reach, wrong, or given up"(page) {
-    await visit(page, "tiny/");
-    const answers = {
-      "writer.vdl >= 1": "has 6 steps",
-      "writer.vdl > 9": "No such state",
-      "a1.asleep": "has no state asleep",
-      "z9.crashed": "z9",
-      "what": "Expected",
-    };
-    for (const [condition, answer] of Object.entries(answers)) {
-      await find(page, condition);
-      await sees(page, ".search form [role=status]", answer);
-    }
-    await sees(page, ".cluster", "T1 committed");
-    await visit(page, ENDLESS);
-    await find(page, "writer.vdl > 99");
-    await click(page, "Give up");
-    await button(page, "Find").waitFor();
-  },
-};
 
 /** What axe-core finds: by all its rules, or by these. */
 async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {

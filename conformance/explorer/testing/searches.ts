@@ -1,0 +1,89 @@
+/**
+ * The tests of the search inside the page, which `browser.ts` runs.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import type { Page } from "playwright-core";
+import { verify } from "../../../spec/verification.ts";
+import { addressIn, button, click, sees, type Tests, textOf, visit } from "./chromium.ts";
+import { VIEWS } from "./views.ts";
+
+const ENDLESS = "outage-of-six-apart/";
+
+export async function find(page: Page, condition: string): Promise<void> {
+  await page.getByLabel("The shortest way to").fill(condition);
+  await click(page, "Find");
+}
+
+export const SEARCHES: Tests = {
+  async "a search stops and goes on; another scope ends it, and counts as verify does"(page) {
+    await visit(page, ENDLESS);
+    let states = 0;
+    for (const start of ["Search every state", "Go on"]) {
+      await click(page, start);
+      await click(page, "Stop");
+      await sees(page, ".counts", "Stopped");
+      const now = Number((await textOf(page, ".counts b")).replace(/\D/g, ""));
+      assert(now > states);
+      states = now;
+    }
+    await click(page, "Go on");
+    await find(page, "writer.vdl > 99");
+    await page.getByLabel("System").selectOption("tiny");
+    await click(page, "Search every state");
+    await sees(
+      page,
+      ".counts",
+      RegExp(`^${verify("tiny").exploration.states} states.*all of them`),
+    );
+  },
+  async "any state is shown, with its neighbours"(page) {
+    await VIEWS.search!(page);
+    const steps = (await addressIn(page)).split(",").length;
+    const parent = await textOf(page, ".neighbours > button");
+    await click(page, parent);
+    await sees(page, ".neighbours b", RegExp(`${parent}$`));
+    assertEquals((await addressIn(page)).split(",").length, steps - 1);
+    await click(page, "State 12");
+    await sees(page, ".neighbours b", "State 12");
+  },
+  async "a search finds the violation of a mutant"(page) {
+    await visit(page, "small/ack-at-three/");
+    await click(page, "Search every state");
+    await page.locator(".findings .why button").first().click();
+    await sees(page, ".lamp.violated", "✕");
+  },
+  async "a way that is found after an undo is offered, and not taken"(page) {
+    await visit(page, "tiny/volume.creates");
+    await page.getByLabel("The shortest way to").fill("writer.vdl >= 1");
+    await page.evaluate(() => {
+      document.forms[0]!.requestSubmit();
+      document.querySelector<HTMLElement>(".controls button")!.click();
+    });
+    await sees(page, ".search", "has 6 steps");
+    assertEquals(await addressIn(page), "tiny/");
+    await click(page, "Show");
+    await sees(page, ".cluster", "T1 committed");
+  },
+  async "a condition is reached, out of reach, wrong, or given up"(page) {
+    await visit(page, "tiny/");
+    const answers = {
+      "writer.vdl >= 1": "has 6 steps",
+      "writer.vdl > 9": "No such state",
+      "a1.asleep": "has no state asleep",
+      "z9.crashed": "z9",
+      "what": "Expected",
+    };
+    for (const [condition, answer] of Object.entries(answers)) {
+      await find(page, condition);
+      await sees(page, ".search form [role=status]", answer);
+    }
+    await sees(page, ".cluster", "T1 committed");
+    await visit(page, ENDLESS);
+    await find(page, "writer.vdl > 99");
+    await page.getByLabel("The shortest way to").clear();
+    await click(page, "Give up");
+    await button(page, "Find").waitFor();
+  },
+};
