@@ -116,7 +116,9 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
 /** The path is computed, so that bundlers leave the folder out of the package. */
 function loadGenerated() {
   const url = new URL("conformance/mutation/command.ts", ROOT);
-  if (process.versions.deno && url.protocol === "file:" && existsSync(url)) return import(url.href);
+  if (process.versions.deno && url.protocol === "file:" && existsSync(url)) {
+    return import(`file://${url.pathname}`);
+  }
   throw new UsageError(
     "mutants are generated from the sources: that needs a clone of Redoubt, and Deno",
   );
