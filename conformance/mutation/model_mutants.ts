@@ -27,7 +27,7 @@ export const mutationScopes: readonly RecordedRun[] = recordedSmallRuns
 /** A mutant with more states than this is taken to have no end of them. */
 export const growthLimit = ({ states }: RecordedRun): number => 4 * states + 1000;
 
-/** Results that mutants may add to a shared search before it begins anew: about a gigabyte. */
+/** Results that mutants may add to a shared search before it begins anew: a few gigabytes. */
 const MAX_KEPT = 800_000;
 
 /** Gives the outcome of each mutant as soon as it is final. It does not depend on the others. */
