@@ -6,6 +6,7 @@
  */
 import type { Scopes } from "./bounded_system.ts";
 import { type Bounds, ONCE, ONE_COMMIT, tiny } from "./bounds.ts";
+import { clusterScopes } from "./cluster/cluster_scopes.ts";
 
 const oneGroup: Bounds = { ...tiny, workload: ONE_COMMIT, silent: ["c1"] };
 const twoGroups: Bounds = {
@@ -15,6 +16,7 @@ const twoGroups: Bounds = {
 };
 
 const PAGE_COMMIT: Bounds["workload"] = [[{ pg: "p1", page: "x", commits: "T1" }]];
+const TWO_PAGE_COMMITS = [...PAGE_COMMIT, [{ pg: "p1", page: "x", commits: "T2" }]];
 
 export const narrowScopes: Scopes<Bounds> = {
   "unequal-groups": {
@@ -123,6 +125,25 @@ export const narrowScopes: Scopes<Bounds> = {
       workload: PAGE_COMMIT,
       background: "merged",
       damage: 1,
+    },
+  },
+  "reads-narrow": {
+    summary: "A page changes twice while it is dropped, asked for and read in a view.",
+    bounds: { ...oneGroup, workload: TWO_PAGE_COMMITS, lal: 1n, reads: { pages: { x: "p1" } } },
+  },
+  "replica-narrow": {
+    summary: "A replica fetches a page while it changes, and reads it in a view.",
+    bounds: {
+      ...oneGroup,
+      workload: PAGE_COMMIT,
+      replicas: { count: 1, pages: ["x"], views: 1, crash: false },
+    },
+  },
+  "failover-narrow": {
+    summary: "The only replica takes over, with a cached page that is current or not.",
+    bounds: {
+      ...clusterScopes["failover-replica"]!.bounds,
+      silent: ["c1"],
     },
   },
   "replica-pair": {

@@ -279,6 +279,8 @@ const MERGED: MembershipBounds = {
   discards: false,
 };
 
+const TWO_SUSPECTS = [{ suspect: "c1", newcomer: "c2" }, { suspect: "b1", newcomer: "b2" }];
+
 const one: Bounds = { ...tiny, workload: ONE_COMMIT };
 const replacing = { ...MERGED, replacements: [{ suspect: "c1", newcomer: "c2" }] };
 const fullTail: Bounds = { ...one, volume: { groups: { p1: "fullAndTail" } } };
@@ -289,6 +291,26 @@ const membershipScopes: Scopes<Bounds> = {
     summary:
       "A suspected copy is replaced, or the change is reversed, while the volume is written.",
     bounds: { ...one, membership: { ...replacing, steps: "apart" } },
+  },
+  "replacement-narrow": {
+    summary: "A copy that never responds is suspected: the others learn of it one by one.",
+    bounds: {
+      ...one,
+      silent: ["c1"],
+      membership: { ...replacing, steps: "apart", transitions: 1 },
+    },
+  },
+  "az-given-up-idle": {
+    summary: "An empty volume gives up an AZ, and takes it back.",
+    bounds: { ...six, workload: [], membership: { ...MERGED, az: "C", transitions: 4 } },
+  },
+  "second-fault-idle": {
+    summary: "Two copies of an empty volume are suspected, and each is replaced or kept.",
+    bounds: {
+      ...tiny,
+      workload: [],
+      membership: { ...MERGED, replacements: TWO_SUSPECTS, transitions: 4 },
+    },
   },
   repair: {
     summary: "A replaced copy, or an unused newcomer, is discarded once it is not needed.",
@@ -316,7 +338,7 @@ const membershipScopes: Scopes<Bounds> = {
       ...one,
       membership: {
         ...MERGED,
-        replacements: [{ suspect: "c1", newcomer: "c2" }, { suspect: "b1", newcomer: "b2" }],
+        replacements: TWO_SUSPECTS,
         transitions: 3,
         reversals: false,
       },

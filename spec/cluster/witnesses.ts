@@ -72,7 +72,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "promoted-with-a-warm-cache",
     summary: "A replica takes over with a page in its cache.",
-    scopes: ["failover-replica"],
+    scopes: ["failover-replica", "failover-narrow"],
     on: "cache",
     seen: (view, event) =>
       event.result === "kept" && event.lsn > NO_LSN &&
@@ -81,7 +81,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "old-page-dropped-by-the-promoted",
     summary: "A replica that takes over drops a page that lacks a record of the recovered volume.",
-    scopes: ["failover-replica"],
+    scopes: ["failover-replica", "failover-narrow"],
     on: "cache",
     seen: (view, event) => event.result === "dropped" && view.recoveries.vepoch > 0,
   },

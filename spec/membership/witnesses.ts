@@ -52,7 +52,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   {
     id: "late-quorum-of-an-older-membership",
     summary: "A record reaches a write quorum of the old membership after a change has begun.",
-    scopes: ["replacement"],
+    scopes: ["replacement", "replacement-narrow"],
     on: "pgcl",
     seen: (view, event) => {
       const group = view.config.group(event.pg);
@@ -142,6 +142,31 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     on: "discard",
     seen: (view, event) => [...view.log.records()].some(({ lsn }) => view.holds(event.seg, lsn)),
   },
+  {
+    id: "writer-learns-the-members",
+    summary: "A writer that was refused learns the new membership epoch.",
+    scopes: ["replacement-narrow"],
+    on: "membership-epoch",
+    seen: (_, event) => event.instance !== undefined,
+  },
+  {
+    id: "four-memberships",
+    summary: "Two segments are suspected at once: four memberships are in effect.",
+    scopes: ["second-fault", "second-fault-idle"],
+    on: "group",
+    seen: (_, event) => possibleMemberships(event).length === 4,
+  },
+  ...([["given-up", 6, 4], ["kept", 6, 6], ["taken-back", 4, 6], ["left-out", 4, 4]] as const).map((
+    [end, before, after],
+  ): WitnessDefinition => ({
+    id: `az-${end}`,
+    summary: `A change about an AZ begins with ${before} members and ends with ${after}.`,
+    scopes: ["az-given-up-idle"],
+    on: "group",
+    seen: ({ config }, event) =>
+      !isJointMembership(event) && event.members.length === after &&
+      config.past(event.pg).at(-1)?.group.members.length === before,
+  })),
 ];
 
 export const refutedAboutMembership: readonly RefutedClaim[] = [

@@ -10,7 +10,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "older-version-read-from-a-copy",
     summary: "A segment answers with a page as of a point, and has a later record of it.",
-    scopes: ["reads-twice", "reads-background"],
+    scopes: ["reads-twice", "reads-background", "reads-narrow", "replica-narrow"],
     on: "read",
     seen: (view, event) =>
       event.seg !== undefined &&
@@ -19,7 +19,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "view-shows-what-was-before",
     summary: "What is read through a read view lacks a record that VDL has passed since.",
-    scopes: ["reads", "reads-twice", "reads-two-groups"],
+    scopes: ["reads", "reads-twice", "reads-two-groups", "reads-narrow"],
     on: "read",
     seen: (view, event) =>
       event.view !== undefined &&
@@ -38,7 +38,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "dirty-page-stays",
     summary: "A cached page is read whose last record VDL has not reached.",
-    scopes: ["reads", "reads-twice"],
+    scopes: ["reads", "reads-twice", "reads-narrow", "undo-reads"],
     on: "read",
     seen: (view, event) =>
       event.view !== undefined &&
@@ -47,7 +47,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "collected-and-read",
     summary: "A segment answers with a block of which it has collected the log.",
-    scopes: ["reads-background"],
+    scopes: ["reads-background", "scrub-recovery"],
     on: "read",
     seen: (view, event) => event.seg !== undefined && view.segment(event.seg).collected > 0n,
   },
@@ -61,11 +61,32 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "page-read-after-a-recovery",
     summary: "The next writer reads a page with a record that the one before it wrote.",
-    scopes: ["reads-recovery", "reads-after-recovery"],
+    scopes: ["reads-recovery", "reads-after-recovery", "undo-reads", "scrub-recovery"],
     on: "read",
     seen: (view, event) =>
       view.recoveries.vepoch > 0 && event.seg !== undefined &&
       event.lsn !== undefined && event.lsn > 0n,
+  },
+  {
+    id: "read-view-closed",
+    summary: "A read view is closed.",
+    scopes: ["reads-narrow", "replica-two-views"],
+    on: "read-view",
+    seen: (_, event) => event.closed === true,
+  },
+  {
+    id: "page-at-vdl-dropped",
+    summary: "A page whose last record is at VDL is dropped from the cache.",
+    scopes: ["reads-narrow", "replica-narrow"],
+    on: "cache",
+    seen: (view, { result, lsn }) => result === "dropped" && lsn > 0n && lsn === view.points.vdl,
+  },
+  {
+    id: "cached-page-outlives-a-crash",
+    summary: "A changed page stays in the cache through a recovery.",
+    scopes: ["undo-reads"],
+    on: "cache",
+    seen: (_, { result, lsn }) => result === "kept" && lsn > 0n,
   },
 ];
 

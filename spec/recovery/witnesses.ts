@@ -13,7 +13,15 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
     id: "record-annulled",
     summary: "A segment drops a record that a recovery annuls.",
-    scopes: ["recovery", "recovery-mtr", "recovery-gaps", "recovery-twice", "recovery-of-two"],
+    scopes: [
+      "recovery",
+      "recovery-mtr",
+      "recovery-gaps",
+      "recovery-twice",
+      "recovery-of-two",
+      "recovery-quorums",
+      "recovery-queues",
+    ],
     on: "truncate",
     seen: (view, event) =>
       [...view.log.records()].some(({ lsn }) =>
@@ -23,14 +31,22 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
     id: "half-an-mtr-annulled",
     summary: "A recovery finds a record that is complete, and annuls it with its MTR.",
-    scopes: ["recovery-mtr"],
+    scopes: ["recovery-mtr", "recovery-across-groups"],
     on: "recovery",
     seen: (_, event) => event.vdl < event.vcl,
   },
   {
     id: "unacknowledged-commit-survives",
     summary: "A recovery keeps a commit of which its client was never told.",
-    scopes: ["recovery", "recovery-mtr", "recovery-gaps", "recovery-twice", "recovery-of-two"],
+    scopes: [
+      "recovery",
+      "recovery-mtr",
+      "recovery-gaps",
+      "recovery-twice",
+      "recovery-of-two",
+      "recovery-quorums",
+      "recovery-across-groups",
+    ],
     on: "recovery",
     seen: (view, event) =>
       [...view.commits.open.values()].some(({ scn }) => scn !== undefined && scn <= event.vdl),
@@ -38,14 +54,14 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
     id: "old-writer-acknowledges-while-the-next-one-recovers",
     summary: "The old writer acknowledges a commit after the next epoch was raised.",
-    scopes: ["recovery", "recovery-twice"],
+    scopes: ["recovery", "recovery-twice", "recovery-queues"],
     on: "commit-acked",
     seen: (view) => view.points.epoch("volume") > 0 && view.recoveries.vepoch === 0,
   },
   {
     id: "commit-after-a-recovery",
     summary: "A commit of the next writer is acknowledged.",
-    scopes: ["recovery"],
+    scopes: ["recovery", "recovery-thrice", "recovery-replacement"],
     on: "commit-acked",
     seen: (view) => view.recoveries.vepoch > 0,
   },
@@ -95,6 +111,27 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
         )
       ),
   },
+  {
+    id: "record-written-back",
+    summary: "A recovery writes a record back to a segment that lacks it.",
+    scopes: ["recovery-quorums", "recovery-across-groups"],
+    on: "store",
+    seen: (view, { vepoch = 1 }) => vepoch > 1 && vepoch > view.recoveries.vepoch,
+  },
+  {
+    id: "record-of-the-next-writer-written-back",
+    summary: "A second recovery writes back a record of the writer after the first.",
+    scopes: ["recovery-collected-twice"],
+    on: "store",
+    seen: ({ recoveries }, { vepoch = 1 }) => recoveries.vepoch > 0 && vepoch > recoveries.vepoch,
+  },
+  {
+    id: "third-recovery-keeps-a-commit",
+    summary: "A third recovery keeps a record that was written after the second.",
+    scopes: ["recovery-thrice"],
+    on: "recovery",
+    seen: ({ recoveries }, event) => recoveries.vepoch > 2 && event.vdl > recoveries.end,
+  },
 ];
 
 function segmentNames({ config }: View): string[] {
@@ -126,7 +163,7 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
     id: "one-answers-who-never-had-what-is-collected",
     summary:
       "Of the segments that answer a recovery, one lacks a record that another has collected.",
-    scopes: ["recovery-background"],
+    scopes: ["recovery-background", "recovery-across-groups"],
     on: "recovery",
     seen: (view, event) =>
       recordsKept(view, event).some(({ lsn }) =>

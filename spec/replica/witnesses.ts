@@ -16,7 +16,7 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
     id: "replica-lags",
     summary: "A replica opens a read view below the VDL of the writer.",
-    scopes: ["replica", "replica-commits", "replica-collect"],
+    scopes: ["replica", "replica-commits", "replica-collect", "replica-narrow"],
     on: "read-view",
     seen: (view, event) => !event.closed && event.at < view.points.vdl,
   },
@@ -33,7 +33,7 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
     id: "newer-page-read-in-an-older-view",
     summary: "A read view is older than a page in the cache: what came later is backed out.",
-    scopes: ["replica", "replica-commits", "replica-collect"],
+    scopes: ["replica", "replica-commits", "replica-collect", "replica-narrow"],
     on: "read",
     seen: (view, event) =>
       event.seg === undefined && event.instance !== undefined &&
@@ -46,6 +46,34 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
     on: "stage",
     seen: ({ points, replicas }) =>
       Object.keys(replicas.facts()).some((id) => points.pgmrplOf("p1", id) < points.vdl),
+  },
+  {
+    id: "replica-shows-a-second-commit",
+    summary: "A replica shows one commit after another.",
+    scopes: ["replica-lag"],
+    on: "commit-noted",
+    seen: (view, event) => (view.replicas.find(event.instance)?.noted ?? 0n) > 0n,
+  },
+  {
+    id: "record-applied-to-a-cached-page",
+    summary: "A replica applies a record to a page in its cache.",
+    scopes: ["replica-narrow"],
+    on: "apply",
+    seen: () => true,
+  },
+  {
+    id: "replica-comes-back",
+    summary: "A replica opens the volume again after a crash.",
+    scopes: ["replica-pair"],
+    on: "open",
+    seen: (view, event) => event.role === "replica" && view.faults.crashed.has(event.instance),
+  },
+  {
+    id: "fifteen-replicas",
+    summary: "A fifteenth replica opens the volume.",
+    scopes: ["replica-sixteen"],
+    on: "open",
+    seen: (view) => Object.keys(view.replicas.facts()).length === 14,
   },
 ];
 

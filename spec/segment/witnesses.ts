@@ -18,21 +18,21 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
   {
     id: "incoming-queue-lost",
     summary: "A segment crashes with a record that it received and did not persist.",
-    scopes: ["pipeline"],
+    scopes: ["pipeline", "recovery-queues"],
     on: "crash",
     seen: (view, event) => view.segment(event.node).incoming.size > 0,
   },
   {
     id: "log-collected",
     summary: "A segment collects what it has applied and staged.",
-    scopes: ["background", "pipeline"],
+    scopes: ["background", "pipeline", "replica-pair", "replica-two-views", "scrub-tails"],
     on: "collect",
     seen: () => true,
   },
   {
     id: "block-repaired",
     summary: "A damaged block is repaired from a peer.",
-    scopes: ["scrub"],
+    scopes: ["scrub", "scrub-tails", "scrub-recovery"],
     on: "scrub",
     seen: (_, event) => event.result === "repaired",
   },
@@ -42,6 +42,27 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     scopes: ["scrub"],
     on: "damage",
     seen: (view, event) => damagedCopies(view, event.page) === 1,
+  },
+  {
+    id: "segment-restarts-with-its-log",
+    summary: "A segment comes back from a crash with the records that it had.",
+    scopes: ["outage"],
+    on: "restart",
+    seen: (view, event) => view.segment(event.node).scl > 0n,
+  },
+  {
+    id: "az-comes-back",
+    summary: "An AZ that was down comes back.",
+    scopes: ["replacement-outage", "unequal-groups"],
+    on: "az-up",
+    seen: () => true,
+  },
+  {
+    id: "good-block-scrubbed",
+    summary: "A scrub finds nothing wrong with a block.",
+    scopes: ["scrub-tails"],
+    on: "scrub",
+    seen: (_, event) => event.result === "ok",
   },
 ];
 

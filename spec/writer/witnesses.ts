@@ -27,7 +27,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   {
     id: "later-record-durable-first",
     summary: "A record is durable before one that lies below it, and its commit still waits.",
-    scopes: ["tiny", "two-groups", "small"],
+    scopes: ["tiny", "two-groups", "small", "two-of-three-each"],
     on: "ack",
     seen: (view) => {
       const lowest = view.firstNotDurable()?.lsn;
@@ -38,7 +38,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   {
     id: "az-lost-and-commits-go-on",
     summary: "A commit is acknowledged while an AZ is down that lacks its record.",
-    scopes: ["small"],
+    scopes: ["small", "unequal-groups"],
     on: "commit-acked",
     seen: (view, event) => {
       const scn = view.commits.scnOf(event.txn);
@@ -67,7 +67,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   {
     id: "rolled-back-after-a-recovery",
     summary: "The next writer takes back what a transaction changed that did not commit.",
-    scopes: ["undo", "undo-beside-work"],
+    scopes: ["undo", "undo-beside-work", "undo-twice", "undo-two-changes", "undo-two-transactions"],
     on: "rolled-back",
     seen: (view) => view.recoveries.vepoch > 0,
   },
@@ -88,6 +88,13 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     scopes: ["undo-beside-work"],
     on: "commit-acked",
     seen: (view) => view.transactions.firstToRollBack() !== undefined,
+  },
+  {
+    id: "second-commit-acknowledged",
+    summary: "A second commit is acknowledged: the allocation limit has moved with VDL.",
+    scopes: ["mtr", "reads-narrow"],
+    on: "commit-acked",
+    seen: (view) => view.commits.ackedCount > 0,
   },
 ];
 
