@@ -21,18 +21,6 @@ export const unexercised: readonly Unexercised[] = [
     why:
       "nothing is thrown away while two memberships are in effect: only a mutant passes the guard",
   },
-  ...[
-    "jointTwice --reverse [isCurrentEpoch]--> jointTwice",
-    "leaving --reverse [isCurrentEpoch]--> leaving",
-    "leaving --always--> stable",
-    "returning --reverse [isCurrentEpoch]--> returning",
-    "returning --always--> degraded",
-  ].map((part) => ({
-    machine: "membership",
-    part,
-    why: "a scope with this reversal would be many times as large: a test of the machine " +
-      "takes it, and `replacement` takes a change back",
-  })),
   ...["modify [mayBeChanged]", "add [mayBeChanged]"].map((event) => ({
     machine: "lifecycle",
     part: `stopped --${event}--> stopped`,

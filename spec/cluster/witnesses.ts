@@ -11,7 +11,13 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "replica-promoted",
     summary: "A replica takes the place of the writer.",
-    scopes: ["failover", "failover-choice", "failover-replica", "failover-twice"],
+    scopes: [
+      "failover",
+      "failover-choice",
+      "failover-replica",
+      "failover-twice",
+      "failover-narrow",
+    ],
     on: "promote",
     seen: () => true,
   },
@@ -91,6 +97,29 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
     scopes: ["failover", "failover-choice", "failover-twice"],
     on: "open",
     seen: (view, event) => event.role === "replica" && view.instances.isFormer(event.instance),
+  },
+  {
+    id: "tier-changed",
+    summary: "The promotion tier of a replica is changed.",
+    scopes: ["failover-narrow"],
+    on: "instance",
+    seen: ({ cluster }, { name, tier }) => (cluster.attributes.get(name)?.tier ?? tier) !== tier,
+  },
+  {
+    id: "reader-endpoint-falls-back-to-the-writer",
+    summary: "With no replica left, the reader endpoint leads to the writer.",
+    scopes: ["failover-twice"],
+    on: "endpoint",
+    seen: (view, event) =>
+      event.role === "reader" && event.instances?.join() === view.instances.writer,
+  },
+  {
+    id: "promoted-applies-what-was-recovered",
+    summary: "A replica that takes over applies a recovered record above the VDL that it was told.",
+    scopes: ["failover-narrow"],
+    on: "cache",
+    seen: ({ replicas }, { instance, result, lsn }) =>
+      result === "kept" && lsn > (replicas.find(instance)?.vdl ?? lsn),
   },
 ];
 

@@ -144,10 +144,11 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "writer-learns-the-members",
-    summary: "A writer that was refused learns the new membership epoch.",
+    summary: "A writer that was refused learns the new membership epoch before the newcomer does.",
     scopes: ["replacement-narrow"],
     on: "membership-epoch",
-    seen: (_, event) => event.instance !== undefined,
+    seen: ({ points }, event) =>
+      event.instance !== undefined && points.epoch("membership of p1 on c2") === 0,
   },
   {
     id: "four-memberships",
@@ -167,6 +168,47 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
       !isJointMembership(event) && event.members.length === after &&
       config.past(event.pg).at(-1)?.group.members.length === before,
   })),
+  {
+    id: "members-change-while-an-az-is-down",
+    summary: "A change of members ends without a remaining member, whose AZ is down.",
+    scopes: ["replacement-outage"],
+    on: "group",
+    seen: ({ faults, points }, event) =>
+      !isJointMembership(event) &&
+      event.members.some(({ segment, az }) =>
+        faults.azs.has(az!) && points.epoch(`membership of p1 on ${segment}`) === 0
+      ),
+  },
+  {
+    id: "newcomer-enters-first",
+    summary: "A newcomer enters a membership epoch before that is in effect.",
+    scopes: ["replacement-narrow"],
+    on: "membership-epoch",
+    seen: ({ config }, event) => event.seg === "c2" && !config.groups.some(isJointMembership),
+  },
+  {
+    id: "epoch-written-by-a-quorum",
+    summary: "A change takes effect with a write quorum of the old members in its epoch.",
+    scopes: ["replacement-narrow"],
+    on: "group",
+    seen: ({ points }) =>
+      ["a1", "b1"].every((copy) => points.epoch(`membership of p1 on ${copy}`) > 0),
+  },
+  {
+    id: "both-suspects-replaced",
+    summary: "Two newcomers have taken the places of two members.",
+    scopes: ["second-fault-idle"],
+    on: "group",
+    seen: (_, { members }) => members.map(({ segment }) => segment).sort().join() === "a1,b2,c2",
+  },
+  {
+    id: "late-ack-of-an-older-membership",
+    summary: "An ack arrives from a segment that has entered a newer membership epoch since.",
+    scopes: ["replacement-narrow"],
+    on: "ack",
+    seen: ({ points }, { seg, mepoch = Infinity }) =>
+      mepoch < points.epoch(`membership of p1 on ${seg}`),
+  },
 ];
 
 export const refutedAboutMembership: readonly RefutedClaim[] = [

@@ -22,7 +22,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
     scopes: ["reads", "reads-twice", "reads-two-groups", "reads-narrow"],
     on: "read",
     seen: (view, event) =>
-      event.view !== undefined &&
+      event.view !== undefined && event.lsn! <= event.at &&
       (view.log.lastOfBlockAt(event.page, view.points.vdl) ?? 0n) > event.at,
   },
   {
@@ -37,11 +37,11 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "dirty-page-stays",
-    summary: "A cached page is read whose last record VDL has not reached.",
+    summary: "A cached page is read without its last record, which VDL has not reached.",
     scopes: ["reads", "reads-twice", "reads-narrow", "undo-reads"],
     on: "read",
     seen: (view, event) =>
-      event.view !== undefined &&
+      event.view !== undefined && event.lsn! <= event.at &&
       (view.log.lastOfBlock(event.page) ?? 0n) > view.points.vdl,
   },
   {
@@ -87,6 +87,13 @@ export const readWitnesses: readonly WitnessDefinition[] = [
     scopes: ["undo-reads"],
     on: "cache",
     seen: (_, { result, lsn }) => result === "kept" && lsn > 0n,
+  },
+  {
+    id: "read-at-scl",
+    summary: "A segment answers a read whose point is its SCL.",
+    scopes: ["reads-narrow", "replica-narrow"],
+    on: "read",
+    seen: (view, { seg, at }) => seg !== undefined && at > 0n && view.segment(seg).scl === at,
   },
 ];
 

@@ -132,6 +132,13 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
     on: "recovery",
     seen: ({ recoveries }, event) => recoveries.vepoch > 2 && event.vdl > recoveries.end,
   },
+  {
+    id: "late-truncation",
+    summary: "A segment learns what is annulled after the volume was opened.",
+    scopes: ["failover-twice"],
+    on: "truncate",
+    seen: ({ recoveries }, event) => event.vepoch === recoveries.vepoch,
+  },
 ];
 
 function segmentNames({ config }: View): string[] {

@@ -75,6 +75,14 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
     on: "open",
     seen: (view) => Object.keys(view.replicas.facts()).length === 14,
   },
+  {
+    id: "writer-follows-a-replica",
+    summary: "The writer raises PGMRPL once a replica has reported a higher read point.",
+    scopes: ["replica-two-views"],
+    on: "pgmrpl",
+    seen: ({ replicas }, event) =>
+      event.instance === undefined && event.lsn > 0n && replicas.find("r1") !== undefined,
+  },
 ];
 
 export const refutedAboutReplicas: readonly RefutedClaim[] = [

@@ -64,6 +64,13 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     on: "scrub",
     seen: (_, event) => event.result === "ok",
   },
+  {
+    id: "tail-segment-stages",
+    summary: "A tail segment stages its log.",
+    scopes: ["scrub-tails"],
+    on: "stage",
+    seen: ({ config }, event) => config.member(event.seg)?.kind === "tail",
+  },
 ];
 
 function holdsLaterRecord(view: View, { seg, lsn }: EventOf<"gossip">): boolean {

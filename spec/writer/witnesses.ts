@@ -96,6 +96,28 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     on: "commit-acked",
     seen: (view) => view.commits.ackedCount > 0,
   },
+  {
+    id: "record-counted-above-a-hole",
+    summary: "PGCL passes the SCL of every write quorum: a record above a hole counts, too.",
+    scopes: ["tiny"],
+    on: "pgcl",
+    seen: (view, { pg, lsn }) => lsn > pgclByScls(view, view.config.group(pg)!),
+  },
+  {
+    id: "group-ahead-of-vcl",
+    summary: "The PGCL of a group rises while an earlier record of another is not durable.",
+    scopes: ["two-of-three-each"],
+    on: "pgcl",
+    seen: (view, event) => view.firstNotDurable(undefined, event.lsn) !== undefined,
+  },
+  {
+    id: "rollback-outlives-a-crash",
+    summary: "A recovery finds a finished rollback, and the next writer undoes nothing more.",
+    scopes: ["undo-twice"],
+    on: "end",
+    seen: ({ log, recoveries: { vepoch, vdl } }) =>
+      vepoch > 2 && vdl > 1n && log.chain("p1")?.end === vdl,
+  },
 ];
 
 /** SCNs of the commits that wait. */
