@@ -173,18 +173,19 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     summary: "A change of members ends without a remaining member, whose AZ is down.",
     scopes: ["replacement-outage"],
     on: "group",
-    seen: ({ faults, points }, event) =>
-      !isJointMembership(event) &&
+    seen: ({ config, faults, points }, event) =>
+      config.groups.some(isJointMembership) && !isJointMembership(event) &&
       event.members.some(({ segment, az }) =>
         faults.azs.has(az!) && points.epoch(`membership of p1 on ${segment}`) === 0
       ),
   },
   {
     id: "newcomer-enters-first",
-    summary: "A newcomer enters a membership epoch before that is in effect.",
+    summary: "A newcomer enters a membership epoch before that is in effect, and before any write.",
     scopes: ["replacement-narrow"],
     on: "membership-epoch",
-    seen: ({ config }, event) => event.seg === "c2" && !config.groups.some(isJointMembership),
+    seen: ({ config, log }, event) =>
+      event.seg === "c2" && log.size === 0 && !config.groups.some(isJointMembership),
   },
   {
     id: "epoch-written-by-a-quorum",
@@ -208,6 +209,24 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     on: "ack",
     seen: ({ points }, { seg, mepoch = Infinity }) =>
       mepoch < points.epoch(`membership of p1 on ${seg}`),
+  },
+  {
+    id: "baseline-at-the-gc-point",
+    summary: "A peer serves a baseline at the point up to which it has collected its log.",
+    scopes: ["hydration"],
+    on: "baseline",
+    seen: (view, { from, upto }) => from !== undefined && view.segment(from).collected === upto,
+  },
+  {
+    id: "newcomer-caught-up",
+    summary: "A newcomer replaces a member once it has a record from before the change.",
+    scopes: ["repair"],
+    on: "group",
+    seen: (view, event) =>
+      !isJointMembership(event) && event.members.some(({ segment }) => segment === "c2") &&
+      ["a1", "b1"].every((copy) =>
+        view.segment(copy).epochHistory.of(view.held(copy)).get(0)?.has(1n)
+      ),
   },
 ];
 

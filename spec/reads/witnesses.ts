@@ -95,6 +95,13 @@ export const readWitnesses: readonly WitnessDefinition[] = [
     on: "read",
     seen: (view, { seg, at }) => seg !== undefined && at > 0n && view.segment(seg).scl === at,
   },
+  {
+    id: "read-point-given-up",
+    summary: "An instance that reads raises its PGMRPL.",
+    scopes: ["reads-narrow"],
+    on: "pgmrpl",
+    seen: (_, event) => event.lsn > 0n,
+  },
 ];
 
 function holdsLaterVersion(view: View, seg: string, page: string, above: bigint): boolean {

@@ -65,11 +65,11 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     seen: (_, event) => event.result === "ok",
   },
   {
-    id: "tail-segment-stages",
-    summary: "A tail segment stages its log.",
-    scopes: ["scrub-tails"],
-    on: "stage",
-    seen: ({ config }, event) => config.member(event.seg)?.kind === "tail",
+    id: "record-sorted",
+    summary: "A segment sorts a record of the first writer into its log, and its SCL rises.",
+    scopes: ["recovery-queues"],
+    on: "scl",
+    seen: (view) => view.points.epoch("volume") === 0,
   },
 ];
 

@@ -118,6 +118,15 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     seen: ({ log, recoveries: { vepoch, vdl } }) =>
       vepoch > 2 && vdl > 1n && log.chain("p1")?.end === vdl,
   },
+  {
+    id: "commit-on-three-full-segments",
+    summary: "A commit is acknowledged that only the three full segments hold.",
+    scopes: ["full-tail"],
+    on: "commit-acked",
+    seen: (view) =>
+      view.config.group("p1")?.members.length === 6 &&
+      view.holders({ pg: "p1", lsn: 1n }).length === 3,
+  },
 ];
 
 /** SCNs of the commits that wait. */
