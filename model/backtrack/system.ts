@@ -79,6 +79,14 @@ export const backtrackScopes: Scopes<BacktrackBounds> = {
       ...{ window: 2, shrinks: true, collects: true },
     },
   },
+  "backtrack-collected": {
+    summary: "A copy is away while the others collect their log and the volume is rewound.",
+    bounds: {
+      ...PLAIN,
+      workload: [[["x"]], [["x"]]],
+      ...{ backtracks: 1, window: 1, collects: true, absence: true },
+    },
+  },
   "backtrack-replica": {
     summary: "A replica has pages in its cache when the volume is rewound, back or forward.",
     bounds: { ...PLAIN, workload: [[["x"]], [["y", "x"]], [["x"]]], replica: true },

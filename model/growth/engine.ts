@@ -59,9 +59,7 @@ export const engine = (pagesPerGroup: number) => {
     },
     actions: {
       learnGeometry: assign(({ event }) =>
-        event.type === "open" || event.type === "learn"
-          ? { epoch: event.epoch, groups: event.groups }
-          : {}
+        "groups" in event ? { epoch: event.epoch, groups: event.groups } : {}
       ),
       findLog: assign(({ context: { log, groups } }) => {
         const names = Array.from({ length: groups }, (_, nth) => groupName(nth));

@@ -83,4 +83,47 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
     on: "backtrack",
     seen: (view) => view.segment("a1").collected > 0n,
   },
+  ...["storage", "cache"].map((source): WitnessDefinition => ({
+    id: `replica-reads-from-${source}-after-a-backtrack`,
+    summary: `A replica reads a written page from ${source} while records are undone.`,
+    scopes: ["backtrack-replica"],
+    on: "read",
+    seen: ({ branches }, { instance, seg, lsn = 0n }) =>
+      branches.undone !== undefined && instance !== undefined && lsn > 0n &&
+      (seg === undefined) === (source === "cache"),
+  })),
+  {
+    id: "forward-all-the-way",
+    summary: "A volume goes forward again, and nothing stays undone.",
+    scopes: ["backtrack", "backtrack-replica"],
+    on: "backtrack",
+    seen: ({ branches: { undone } }, { actual }) => actual === undone?.to,
+  },
+  {
+    id: "target-inside-a-mini-transaction",
+    summary: "A backtrack is requested into a mini-transaction, and ends at a CPL before it.",
+    scopes: ["backtrack", "backtrack-replica"],
+    on: "backtrack",
+    seen: ({ log }, { target, actual }) =>
+      [...log.records()].some(({ lsn, cpl }) => lsn === target && !cpl) &&
+      [...log.records()].some(({ lsn, cpl }) => lsn === actual && cpl),
+  },
+  {
+    id: "old-page-read-on-a-new-branch",
+    summary: "The writer reads a page that was last changed before its branch began.",
+    scopes: ["backtrack", "backtrack-replica"],
+    on: "read",
+    seen: (view, { instance, lsn = 0n }) =>
+      instance === undefined && lsn > 0n &&
+      view.branches.facts().discarded.some(({ from }) => lsn <= from),
+  },
+  {
+    id: "read-from-collected-log",
+    summary: "A segment serves a page whose last record it has collected, after a backtrack.",
+    scopes: ["backtrack-window", "backtrack-collected"],
+    on: "read",
+    seen: (view, { seg, lsn = 0n }) =>
+      view.branches.undone !== undefined && seg !== undefined && lsn > 0n &&
+      lsn === view.segment(seg).collected,
+  },
 ];

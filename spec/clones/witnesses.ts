@@ -85,6 +85,34 @@ export const cloneWitnesses: readonly Witness[] = [
     seen: (families, { volume, actual }) =>
       [...families.volumes.values()].some(({ fork }) => fork?.of === volume && actual < fork!.at),
   }),
+  cloneWitness({
+    id: "clone-rewound-to-its-fork",
+    summary: "A clone that is no full copy goes back to the point at which it was made.",
+    scopes: ["clone-rewound"],
+    on: "backtrack",
+    seen: (families, { volume, actual }) => {
+      const { fork } = families.of(volume!);
+      return fork?.at === actual && !fork.full;
+    },
+  }),
+  cloneWitness({
+    id: "own-page-rewound-in-place",
+    summary: "A volume with a relative rewinds a page that it does not share, without a copy.",
+    scopes: ["clone-rewound"],
+    on: "page",
+    seen: (families, { volume, page, physical }) => {
+      const { isRewound, pointers } = families.of(volume!);
+      return isRewound && pointers.get(page)?.physical === physical &&
+        families.relatives(volume!).some((other) => !families.of(other).isDeleted);
+    },
+  }),
+  cloneWitness({
+    id: "family-charged-for-a-copied-page",
+    summary: "A family is charged for more pages than its first volume has.",
+    scopes: ["clone-of-clone"],
+    on: "usage",
+    seen: (families, { of, pages }) => pages > families.of(of).pointers.size,
+  }),
 ];
 
 function isPageShared(families: CloneFamilies, volume: VolumeId, page: PageId): boolean {

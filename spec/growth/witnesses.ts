@@ -29,6 +29,16 @@ export const growthWitnesses: readonly WitnessDefinition[] = [
       event.lsn !== 0n &&
       points.epoch(`geometry on ${event.instance}`) < points.epoch("geometry"),
   },
+  {
+    id: "replica-learns-of-a-group",
+    summary: "A replica that has the volume open learns of a group that was added since.",
+    scopes: ["growth", "growth-twice"],
+    on: "geometry-epoch",
+    seen: ({ points }, { instance, gepoch }) => {
+      const known = points.epoch("geometry on replica");
+      return instance === "replica" && known > 0 && gepoch > known;
+    },
+  },
 ];
 
 export const refutedAboutGrowth: readonly RefutedClaim[] = [

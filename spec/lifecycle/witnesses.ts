@@ -54,11 +54,11 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "final-snapshot-beside-another",
-    summary: "A final snapshot is taken where there is one already.",
+    summary: "A final snapshot with a commit in it is taken where there is a snapshot already.",
     scopes: ["life-deletion"],
     on: "snapshot",
     seen: ({ lifecycle, backups }, event) =>
-      lifecycle.final === event.name && backups.snapshots.size > 0,
+      lifecycle.final === event.name && event.at > NO_LSN && backups.snapshots.size > 0,
   },
   {
     id: "key-lost-for-good",
@@ -69,6 +69,53 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
       event.request === "delete-cluster" &&
       lifecycle.status === "inaccessible-encryption-credentials",
   },
+  {
+    id: "started-with-writer-and-reader",
+    summary: "A cluster with a writer and a reader is stopped, and becomes available again.",
+    scopes: ["life-stops"],
+    on: "cluster-status",
+    seen: ({ lifecycle }, { status }) =>
+      status === "available" && lifecycle.status === "starting" && lifecycle.running.length > 1,
+  },
+  {
+    id: "reader-joins",
+    summary: "A new instance becomes available without taking over from the writer.",
+    scopes: ["life-instances"],
+    on: "instance-status",
+    seen: ({ lifecycle }, { instance, status, writer }) =>
+      status === "available" && !writer && lifecycle.members.get(instance)?.status === "creating",
+  },
+  {
+    id: "left-without-a-writer",
+    summary: "The only instance is deleted, and is the writer no longer.",
+    scopes: ["life-deletion"],
+    on: "instance-status",
+    seen: ({ lifecycle }, { instance, writer }) =>
+      !writer && lifecycle.members.get(instance)?.isWriter === true,
+  },
+  {
+    id: "protection-switched-on",
+    summary: "Deletion protection is switched on for a cluster that exists.",
+    scopes: ["life-deletion"],
+    on: "cluster",
+    seen: ({ lifecycle }, event) => event.protected === true && lifecycle.status === "available",
+  },
+  ...["cloning", "migration"].map((origin): WitnessDefinition => ({
+    id: `deleted-after-failed-${origin}`,
+    summary: `A cluster whose ${origin} failed is deleted.`,
+    scopes: ["life-statuses"],
+    on: "cluster-status",
+    seen: ({ lifecycle }, { status }) =>
+      status === "deleting" && lifecycle.status === `${origin}-failed`,
+  })),
+  ...["modifying", "rebooting"].map((busy): WitnessDefinition => ({
+    id: `available-after-${busy}`,
+    summary: `An instance that was ${busy} is available again.`,
+    scopes: ["life-instances"],
+    on: "instance-status",
+    seen: ({ lifecycle }, { instance, status }) =>
+      status === "available" && lifecycle.members.get(instance)?.status === busy,
+  })),
 ];
 
 function deletedInstances({ lifecycle }: View): string[] {
