@@ -209,10 +209,10 @@ function checkEndsAtCpl({ backups, log }: View, at: Lsn, what: string): Finding 
 /** Is a block of a restored volume, to which nobody wrote since, what it was in the source? */
 function checkRestoredBlock(view: View, { volume, page, at, lsn }: EventOf<"read">): Finding {
   const restored = volume === undefined ? undefined : view.volumes.restored(volume);
-  // Higher LSNs were written to the new volume itself; a lower read point uses its own numbering.
-  if (restored === undefined || lsn === undefined || lsn > restored.at || at < restored.at) {
-    return 0;
-  }
+  // A lower read point is in a numbering of the new volume's own.
+  if (restored === undefined || lsn === undefined || at < restored.at) return 0;
+  // A higher LSN may be its own, once a write or a read point shows that it has moved on.
+  if (lsn > restored.at && (view.log.isStarted || at > restored.at)) return 0;
   const { blocks, isWhole } = restored;
   const due = blocks[page] ?? (isWhole ? NO_LSN : undefined);
   if (due === undefined || lsn > due && !isWhole) return 0;

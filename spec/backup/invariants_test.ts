@@ -94,8 +94,14 @@ describe("T1 and T4, what is read in a restored volume", () => {
     from("holds 3", "read page=y at=2 lsn=2 volume=r1");
   });
 
+  it("has nothing that the source wrote later", () => {
+    to("as of LSN 3, not of 1", "read page=x at=2 lsn=3 volume=r1");
+    from("as of LSN 3, not of 1", "read page=x at=2 lsn=3 volume=r1");
+  });
+
   it("may be what the new volume wrote itself, to its own log", () => {
-    to("holds 1", "write lsn=3 pg=p0 prev=2 page=y cpl volume=r1");
+    const own = "write lsn=3 pg=p0 prev=2 page=y cpl volume=r1";
+    to("holds 1", own, "read page=y at=2 lsn=3 volume=r1");
     to("holds 1", "read page=y at=3 lsn=3 volume=r1");
   });
 

@@ -11,6 +11,7 @@ import {
   type BackupMachines,
   baseTimeAt,
   EMPTY_IMAGE,
+  replayLog,
   type RestoreTarget,
   withBaseAt,
 } from "../../model/mod.ts";
@@ -48,6 +49,18 @@ export const backupMutants: readonly BackupMutant[] = [
     caughtBy: "T1",
     rule: "database.cut",
     replacement: cutAt(({ log }) => log.findLast(({ cpl }) => cpl)?.lsn),
+  },
+  {
+    name: "restore-replays-past-its-end",
+    summary: "A restore ends at the right LSN, but applies all of the staged log to its blocks.",
+    scope: "backup",
+    caughtBy: "T1",
+    rule: "database.replay",
+    replacement: assign(({ event }) => {
+      if (event.type !== "restore") return {};
+      const { base, log } = event.contents;
+      return { blocks: replayLog(base.blocks, log, log.at(-1)?.lsn ?? base.at) };
+    }),
   },
   {
     name: "restore-cuts-inside-an-mtr",

@@ -53,7 +53,34 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
       "A volume is restored from a snapshot that is older than the earliest restorable time.",
     scopes: ["backup-retention"],
     on: "restore",
-    seen: ({ backups }, event) => event.snapshot !== undefined && event.at < backups.start,
+    seen: ({ backups }, event) =>
+      event.snapshot !== undefined && event.at > NO_LSN &&
+      event.at < (backups.commitsAround(backups.earliest ?? 0n).last?.lsn ?? NO_LSN),
+  },
+  {
+    id: "restored-to-the-end-of-a-longer-window",
+    summary: "Several times are restorable, and a volume is restored to the latest of them.",
+    scopes: ["backup"],
+    on: "restore",
+    seen: ({ backups: { window } }, { time }) =>
+      time !== undefined && time === window?.latest && time > window.earliest!,
+  },
+  {
+    id: "restored-over-a-whole-mini-transaction",
+    summary: "A restore ends with a mini-transaction of several records.",
+    scopes: ["backup"],
+    on: "restore",
+    seen: ({ backups }, { at }) => backups.isCpl(at - 1n) === false,
+  },
+  {
+    id: "staged-log-collected-again",
+    summary: "A segment collects its log, stages more, and collects that, too.",
+    scopes: ["backup", "backup-retention"],
+    on: "collect",
+    seen: (view, { seg, upto }) => {
+      const { collected } = view.segment(seg);
+      return collected > NO_LSN && upto > collected;
+    },
   },
 ];
 
