@@ -215,7 +215,6 @@ const VENDOR_FIELDS = String.raw`(?:[ \t]+x-[A-Za-z0-9_.-]+=(?:${TEXT}))*`;
 const COMMENT = String.raw`#[^\0-\x08\n-\x1f]*`;
 
 const NO_EVENT = new RegExp(String.raw`^[ \t]*(?:${COMMENT})?$`);
-const KIND = /[^ \t]+/g;
 const VENDOR_FIELD = /([^ \t=]+)=("(?:[^"\\]|\\.)*"|[^ \t]+)/g;
 
 /** The pattern of a value type and its conversion, which returns undefined on overflow. */
@@ -226,7 +225,7 @@ interface Form {
 
 /** A quorum rule with parentheses is rare: lines with one are left to the grammar. */
 const FORMS: Partial<Record<FieldType, Form>> = {
-  lsn: { pattern: "[0-9]+|[0-9A-Fa-f]+/[0-9A-Fa-f]+", read: lsnOf },
+  lsn: { pattern: "[0-9]+|[0-9A-Fa-f]+/[0-9A-Fa-f]+", read: rememberingLast(lsnOf) },
   number: { pattern: "[0-9]+", read: numberOf },
   micros: { pattern: "[0-9]+", read: wholeOf },
   name: { pattern: `${BARE}|"${CHARACTER}+"`, read: unquoted },
@@ -236,11 +235,19 @@ const FORMS: Partial<Record<FieldType, Form>> = {
   quorum: { pattern: `${COUNT}(?:[&|]${COUNT})*`, read: quorumOf },
 };
 
+/** Most lines repeat the LSN of the line before, and making a bigint is slow. */
+function rememberingLast(read: Form["read"]): Form["read"] {
+  let last = "";
+  let value: unknown;
+  return (written) => written === last ? value : value = read(last = written);
+}
+
 function membersOf(written: string): Member[] {
   return written.split(",").map((member) => {
     const [place, kind = "full"] = member.split(":") as [string, Member["kind"]?];
-    const [segment, az] = place.split("@") as [string, string?];
-    return { segment: copyString(segment), ...az !== undefined && { az: copyString(az) }, kind };
+    const [name, az] = place.split("@") as [string, string?];
+    const segment = copyString(name);
+    return az === undefined ? { segment, kind } : { segment, az: copyString(az), kind };
   });
 }
 
@@ -265,6 +272,8 @@ function unquoted(written: string): string {
 
 /** The pattern for the fields of one kind of event, with a conversion for each capture. */
 interface Scanner {
+  /** The vocabulary's own string: it is compared by identity, a part of a line letter by letter. */
+  readonly kind: string | undefined;
   readonly rest: RegExp;
   readonly names: readonly string[];
   readonly reads: readonly Form["read"][];
@@ -276,7 +285,7 @@ function formOf({ name, type, words }: Field): Form | undefined {
   return FORMS[type];
 }
 
-function scannerOf(fields: readonly Field[]): Scanner | undefined {
+function scannerOf(fields: readonly Field[], kind?: string): Scanner | undefined {
   const forms = fields.map(formOf).filter((form) => form !== undefined);
   if (forms.length < fields.length) return undefined;
   const patterns = fields.map(({ name, type, optional }, i) => {
@@ -285,6 +294,7 @@ function scannerOf(fields: readonly Field[]): Scanner | undefined {
   });
   const end = String.raw`(?:[ \t]+(?:${COMMENT})?)?$`;
   return {
+    kind,
     rest: new RegExp(`${patterns.join("")}(${VENDOR_FIELDS})${end}`, "y"),
     names: fields.map(({ name }) => name),
     reads: forms.map(({ read }) => read),
@@ -292,21 +302,28 @@ function scannerOf(fields: readonly Field[]): Scanner | undefined {
 }
 
 const SCANNERS: ReadonlyMap<string, Scanner | undefined> = new Map(
-  KINDS.map((kind) => [kind, scannerOf(allFieldsOf(kind))]),
+  [...KINDS, ...FORMER_KINDS.keys()]
+    .map((word) => [word, scannerOf(allFieldsOf(kindOf(word)), kindOf(word))]),
 );
 const VENDOR_SCANNER = scannerOf(TAIL);
 
+const isBlank = (code: number): boolean => code === 32 || code === 9;
+
 /** The event in `text`, undefined for a blank line or a comment, or {@link UNSURE}. */
 export function scanLine(text: string): TraceEvent | undefined | typeof UNSURE {
-  KIND.lastIndex = 0;
-  const kind = kindOf(KIND.exec(text)?.[0] ?? "");
-  const scanner = SCANNERS.get(kind) ?? (VENDOR_NAME.test(kind) ? VENDOR_SCANNER : undefined);
+  let from = 0;
+  while (isBlank(text.charCodeAt(from))) from++;
+  let to = from;
+  while (to < text.length && !isBlank(text.charCodeAt(to))) to++;
+  const word = text.slice(from, to);
+  const scanner = SCANNERS.get(word) ?? (VENDOR_NAME.test(word) ? VENDOR_SCANNER : undefined);
   if (scanner === undefined) return NO_EVENT.test(text) ? undefined : UNSURE;
-  const { rest, names, reads } = scanner;
-  rest.lastIndex = KIND.lastIndex;
+  const { kind = copyString(word), rest, names, reads } = scanner;
+  rest.lastIndex = to;
   const found = rest.exec(text);
   if (found === null) return UNSURE;
-  const event: Record<string, unknown> = { kind: copyString(kind) };
+  const event: Record<string, unknown> = {};
+  event["kind"] = kind;
   for (let i = 0; i < names.length; i++) {
     const written = found[i + 1];
     if (written === undefined) continue;

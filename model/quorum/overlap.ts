@@ -59,9 +59,11 @@ export function interchangeableIn(
 }
 
 function interchangeable(sets: readonly ReadonlySet<SegmentId>[]): SegmentId[][] {
-  const all = new Set(sets.flatMap((set) => [...set]));
-  const key = (copy: SegmentId) => sets.map((set) => set.has(copy) ? 1 : 0).join("");
-  return [...Map.groupBy(all, key).values()];
+  const keys = new Map<SegmentId, string>();
+  sets.forEach((set, nth) => {
+    for (const copy of set) keys.set(copy, `${keys.get(copy) ?? ""} ${nth}`);
+  });
+  return [...Map.groupBy(keys.keys(), (copy) => keys.get(copy)).values()];
 }
 
 /** A quorum within these copies from which none can be spared. */

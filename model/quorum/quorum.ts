@@ -63,10 +63,14 @@ export function isMetBy(
 function countsAmong(of: CountedCopies, { kind, segment }: Member): boolean {
   if (of === "all") return true;
   if (of === "full" || of === "tail") return kind === of;
+  if (of.length <= SHORT_LIST) return of.includes(segment);
   let names = listed.get(of);
   if (names === undefined) listed.set(of, names = new Set(of));
   return names.has(segment);
 }
+
+/** Up to this length, searching a list is faster than making a set of it. */
+const SHORT_LIST = 8;
 
 /** The lists of rules as sets: a rule may list hundreds of copies, and is asked about every record. */
 const listed = new WeakMap<readonly SegmentId[], ReadonlySet<SegmentId>>();
@@ -135,7 +139,9 @@ export interface Replacement {
 export function segmentsByAz(members: readonly Member[]): Map<AzId, SegmentId[]> {
   const azs = new Map<AzId, SegmentId[]>();
   for (const { az, segment } of members) {
-    if (az !== undefined) azs.set(az, [...azs.get(az) ?? [], segment]);
+    if (az === undefined) continue;
+    if (azs.has(az)) azs.get(az)!.push(segment);
+    else azs.set(az, [segment]);
   }
   return azs;
 }
@@ -157,5 +163,5 @@ export function azPlusOne(members: readonly Member[]): SegmentId[][] {
 
 /** The segments that remain after a loss. */
 export function survivorsOf(members: readonly Member[], lost: readonly SegmentId[]): SegmentId[] {
-  return members.flatMap(({ segment }) => lost.includes(segment) ? [] : segment);
+  return members.map(({ segment }) => segment).filter((segment) => !lost.includes(segment));
 }

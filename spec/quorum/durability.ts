@@ -282,10 +282,12 @@ export function firstGapOf(
   areTooMany: (lacking: readonly SegmentId[]) => boolean,
 ): LogRecord | undefined {
   if (view.log.size <= SHORT_LOG || areTooMany([])) return chain.first;
-  const gaps = segments.flatMap((segment) => {
+  const gaps = [];
+  for (const segment of segments) {
     const record = view.held(segment).firstMissing(chain);
-    return record === undefined ? [] : { segment, record };
-  }).sort((one, other) => one.record.lsn < other.record.lsn ? -1 : 1);
+    if (record !== undefined) gaps.push({ segment, record });
+  }
+  gaps.sort((one, other) => one.record.lsn < other.record.lsn ? -1 : 1);
   const lacking: SegmentId[] = [];
   for (const { segment, record } of gaps) {
     lacking.push(segment);

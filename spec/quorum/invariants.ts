@@ -32,8 +32,8 @@ import { segmentsWithoutRecord } from "./read_coverage.ts";
 import { type GroupConfig, isJointMembership, possibleMemberships } from "./view.ts";
 
 /** Do all members together meet both rules? Otherwise there is no quorum that could miss another. */
-function hasQuorums({ members, write, read, segments: all }: GroupConfig): boolean {
-  return meets(write, all, members) && meets(read, all, members);
+function hasQuorums(group: GroupConfig): boolean {
+  return group.isWriteQuorum(() => true) && group.isReadQuorum(() => true);
 }
 
 /** Why quorums were not compared: there are none, or too many. */
@@ -85,8 +85,9 @@ function checkReadsAfterChange(view: View, old: GroupConfig, next: Group): Findi
   const { pg } = old;
   const { members, read: rule } = next;
   const writes = { rule: old.write, members: old.members };
+  if (canReadOldMembership(old, next)) return 1;
   const apart = disjointQuorums(writes, { rule, members });
-  if (apart === undefined || apart === TOO_COMPLEX || canReadOldMembership(old, next)) return 1;
+  if (apart === undefined || apart === TOO_COMPLEX) return 1;
   for (const without of segmentsWithoutRecord(view, old, next)) {
     if (!meets(rule, without, members)) continue;
     const lacking = members.filter(({ segment }) => without.includes(segment));
@@ -109,9 +110,9 @@ function checkReadsAfterChange(view: View, old: GroupConfig, next: Group): Findi
  */
 function canReadOldMembership(old: Group, next: Group): boolean {
   const key = (members: readonly Member[]) => members.map(({ segment }) => segment).sort().join();
+  if (!isJointMembership(next)) return false;
   const stood = possibleMemberships(old).map(key);
-  return isJointMembership(next) &&
-    possibleMemberships(next).some((members) => stood.includes(key(members)));
+  return     possibleMemberships(next).some((members) => stood.includes(key(members)));
 }
 
 /** Otherwise two writers could go on side by side. */
@@ -259,8 +260,9 @@ function checkAz(
       so: the loss of ${az} takes ${inAz.length}`;
   }
   const allFulls = members.filter(({ kind }) => kind === "full");
+  if (allFulls.length === members.length) return undefined;
   const fulls = segmentsByAz(allFulls).get(az) ?? [];
-  if (fulls.length === 1 || allFulls.length === members.length) return undefined;
+  if (fulls.length === 1) return undefined;
   return violation("members")`
     AZ ${az} holds ${fulls.length === 0 ? "no" : "more than one"} full segment of group ${pg}
     given: the full segments of ${pg} in AZ ${az}: ${listNames(fulls)}
@@ -298,13 +300,14 @@ export const azLossLeavesAWriteQuorum = defineInvariant({
   `,
 }, {
   group(view, event) {
-    const { pg, members, write, read } = event;
-    const { azs, areAzsKnown, isDegraded } = view.config.changed(event);
+    const group = view.config.changed(event);
+    const { pg, members, azs, areAzsKnown, isDegraded } = group;
     if (!areAzsKnown || isDegraded) return 0;
     for (const [az, lost] of azs) {
+      const survives = (segment: SegmentId) => !lost.includes(segment);
+      const canWrite = group.isWriteQuorum(survives);
+      if (canWrite && group.isReadQuorum(survives)) continue;
       const left = survivorsOf(members, lost);
-      const canWrite = meets(write, left, members);
-      if (canWrite && meets(read, left, members)) continue;
       const [which, harm] = canWrite
         ? [
           "read",

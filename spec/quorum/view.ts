@@ -190,6 +190,11 @@ export class GroupConfig implements Group {
     return isMetBy(this.write, this.#distinct, passes);
   }
 
+  /** Do the members that pass a test meet the read rule? */
+  isReadQuorum(passes: (segment: SegmentId) => boolean): boolean {
+    return isMetBy(this.read, this.#distinct, passes);
+  }
+
   /** Is the segment a member? */
   has(segment: SegmentId): boolean {
     return this.segments.includes(segment);

@@ -38,7 +38,7 @@ export class RecordSet {
   }
 
   has(lsn: Lsn): boolean {
-    return lsn <= this.#upto || this.#singles.has(lsn);
+    return lsn <= this.#upto || lsn <= this.#top && this.#singles.has(lsn);
   }
 
   /** Number of records that are listed one by one. */
@@ -73,6 +73,8 @@ export class RecordSet {
   cut(above: Lsn, upto?: Lsn): void {
     const isCut = (lsn: Lsn) => lsn > above && (upto === undefined || lsn <= upto);
     if (isCut(this.#upto)) this.#upto = above;
+    this.#at = lastUpto(this.#at, above);
+    if (this.#top <= above) return;
     // Behind a gap that is never filled, the singles are many more than the LSNs to cut.
     const span = Number(this.#top - above);
     const candidates = span < this.#singles.size
@@ -82,7 +84,6 @@ export class RecordSet {
       if (isCut(lsn) && this.#singles.delete(lsn)) this.#aside?.add(lsn);
     }
     if (isCut(this.#top)) this.#top = above;
-    this.#at = lastUpto(this.#at, above);
   }
 
   /** A backtrack follows: what is cut from now on can be brought back. */

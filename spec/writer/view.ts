@@ -121,7 +121,8 @@ export class Points {
 
   /** An epoch, by what it is the epoch of; 0 where none was announced. */
   epoch(of: string): number {
-    return this.#epochs.get(of) ?? 0;
+    // Names are put together for each call, and hashing them is slow.
+    return this.#epochs.size === 0 ? 0 : this.#epochs.get(of) ?? 0;
   }
 
   /** The same, or a higher one that was lost with a disk. */
