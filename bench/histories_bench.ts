@@ -3,10 +3,13 @@
  * clones, and members that are replaced. Each kind is judged at one length and at three times that,
  * which should take three times as long, beside another revision where one is given.
  *
- *     deno run -A --v8-flags=--expose-gc bench/histories_bench.ts [EVENTS] [FOLDER]
+ *     deno run -A --v8-flags=--expose-gc bench/histories_bench.ts [EVENTS] [FOLDER] [--only=TEXT]...
+ *
+ * `--only` picks the histories whose names contain the text, such as `--only=lags --only=member`.
  *
  * @module
  */
+import { parseArgs } from "node:util";
 import { checkTrace } from "../package/judge.ts";
 
 declare function gc(): void;
@@ -123,11 +126,11 @@ const histories: Readonly<Record<string, History>> = {
   },
 
   "a recovery every 117 events": recoveries(COPIES, 6),
-  "  every 133, while an AZ lags": recoveries(COPIES.slice(0, 4), 9),
+  "a recovery every 133, an AZ lags": recoveries(COPIES.slice(0, 4), 9),
   "a lost disk every 130 events": lostDisks(COPIES, 7),
-  "  every 132, while a copy lags": lostDisks(COPIES.slice(0, 5), 16, STORES),
+  "a lost disk every 132, a copy lags": lostDisks(COPIES.slice(0, 5), 16, STORES),
   "a backtrack every 128 events": backtracks(COPIES, 7),
-  "  every 128, while an AZ lags": backtracks(COPIES.slice(0, 4), 9),
+  "a backtrack every 128, an AZ lags": backtracks(COPIES.slice(0, 4), 9),
 
   "a clone every 13 events"(emit) {
     let last = 0;
@@ -246,16 +249,31 @@ async function heapToJudge(file: string): Promise<number> {
   return bytes / 1e6;
 }
 
-async function main(events: number, other?: string): Promise<void> {
+/** This revision is timed so often, and the best time counts. The other one runs once. */
+const RUNS = 3;
+
+async function main(only: readonly string[], events: number, other?: string): Promise<void> {
+  const names = Object.keys(histories);
+  const unknown = only.find((text) => !names.some((name) => name.includes(text)));
+  if (unknown !== undefined) {
+    console.error(`--only=${unknown}: expected a part of one of\n  ${names.join("\n  ")}`);
+    Deno.exit(2);
+  }
   const file = await Deno.makeTempFile({ suffix: ".trace" });
   const measure = async (history: History, length: number) => {
     await writeHistory(file, history, length);
-    const seconds = await timeToJudge(`${import.meta.dirname}/..`, file);
+    let seconds = Infinity;
+    for (let run = 0; run < RUNS; run++) {
+      seconds = Math.min(seconds, await timeToJudge(`${import.meta.dirname}/..`, file));
+    }
     const heap = await heapToJudge(file);
     return { seconds, text: `${seconds.toFixed(2)} s ${heap.toFixed(0).padStart(3)} MB` };
   };
-  console.log(`${events} and ${3 * events} events: time with start-up, and the heap in use`);
+  console.log(
+    `${events} and ${3 * events} events: best of ${RUNS} with start-up, and the heap in use`,
+  );
   for (const [name, history] of Object.entries(histories)) {
+    if (!only.some((text) => name.includes(text))) continue;
     const [short, long] = [await measure(history, events), await measure(history, 3 * events)];
     const growth = `x ${(long.seconds / short.seconds).toFixed(1)}`;
     const cells = [name.padEnd(34), short.text, long.text, growth];
@@ -271,4 +289,10 @@ async function main(events: number, other?: string): Promise<void> {
   await Deno.remove(file);
 }
 
-if (import.meta.main) await main(Number(Deno.args[0] ?? 100_000), Deno.args[1]);
+if (import.meta.main) {
+  const { values: { only = [""] }, positionals: [events = 100_000, other] } = parseArgs({
+    options: { only: { type: "string", multiple: true } },
+    allowPositionals: true,
+  });
+  await main(only, Number(events), other);
+}
