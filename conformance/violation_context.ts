@@ -47,10 +47,10 @@ export class ViolationContexts {
   #waiting: TraceLine[][] = [];
 
   constructor(invariants: readonly Invariant[]) {
-    this.invariants = invariants.map((invariant) => ({
+    this.invariants = invariants.map(({ check, ...invariant }) => ({
       ...invariant,
       check: (view, event) => {
-        const finding = invariant.check(view, event);
+        const finding = check(view, event);
         if (typeof finding !== "number" && !this.#found.has(invariant.code)) {
           const named = nameRecords(view, event);
           const before = factsAbout(view, named);

@@ -36,20 +36,28 @@ import {
 } from "./recovery/elections.ts";
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
-import { failoverChoice, forgetOldRecords, isFailingOver, mayBeWriter, type View } from "./view.ts";
+import {
+  failoverChoice,
+  forgetOldRecords,
+  isFailingOver,
+  mayBeWriter,
+  packOldRecords,
+  type View,
+} from "./view.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
 export function applyEvent(view: View, recorded: TraceEvent): void {
   noteTerms(view, recorded);
   const event = nameRecords(view, recorded);
-  if (isLateEvent(view, event)) applyLateEvent(view, event);
+  const { kind } = event;
+  if (event !== view.timely && isLateEvent(view, event)) applyLateEvent(view, event);
   else {
-    (EFFECTS as EffectByKind)[event.kind]?.(view, event);
-    if (event.volume !== undefined || KINDS_ABOUT_CLONES.has(event.kind)) updateClones(view, event);
+    (EFFECTS as EffectByKind)[kind]?.(view, event);
+    if (event.volume !== undefined || KINDS_ABOUT_CLONES.has(kind)) updateClones(view, event);
   }
   view.terms?.announced.take(event);
-  view.named = undefined;
-  view.occur(event.kind);
+  view.named = view.timely = undefined;
+  view.occur(kind);
 }
 
 type EffectByKind = Readonly<Record<string, ((view: View, event: TraceEvent) => void) | undefined>>;
@@ -85,8 +93,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (areBackupsVisible(view)) noteWriteForBackups(view, event);
     if (event.undoes !== undefined) view.followUndo();
     const commits = commit ? txn : undefined;
-    const record = { lsn, pg, prev, cpl, ...txn && { txn }, ...commits && { commits } };
-    view.log.append(record, page, vprev);
+    view.log.append({ lsn, pg, prev, cpl, txn, commits }, page, vprev);
     if (page !== undefined && view.isVisible("geometry-epoch")) view.geometry.pages.set(page, pg);
     view.log.mtrs.take(mtr, cpl);
     if (view.hasRecovered) view.recoveries.isOpen = true;
@@ -99,6 +106,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (event.by !== undefined) view.lastWriteBy = event.by;
     if (isBacktrackVisible(view) && view.branches.write(event)) discardUndone(view);
     if (--view.writesUntilForgetting <= 0) forgetOldRecords(view);
+    if (++view.writes % view.limits.run === 0) packOldRecords(view);
   },
   receive: (view, { seg, lsn }) => view.segment(seg).receive(lsn),
   store: storeRecord,

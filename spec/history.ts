@@ -169,7 +169,10 @@ function cutExposed(view: View, above: Lsn): void {
 
 /** Every segment that is a member of a group, was one, or was named by an event. */
 function everySegment({ config, segments, acks }: View): Set<SegmentId> {
-  return new Set([...config.segments, ...segments.keys(), ...acks.segments]);
+  const all = new Set(config.segments);
+  for (const segment of segments.keys()) all.add(segment);
+  for (const segment of acks.segments) all.add(segment);
+  return all;
 }
 
 /** A segment learns what a recovery annuls. The recovery may still fail and leave it to the next. */

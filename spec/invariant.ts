@@ -91,20 +91,21 @@ export function defineInvariant(
   checks: EventChecks,
 ): Invariant {
   const on = Object.keys(checks) as EventKind[];
+  // `check` runs for every event and makes no closure, which would cost an allocation on each call.
+  const checkInEachReading = (view: View, event: TraceEvent) =>
+    checkReadings(view, definition.code, (each) => check(each, event, true));
   const check = (view: View, recorded: TraceEvent, inOneReading = false): Finding => {
     if (view.reading !== undefined && !inOneReading) {
       if (view.reading.isAbandoned && on.some(hasLsn)) return 0;
-      return checkReadings(view, definition.code, (each) => check(each, recorded, true));
+      return checkInEachReading(view, recorded);
     }
     const event = view.terms === undefined ? recorded : nameRecords(view, recorded);
-    if (!seesLateEvents && isLateEvent(view, event)) return 0;
+    if (event !== view.timely && !seesLateEvents && isLateEvent(view, event)) return 0;
     const finding = (checks[event.kind as keyof EventChecks] as Invariant["check"])(view, event);
     if (typeof finding === "number") return finding;
     const asksOfRecoveries = definition.needs.some((kinds) => kinds.includes("recovery"));
     if (definition.assumesNewLsns && asksOfRecoveries && view.terms?.explains(event)) return 0;
-    const say = (sentence: string) => withLsnsAsWritten(sentence, view);
-    const { why, given, so } = finding;
-    return { ...finding, why: say(why), given: given.map(say), so: so.map(say) };
+    return withLsnsOf(view, finding);
   };
   return {
     ...definition,
@@ -113,6 +114,11 @@ export function defineInvariant(
     violatingTrace: exampleWithout("✓", example),
     check,
   };
+}
+
+function withLsnsOf(view: View, found: Violation): Violation {
+  const say = (sentence: string) => withLsnsAsWritten(sentence, view);
+  return { ...found, why: say(found.why), given: found.given.map(say), so: found.so.map(say) };
 }
 
 function exampleWithout(mark: string, example: string): string {

@@ -7,6 +7,7 @@
 import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
 import { assumptionsOf, missingWord } from "./assumptions.ts";
+import { isLateEvent } from "./history.ts";
 import type { Invariant, Needs, Violation } from "./invariant.ts";
 import { hasLsn, nameRecords, noteTerms } from "./recovery/elections.ts";
 import { readingWith } from "./recovery/readings.ts";
@@ -46,6 +47,8 @@ export interface Verdict {
 
 interface InvariantResult {
   readonly invariant: Invariant;
+  /** That of the invariant. Invariants differ in shape, so it is slow to look up there. */
+  readonly check: Invariant["check"];
   checks: number;
   violations: number;
   found?: FirstViolation;
@@ -75,7 +78,12 @@ export class TraceChecker {
   constructor(invariants: readonly Invariant[], view: View = new View()) {
     this.view = view;
     this.#ownView = [view];
-    this.#results = invariants.map((invariant) => ({ invariant, checks: 0, violations: 0 }));
+    this.#results = invariants.map((invariant) => ({
+      invariant,
+      check: invariant.check,
+      checks: 0,
+      violations: 0,
+    }));
     this.#byKind = this.#resultsByKind();
   }
 
@@ -85,6 +93,7 @@ export class TraceChecker {
     for (const view of views) {
       noteTerms(view, event);
       if (view.terms?.areUsed) this.#addReadings(view, event, line);
+      if (!view.terms?.areUsed && !isLateEvent(view, event)) view.timely = event;
       this.#check(view, event, line);
       applyEvent(view, event);
     }
@@ -157,12 +166,14 @@ export class TraceChecker {
 
   #note(event: TraceEvent, views: readonly View[]): void {
     if (views[0] === this.view) {
-      this.view.reading?.others.forEach((other) => applyEvent(other, event));
+      const { reading } = this.view;
+      if (reading !== undefined) { for (const other of reading.others) applyEvent(other, event); }
       if (this.#past?.push(event) === MAX_REPLAYED_EVENTS) this.#past = undefined;
     }
-    if (event.kind === "delete-volume") this.#dropView(event.name);
-    this.#shown.add(event.kind);
-    if (HEADER_KINDS.has(event.kind)) this.#takeHeader(event);
+    const { kind } = event;
+    if (kind === "delete-volume") this.#dropView(event.name);
+    this.#shown.add(kind);
+    if (HEADER_KINDS.has(kind)) this.#takeHeader(event);
   }
 
   /** The view of one volume of several. */
@@ -205,8 +216,8 @@ export class TraceChecker {
 
   #check(view: View, event: TraceEvent, line: number): void {
     for (const result of this.#byKind.get(event.kind) ?? []) {
-      const { invariant } = result;
-      const finding = invariant.check(view, event);
+      const { invariant, check } = result;
+      const finding = check(view, event);
       if (typeof finding === "number") result.checks += finding;
       else {
         result.violations++;
@@ -264,7 +275,7 @@ export class TraceChecker {
     return needs.filter((kinds) => !kinds.some(isShown));
   }
 
-  #verdict({ invariant, found, ...counts }: InvariantResult): Verdict {
+  #verdict({ invariant, check: _, found, ...counts }: InvariantResult): Verdict {
     const lacks = this.#lacking(invariant);
     if (lacks.length > 0) {
       const unjudged = this.#whyNotShown(lacks[0]!);

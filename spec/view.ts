@@ -29,6 +29,8 @@ export interface ViewOptions {
    * durable are kept, and the segments are not judged until they report an SCL. Default 2^20.
    */
   readonly most?: number;
+  /** Records that must be kept are packed in runs of this length, but for the newest. Default 1024. */
+  readonly run?: number;
 }
 
 /** One way to match the ambiguous lines of a trace to records: see `recovery/readings.ts`. */
@@ -69,20 +71,22 @@ export class View extends ViewParts {
   reading: Reading | undefined;
   /** Is it the view of one volume of several? */
   readonly isOneOfSeveral: boolean;
-  /** After so many writes, and with how many records left, old records are forgotten. */
-  readonly limits: { readonly every: number; readonly most: number };
+  /** When old records are forgotten or packed; see {@link ViewOptions}. */
+  readonly limits: { readonly every: number; readonly most: number; readonly run: number };
   /** Old records are forgotten when this reaches 0. */
   writesUntilForgetting: number;
+  /** How many records were written. */
+  writes = 0;
   #durability: Durability | undefined;
 
   /** A view of what the source shows. Default: empty, as at the start of a trace. */
   constructor(
     source: ViewSource = EMPTY_SOURCE,
-    { clones, every = 64, most = 2 ** 20 }: ViewOptions = {},
+    { clones, every = 64, most = 2 ** 20, run = 1024 }: ViewOptions = {},
   ) {
     super(source, clones);
     this.isOneOfSeveral = clones !== undefined;
-    this.limits = { every, most };
+    this.limits = { every, most, run };
     this.writesUntilForgetting = every;
   }
 
@@ -301,6 +305,15 @@ export function forgetOldRecords(view: View): void {
   view.acks.tidy();
   view.reportedScls.tidy();
   view.writesUntilForgetting = Math.max(every, log.size);
+}
+
+/** Packs the old records that cannot be forgotten yet. */
+export function packOldRecords(view: View): void {
+  const { log, limits: { run } } = view;
+  if (log.size <= run) return;
+  // Moves the cursors of the segments on: one that caught up later would unpack all that it passes.
+  for (const [pg, chain] of log.chains) slowestFollower(view, pg, chain);
+  log.pack(run);
 }
 
 /** How far the slowest segment, replica or PGCL of a group is; undefined where none can be seen. */

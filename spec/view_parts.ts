@@ -218,6 +218,8 @@ export class ViewParts {
   terms: Terms | undefined = undefined;
   /** The last event whose records were named by term and LSN. */
   named: { readonly event: TraceEvent; readonly as: TraceEvent } | undefined = undefined;
+  /** The event at hand, if it is known not to be late: that spares each invariant the test. */
+  timely: TraceEvent | undefined = undefined;
   /** What segments hold that left their group long ago, in case they join one again. */
   #retired: Map<SegmentId, RecordSetFacts> | undefined;
   #config: VolumeConfig | undefined;

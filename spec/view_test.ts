@@ -13,7 +13,7 @@ import {
 import { assertVerdict, forEachSegment, viewAfter } from "./testing/verdicts.ts";
 import { dumpView } from "./testing/view_dump.ts";
 import { TraceChecker } from "./trace_checker.ts";
-import { View } from "./view.ts";
+import { View, type ViewOptions } from "./view.ts";
 import type { ViewSource } from "./view_parts.ts";
 import { NO_POINTS } from "./writer/view.ts";
 
@@ -139,9 +139,12 @@ interface Judged extends RandomTraceOptions {
   readonly blind?: readonly string[];
 }
 
-function judged({ blind = [], ...options }: Judged, every: number, most?: number): TraceChecker {
-  const window = most === undefined ? { every } : { every, most };
-  const checker = new TraceChecker(invariants, new View(undefined, window));
+function judged(
+  { blind = [], ...options }: Judged,
+  every: number,
+  limits?: ViewOptions,
+): TraceChecker {
+  const checker = new TraceChecker(invariants, new View(undefined, { every, ...limits }));
   let line = 0;
   for (const event of randomTrace(options)) {
     if (blind.includes(event.kind)) continue;
@@ -233,9 +236,22 @@ describe("what is forgotten", () => {
     assertLess(1000, Number(view.log.highest));
   });
 
+  it("is not what a lagging copy lacks: that is packed, and judged the same (property)", () => {
+    fc.assert(
+      fc.property(fc.nat(), fc.constantFrom(0, 40), blindness, (seed, wrongEvery, blind) => {
+        const options = { seed, length: 1500, lagging: "b1", losses: 700, wrongEvery, blind };
+        assertEquals(verdicts(judged(options, 4, { run: 6 })), verdicts(judged(options, 4)));
+      }),
+      { seed: 2017, numRuns: 15 },
+    );
+    const blind = ["coalesce", "ack", "scl", "stage", "collect", "gossip"];
+    const { log } = judged({ seed: 1, length: 10_000, lagging: "b1", blind }, 64, { run: 96 }).view;
+    assertLess(log.size / 2, log.packedCount);
+  });
+
   it("gives up the chain of a copy that lags too far, and nothing else", () => {
     const lagging = { seed: 1, length: 20_000, lagging: "b1" };
-    const [bounded, whole] = [judged(lagging, 256, 500), judged(lagging, 256)];
+    const [bounded, whole] = [judged(lagging, 256, { most: 500 }), judged(lagging, 256)];
     assertLess(bounded.view.log.size, 1000);
     assertLess(1000, whole.view.log.size);
     assertEquals([bounded.view.chainEnd("b1"), whole.view.chainEnd("b1")], [undefined, 0n]);

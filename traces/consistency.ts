@@ -229,8 +229,8 @@ export class NodeClocks {
   /** Checks the next line. Throws a {@link TraceError} for one whose time cannot be right. */
   take({ event, line, text }: Located): void {
     if (event.kind === "trace" && event.clock === "wall") this.#error = event.error;
+    if (this.#error === undefined || event.t === undefined) return;
     const { t } = event;
-    if (this.#error === undefined || t === undefined) return;
     const node = recorderOf(event);
     const latest = this.#latest.get(node) ?? t;
     if (t >= latest) this.#latest.set(node, t);

@@ -126,7 +126,8 @@ class Order {
 
   /** Checks the next event. Throws a {@link TraceError} if it is out of place. */
   take(event: TraceEvent, place: Place): void {
-    if (this.#at === "events" && this.#declared.has(event.kind) && event.kind !== "end") return;
+    const { kind } = event;
+    if (this.#at === "events" && this.#declared.has(kind) && kind !== "end") return;
     const misread = this.#next(event, place.text);
     if (misread !== undefined) throw new TraceError(place, misread);
   }

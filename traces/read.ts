@@ -41,7 +41,8 @@ export async function* readTrace(
 
 function taken(lines: Lines, block: Block): Located[] {
   const batch: Located[] = [];
-  for (const [i, line] of block.lines.entries()) {
+  for (let i = 0; i < block.lines.length; i++) {
+    const line = block.lines[i]!;
     if (!block.ended && i === block.lines.length - 1) mustBeWhole(lines, line);
     const located = lines.take(line);
     if (located !== undefined) batch.push(located);

@@ -50,8 +50,14 @@ export function isMetBy(
   members: readonly Member[],
   passes?: (segment: SegmentId) => boolean,
 ): boolean {
-  if ("and" in rule) return rule.and.every((part) => isMetBy(part, members, passes));
-  if ("or" in rule) return rule.or.some((part) => isMetBy(part, members, passes));
+  if ("and" in rule) {
+    for (const part of rule.and) if (!isMetBy(part, members, passes)) return false;
+    return true;
+  }
+  if ("or" in rule) {
+    for (const part of rule.or) if (isMetBy(part, members, passes)) return true;
+    return false;
+  }
   let missing = rule.count;
   for (const member of members) {
     if (missing <= 0) break;
@@ -61,8 +67,7 @@ export function isMetBy(
 }
 
 function countsAmong(of: CountedCopies, { kind, segment }: Member): boolean {
-  if (of === "all") return true;
-  if (of === "full" || of === "tail") return kind === of;
+  if (typeof of === "string") return of === "all" || of === kind;
   if (of.length <= SHORT_LIST) return of.includes(segment);
   let names = listed.get(of);
   if (names === undefined) listed.set(of, names = new Set(of));

@@ -195,6 +195,7 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
 });
 
 function haveMembersChanged(old: Group, next: Group): boolean {
+  if (old.members.length !== next.members.length) return true;
   const names = ({ members }: Group) => members.map(({ segment }) => segment).sort().join();
   return names(old) !== names(next) || isJointMembership(old) !== isJointMembership(next);
 }

@@ -8,7 +8,13 @@
 import { type Lsn, NO_LSN, type PgId, type SegmentId, survivorsOf } from "../../model/basics.ts";
 import type { SegmentView } from "../segment/view.ts";
 import type { ViewParts } from "../view_parts.ts";
-import { type GroupLog, lastInVolumeUpto, lastUpto, type LogRecord } from "../writer/log.ts";
+import {
+  type GroupLog,
+  lastInVolumeUpto,
+  lastUpto,
+  type LogRecord,
+  unpacked,
+} from "../writer/log.ts";
 import { GroupConfig, type PastMembership } from "./view.ts";
 
 /** A record that a loss would take away for good. */
@@ -27,8 +33,6 @@ export class Durability {
   readonly #view: ViewParts;
   readonly #durable = new Map<PgId, LogRecord>();
   readonly #acked = new Map<PgId, LogRecord>();
-  /** The group as it was when a record became durable, while the writer had too few acks of it. */
-  readonly #heldBy = new WeakMap<LogRecord, GroupConfig>();
   #volume: LogRecord | undefined;
   #safe: LogRecord | undefined;
   #unknownFrom: Lsn | undefined;
@@ -78,7 +82,7 @@ export class Durability {
    */
   isAcked(record: LogRecord): boolean {
     if (record.acked || record.lsn <= this.#view.recoveredVdl) return true;
-    const then = this.#heldBy.get(record);
+    const then = record.heldBy;
     const hasAcked = (segment: SegmentId) => this.#view.acks.of(segment).has(record.lsn);
     return record.acked =
       groupsKnownToWriter(this.#view, record.pg).some((group) => group.isWriteQuorum(hasAcked)) ||
@@ -177,10 +181,9 @@ export class Durability {
   /** Remembers by which members a record is durable, until the writer knows. */
   #rememberHolders(record: LogRecord): boolean {
     if (areMemberEpochsVisible(this.#view, record.pg)) return true;
-    if (this.isAcked(record) || this.#heldBy.has(record)) return true;
-    const group = this.#view.config.group(record.pg);
-    if (group !== undefined) this.#heldBy.set(record, group);
-    return group !== undefined;
+    if (this.isAcked(record) || record.heldBy !== undefined) return true;
+    record.heldBy = this.#view.config.group(record.pg);
+    return record.heldBy !== undefined;
   }
 
   /** Records above a point were taken back. What is known of those up to there stays so. */
@@ -306,7 +309,7 @@ function advanceWhile(
   const first = chain.first ?? chain.last;
   if (first === undefined) return undefined;
   const cursor = cursors.get(first.pg);
-  const from = chain.has(cursor) ? cursor : undefined;
+  const from = chain.has(cursor) ? unpacked(cursor) : undefined;
   let at = from;
   let next = at === undefined ? chain.first : at.next;
   while (isAtMost(next, upto) && passes(next)) {
@@ -319,7 +322,7 @@ function advanceWhile(
 
 /** The record behind a cursor, which may have been forgotten since. */
 function nextInVolume({ log }: ViewParts, cursor: LogRecord | undefined): LogRecord | undefined {
-  return cursor === undefined || cursor.lsn <= log.floor ? log.first : cursor.vnext;
+  return cursor === undefined || cursor.lsn <= log.floor ? log.first : unpacked(cursor)!.vnext;
 }
 
 function isAtMost(record: LogRecord | undefined, upto: Lsn | undefined): record is LogRecord {

@@ -33,7 +33,7 @@ import { type GroupConfig, isJointMembership, possibleMemberships } from "./view
 
 /** Do all members together meet both rules? Otherwise there is no quorum that could miss another. */
 function hasQuorums(group: GroupConfig): boolean {
-  return group.isWriteQuorum(() => true) && group.isReadQuorum(() => true);
+  return group.isWriteQuorum() && group.isReadQuorum();
 }
 
 /** Why quorums were not compared: there are none, or too many. */
@@ -112,7 +112,7 @@ function canReadOldMembership(old: Group, next: Group): boolean {
   const key = (members: readonly Member[]) => members.map(({ segment }) => segment).sort().join();
   if (!isJointMembership(next)) return false;
   const stood = possibleMemberships(old).map(key);
-  return     possibleMemberships(next).some((members) => stood.includes(key(members)));
+  return possibleMemberships(next).some((members) => stood.includes(key(members)));
 }
 
 /** Otherwise two writers could go on side by side. */

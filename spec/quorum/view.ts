@@ -185,13 +185,13 @@ export class GroupConfig implements Group {
     this.mustSurviveAzPlusOne = this.areAzsKnown && !this.isDegraded && hasTwoInEachAz;
   }
 
-  /** Do the members that pass a test meet the write rule? */
-  isWriteQuorum(passes: (segment: SegmentId) => boolean): boolean {
+  /** Do the members, or those that pass a test, meet the write rule? */
+  isWriteQuorum(passes?: (segment: SegmentId) => boolean): boolean {
     return isMetBy(this.write, this.#distinct, passes);
   }
 
-  /** Do the members that pass a test meet the read rule? */
-  isReadQuorum(passes: (segment: SegmentId) => boolean): boolean {
+  /** Do the members, or those that pass a test, meet the read rule? */
+  isReadQuorum(passes?: (segment: SegmentId) => boolean): boolean {
     return isMetBy(this.read, this.#distinct, passes);
   }
 
@@ -323,7 +323,9 @@ export class VolumeConfig {
   /** Replaces the description of a group. */
   set(group: GroupConfig, since = 0): void {
     const before = this.#groups.get(group.pg);
-    for (const { segment } of before?.members ?? []) this.#homes.delete(segment);
+    for (const segment of before?.segments ?? []) {
+      if (!group.has(segment)) this.#homes.delete(segment);
+    }
     if (before !== undefined) {
       const stood = { mepoch: this.since(group.pg), group: before };
       this.#past.set(group.pg, [...this.past(group.pg), stood].slice(-MAX_PAST_MEMBERSHIPS));

@@ -51,11 +51,12 @@ export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
 
 /** Infers from an event, before it is judged, whether the log has terms. */
 export function noteTerms(view: View, event: TraceEvent): void {
-  if (event.kind === "write") {
+  const { kind } = event;
+  if (kind === "write") {
     // A store with a LAL reuses no LSN.
     if (view.terms !== undefined || view.config.lal === undefined) noteLeader(view, event);
-  } else if (event.kind === "recovery") noteRecovery(view, event);
-  else if (view.terms?.use === "undeclared" && event.kind === "scl") {
+  } else if (kind === "recovery") noteRecovery(view, event);
+  else if (view.terms?.use === "undeclared" && kind === "scl") {
     noteScl(view, view.terms, event);
   }
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { type Annulment, type Lsn, NO_LSN, type PageId } from "../../model/basics.ts";
-import { type GroupLog, lastUpto, type LogRecord } from "../writer/log.ts";
+import { type GroupLog, lastUpto, type LogRecord, unpacked } from "../writer/log.ts";
 
 /** A set of records of one group. */
 export interface RecordSetFacts {
@@ -119,7 +119,7 @@ export class RecordSet {
    */
   firstMissing(chain: GroupLog): LogRecord | undefined {
     if (!this.isKnown(chain)) return chain.lastForgotten ?? chain.first;
-    let at = this.#at;
+    let at = this.#at && unpacked(this.#at);
     let next = at === undefined ? chain.first : at.next;
     // Searches from both ends: a baseline covers all of a long log but its last records.
     for (let back = chain.last; next !== undefined && this.has(next.lsn); back = back?.before) {
@@ -577,8 +577,10 @@ export class SegmentView {
 
   /** What it has, had and applied. */
   #recordSets(): RecordSet[] {
-    const sets = [this.held, this.applied, ...this.epochHistory.of(this.held).values()];
-    return this.lostRecords === undefined ? sets : [...sets, this.lostRecords];
+    const sets = [this.held, this.applied];
+    for (const records of this.epochHistory.of(this.held).values()) sets.push(records);
+    if (this.lostRecords !== undefined) sets.push(this.lostRecords);
+    return sets;
   }
 
   /** What it has in memory, and what it had there. */

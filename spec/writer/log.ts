@@ -5,6 +5,7 @@
  * @module
  */
 import { type Lsn, NO_LSN, type PgId, type RedoRecord, type TxnId } from "../../model/basics.ts";
+import type { GroupConfig } from "../quorum/view.ts";
 
 /** The length of the prefix that meets a condition, which no later element may meet. */
 export function countWhile<T>(list: readonly T[], meets: (element: T) => boolean): number {
@@ -17,7 +18,9 @@ export function countWhile<T>(list: readonly T[], meets: (element: T) => boolean
   return low;
 }
 
-export interface RecordFacts extends RedoRecord {
+export interface RecordFacts extends Omit<RedoRecord, "txn" | "commits"> {
+  readonly txn?: TxnId | undefined;
+  readonly commits?: TxnId | undefined;
   /** The record before it of the same block, if its block is known. */
   readonly pprev?: Lsn;
   /** Was it held by a write quorum at some time? */
@@ -68,6 +71,10 @@ export class LogRecord {
   restsOnReports = false;
   /** It was durable by quorum rules that have changed since, while a record below it was not. */
   isEarly = false;
+  /** Its group as it was when it became durable, if the writer had too few acks of it then. */
+  heldBy: GroupConfig | undefined = undefined;
+  /** Set once it is packed: this object has no links from then on. See {@link unpacked}. */
+  run: PackedRun | undefined = undefined;
 
   constructor(facts: RecordFacts, page = facts.page, pprev = facts.pprev, first = facts.lsn) {
     const { lsn, pg, prev, cpl, commits, txn = commits, wasDurable, acked } = facts;
@@ -85,17 +92,22 @@ export class LogRecord {
   }
 }
 
+/** The record as the log has it now. Call it before following a link of one kept from an earlier event. */
+export function unpacked(record: LogRecord | undefined): LogRecord | undefined {
+  return record?.run === undefined ? record : record.run.unpack().get(record.lsn);
+}
+
 /** The last record up to a point, searching backwards in the group. */
 export function lastUpto(from: LogRecord | undefined, upto: Lsn): LogRecord | undefined {
-  let at = from;
-  while (at !== undefined && at.lsn > upto) at = at.before;
+  let at = unpacked(from);
+  while (at !== undefined && at.lsn > upto) at = unpacked(at.before);
   return at;
 }
 
 /** The last record up to a point, searching backwards in the volume. */
 export function lastInVolumeUpto(from: LogRecord | undefined, upto: Lsn): LogRecord | undefined {
-  let at = from;
-  while (at !== undefined && at.lsn > upto) at = at.vbefore;
+  let at = unpacked(from);
+  while (at !== undefined && at.lsn > upto) at = unpacked(at.vbefore);
   return at;
 }
 
@@ -156,6 +168,97 @@ export class GroupLog {
   }
 }
 
+// While a segment lags, the log keeps all that it lacks, and hardly any of it is looked at.
+
+const LINKS = ["before", "next", "vbefore", "vnext"] as const;
+type Link = typeof LINKS[number];
+type Fields = Record<string, unknown>;
+
+const blankRecord = () => new LogRecord({ lsn: NO_LSN, pg: "", prev: NO_LSN, cpl: false });
+
+/**
+ * Consecutive records, stored by column until one of them is needed. The first and the last one of
+ * each group stay objects: following a link from them into the run unpacks it, for good.
+ */
+export class PackedRun {
+  /** LSNs of the first and of the last packed record. */
+  readonly from: Lsn;
+  readonly to: Lsn;
+  readonly #count: number;
+  /** The values of each field; one, if all are equal. A number is an LSN as an offset from `from`. */
+  readonly #columns = new Map<string, readonly unknown[]>();
+  readonly #ends: readonly LogRecord[];
+  readonly #onUnpack: (records: readonly LogRecord[]) => void;
+  #records: Map<Lsn, LogRecord> | undefined;
+
+  constructor(
+    inner: readonly LogRecord[],
+    ends: readonly LogRecord[],
+    onUnpack: (records: readonly LogRecord[]) => void,
+  ) {
+    this.from = inner[0]!.lsn;
+    this.to = inner.at(-1)!.lsn;
+    this.#count = inner.length;
+    this.#ends = ends;
+    this.#onUnpack = onUnpack;
+    for (const field of Object.keys(blankRecord()) as (keyof LogRecord)[]) {
+      if (field === "run" || LINKS.includes(field as Link)) continue;
+      const values = inner.map(({ [field]: value }) => {
+        const offset = typeof value === "bigint" && Number(value - this.from);
+        return Number.isSafeInteger(offset) ? offset : value;
+      });
+      this.#columns.set(field, values.every((value) => value === values[0]) ? [values[0]] : values);
+    }
+    for (const record of inner) {
+      record.run = this;
+      record.before =
+        record.next =
+        record.vbefore =
+        record.vnext =
+          undefined;
+    }
+    for (const end of ends) {
+      for (const link of LINKS) if (end[link]?.run === this) this.#unpackOnRead(end, link);
+    }
+  }
+
+  /** The packed records as new objects, linked into the log. */
+  unpack(): ReadonlyMap<Lsn, LogRecord> {
+    if (this.#records !== undefined) return this.#records;
+    const inner = Array.from({ length: this.#count }, blankRecord);
+    for (const [field, values] of this.#columns) {
+      (inner as unknown as Fields[]).forEach((record, i) => {
+        const value = values[i % values.length];
+        record[field] = typeof value === "number" ? this.from + BigInt(value) : value;
+      });
+    }
+    this.#columns.clear();
+    this.#relink(inner);
+    this.#onUnpack(inner);
+    return this.#records = new Map(inner.map((record) => [record.lsn, record]));
+  }
+
+  #unpackOnRead(end: LogRecord, link: Link): void {
+    Object.defineProperty(end, link, {
+      get: () => (this.unpack(), end[link]),
+      set: (value) => Object.defineProperty(end, link, { value, writable: true }),
+    });
+  }
+
+  /** Links between two ends are left alone: the log may have changed them since. */
+  #relink(inner: readonly LogRecord[]): void {
+    const ends = new Set(this.#ends);
+    const all = [...ends, ...inner].sort((one, other) => one.lsn < other.lsn ? -1 : 1);
+    const link = (records: readonly LogRecord[], back: Link, forward: Link) =>
+      records.reduce((one, other) => {
+        if (!ends.has(one) || !ends.has(other)) [one[forward], other[back]] = [other, one];
+        return other;
+      });
+    link(all, "vbefore", "vnext");
+    for (const group of Map.groupBy(all, ({ pg }) => pg).values()) link(group, "before", "next");
+  }
+}
+
 /** Limit on the MTR names that are remembered; an older name counts as new when it recurs. */
 export const MAX_MTR_NAMES = 1024;
 
@@ -210,6 +313,11 @@ export class Log {
   readonly mtrs: MiniTransactions = new MiniTransactions();
   readonly #chains = new Map<PgId, GroupLog>();
   readonly #records = new Map<Lsn, LogRecord>();
+  /** The runs that are still packed, in order. Their records are not in `#records`. */
+  readonly #runs: PackedRun[] = [];
+  #packedCount = 0;
+  /** No record up to here is packed again. */
+  #packedUpto: Lsn = NO_LSN;
   readonly #blocks = new Map<string, Lsn>();
   /** LSN of the first record that was seen. */
   #opening: Lsn = NO_LSN;
@@ -222,7 +330,12 @@ export class Log {
 
   /** Number of records that are kept. */
   get size(): number {
-    return this.#records.size;
+    return this.#records.size + this.#packedCount;
+  }
+
+  /** How many of them are packed. */
+  get packedCount(): number {
+    return this.#packedCount;
   }
 
   /**
@@ -258,7 +371,7 @@ export class Log {
 
   /** The record with an LSN, if there is one and it is kept. */
   record(lsn: Lsn): LogRecord | undefined {
-    return this.#records.get(lsn);
+    return this.#records.get(lsn) ?? (lsn < this.#packedUpto ? this.#unpack(lsn) : undefined);
   }
 
   /** The last record of each block. */
@@ -276,7 +389,7 @@ export class Log {
    */
   lastOfBlockAt(page: string, at: Lsn): Lsn | undefined {
     let lsn = this.#blocks.get(page);
-    while (lsn !== undefined && lsn > at) lsn = this.#records.get(lsn)?.pprev;
+    while (lsn !== undefined && lsn > at) lsn = this.record(lsn)?.pprev;
     return lsn === NO_LSN && !this.isWhole ? undefined : lsn;
   }
 
@@ -295,6 +408,33 @@ export class Log {
     this.#link(record);
     this.highest = record.lsn;
     if (record.cpl) this.knowsCpls = true;
+  }
+
+  /** Packs the records that are followed by more than `recent` others, to save memory. */
+  pack(recent: number): void {
+    if (this.floor > this.#packedUpto) this.#packedUpto = this.floor;
+    const records = this.above(this.#packedUpto).slice(0, -recent);
+    const [first, last] = [records[0]?.lsn ?? NO_LSN, records.at(-1)?.lsn ?? NO_LSN];
+    const { inner, ends } = Object.groupBy(
+      records,
+      ({ before, next }) =>
+        before && next && before.lsn >= first && next.lsn <= last ? "inner" : "ends",
+    );
+    if (inner === undefined) return;
+    for (const { lsn } of inner) this.#records.delete(lsn);
+    this.#packedCount += inner.length;
+    this.#packedUpto = last;
+    const run = new PackedRun(inner, ends!, (back) => {
+      this.#runs.splice(this.#runs.indexOf(run), 1);
+      this.#packedCount -= back.length;
+      for (const record of back) this.#records.set(record.lsn, record);
+    });
+    this.#runs.push(run);
+  }
+
+  #unpack(lsn: Lsn): LogRecord | undefined {
+    const run = this.#runs[countWhile(this.#runs, ({ to }) => to < lsn)];
+    return run !== undefined && run.from <= lsn ? run.unpack().get(lsn) : undefined;
   }
 
   /** Forgets the first record that is kept. */

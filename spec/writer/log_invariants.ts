@@ -57,14 +57,16 @@ export const lsnsIncrease = defineInvariant({
 
 /** An SCL cannot cover a record that does not exist yet. */
 function coveredByEarlierScl(view: View, pg: PgId, lsn: Lsn): Violation | undefined {
-  const seg = view.config.group(pg)?.segments.find((segment) => view.segment(segment).scl >= lsn);
-  if (seg === undefined) return undefined;
-  const { scl } = view.segment(seg);
-  return violation("lsn")`
-    LSN ${lsn} is allocated after ${seg} reported SCL ${scl}
-    given: ${seg} is a segment of group ${pg}, and reported SCL ${scl} on an earlier line
-    so: SCL ${scl} says that ${seg} holds every record of ${pg} up to ${scl}
-    so: LSN ${lsn} is one of them, and did not exist`;
+  for (const seg of view.config.group(pg)?.segments ?? []) {
+    const { scl } = view.segment(seg);
+    if (scl < lsn) continue;
+    return violation("lsn")`
+      LSN ${lsn} is allocated after ${seg} reported SCL ${scl}
+      given: ${seg} is a segment of group ${pg}, and reported SCL ${scl} on an earlier line
+      so: SCL ${scl} says that ${seg} holds every record of ${pg} up to ${scl}
+      so: LSN ${lsn} is one of them, and did not exist`;
+  }
+  return undefined;
 }
 
 /** The limit bounds what a recovery has to annul, and slows a writer that storage cannot follow. */
@@ -130,11 +132,11 @@ export const linksNameThePredecessor = defineInvariant({
     const lastOfBlock = page === undefined ? undefined : log.lastOfBlock(page);
     let met = 0;
     for (
-      const [field, of, link, last] of [
-        ["prev", `group ${pg}`, prev, lastLsnOfGroup(view, pg)],
-        ["vprev", "the volume", vprev, log.last?.lsn],
-        ["pprev", `block ${page}`, pprev, lastOfBlock],
-      ] as const
+      const { field, of, link, last } of [
+        { field: "prev", of: `group ${pg}`, link: prev, last: lastLsnOfGroup(view, pg) },
+        { field: "vprev", of: "the volume", link: vprev, last: log.last?.lsn },
+        { field: "pprev", of: `block ${page}`, link: pprev, last: lastOfBlock },
+      ]
     ) {
       if (link === undefined || last === undefined) continue;
       if (link !== last) return wrongBackLink(lsn, field, of, link, last);

@@ -3,7 +3,14 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { completeUpto, type Lsn, NO_LSN } from "../../model/basics.ts";
 import { NO_RECORDS, RecordSet } from "../segment/view.ts";
-import { Log, MAX_MTR_NAMES, MiniTransactions } from "./log.ts";
+import {
+  lastInVolumeUpto,
+  lastUpto,
+  Log,
+  type LogRecord,
+  MAX_MTR_NAMES,
+  MiniTransactions,
+} from "./log.ts";
 
 const record = (lsn: Lsn, pg: string, prev: Lsn) => ({ lsn, pg, prev, cpl: true });
 
@@ -79,6 +86,51 @@ describe("the mini-transactions of a log", () => {
     mtrs.take("m1", false);
     mtrs.restart();
     assertEquals([mtrs.open, mtrs.has("m1")], [undefined, false]);
+  });
+});
+
+describe("a log that is packed", () => {
+  const shown = (at?: LogRecord) =>
+    at && [
+      ...[at.lsn, at.pg, at.prev, at.first, at.cpl, at.commits, at.page, at.pprev, at.acked],
+      ...[at.before, at.next, at.vbefore, at.vnext].map((link) => link?.lsn),
+    ].join();
+
+  /** What a log answers in the course of these steps. */
+  function answers(steps: readonly (readonly [number, number])[], packs: boolean) {
+    const [log, held] = [new Log(), new RecordSet()];
+    const written: LogRecord[] = [];
+    const seen = steps.map(([step, n]) => {
+      for (let i = n; i < n + n % 13 + 1; i++) {
+        const [lsn, pg] = [log.highest + (i % 29 > 0 ? 1n : 2n ** 54n), i % 3 > 0 ? "p0" : "p1"];
+        const facts = { cpl: i % 2 > 0, commits: `t${i}`, acked: i % 5 > 0 };
+        log.append({ ...record(lsn, pg, log.chain(pg)?.end ?? 0n), ...facts }, `${i % 6}`);
+        written.push(log.last!);
+      }
+      if (packs) log.pack(1);
+      const old = written[n % written.length]!;
+      if (step === 0) { for (let i = 0; i < n % 30; i++) log.forgetFirst(); }
+      if (step === 1 && old.lsn > log.floor) {
+        held.cut(old.lsn);
+        log.bringBack(log.annul(old.lsn, log.highest).slice(0, n % 9));
+      }
+      if (step === 2) return shown(log.record(old.lsn));
+      if (step === 3) return shown(lastUpto(old, old.lsn - 2n));
+      if (step === 4) return shown(lastInVolumeUpto(old, old.lsn - 2n));
+      if (step === 5) return log.lastOfBlockAt("1", old.lsn);
+      if (step < 6 || log.chain("p0") === undefined) return log.size;
+      held.raise(log.highest);
+      return shown(held.firstMissing(log.chain("p0")!));
+    });
+    return [seen, [...log.records()].map(shown), log.size];
+  }
+
+  it("answers as one that is not (property)", () => {
+    const steps = fc.array(fc.tuple(fc.nat(6), fc.nat(999)), { minLength: 10 });
+    fc.assert(
+      fc.property(steps, (steps) => assertEquals(answers(steps, true), answers(steps, false))),
+      { seed: 2017, numRuns: 100 },
+    );
   });
 });
 
