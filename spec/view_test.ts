@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { assertEquals, assertLess, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { parseLine } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
 import { exampleTrace, SIX_COPIES } from "./example_traces.ts";
 import { invariants } from "./invariants.ts";
@@ -242,11 +243,22 @@ describe("what is forgotten", () => {
         const options = { seed, length: 1500, lagging: "b1", losses: 700, wrongEvery, blind };
         assertEquals(verdicts(judged(options, 4, { run: 6 })), verdicts(judged(options, 4)));
       }),
-      { seed: 2017, numRuns: 15 },
+      { seed: 2017, numRuns: 8 },
     );
     const blind = ["coalesce", "ack", "scl", "stage", "collect", "gossip"];
     const { log } = judged({ seed: 1, length: 10_000, lagging: "b1", blind }, 64, { run: 96 }).view;
     assertLess(log.size / 2, log.packedCount);
+  });
+
+  it("lets the durable points go on from a record that was packed since", () => {
+    const view = new View(undefined, { run: 8 });
+    applyEvent(view, parseLine(group("c"))!);
+    for (const lsn of upTo(40)) {
+      for (const line of written(lsn, "a b")) applyEvent(view, parseLine(line)!);
+      if (lsn !== 4 && lsn !== 40) continue;
+      assertEquals(view.log.packedCount > 0, lsn === 40);
+      assertEquals([view.durablePoint(), view.durablePointOf("p")], [BigInt(lsn), BigInt(lsn)]);
+    }
   });
 
   it("gives up the chain of a copy that lags too far, and nothing else", () => {

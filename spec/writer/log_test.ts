@@ -119,7 +119,7 @@ describe("a log that is packed", () => {
       if (step === 4) return shown(lastInVolumeUpto(old, old.lsn - 2n));
       if (step === 5) return log.lastOfBlockAt("1", old.lsn);
       if (step < 6 || log.chain("p0") === undefined) return log.size;
-      held.raise(log.highest);
+      held.raise(log.highest - 2n);
       return shown(held.firstMissing(log.chain("p0")!));
     });
     return [seen, [...log.records()].map(shown), log.size];
