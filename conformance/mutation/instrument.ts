@@ -59,15 +59,19 @@ export function specFiles(): string[] {
   return sourcesLike("spec/*/*invariants.ts", shared);
 }
 
-/** A mutant can leave a view in a state in which a loop without any switch never ends. */
-function boundLoopsOfSpec(copy: string): void {
-  const switches = pathToFileURL(join(copy, "conformance/mutation/switches.ts"));
+/**
+ * Has tests and their helpers declare themselves to `spec_mutants.ts`. Bounds the loops, too: a
+ * mutant can leave a view in a state in which a loop without any switch never ends.
+ */
+function prepareSpec(copy: string): void {
+  const folder = pathToFileURL(join(copy, "conformance/mutation"));
+  const runner = `"${folder}/spec_mutants.ts"`;
   for (const path of sourcesLike("spec/**/*.ts").map((file) => join(copy, file))) {
-    const code = readFileSync(path, "utf8").replace(
-      /^ +(while \(|for \((let [^;]*)?; )/gm,
-      "$&$$turn(), ",
-    );
-    writeFileSync(path, `import { hit as $turn } from "${switches}";\n${code}`);
+    const code = readFileSync(path, "utf8")
+      .replace(/^ +(while \(|for \((let [^;]*)?; )/gm, "$&$$turn(), ")
+      .replace('"@std/testing/bdd"', runner).replace(/\bDeno\.test\(/g, "$$test(");
+    const test = code.includes("$test(") ? `import { it as $test } from ${runner};` : "";
+    writeFileSync(path, `import { hit as $turn } from "${folder}/switches.ts";${test}\n${code}`);
   }
 }
 
@@ -85,7 +89,7 @@ export async function instrument(files: readonly string[]): Promise<Instrumented
       ...["--allow-read", "--allow-write=.", "--allow-env", "--allow-sys"],
       ...[beside("stryker.ts"), ...files],
     ], { cwd: folder.path, maxBuffer: Infinity });
-    if (files.some((file) => file.startsWith("spec/"))) boundLoopsOfSpec(folder.path);
+    if (files.some((file) => file.startsWith("spec/"))) prepareSpec(folder.path);
     return { ...folder, mutants: JSON.parse(stdout) };
   } catch (error) {
     await folder[Symbol.asyncDispose]();

@@ -5,7 +5,7 @@
  * @module
  */
 import { deepStrictEqual } from "node:assert";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { invariants, TraceChecker } from "../../spec/mod.ts";
 import { locate } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
@@ -33,13 +33,7 @@ export const it = (name: string, body: () => unknown): void => void declared.pus
 async function testsIn(file: string): Promise<Test[]> {
   const text = readFileSync(new URL(file, ROOT), "utf8");
   if (/\/(scopes|verify)\.ts"/.test(text)) return [];
-  const rewritten = new URL(file.replace(/_test\.ts$/, "_cases.ts"), ROOT);
-  writeFileSync(
-    rewritten,
-    `import { describe, it } from "${import.meta.url}";` +
-      text.replace(/^import .*\/bdd";/m, "").replace(/\bDeno\.test\(/g, "it("),
-  );
-  await import(rewritten.href);
+  await import(new URL(file, ROOT).href);
   return declared.splice(0).filter(({ name, body }) =>
     !/\(property\)|\bfc\.|\bunbreakable\(/.test(`${name} ${body}`)
   )
