@@ -170,12 +170,12 @@ function backtrackEvents({ bounds }: BacktrackSystem, step: Transition): TraceEv
       const { page, lsn } = pageAnswerOf(step);
       return [{ kind: "read", page, at: historyVdl(historyIn(before)), instance: "r1", lsn }];
     }
-    case "collect":
-      return [{
-        kind: "collect",
-        seg: label.segment,
-        upto: copyIn(after, label.segment).collected,
-      }];
+    // A segment that learns from a peer takes its blocks, too, in place of the log below them.
+    case "learn":
+    case "collect": {
+      const [seg, upto] = [label.segment, copyIn(after, label.segment).collected];
+      return upto > copyIn(before, seg).collected ? [{ kind: "collect", seg, upto }] : [];
+    }
     // The inner steps of a backtrack, and the absence of a segment, show no event.
     case "ask":
     case "fence":
@@ -183,7 +183,6 @@ function backtrackEvents({ bounds }: BacktrackSystem, step: Transition): TraceEv
     case "cutOff":
     case "breakOff":
     case "startAgain":
-    case "learn":
     case "leave":
     case "return":
       return [];

@@ -222,11 +222,16 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     summary: "A newcomer replaces a member once it has a record from before the change.",
     scopes: ["repair"],
     on: "group",
-    seen: (view, event) =>
-      !isJointMembership(event) && event.members.some(({ segment }) => segment === "c2") &&
-      ["a1", "b1"].every((copy) =>
-        view.segment(copy).epochHistory.of(view.held(copy)).get(0)?.has(1n)
-      ),
+    seen: (view, event) => {
+      const first = view.config.past(event.pg)[0]?.group.members ?? event.members;
+      const stayed = event.members.filter(({ segment }) =>
+        first.some((old) => old.segment === segment)
+      );
+      return !isJointMembership(event) && stayed.length < event.members.length &&
+        stayed.every(({ segment }) =>
+          view.segment(segment).epochHistory.of(view.held(segment)).get(0)?.has(1n)
+        );
+    },
   },
 ];
 
