@@ -184,7 +184,8 @@ export async function runDeno(
   const command = new Deno.Command(Deno.execPath(), {
     args,
     cwd,
-    env: { NO_COLOR: "1" },
+    // A task inside a task keeps the outer INIT_CWD, and our tasks run there.
+    env: { NO_COLOR: "1", INIT_CWD: cwd instanceof URL ? cwd.pathname : cwd },
     stdin: "null",
   });
   const { code, stdout, stderr } = await command.output();
