@@ -19,6 +19,7 @@ import {
   type System,
   watchImpureFunctions,
 } from "../checker/mod.ts";
+import { nearest } from "../traces/mod.ts";
 import { unknownName, UsageError } from "./command.ts";
 
 /** A machine or a system that a file exports. */
@@ -38,6 +39,8 @@ export interface MachineFile {
   readonly machines: readonly ExportedMachine[];
   /** Its exports named `always`, `events`, and so on. */
   readonly specification: Specification<unknown>;
+  /** An export that seems to hold properties, under a name that nothing reads. */
+  readonly misnamed: string | undefined;
 }
 
 /**
@@ -63,11 +66,31 @@ export async function loadMachines(path: string, only?: string): Promise<Machine
     return isMachine(machine) || isSystem(machine) ? [{ name, key, machine, specification }] : [];
   });
   if (all.length === 0) throw new UsageError(noMachineText(path, exports));
-  if (only === undefined) return { machines: outermost(all), specification };
+  const misnamed = misnamedExport(exports, [specification, ...all.map((one) => one.specification)]);
+  if (only === undefined) return { machines: outermost(all), specification, misnamed };
   const one = all.find(({ name }) => name === only) ??
     all.find(({ machine }) => isMachine(machine) && machine.id === only);
   if (one === undefined) throw unknownName("machine", only, all.map(({ name }) => name));
-  return { machines: [one], specification };
+  return { machines: [one], specification, misnamed };
+}
+
+const PROPERTY_KINDS = ["always", "sometimes", "eventually"] as const;
+
+/** Other words for properties. Beside real ones, they may be what those are made of. */
+const SYNONYM = /^(invariants?|propert(y|ies)|never)$/i;
+
+function misnamedExport(
+  exports: Record<string, unknown>,
+  specifications: readonly (Specification<unknown> | undefined)[],
+): string | undefined {
+  const read: unknown[] = specifications.flatMap((one) => PROPERTY_KINDS.map((kind) => one?.[kind]))
+    .filter(Boolean);
+  return Object.entries(exports).find(([name, value]) => {
+    const isLikely = nearest(name, PROPERTY_KINDS) || read.length === 0 && SYNONYM.test(name);
+    if (!isLikely || read.includes(value) || specificationFields.includes(name)) return false;
+    const parts = Object.values(Object(value));
+    return parts.length > 0 && parts.every((part) => typeof part === "function");
+  })?.[0];
 }
 
 async function importFile(path: string): Promise<Record<string, unknown>> {

@@ -17,6 +17,11 @@ const EXAMPLE = '{"type":"go"} or {"event":{"type":"go"},"actor":"child","state"
 
 /** @throws {UsageError} for a line that is no event, and for a log without any. */
 export function parseLog(whole: string, path: string): LogLine[] {
+  if (/^\s*(\[\s*\{|\{\s*\n)/.test(whole)) {
+    throw new UsageError(
+      `${path} is one JSON document; expected an event a line, such as ${EXAMPLE}`,
+    );
+  }
   const lines = whole.split("\n").map((text) => text.trim()).flatMap((text, index) => {
     if (text === "") return [];
     const where = `${path}:${index + 1}`;

@@ -8,6 +8,7 @@
 import { type AnyStateMachine, createActor } from "xstate";
 import { invokedName } from "../chart_parts.ts";
 import type { Event } from "../system.ts";
+import { InternalEvents } from "./internal_events.ts";
 import {
   ObservedMachine,
   type Observer,
@@ -15,7 +16,7 @@ import {
   type StepRecord,
   type Untyped,
 } from "./observed_machine.ts";
-import type { Environment } from "./specification.ts";
+import type { Environment, Outcomes } from "./specification.ts";
 import type { Context } from "./tracked_context.ts";
 import { holdsUnknown, isComputedFromUnknown, unknownUses, watched } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
@@ -82,6 +83,7 @@ export class ActorSystem implements Observer {
   keepsUnknown = false;
   readonly blindRules = new Set<string>();
   readonly skippedActions = new Set<string>();
+  readonly internalEvents = new InternalEvents();
   /** The machines that were started so far, by their originals. */
   readonly machines = new Map<unknown, ObservedMachine>();
   /** The names by which `outcomes` could speak of the actors so far. */
@@ -158,6 +160,7 @@ export class ActorSystem implements Observer {
   send(target: Actor, event: Event): void {
     if (this.record === undefined) throw new Error("it sends an event");
     this.record.delivered.push(event.type);
+    this.internalEvents.sent.add(event.type);
     if (this.facts.has(target)) target._send(event);
   }
 
@@ -208,7 +211,8 @@ export class ActorSystem implements Observer {
       this.waiting = this.waiting.filter((one) => one.isForgotten || !isMeant(one));
     };
     Object.assign(system, {
-      _sendInspectionEvent: ({ type, actorRef, _transitions }: Untyped) => {
+      _sendInspectionEvent: ({ type, actorRef, event, _transitions }: Untyped) => {
+        if (type === "@xstate.microstep") this.internalEvents.sent.add(event.type); // raised ones
         if (type === "@xstate.actor") this.#adopt(actorRef);
         else if (_transitions?.length > 0) this.record!.isTaken = true;
       },
@@ -272,6 +276,9 @@ export class ActorSystem implements Observer {
     const names = isRun ? [] : [name, own, ...isNamed(actor.src) ? [actor.src] : []];
     for (const one of names) this.offerNames.add(one);
     const offer = names.find((one) => Object.hasOwn(this.environment.outcomes ?? {}, one));
+    const offered = offer && this.environment.outcomes![offer];
+    const isSilent = typeof offered !== "function" && !(offered as Outcomes | undefined)?.sends;
+    if (isSilent && /callback|events/.test(kind)) this.internalEvents.silentActors.add(own);
     const behaviour = isRun ? logic : `${kind} ${offer}`;
     if (!this.#logics.has(behaviour)) this.#logics.set(behaviour, this.#logics.size);
     this.facts.set(actor, { kind, name, offer, logic: this.#logics.get(behaviour)! });

@@ -137,7 +137,8 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
 
   get doubt(): string | undefined {
     const [rule] = this.#system.blindRules;
-    return rule && `${rule} chooses by an unknown value: offer values in "events" or "outcomes"`;
+    if (rule === undefined) return this.#system.internalEvents.doubt;
+    return `${rule} chooses by an unknown value: offer values in "events" or "outcomes"`;
   }
 
   expand(at: number, visit: (move: number, to: number) => void): void {
@@ -237,6 +238,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
         skippedActions,
         (list) => `custom actions change no state: ${list} (else see "runActions")`,
       ),
+      ...this.#system.internalEvents.assumptions(),
       ...this.#system.environment.structural
         ? ['closures and private fields hold nothing that tells states apart ("structural")']
         : [],

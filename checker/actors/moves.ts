@@ -73,7 +73,11 @@ function actorMoves(system: ActorSystem, actor: Actor): ActorMove[] {
     isAnyHeard || handled.some((pattern) => matchesEventType(pattern, { type }))
   );
   return [...new Set([...handled, ...others])].flatMap((type) => {
-    if (isInternal(system, actor, type)) return [];
+    if (isInternal(system, actor, type)) {
+      const isAwaited = handled.includes(type) && !type.startsWith("xstate.");
+      if (isAwaited) system.internalEvents.awaited.add(type);
+      return [];
+    }
     const offered = type === ROUTE
       ? routesOf(actor)
       : events.filter((event) => event.type === type);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { AnyStateMachine } from "xstate";
 import type { ChartCoverage } from "../coverage.ts";
 import { fairLasso } from "../liveness/check_liveness.ts";
 import {
@@ -22,8 +23,9 @@ import { asModelError, ModelError } from "../model_error.ts";
 import type { Machine, System } from "../system.ts";
 import { listening, unwatched } from "./impurity.ts";
 import type { Environment, Specification } from "./specification.ts";
+import { checkingNames } from "./state_names.ts";
 import type { ActorDescription, StateSpace } from "./state_space.ts";
-import { type StateOf, withStateSpace } from "./subject.ts";
+import { isMachine, type StateOf, withStateSpace } from "./subject.ts";
 import { unknownUses } from "./unknown.ts";
 
 /** A {@link Specification}, and how the search is run. */
@@ -110,7 +112,8 @@ export function verifyMachine<Subject extends Machine | System>(
   const { name, maxStates, onProgress, ...specification } = options;
   const search = (more: Environment, share: number) =>
     withStateSpace(machine, { ...specification, ...more }, name, (space) => {
-      const search = new Search(space, specification as Specification<unknown>);
+      const checked = isMachine(machine) ? checkingNames(machine as AnyStateMachine) : undefined;
+      const search = new Search(space, specification as Specification<unknown>, checked);
       search.run(share < 1 ? undefined : maxStates, share, onProgress);
       return { report: search.report(), ignoredOrder: space.ignoredOrder };
     });
@@ -171,6 +174,8 @@ class Search {
   constructor(
     readonly space: StateSpace<unknown>,
     readonly specification: Specification<unknown>,
+    /** What a condition is given in place of a state. */
+    readonly checked: (state: never) => unknown = (state) => state,
   ) {}
 
   get #isComplete(): boolean {
@@ -259,6 +264,10 @@ class Search {
       charts: space.charts(),
       assumptions: [
         ...this.#outside.size > 0 ? ['no run goes on beyond "within"'] : [],
+        ...properties.some(({ kind, verdict }) => kind === "eventually" && verdict === "holds") &&
+            !space.moves.some((_, move) => space.isOptional(move))
+          ? ["no move that stays possible is put off for ever, not even an event from outside"]
+          : [],
         ...space.assumptions(),
       ],
     };
@@ -310,7 +319,7 @@ class Search {
   }
 
   #ask(what: string, condition: Condition, at: number): number {
-    const state = this.space.view(at);
+    const state = this.checked(this.space.view(at) as never);
     const seen = unknownUses.seen;
     try {
       const answer: unknown = asModelError(() => `${what} fails`, () =>
@@ -322,8 +331,9 @@ class Search {
       if (changed) throw new ModelError(`${what} changes ${changed} in place: work on a copy`);
       if (isUndecided) return UNDECIDED;
       if (typeof answer === "boolean") return Number(answer);
+      const type = answer instanceof Promise ? "a promise" : typeof answer;
       throw new ModelError(
-        `${what} must return true or false, not ${answer === null ? answer : typeof answer}`,
+        `${what} must return true or false, not ${answer === null ? answer : type}`,
       );
     } catch (error) {
       throw this.#withPath(error, at);

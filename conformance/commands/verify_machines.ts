@@ -12,6 +12,7 @@ import {
   verifyMachine,
 } from "../../checker/mod.ts";
 import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../command.ts";
+import { STDIN } from "../files.ts";
 import { type ExportedMachine, loadMachines } from "../machine_file.ts";
 import { loggedInput, parsedJson, parseLog } from "../machine_log.ts";
 import { hasFindings, logText, machineText, walkText } from "../reports/machine.ts";
@@ -79,7 +80,13 @@ export async function specifiedMachines(
   path: string,
   values: MachineValues,
 ): Promise<ExportedMachine[]> {
-  const { machines, specification } = await loadMachines(path, values.machine);
+  const { machines, specification, misnamed } = await loadMachines(path, values.machine);
+  if (misnamed !== undefined) {
+    throw new UsageError(
+      `${path} exports "${misnamed}", which would not be checked; properties are exported as ` +
+        "always, sometimes or eventually",
+    );
+  }
   const [shared] = Object.keys(specification);
   if (shared !== undefined && machines.filter((one) => !one.specification).length > 1) {
     throw new UsageError(
@@ -152,14 +159,15 @@ async function verifyLog(
     );
   }
   const { name, machine, specification } = machines[0]!;
-  const lines = parseLog(await readLog(path, io), path);
+  const file = path === "-" ? STDIN : path;
+  const lines = parseLog(await readLog(path, io), file);
   const logged = values.input === undefined && loggedInput(lines);
   const report = replayLog(machine, lines, { ...specification, ...logged, name });
   if (values.json) {
     const hidden = report.hidden.map((one) => ({ ...one, line: lines[one.before]!.line }));
     const refused = report.refused && { ...report.refused, line: lines[report.events]!.line };
     io.out(resultsAsJson({ ...report, hidden, refused }));
-  } else io.out(logText(report, path, lines, { ...pageFor(io), all: values.all }));
+  } else io.out(logText(report, file, lines, { ...pageFor(io), all: values.all }));
   return EXIT[report.verdict];
 }
 

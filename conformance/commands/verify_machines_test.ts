@@ -55,6 +55,27 @@ describe("verify FILE", () => {
     assertStringIncludes(out, 'VIOLATED  always "shut"');
   });
 
+  it("refuses properties under a name that nothing reads", async () => {
+    const shut = '{ shut: (s) => s.matches("a") }';
+    const codes = [];
+    for (
+      const exports of [
+        `allways = ${shut}, sometimes = ${shut}`,
+        `invariants = ${shut}`,
+        `invariants = ${shut}, always = { ...invariants }`,
+        `Always = ${shut}, always = Always`,
+        `guards = ${shut}, properties = { width: 1 }`,
+      ]
+    ) codes.push((await verify(`${DOOR} export const ${exports};`)).code);
+    assertEquals(codes, [3, 3, 1, 1, 0]);
+  });
+
+  it("says that a log is no single JSON document", async () => {
+    for (const log of ['[{"type":"go"},\n{"type":"go"}]', '{\n  "type": "go"\n}']) {
+      assertStringIncludes((await verify(DOOR, ["--log", "LOG"], log)).err, "an event a line");
+    }
+  });
+
   it("replays one path, and refuses a move that cannot happen", async () => {
     const source = `${DOOR} export const always = { shut: (s) => s.matches("a") };`;
     const codes = [];
