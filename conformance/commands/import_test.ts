@@ -358,6 +358,43 @@ describe("import --suggest", () => {
       }));
   }
 
+  const iso = (ms: number) => new Date(ms).toISOString();
+  for (
+    const [what, timeOf] of Object.entries({
+      seconds: (ms: number) => ms / 1000,
+      milliseconds: (ms: number) => ms,
+      "microseconds in quotes": (ms: number) => `${ms}000`,
+      nanoseconds: (ms: number) => ms * 1e6,
+      "text with nanoseconds": (ms: number) => iso(ms).replace("Z", "000001Z"),
+      "text that drops zeros": (ms: number) => iso(ms).replace(".000", ""),
+    })
+  ) {
+    it(`finds an early answer by times in ${what}, nested fields and the log of a client`, () =>
+      inTempFolder(async (folder) => {
+        const start = Date.UTC(2026, 0);
+        const row = (ms: number, fields: object) =>
+          `${JSON.stringify({ time: timeOf(start + ms), ...fields })}\n`;
+        const wal = { seq: 1, term: 1 };
+        const logs = {
+          a: row(0, { msg: "append", wal, tx: "t1" }) + row(125, { msg: "fsync", wal }),
+          b: row(500, { msg: "fsync", wal }),
+          c: row(500, { msg: "fsync", wal }),
+          client: row(250, { status: "ok", tx: "t1", ...wal }),
+        };
+        for (const [name, text] of Object.entries(logs)) {
+          await Deno.writeTextFile(`${folder}/${name}.log`, text);
+        }
+        const [mapping, trace] = [`${folder}/m.sql`, `${folder}/x.trace`];
+        const suggested = (await runCli("import", "--suggest", folder)).out;
+        await Deno.writeTextFile(mapping, suggested.replace("NULL AS error", "1000 AS error"));
+        assertEquals((await runCli("import", mapping, folder, "--out", trace)).code, 0);
+        const text = await Deno.readTextFile(trace);
+        assertStringIncludes(text, "/c.log write=2/all ");
+        assertStringIncludes(text, `/client.log t=${start + 250}000\n`);
+        assertEquals((await runCli("check", trace, "--only", "D1")).code, 1);
+      }));
+  }
+
   it("leaves out what it cannot guess", async () => {
     await inTempFolder(async (folder) => {
       const log = `${folder}/x.log`;
@@ -399,6 +436,20 @@ describe("import of unusual input", () => {
       "a.csv": "LSN,t\n1,00:00:02\n",
     });
     assertStringIncludes(out, "vdl lsn=1 t=2000000 x-ok=true\n");
+  });
+
+  it("takes times that are text", async () => {
+    const times = ["1970-01-01T02:00:01+02:00", "1970-01-01 00:00:02,5", "00:00:03", "4"];
+    const log = times.map((t) => `${JSON.stringify({ lsn: 1, t })}\n`).join("");
+    const { out } = await imported(vdl("lsn, t"), { "a.json": log });
+    assertEquals(out.match(/(?<= t=).*/g), ["1000000", "2500000", "3000000", "4"]);
+  });
+
+  it("refuses times in seconds with a fraction, and in nanoseconds", async () => {
+    for (const t of ["1772366400.25", "1772366400250000000"]) {
+      const { err } = await imported(vdl("lsn, t"), { "a.csv": `lsn,t\n1,${t}\n` });
+      assertStringIncludes(err, "Expected a timestamp, or whole microseconds, in the column t");
+    }
   });
 
   it("names the row at which SQL fails, or whose time is invalid", async () => {

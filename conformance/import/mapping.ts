@@ -346,11 +346,17 @@ function valueOf({ name, type }: Column): string {
   return /^(DOUBLE|FLOAT|DECIMAL)/.test(type) ? `regexp_replace(${text}, '\\.0+$', '')` : text;
 }
 
-/** SQL for a time in microseconds, as a number or as a timestamp of DuckDB. */
+/** SQL for a time in microseconds, from a number, a timestamp of DuckDB, or the text of either. */
 function microsOf(column: Column): string {
   if (column.type === "TIME") return `epoch_us(${identifier(column.name)})`;
   const isTime = /^(TIMESTAMP|DATE)/.test(column.type);
-  return isTime ? `epoch_us(${identifier(column.name)}::TIMESTAMP)` : valueOf(column);
+  if (isTime) return `epoch_us(${identifier(column.name)}::TIMESTAMP)`;
+  const value = valueOf(column);
+  if (!/^(VARCHAR|JSON)$/.test(column.type)) return value;
+  // DuckDB leaves timestamps as text if they have nanoseconds, or not all the same format.
+  const micros = (type: string) => `epoch_us(try_cast(replace(${value}, ',', '.') AS ${type}))`;
+  const parsed = `coalesce(${micros("TIMESTAMPTZ")}, ${micros("TIME")})::VARCHAR`;
+  return `coalesce(CASE WHEN contains(${value}, ':') THEN ${parsed} END, ${value})`;
 }
 
 /**
@@ -367,6 +373,11 @@ function linesInOrder(files: readonly string[]): string {
       list_position([${files.map(quoted).join()}], file) NULLS FIRST, row, id`;
 }
 
+const A_TIME = "a timestamp, or whole microseconds, in the column t";
+
+/** The year 5138. Nanoseconds would make the `error` of the clocks a thousand times too small. */
+const MAX_MICROS = 10n ** 17n;
+
 /** Throws a {@link UsageError} for a line that is malformed or out of place. */
 function checkLine(
   line: string,
@@ -379,14 +390,22 @@ function checkLine(
   if (row === null && !isPlaceless(kind)) {
     throw new UsageError(`${place}: expected a number in the column row, not NULL`);
   }
+  const where = () =>
+    row === null ? place : `${file}, row ${row}, gives no ${kind} event by ${place}`;
   try {
-    parseLine(line, file, Number(row));
+    const t = parseLine(line, file, Number(row))?.t ?? 0n;
+    if (t < MAX_MICROS) return;
+    throw new UsageError(`${where()}\nExpected ${A_TIME}; ${t} seems to be nanoseconds`);
   } catch (error) {
     if (!(error instanceof TraceError)) throw error;
     const [, shown, caret] = error.message.split("\n");
     const lacking = /^"(.+)="$/.exec(error.expected)?.[1];
-    const expected = lacking === undefined ? error.expected : `a value in the column ${lacking}`;
-    const where = row === null ? place : `${file}, row ${row}, gives no ${kind} event by ${place}`;
-    throw new UsageError([where, shown, caret, `Expected ${expected}`].join("\n"));
+    const isOfTime = line.endsWith(" t=", error.column - 1);
+    const expected = lacking
+      ? `a value in the column ${lacking}`
+      : isOfTime
+      ? A_TIME
+      : error.expected;
+    throw new UsageError([where(), shown, caret, `Expected ${expected}`].join("\n"));
   }
 }

@@ -76,8 +76,8 @@ export async function suggestedMapping(
   ].join("\n");
 }
 
-async function columnsOf(connection: DuckDBConnection): Promise<Column[]> {
-  const { rows: described } = await rowsOf(connection, "DESCRIBE log");
+async function columnsOf(connection: DuckDBConnection, table = "log"): Promise<Column[]> {
+  const { rows: described } = await rowsOf(connection, `DESCRIBE FROM ${table}`);
   const names = described.map(([name]) => `${name}`);
   // The most frequent values of a column that has few, and the first ones of any other.
   const values = names.map((name) => {
@@ -88,7 +88,7 @@ async function columnsOf(connection: DuckDBConnection): Promise<Column[]> {
     ];
     return `CASE WHEN approx_count_distinct(${column}) > 50 THEN ${first} ELSE ${top} END::VARCHAR[]`;
   });
-  const { rows: [found = []] } = await rowsOf(connection, `SELECT ${values.join()} FROM log`);
+  const { rows: [found = []] } = await rowsOf(connection, `SELECT ${values.join()} FROM ${table}`);
   return described.map(([, type], i) => ({
     name: names[i]!,
     type: `${type}`,
@@ -117,13 +117,16 @@ async function guessColumns(
   connection: DuckDBConnection,
   columns: readonly Column[],
 ): Promise<Guess> {
-  const written = await nameWriter(connection);
+  const fields = await fieldsOf(connection, columns);
   const roles: Partial<Record<Role, string>> = {};
   const integers = new Set<Role>();
   for (const role of Object.keys(ROLES) as Role[]) {
-    const found = columns.find(({ name }) => ROLES[role].test(name));
-    if (found !== undefined) roles[role] = written(found.name);
-    if (found && /INT(EGER)?$/.test(found.type)) integers.add(role);
+    const found = fields.find(({ name }) => ROLES[role].test(name));
+    if (found === undefined) continue;
+    // One log may have at the top what another has within an object.
+    const same = fields.filter(({ name, type }) => name === found.name && type === found.type);
+    roles[role] = firstOf(same.map(({ sql }) => sql))!;
+    if (/INT(EGER)?$/.test(found.type)) integers.add(role);
   }
   // An LSN or a zxid is unique without its term.
   if (!integers.has("term") || !integers.has("lsn") || /lsn|zxid/i.test(roles.lsn!)) {
@@ -135,23 +138,69 @@ async function guessColumns(
     return (await rowsOf(connection, sql)).rows.flat().map(String);
   };
   // Each log may have its own name for the time. A request is answered at its end, not its start.
-  const isStart = ({ name }: Column) => Number(/start|begin|sent|invo/i.test(name));
-  const times = columns.filter(({ type }) => type.startsWith("TIMESTAMP"))
-    .sort((a, b) => isStart(a) - isStart(b)).map(({ name }) => written(name));
+  const isStart = ({ name }: Field) => Number(/start|begin|sent|invo/i.test(name));
+  const times = fields.toSorted((a, b) => isStart(a) - isStart(b))
+    .flatMap((field) => timestampOf(field) ?? []);
+  // A log in which no row names an event is that of a client, and of no copy.
+  const ofServers = roles.seg || !roles.event ? "true" : `${roles.event} IS NOT NULL`;
   return {
     ...roles,
-    time: times.length > 1 ? `coalesce(${times.join(", ")})` : times[0],
+    time: firstOf(times),
     events: await distinct(roles.event),
     outcomes: await distinct(roles.outcome, `${roles.event ?? "NULL"} IS NULL`),
-    members: await distinct(roles.seg ?? "file"),
+    members: await distinct(roles.seg ?? "file", ofServers),
   };
+}
+
+/** SQL for the first of these values that is not NULL. */
+function firstOf(values: readonly string[]): string | undefined {
+  return values.length > 1 ? `coalesce(${values.join(", ")})` : values[0];
+}
+
+/** A column, or a field of the objects in one. */
+interface Field extends Column {
+  readonly sql: string;
+}
+
+async function fieldsOf(
+  connection: DuckDBConnection,
+  columns: readonly Column[],
+): Promise<Field[]> {
+  const written = await nameWriter(connection);
+  const fields = columns.map((column) => ({ ...column, sql: written(column.name) }));
+  // The last or the previous record is not the one that a row is about.
+  const objects = fields.filter(({ name, type }) =>
+    /^STRUCT\(.*\)$/s.test(type) && !/^(last|prev)/i.test(name)
+  );
+  for (const { sql } of objects) {
+    const inner = await columnsOf(connection, `(SELECT row, unnest(${sql}) FROM log)`);
+    fields.push(...inner.slice(1).map((one) => ({ ...one, sql: `${sql}.${written(one.name)}` })));
+  }
+  return fields;
+}
+
+const TIME_NAME = /^(t|ts|at|start|end)$|time|stamp|_(at|ts)$|^ts_/i;
+
+/** SQL for the timestamp that a field holds, if it seems to hold one. */
+function timestampOf({ name, type, sql, examples: [example = ""] }: Field): string | undefined {
+  if (type.startsWith("TIMESTAMP")) return sql;
+  if (type === "VARCHAR" && /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:[\d.]+(Z|[+-][\d:]+)?$/.test(example)) {
+    return `${sql}::TIMESTAMPTZ`;
+  }
+  // The size of a time since 1970 tells its unit: these are the years 2001 to 2096.
+  const zeros = [0, 3, 6, 9].find((zeros) => {
+    const seconds = Number(example) / 10 ** zeros;
+    return seconds >= 1e9 && seconds < 4e9;
+  });
+  if (zeros === undefined || !TIME_NAME.test(name)) return undefined;
+  return `to_timestamp(${sql}::DOUBLE${zeros > 0 ? ` / 1e${zeros}` : ""})`;
 }
 
 /** SQL for the LSN of a record, and for that of the record before it. */
 function positionsOf({ lsn = "row", term, prev, prevTerm }: Guess): { lsn: string; prev: string } {
   if (term === undefined) return { lsn, prev: prev ?? `lag(${lsn}, 1, 0) OVER (ORDER BY ${lsn})` };
-  const latestTerm = `(SELECT coalesce(max(p.${term}), 0) FROM written p ` +
-    `WHERE p.${lsn} = log.${lsn} - 1 AND p.${term} <= log.${term})`;
+  const latestTerm = "(SELECT coalesce(max(its_term), 0) FROM written " +
+    `WHERE its_index = ${lsn} - 1 AND its_term <= ${term})`;
   return {
     lsn: `lsn_of(${term}, ${lsn})`,
     prev: `lsn_of(${prevTerm ?? latestTerm}, ${prev ?? `${lsn} - 1`})`,
@@ -190,7 +239,9 @@ function queriesFor(guess: Guess, areSeveral: boolean): string {
   const majority = `'${Math.floor(members.length / 2) + 1}/all'`;
   return [
     term && LSN_MACRO,
-    term && !guess.prevTerm && `CREATE VIEW written AS FROM log WHERE ${writes ?? "false"};\n`,
+    term && !guess.prevTerm &&
+    `CREATE VIEW written AS SELECT ${term} AS its_term, ${guess.lsn} AS its_index\n` +
+      `FROM log WHERE ${writes ?? "false"};\n`,
     `-- trace\nSELECT ${term ? "true AS terms, " : ""}${
       areSeveral ? WALL_CLOCKS : "'order' AS clock;"
     }\n`,
