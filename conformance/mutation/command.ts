@@ -4,8 +4,11 @@
  * @module
  */
 import { createHash, randomInt } from "node:crypto";
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { EXIT, type ExitCode, resultsAsJson, suggestion, UsageError } from "../command.ts";
-import { redoubt } from "../installation.ts";
+import { redoubt, ROOT } from "../installation.ts";
 import { countOf, formatCount, type Io, styleFor } from "../terminal.ts";
 import { type GeneratedMutant, instrument, modelFiles, specFiles } from "./instrument.ts";
 import { hashOfFiles, journalOf, judgeIn, outcomesOf } from "./journal.ts";
@@ -116,7 +119,9 @@ export function within(paths: readonly string[], names: readonly string[]): stri
     name.startsWith(path) && /^($|[/:.])/.test(name.slice(path.length));
   const empty = paths.find((path) => !names.some((name) => isIn(path, name)));
   if (empty === undefined) return names.filter((name) => paths.some((path) => isIn(path, name)));
-  const advice = suggestion(empty, names) || "; conformance/mutation/*.tsv lists them";
+  const advice = existsSync(resolve(fileURLToPath(ROOT), empty))
+    ? ": only the rules of model/, the invariants of spec/ and the checks that they share are mutated"
+    : suggestion(empty, names) || "; conformance/mutation/*.tsv lists them";
   throw new UsageError(`there is no generated mutant in ${empty}${advice}`);
 }
 

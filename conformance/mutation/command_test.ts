@@ -29,6 +29,10 @@ describe("generated mutants", () => {
     assertEquals(within(["spec"], [...names, "model/a.ts:f:1"]), names);
   });
 
+  it("are not in every file, and a file without any is not taken for a misspelled one", () => {
+    assertThrows(() => within(["spec/mod.ts"], ["spec/mad.ts"]), UsageError, "only the rules");
+  });
+
   it("are sampled by the seed, whichever others there are", () => {
     const sample = sampleOf(names, 5, 1);
     assertNotEquals(sampleOf(names, 5, 2), sample);
