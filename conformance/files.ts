@@ -41,14 +41,17 @@ const LOG_FILE_NAME = /^(?!\.|.*\.(sql|md|trace(\.gz)?)$)/;
 export async function findTraces(paths: readonly string[], io: Io): Promise<InputTrace[]> {
   const found = new Map<string, InputTrace>();
   for (const path of paths) {
-    for (const source of await tracesAt(path, io)) found.set(source.name, source);
+    const sources = STDIN_NAMES.includes(path)
+      ? [{ name: STDIN, open: () => Promise.resolve(io.stdin()) }]
+      : await tracesAt(path);
+    for (const source of sources) found.set(source.name, source);
   }
   return [...found.values()];
 }
 
-async function tracesAt(path: string, io: Io): Promise<InputTrace[]> {
+/** The trace in a file, or those in a folder. */
+export async function tracesAt(path: string): Promise<InputTrace[]> {
   if (path === "") throw new UsageError("the name of a trace is empty");
-  if (STDIN_NAMES.includes(path)) return [{ name: STDIN, open: () => Promise.resolve(io.stdin()) }];
   const isFolder = (await readable(path, stat(path))).isDirectory();
   const names = isFolder ? await readable(path, filesIn(path, TRACE_FILE_NAME)) : [path];
   if (names.length === 0) {

@@ -88,7 +88,12 @@ async function* traceBatches(source: TraceSource, file: string): AsyncGenerator<
   else if (source instanceof ReadableStream) yield* readTrace(source, { file });
   else {
     let line = 0;
-    for await (const event of source) yield [locateEvent(event, ++line)];
+    for await (const event of source) {
+      if (typeof event === "string") {
+        throw new TypeError("Expected one trace or its events, not a list of names or of lines");
+      }
+      yield [locateEvent(event, ++line)];
+    }
   }
 }
 

@@ -116,6 +116,17 @@ Deno.test("conforms fails for a violation, for what is named and unjudged, and f
   await assertRejects(() => conforms("no.trace"), Error, "there is no file no.trace");
 });
 
+Deno.test("conforms judges a folder as the logs of one run, and no other folder or list", async () => {
+  await assertRejects(() => conforms("docs/examples/nodes"), Error, "t2 is acknowledged");
+  await assertRejects(() => conforms("traces/conforming"), Error, "traces of several runs");
+  await assertRejects(() => conforms(["a.trace"] as never), TypeError, "not a list of names");
+});
+
+Deno.test("conforms refuses an option that is misspelled, which would check less", async () => {
+  const asked = () => conforms("docs/examples/first.trace", { stict: true } as never);
+  await assertRejects(asked, TypeError, 'no option "stict"');
+});
+
 describe("a violated step", () => {
   const broken = new URL("violating/c2_ack_leaves_no_lower_record_behind.trace", tracesFolder);
   const argument = async (source: string | URL) => {

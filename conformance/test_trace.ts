@@ -4,10 +4,10 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { openStream } from "./file_system.ts";
-import { readable } from "./files.ts";
+import { MERGED, tracesAt } from "./files.ts";
 import { redoubt } from "./installation.ts";
 import { checkTrace, type InvariantSelection, type TraceSource } from "./judge.ts";
+import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
 import type { FileReport, InvariantReport } from "./report.ts";
 import { explain, shellQuoted } from "./reports/explain.ts";
 import { nothingJudgedText } from "./reports/text.ts";
@@ -30,7 +30,8 @@ export interface InvariantStep {
 /**
  * Asserts that a trace violates no invariant: `await conforms("run.trace")`.
  *
- * @param source A file, or the trace itself; a string of more than one line is its text.
+ * @param source A file, a folder with the logs of the nodes of one run, or the trace itself; a
+ * string of more than one line is its text.
  * @throws {Error} with the argument for each violation, the earliest first; also for a trace that
  * cannot be read or shows nothing.
  */
@@ -67,24 +68,41 @@ export async function invariantSteps(
   }));
   const missing = file.invariants.length - steps.length;
   if (missing === 0) return steps;
-  const lists = isFile ? `; ${redoubt("check")} ${shellQuoted(file.file)} --all lists them` : "";
+  const lists = isFile && file.file !== MERGED
+    ? `; ${redoubt("check")} ${shellQuoted(file.file)} --all lists them`
+    : "";
   const name = `${countOf(missing, "invariant")} could not be judged by this trace${lists}`;
   return [...steps, { name, fn: () => {} }];
 }
 
+const OPTIONS: readonly string[] = ["only", "except", "strict"] satisfies (keyof ConformsOptions)[];
+
 /** The report of a trace, and the invariants that have to hold. */
 async function judged(source: TraceSource | URL, options: ConformsOptions) {
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  if (unknown !== undefined) {
+    throw new TypeError(`There is no option "${unknown}"; there is ${OPTIONS.join(", ")}`);
+  }
   const trace = source instanceof URL ? fileURLToPath(source) : source;
   const isFile = typeof trace === "string" && !trace.includes("\n");
-  const report = isFile
-    ? await checkTrace(await readable(trace, openStream(trace)), { ...options, file: trace })
-    : await checkTrace(trace, options);
-  const file = report.files[0]!;
+  const file = isFile
+    ? await judgedPath(trace, options)
+    : (await checkTrace(trace, options)).files[0]!;
   if (file.error !== undefined) throw new Error(file.error.message);
   if (file.verdict === "unjudged") throw new Error(nothingJudgedText(file));
   const mustBeJudged = options.strict || options.only !== undefined;
   const asked = file.invariants.filter(({ verdict }) => mustBeJudged || verdict !== "unjudged");
   return { file, asked, isFile };
+}
+
+async function judgedPath(path: string, options: ConformsOptions): Promise<FileReport> {
+  const traces = await tracesAt(path);
+  if (traces.length > 1 && !await areLogsOfOneRun(traces)) {
+    throw new Error(`${path} holds the traces of several runs: judge each file on its own`);
+  }
+  const trace = traces.length > 1 ? mergedTrace(traces, console.warn) : traces[0]!;
+  const { files } = await checkTrace(await trace.open(), { ...options, file: trace.name });
+  return trace.placed?.(files[0]!) ?? files[0]!;
 }
 
 function stepName({ code, id, verdict, checks }: InvariantReport): string {
