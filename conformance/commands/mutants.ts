@@ -68,7 +68,8 @@ interface MutantSearch {
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { ledger, all, sample, seed, changed, record } = values;
-  if (all || sample || seed !== undefined || changed || record || positionals.some(isFileName)) {
+  const hasPaths = positionals.some((word) => isFileName(word) || /^(model|spec)$/.test(word));
+  if (all || sample || seed !== undefined || changed || record || hasPaths) {
     if (ledger !== undefined) throw new UsageError("generated mutants take --record, not --ledger");
     return await (await loadGenerated()).runGenerated(positionals, values, terminal);
   }

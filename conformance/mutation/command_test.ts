@@ -43,6 +43,7 @@ describe("generated mutants", () => {
     assertStringIncludes((await runCli("mutants", "spec/histor.ts")).err, "mean spec/history.ts?");
     assertStringIncludes((await runCli("mutants", "--seed", "1")).err, "needs --sample");
     assertStringIncludes((await runCli("mutants", "--sample=1", "--shard=1/2")).err, "one --seed");
+    assertStringIncludes((await runCli("mutants", "model", "--ledger=x")).err, "take --record");
   });
 
   it("go on where a run was killed, even within a line of its journal", async () => {
