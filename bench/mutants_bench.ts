@@ -1,40 +1,53 @@
 /**
- * Every nth generated mutant of the model in the shared search, beside `verify` for each mutant in
- * each scope that reaches it, up to the first that kills it. Few mutants share less than all do.
+ * All generated mutants of the model in the shared search, beside `verify` for each mutant in each
+ * scope that reaches it, up to the first that kills it. That would take a day, so it is estimated
+ * from every nth mutant. The outcomes of the shared search are kept for `mutants --record`.
  *
- *     deno run -A bench/mutants_bench.ts [N]
+ *     deno run -A --v8-flags=--max-old-space-size=8192 bench/mutants_bench.ts [N]
  *
  * @module
  */
+import { rmSync } from "node:fs";
 import process from "node:process";
 import { instrument, modelFiles } from "../conformance/mutation/instrument.ts";
+import { journalOf, judgeIn, outcomesOf } from "../conformance/mutation/journal.ts";
+import { formatCount, realIo } from "../conformance/terminal.ts";
 
-/** Prints and gives the processor time of a run that counts the mutants that it kills. */
-function measure(name: string, run: () => number): number {
+/** What `run` gives, and its processor time in seconds. */
+async function measure<T>(run: () => T | Promise<T>): Promise<[T, number]> {
   const start = process.cpuUsage();
-  const killed = run();
+  const result = await run();
   const { user, system } = process.cpuUsage(start);
-  console.log(`${name}: ${killed} killed, ${((user + system) / 1e6).toFixed(0)} s`);
-  return user + system;
+  return [result, (user + system) / 1e6];
 }
 
+const seconds = (count: number) => `${formatCount(Math.round(count))} s`;
+
 await using copy = await instrument(modelFiles());
+const journal = await journalOf("model");
+rmSync(journal, { force: true });
+const [outcomes, shared] = await measure(() =>
+  outcomesOf(copy.mutants, { judge: judgeIn(copy, "model"), journal }, realIo())
+);
+const reached = copy.mutants.filter((_, nth) => outcomes[nth]!.kind !== "unreached");
+console.log(`shared: ${formatCount(reached.length)} mutants that are reached, ${seconds(shared)}`);
+
 const searches: typeof import("../conformance/mutation/testing/plain_search.ts") = await import(
   `file://${copy.path}/conformance/mutation/testing/plain_search.ts`
 );
-const scopes = searches.mutationScopes.map((run) => ({ run, reached: searches.reachedIn(run) }));
-const all = [...copy.mutants.keys()].filter((one) =>
-  scopes.some(({ reached }) => reached.has(one))
+const scopes = searches.mutationScopes.map((run) => ({ run, mutants: searches.reachedIn(run) }));
+const sample = reached.filter((_, nth) => nth % Number(Deno.args[0] ?? 50) === 0);
+const [disputed, alone] = await measure(() =>
+  sample.filter(({ number }) =>
+    (outcomes[number]!.kind === "killed") !==
+      scopes.some(({ run, mutants }) =>
+        mutants.has(number) && searches.plainOutcome(number, run) === "killed"
+      )
+  )
 );
-const mutants = all.filter((_, nth) => nth % Number(Deno.args[0] ?? 10) === 0);
-console.log(`${mutants.length} of ${all.length} mutants that ${scopes.length} scopes reach`);
-const dies = (one: number) =>
-  scopes.some(({ run, reached }) =>
-    reached.has(one) && searches.plainOutcome(one, run) === "killed"
-  );
-const alone = measure("a search each", () => mutants.filter(dies).length);
-const shared = measure(
-  "shared",
-  () => [...searches.judgeModelMutants(mutants)].filter(([, { kind }]) => kind === "killed").length,
+const estimate = alone * reached.length / sample.length;
+console.log(
+  `a search each: ${sample.length} mutants, ${seconds(alone)}; all, ${seconds(estimate)}`,
 );
-console.log(`1/${(alone / shared).toFixed(1)} of the time`);
+console.log(`1/${(estimate / shared).toFixed(0)} of the time`);
+for (const { name } of disputed) console.log(`only one of the two kills ${name}`);
