@@ -6,6 +6,7 @@
 import { Console } from "node:console";
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
+import module from "node:module";
 import { basename, dirname, resolve } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
@@ -139,8 +140,9 @@ function warn(error: unknown): void {
 async function exportsOf(path: string): Promise<Record<string, unknown>> {
   const url = pathToFileURL(path).href;
   if (process.versions.deno && !isInNodeProject(dirname(path))) {
+    const hooks = await redirectWatchedImports();
     // Written out, the scheme tells `deno publish` that no import map is needed here.
-    return await import(`file://${url.slice("file://".length)}`);
+    return await import(`file://${url.slice("file://".length)}`).finally(() => hooks.deregister());
   }
   const { createJiti } = await import("jiti");
   const options = {
@@ -152,6 +154,32 @@ async function exportsOf(path: string): Promise<Record<string, unknown>> {
   };
   const exports = await createJiti(url, options).import<Record<string, unknown>>(path);
   return isMachine(exports) ? { default: exports } : exports; // module.exports = machine
+}
+
+/**
+ * In Deno, `import { randomInt } from "node:crypto"` keeps the real function while it is replaced
+ * by one that is watched. So such imports are led to a module that has the replacements.
+ */
+async function redirectWatchedImports(): Promise<{ deregister(): void }> {
+  const modules = { crypto: await import("node:crypto"), process: await import("node:process") };
+  const urls = new Map(
+    Object.entries(modules).map(([name, { default: current, ...named }]) => {
+      const replaced = Object.entries(named).flatMap(([key, value]) =>
+        typeof value === "function" && value !== Reflect.get(current, key) ? [key] : []
+      );
+      const code = `import all from "node:${name}"; export * from "node:${name}";
+        export default all; export const { ${replaced} } = all;`;
+      return [name, `data:text/javascript,${encodeURIComponent(code)}`];
+    }),
+  );
+  return module.registerHooks({
+    resolve(specifier, context, next) {
+      const url = urls.get(specifier.replace(/^node:/, ""));
+      const isImport = context.parentURL?.startsWith("file:") &&
+        context.conditions.includes("import");
+      return url && isImport ? { url, shortCircuit: true } : next(specifier, context);
+    },
+  });
 }
 
 function isInNodeProject(folder: string): boolean {

@@ -39,6 +39,16 @@ describe("verify FILE", () => {
     assertEquals(await verdicts("--input", '{"n":1}'), [0, "holds", "holds"]);
   });
 
+  it("refuses a rare draw and a clock that are imported by name", async () => {
+    for (const [name, from] of [["randomInt", "crypto"], ["hrtime", "process"]]) {
+      const { code, out, err } = await verify(`import { ${name} } from "node:${from}";
+        const guard = () => ${name}(${from === "crypto" ? 1e9 : ""}) === 0;
+        export const m = createMachine({ on: { go: { guard } } });`);
+      assertEquals(code, 3);
+      assertStringIncludes(out + err, `${from}.${name}`);
+    }
+  });
+
   it("explores a child as part of its parent only", async () => {
     const { out } = await verify(
       `${DOOR} export default createMachine({ invoke: { src: door } });`,
