@@ -16,7 +16,6 @@ import {
   highestExposedVdl,
   invalidRangeAt,
   invalidRangeOf,
-  isBacktrackVisible,
   isFormerWriter,
   isFromOldMembership,
   isLateEvent,
@@ -104,7 +103,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
       view.transactions.written(owner, event);
     }
     if (event.by !== undefined) view.lastWriteBy = event.by;
-    if (isBacktrackVisible(view) && view.branches.write(event)) discardUndone(view);
+    if (view.isVisible("backtrack") && view.branches.write(event)) discardUndone(view);
     if (--view.writesUntilForgetting <= 0) forgetOldRecords(view);
     if (++view.writes % view.limits.run === 0) packOldRecords(view);
   },
@@ -163,7 +162,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   // Clients and their transactions.
   begin(view, { txn, by }) {
     if (by !== undefined) view.commits.clients.add(by);
-    if (isBacktrackVisible(view)) view.branches.begin(txn);
+    if (view.isVisible("backtrack")) view.branches.begin(txn);
   },
   "commit-requested"({ commits, faults }, { txn, scn, by }) {
     commits.requested(txn, scn, by);
@@ -457,7 +456,7 @@ function changeGroup(view: View, event: EventOf<"group">): void {
   const { config, points } = view;
   const { pg } = event;
   const before = config.group(pg);
-  if (before !== undefined) view.durability.rememberDurable();
+  if (before !== undefined) view.durability.rememberDurable({ rulesChange: true });
   else if (view.isVisible("geometry-epoch")) view.geometry.since = points.epoch("geometry");
   for (const { segment } of before === undefined ? [] : event.members) {
     if (!config.wasSegment(segment)) beginEmpty(view, segment, view.held(segment));

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { isKind, KINDS, locate, type Located, type TraceEvent } from "../traces/mod.ts";
-import type { Invariant } from "./invariant.ts";
+import { type Invariant, needsAreMet } from "./invariant.ts";
 import { inOrder, invariants } from "./invariants.ts";
 import { unbreakable } from "./testing/one_line_changes.ts";
 import { checkLines } from "./testing/verdicts.ts";
@@ -99,3 +99,9 @@ for (const { code, id, validTrace, violatingTrace, needs } of invariants) {
     });
   });
 }
+
+it("the needs of an invariant are met by one kind of each of their lists", () => {
+  const needs = [["store", "scl"], ["commit-acked"]] as const;
+  assert(needsAreMet(needs, ["scl", "commit-acked"]));
+  assert(!needsAreMet(needs, ["store", "scl"]));
+});

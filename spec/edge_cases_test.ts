@@ -1,22 +1,33 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { invariants } from "./invariants.ts";
 import cases from "./testing/edge_cases.txt" with { type: "text" };
 import { checkText } from "./testing/verdicts.ts";
+import { View } from "./view.ts";
 
 /**
- * Short traces that tell an invariant from a generated mutant of it. Each begins with a comment:
- * the invariant, its verdict, the number of checks if it holds, and what the trace is about.
+ * Short traces that tell an invariant from a generated mutant of it. Each begins with a comment: the
+ * invariant, its verdict, the number of checks if it holds or of violations if they are several, and
+ * what the trace is about. `# says:` gives a part of the explanation, and `# forgets` makes the view
+ * treat a short trace as it does a long one.
  */
 
 describe("at the edge of an invariant", () => {
   for (const text of cases.split("\n\n")) {
     const [, title, code, expected] = /^# ((\w+) (.+?): .+)/.exec(text)!;
+    const [, says = ""] = /^# says: (.+)/m.exec(text) ?? [];
     it(title!, () => {
       const header = /^trace /m.test(text) ? "" : "trace version=1 clock=order\n";
       const asked = invariants.filter((invariant) => invariant.code === code);
-      const { verdict, checks } = checkText(`${header}${text}\n`, asked).finish()[0]!;
-      assertEquals(verdict === "holds" ? `holds ${checks}` : verdict, expected);
+      const view = new View(undefined, /^# forgets /m.test(text) ? { every: 1 } : {});
+      const { verdict, checks, violations, found, unjudged } = checkText(
+        `${header}${text}\n`,
+        asked,
+        view,
+      ).finish()[0]!;
+      const count = verdict === "holds" ? ` ${checks}` : violations > 1 ? ` ${violations}` : "";
+      assertEquals(`${verdict}${count}`, expected);
+      assertStringIncludes(unjudged ?? JSON.stringify(found?.violation ?? ""), says);
     });
   }
 });

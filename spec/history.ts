@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
+import { type Lsn, maxLsn, minLsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
 import { floorOfHeld } from "./quorum/durability.ts";
@@ -23,7 +23,7 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
         view.terms?.election === undefined && view.terms?.isAbsent(event.lsn) === true;
     case "ack":
       return isLateAck(view, event) ||
-        event.mepoch !== undefined && isFromOldMembership(view, event) ||
+        isFromOldMembership(view, event) ||
         invalidRangeOf(view, event) !== undefined;
     case "pgcl":
     case "vcl":
@@ -47,9 +47,8 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
       return event.scn !== undefined && undoneRangeAt(view, event.scn) !== undefined;
     case "recovery":
       return event.vepoch < view.recoveries.vepoch || event.vepoch === view.terms?.inferredEpoch;
-    default:
-      return false;
   }
+  return false;
 }
 
 /** In a log with terms, a follower or a new leader may not know yet how far the log is durable. */
@@ -98,7 +97,6 @@ export function isFromOldMembership(view: View, { mepoch, seg, lsn, by }: EventO
 /** The annulled range in which the LSN of an event lies, or the SCL of an ack. */
 export function annulledRangeOf(view: View, event: TraceEvent): AnnulledRange | undefined {
   const { recoveries } = view;
-  if (recoveries.vepoch === 0) return undefined;
   const lsn = lsnOf(event);
   const annulled = lsn === undefined ? undefined : recoveries.annulling(lsn);
   return annulled ?? (event.kind === "ack" ? recoveries.annulling(event.scl) : undefined);
@@ -137,7 +135,7 @@ export function lastValidLsn(view: View, upto: Lsn): Lsn {
 
 function lsnOf(event: TraceEvent): Lsn | undefined {
   if ("lsn" in event) return event.lsn;
-  return event.kind === "stage" || event.kind === "baseline" ? event.upto : undefined;
+  return "upto" in event ? event.upto : undefined;
 }
 
 // Recoveries: what they annul, and what a new writer does not know.
@@ -163,7 +161,7 @@ export function cutHistory(
 /** Nobody relies any more on what lies above a point. */
 function cutExposed(view: View, above: Lsn): void {
   view.commits.cut(above);
-  if (view.perhapsSeen > above) view.perhapsSeen = above;
+  view.perhapsSeen = minLsn(view.perhapsSeen, above);
   if (view.lastSeen !== undefined && view.lastSeen.lsn > above) view.lastSeen = undefined;
 }
 
@@ -195,10 +193,7 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
   view.reportedScls.truncate(seg, { from, to });
   // An SCL above the range covered the records within it, too: now there is a gap.
   const held = view.held(seg);
-  if (
-    chain === undefined || !held.has(from + 1n) || view.recoveries.annulling(to) !== undefined ||
-    to < chain.floor || chain.endUpto(to) <= from
-  ) return;
+  if (chain === undefined || !held.has(from + 1n) || to < chain.floor) return;
   const kept = chain.above(to).filter(({ lsn }) => held.has(lsn));
   held.cut(from);
   for (const { lsn } of kept) held.add(lsn);
@@ -235,16 +230,10 @@ export function forgetWriterAcks(view: View): void {
  */
 export function highestExposedVdl({ recoveries, points, commits, lastSeen }: View): Lsn {
   const vdl = recoveries.isOpen ? points.vdl : NO_LSN;
-  return [vdl, commits.lastAcked?.scn ?? NO_LSN, lastSeen?.lsn ?? NO_LSN]
-    .reduce((one, other) => one > other ? one : other, recoveries.exposed);
+  return maxLsn(vdl, commits.lastAcked?.scn ?? NO_LSN, lastSeen?.lsn ?? NO_LSN, recoveries.exposed);
 }
 
 // Backtracks: the volume goes back to an earlier LSN, and forward again as long as nothing is written.
-
-/** Does the trace declare backtracks? If not, nothing is kept for them. */
-export function isBacktrackVisible({ config }: View): boolean {
-  return config.declares("backtrack") === true;
-}
 
 /** The volume was rewound to an earlier LSN, or forward again. */
 export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): void {
@@ -252,6 +241,7 @@ export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): vo
   view.durability.rememberDurable();
   const { direction, undone } = rewindTo(view, actual, highest);
   view.branches.leadTo({ direction, to: actual, highest }, undone);
+  if (view.branches.undone === undefined) discardUndone(view);
   view.durability.cut(actual);
   view.recoveries.rewind(actual);
   view.points.rewind(actual);
@@ -264,7 +254,7 @@ export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): vo
   view.backups.forget(highest);
 }
 
-/** Undone records are lost for good once a record is written or a recovery annuls them. */
+/** No record can come back any more: none is undone, another was written, or a recovery came. */
 export function discardUndone(view: View): void {
   for (const segment of everySegment(view)) view.segment(segment).forgetAside();
   for (const records of reportedRecords(view)) records.forgetAside();
@@ -272,8 +262,7 @@ export function discardUndone(view: View): void {
 
 /** The highest LSN that is known to have been allocated. */
 function highestKnownLsn({ log, points, branches }: View): Lsn {
-  const known = [log.highest, points.vdl, points.vcl, branches.undone?.to ?? 0n];
-  return known.reduce((one, other) => one > other ? one : other);
+  return maxLsn(log.highest, points.vdl, points.vcl, branches.undone?.to ?? NO_LSN);
 }
 
 interface BacktrackResult extends Pick<BacktrackOutcome, "direction"> {
@@ -325,7 +314,6 @@ function rewindToUnknown(view: View, actual: Lsn, top: Lsn): BacktrackResult {
   view.branches.forget();
   view.log.startAt(actual, top);
   cutSegments(view, actual);
-  discardUndone(view);
   const nothing = { records: [], settled: [], isWhole: false };
   return { direction: "away", undone: { from: actual, to: top, ...nothing } };
 }

@@ -33,7 +33,7 @@ export const backtrackEndsAtThePointAskedFor = defineInvariant({
     ✗ backtrack target=2 actual=1
   `,
 }, {
-  backtrack(view, { target, actual }) {
+  backtrack(view, { actual, target = actual }) {
     const { isStarted, highest, knowsCpls } = view.log;
     if (isStarted && actual > highest) {
       return violation("actual")`
@@ -47,26 +47,20 @@ export const backtrackEndsAtThePointAskedFor = defineInvariant({
     if (knowsCpls && !last.cpl) {
       return noCpl(`The volume is rewound to LSN ${actual}`, last.lsn, "actual");
     }
-    return target === undefined ? 1 : checkNearestPoint(view, target, actual);
+    return checkNearestPoint(view, target, actual);
   },
   read: (view, event) => checkReadAfterBacktrack(view, event, "back"),
 });
 
 /** The last record at or below a point of the reachable history; undefined where it is not known. */
 function lastRecordAt({ log, branches }: View, lsn: Lsn): LogRecord | undefined {
-  if (branches.discardedAt(lsn) !== undefined || lsn <= log.floor) return undefined;
-  const { undone } = branches;
-  if (undone !== undefined && lsn > undone.from) {
-    if (!undone.isWhole) return undefined;
-    const last = undone.records.findLast((record) => record.lsn <= lsn);
-    if (last !== undefined) return last;
-  }
-  return lastInVolumeUpto(log.last, lsn);
+  if (branches.discardedAt(lsn) !== undefined) return undefined;
+  return branches.undone?.records.findLast((record) => record.lsn <= lsn) ??
+    lastInVolumeUpto(log.last, lsn);
 }
 
 /** Was there no nearer point, between the requested and the actual one, without open transactions? */
 function checkNearestPoint({ branches }: View, target: Lsn, actual: Lsn): Finding {
-  if (target === actual) return 1;
   const between = target < actual
     ? branches.settledIn(target, actual - 1n)
     : branches.settledIn(actual + 1n, target);

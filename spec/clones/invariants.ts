@@ -38,17 +38,15 @@ export const volumesOfAFamilyAreApart = defineInvariant({
     }
     // Once two volumes have parted, the same LSN names another record in each of them.
     const other = clones.referrers(physical).find((other) =>
-      other !== volume && clones.of(other).pointers.get(page)?.physical === physical &&
-      (lsn > (clones.partedAt(volume, other) ?? lsn) ||
-        clones.of(other).has(page, lsn) === false)
+      lsn > (clones.partedAt(volume, other) ?? lsn) || clones.of(other).has(page, lsn) === false
     );
     if (other === undefined) return found;
     return violation("physical")`
       ${volume} changes physical page ${physical} in place, at which ${other} points, too
-      given: page ${page} of ${other} points at ${physical}
+      given: a page of ${other} points at ${physical}
       given: ${physical} now holds LSN ${lsn} of ${volume}, which ${other} does not have
       so: a page that two volumes point at is copied before one of them changes it
-      so: page ${page} of ${other} shows what was written to ${volume}`;
+      so: that page of ${other} shows what was written to ${volume}`;
   },
   read: (view, event) => checkOwnRecord(view, event) ?? 0,
 });

@@ -45,7 +45,7 @@ export const stoppedClusterIsLeftAlone = defineInvariant({
   },
   "cluster-status"({ lifecycle }, { status, t, by }) {
     const { stopped } = lifecycle;
-    if (lifecycle.status !== "stopped" || status !== "stopped" || stopped === undefined) return 0;
+    if (status !== "stopped" || stopped === undefined) return 0;
     // Times of two clocks cannot be compared.
     if (t === undefined || stopped.by !== by) return 0;
     const time = t - stopped.t;
@@ -237,7 +237,7 @@ export const finalSnapshotHasAll = defineInvariant({
   `,
 }, {
   snapshot({ lifecycle, points, commits }, { name, at }) {
-    if (lifecycle.final === undefined || name !== lifecycle.final) return 0;
+    if (name !== lifecycle.final) return 0;
     const durable = maxLsn(points.vdl, commits.lastAcked?.scn ?? 0n);
     if (at >= durable) return 1;
     return violation("at")`

@@ -155,9 +155,8 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
     }
     // During a joint membership, it is enough that one of the memberships can be read from.
     const missed = readRules(event).map((rule) => firstUnreadable(view, pg, { members }, rule));
-    const last = missed.at(-1);
-    if (last === undefined || missed.includes(undefined)) return 1;
-    const { record, holders } = last;
+    if (missed.includes(undefined)) return 1;
+    const { record, holders } = missed.at(-1)!;
     const names = listNames(members.map(({ segment }) => segment));
     return violation("members")`
       Group ${pg} changes to ${names}, and a read quorum of the new membership may miss
@@ -195,7 +194,6 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
 });
 
 function haveMembersChanged(old: Group, next: Group): boolean {
-  if (old.members.length !== next.members.length) return true;
   const names = ({ members }: Group) => members.map(({ segment }) => segment).sort().join();
   return names(old) !== names(next) || isJointMembership(old) !== isJointMembership(next);
 }
@@ -254,11 +252,9 @@ export const replacedCopiesCountNoMore = defineInvariant({
 function checkSafeWithout(view: View, seg: string): Finding {
   for (const group of view.config.groups) {
     const missed = readRules(group).map((rule) => firstUnreadable(view, group.pg, group, rule));
-    const [first] = missed;
-    if (first === undefined || missed.includes(undefined) || !view.holds(seg, first.record.lsn)) {
-      continue;
-    }
-    const { record, holders } = first;
+    if (missed.includes(undefined)) continue;
+    const { record, holders } = missed[0]!;
+    if (!view.holds(seg, record.lsn)) continue;
     return violation("seg")`
       ${seg} is discarded, and LSN ${record.lsn} is not safe without it
       given: ${introduceR(record)}

@@ -167,12 +167,12 @@ export class Durability {
   }
 
   /** Remembers which records are durable, before quorum rules or segments change. */
-  rememberDurable(): void {
+  rememberDurable({ rulesChange = false } = {}): void {
     const behind = new Set<PgId>();
     let isEachKnown = true;
     for (let at = nextInVolume(this.#view, this.#remembered); at !== undefined; at = at.vnext) {
       if (!this.isDurable(at)) behind.add(at.pg);
-      else if (behind.has(at.pg)) at.isEarly = true;
+      else if (rulesChange && behind.has(at.pg)) at.isEarly = true;
       isEachKnown &&= at.wasDurable && this.#rememberHolders(at);
       if (isEachKnown) this.#remembered = at;
     }

@@ -86,13 +86,13 @@ function checkReadsAfterChange(view: View, old: GroupConfig, next: Group): Findi
   const { members, read: rule } = next;
   const writes = { rule: old.write, members: old.members };
   if (canReadOldMembership(old, next)) return 1;
-  const apart = disjointQuorums(writes, { rule, members });
-  if (apart === undefined || apart === TOO_COMPLEX) return 1;
+  if (disjointQuorums(writes, { rule, members }) === undefined) return 1;
   for (const without of segmentsWithoutRecord(view, old, next)) {
     if (!meets(rule, without, members)) continue;
     const lacking = members.filter(({ segment }) => without.includes(segment));
     const missed = disjointQuorums(writes, { rule, members: lacking });
-    if (missed === undefined || missed === TOO_COMPLEX) continue;
+    if (missed === TOO_COMPLEX) return 0;
+    if (missed === undefined) continue;
     const [w, q] = missed.map(formatSet);
     return violation("read")`
       Group ${pg} changes so that read quorum ${q} can miss what ${w} made durable before
@@ -140,9 +140,8 @@ export const writeQuorumsMeet = defineInvariant({
     if (apart !== undefined) return disjointWriteQuorums(pg, "at any time", apart);
     const old = view.config.group(pg);
     const torn = old && disjointQuorums({ rule: old.write, members: old.members }, writes);
-    return torn === undefined || torn === TOO_COMPLEX
-      ? 1
-      : disjointWriteQuorums(pg, "until this line", torn);
+    if (torn === TOO_COMPLEX) return 0;
+    return torn === undefined ? 1 : disjointWriteQuorums(pg, "until this line", torn);
   },
 });
 

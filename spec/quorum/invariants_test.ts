@@ -258,22 +258,43 @@ describe("the loss of an AZ is judged against all members and the rules as writt
   });
 });
 
-it("rules that nobody can meet, or that are too many to compare, are unjudged with the reason", () => {
+it("rules that nobody can meet are unjudged with the reason", () => {
   const never = THREE_COPIES.replace("write=2/all", "write=2/{a1,z9}");
   assertMatch(verdictOn("Q1", "group", never).unjudged!, /members .* do not meet its rules/);
+});
+
+describe("rules with too many sets to compare", () => {
   // Of sixty copies each is in several of sixty overlapping sets.
   const copy = (i: number) => `s${i % 60 + 1}`;
   const sets = Array.from(
     { length: 60 },
     (_, i) => `1/{${copy(i * 7)},${copy(i * 11 + 3)},${copy(i * i)}}`,
-  );
-  const rules = `write=31/all&${sets.join("&")} read=30/{${
-    Array.from({ length: 59 }, (_, i) => copy(i))
-  }}&${sets.join("&")}`;
-  assertMatch(
-    verdictOn("Q1", "group", manyWith(60, 6, rules)).unjudged!,
-    /too many different sets/,
-  );
+  ).join("&");
+  const first = (count: number) => `{${Array.from({ length: count }, (_, i) => `s${i + 1}`)}}`;
+  const [one, other] = [`31/${first(60)}&${sets}`, `30/${first(59)}&${sets}`];
+  const group = (write: string, read: string) => manyWith(61, 6, `write=${write} read=${read}`);
+
+  it("are unjudged with the reason", () => {
+    assertMatch(verdictOn("Q1", "group", group(one, other)).unjudged!, /too many different sets/);
+    assertVerdict("unjudged", "Q2", "group", group(`${one}|${other}`, one));
+  });
+
+  it("are unjudged in a joint membership", () => {
+    const joint = `${other}|${one}&1/{s61}`;
+    assertVerdict("unjudged", "M2", "group", group(joint, joint));
+  });
+
+  it("count no check for a change from one to the other", () => {
+    for (const code of ["Q1", "Q2"]) {
+      assertVerdict(
+        "holds 1",
+        code,
+        "group",
+        group(one, `30/${first(60)}`),
+        group(other, `${other}&1/all`),
+      );
+    }
+  });
 });
 
 describe("members that name no AZ", () => {

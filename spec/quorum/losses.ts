@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Lsn, meets, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, meets, minLsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
   checkAll,
@@ -107,11 +107,7 @@ function lostWithDisk(
   return { record, what: `The disk of ${node} was the last with`, why, field };
 }
 
-/**
- * A segment that truncated a record reports it as missing to a recovery. Together with those that
- * never had it, such segments may form a read quorum. A segment that came back empty knows that it
- * must be refilled, which helps as long as another has the record.
- */
+/** A segment that truncated a record reports it as missing to a recovery. */
 function lostByTruncation(
   view: View,
   { seg, from, to }: EventOf<"truncate">,
@@ -121,20 +117,28 @@ function lostByTruncation(
   const group = view.config.groupOf(seg);
   if (group === undefined) return undefined;
   const chain = view.log.chain(group.pg);
-  const upto = relied < to ? relied : to;
+  const upto = minLsn(relied, to);
   let record = chain ? firstAbove(view, chain, from, relied) : unseenRecord(view, relied);
-  while (record !== undefined && !mayHold(view, seg, record.lsn)) record = record.next;
-  if (record === undefined || record.lsn > upto) return undefined;
-  const { lsn } = record;
-  const { segments } = group;
+  for (; record !== undefined && record.lsn <= upto; record = record.next) {
+    if (!mayHold(view, seg, record.lsn)) continue;
+    const without = reportingMissing(view, group.segments, seg, record.lsn);
+    if (!meets(group.read, without, group.members)) continue;
+    const why = `${formatSet(without)} meet the read rule of ${group.pg}, and none of them has R`;
+    return { record, what: `${seg} is told to annul`, why, field: "from" };
+  }
+  return undefined;
+}
+
+/**
+ * The segments that report a record as missing once `seg` has truncated it. A segment that came back
+ * empty knows that it must be refilled, which helps as long as another has the record.
+ */
+function reportingMissing(view: View, segments: readonly SegmentId[], seg: SegmentId, lsn: Lsn) {
   const lacking = segments.filter((segment) => segment === seg || !mayHold(view, segment, lsn));
-  const without = lacking.length === segments.length ? lacking : lacking.filter((segment) => {
+  return lacking.length === segments.length ? lacking : lacking.filter((segment) => {
     const copy = view.segment(segment);
     return segment === seg || !copy.beganEmpty || copy.knowsAnnulled(lsn);
   });
-  if (!meets(group.read, without, group.members)) return undefined;
-  const why = `${formatSet(without)} meet the read rule of ${group.pg}, and none of them has R`;
-  return { record, what: `${seg} is told to annul`, why, field: "from" };
 }
 
 /** A recovery asks neither former members nor those that the read rule leaves out. */
@@ -152,7 +156,6 @@ function lostByChange(
   const gone = before.segments.filter((seg) =>
     !isMember(seg) || asked.includes(seg) && !now.includes(seg)
   );
-  if (gone.length === 0) return undefined;
   const record = firstOnNone(view, pg, now, { above: NO_LSN, upto });
   if (record === undefined || !gone.some((segment) => view.holds(segment, record.lsn))) {
     return undefined;
@@ -207,7 +210,7 @@ function firstOnNone(
   const chain = view.log.chain(pg);
   const isHeld = (lsn: Lsn) => segments.some((segment) => mayHold(view, segment, lsn));
   if (chain === undefined) return isHeld(upto) ? undefined : unseenRecord(view, upto);
-  let at = firstAbove(view, chain, above > chain.floor ? above : chain.start, upto);
+  let at = firstAbove(view, chain, above, upto);
   if (at === undefined) return undefined;
   for (const segment of segments) {
     const missing = view.held(segment).firstMissing(chain);
@@ -245,7 +248,7 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
       return `no read quorum of group ${pg} is shown to have all that clients rely on: members that came ` +
         "back empty or fell behind may have got it in a way that the trace does not show";
     }
-    const rival = electableWithout(view, lsn, view.durablePoint());
+    const rival = electableWithout(view, lsn, view.durability.volumePoint());
     if (rival) {
       return `${rival} lacks what clients rely on, and has a later term by which it may be elected`;
     }
@@ -260,12 +263,12 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
 export function electableWithout(
   { config, terms }: View,
   lsn: Lsn,
-  durable: Lsn | undefined,
+  durable: Lsn,
 ): SegmentId | undefined {
   if (!terms?.areUsed) return undefined;
   return config.groups.flatMap(({ segments }) => segments).find((segment) => {
     const end = terms.divergedAt(segment);
-    return end !== undefined && end > (durable ?? end) && terms.forkOf(end) < lsn;
+    return end !== undefined && end > durable && terms.forkOf(end) < lsn;
   });
 }
 

@@ -35,8 +35,8 @@ export function* segmentsWithoutRecord(
   const copies = members.map(({ segment }) => segment);
   const chain = view.log.chain(group.pg);
   // Stores alone do not tell which records were written.
-  const areRecordsVisible = chain !== undefined ||
-    view.isVisible("write") || view.isVisible("scl") || view.isVisible("ack");
+  const areRecordsVisible = view.isVisible("write") || view.isVisible("scl") ||
+    view.isVisible("ack");
   if (!view.areHoldersVisible() || !areRecordsVisible) {
     yield copies;
   } else if (chain === undefined) {
@@ -136,11 +136,10 @@ function firstMembershipWithRecord(
 ): number | undefined {
   const { pg, lsn } = record;
   const past = view.config.past(pg);
-  const group = view.config.group(pg);
   if (areMemberEpochsVisible(view, pg)) {
     const nth = past.findIndex((stood, at) => at >= from && wasDurableIn(view, record, stood));
     if (nth >= 0) return nth;
   } else if (!record.isEarly && view.durability.isDurable(record)) return from;
-  const isNow = group !== undefined && group.isWriteQuorum((copy) => view.everHeld(copy, lsn));
+  const isNow = view.config.group(pg)!.isWriteQuorum((copy) => view.everHeld(copy, lsn));
   return isNow ? past.length : undefined;
 }

@@ -48,8 +48,8 @@ export const pageIsTheFoldOfItsRecords = defineInvariant({
         so: a block is made of its records, each applied once
         so: ${seg} applies one of them twice`;
     }
+    if (lsn <= chain.floor) return 0;
     const record = view.log.record(lsn);
-    if (record === undefined && lsn <= chain.floor) return 0;
     if (record?.pg !== view.config.groupOf(seg)!.pg || !view.holds(seg, lsn)) {
       return violation("lsn")`
         ${seg} applies LSN ${lsn}, which it does not hold

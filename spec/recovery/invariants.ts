@@ -104,10 +104,10 @@ export const newLsnsLieAboveAnnulledOnes = defineInvariant({
     ✗ recovery vepoch=2 responders=a1,b1,c1 vcl=1 vdl=1 from=1 to=2
   `,
 }, {
-  recovery({ log, recoveries, terms, config: { lal } }, { vepoch, vdl, from, to }) {
+  recovery({ log, recoveries, terms, config: { lal } }, { vepoch, vdl, to }) {
     if (vepoch < recoveries.vepoch || terms?.areUsed) return 0;
     const last = log.last?.lsn ?? NO_LSN;
-    if (last > from && last > to) return rangeTooShort(to, `LSN ${last} was allocated`, last);
+    if (last > to) return rangeTooShort(to, `LSN ${last} was allocated`, last);
     if (lal === undefined) return log.isStarted ? 1 : 0;
     // Nobody has allocated an LSN since an earlier recovery if no writer opened the volume after it.
     const base = recoveries.isOpen ? maxLsn(vdl, log.annulled) : vdl;
@@ -454,7 +454,7 @@ function seesInstalledEpochs({ config, points, log }: View, vepoch: number): boo
     );
 }
 
-const SEGMENT_EVENTS = ["store", "gossip", "coalesce", "stage", "scl"] as const;
+const SEGMENT_EVENTS = ["store", "gossip", "baseline", "coalesce", "stage", "scl"] as const;
 
 type SegmentEvent = EventOf<typeof SEGMENT_EVENTS[number]>;
 type WriterEvent = EventOf<"ack" | "pgcl" | "vcl" | "vdl" | "read">;

@@ -129,12 +129,10 @@ function isAlone({ first, lsn, cpl }: LogRecord): boolean {
 function lastApplied(
   { replicas, log }: View,
   instance: string | undefined,
-): { readonly last?: LogRecord; readonly lacking?: LogRecord } {
+): { readonly last?: LogRecord | undefined; readonly lacking?: LogRecord | undefined } {
   const replica = instance === undefined ? undefined : replicas.find(instance);
-  const last = replica && log.record(replica.applied);
-  if (replica === undefined || last === undefined || !log.knowsCpls) return {};
-  const lacking = replica.firstLacking(log);
-  return lacking === undefined ? { last } : { last, lacking };
+  if (replica === undefined || !log.knowsCpls) return {};
+  return { last: log.record(replica.applied), lacking: replica.firstLacking(log) };
 }
 
 /** A page gets into a cache from storage, and is kept up to date by records alone. */
@@ -157,7 +155,7 @@ export const cachedPageFollowsTheLog = defineInvariant({
   `,
 }, {
   apply(view, { instance, lsn }) {
-    const { page, pprev } = view.log.record(lsn) ?? {};
+    const { page, pprev = NO_LSN } = view.log.record(lsn) ?? {};
     const replica = view.replicas.find(instance);
     if (page === undefined || replica === undefined) return 0;
     const level = replica.level(page);
@@ -175,15 +173,16 @@ export const cachedPageFollowsTheLog = defineInvariant({
         so: a cached page is made of its records, each applied once
         so: ${instance} applies one of them twice`;
     }
-    if (pprev === undefined || pprev <= level || view.log.mayPrecede(pprev)) return 1;
+    if (pprev <= level || view.log.mayPrecede(pprev)) return 1;
     const what = `page ${page} in the cache of ${instance}`;
     return cachedPageLacksRecord(what, level, pprev, `LSN ${lsn} is applied to it`, "lsn");
   },
   read(view, { instance, page, at, seg }) {
     if (instance === undefined || seg !== undefined || !view.isVisible("cache")) return 0;
     const level = view.replicas.find(instance)?.level(page);
-    const last = level === undefined ? undefined : lastRecordUpTo(view, page, at);
-    if (level === undefined || last === undefined) return 0;
+    if (level === undefined) return 0;
+    const last = lastRecordUpTo(view, page, at);
+    if (last === undefined) return 0;
     if (last <= level) return 1;
     const what = `page ${page} in the cache of ${instance}`;
     return cachedPageLacksRecord(

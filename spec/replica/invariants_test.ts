@@ -194,6 +194,8 @@ describe("what replicas may do", () => {
     expect("r16 opens the volume as replica number 16", "V5", [...fifteen, open(16)]);
     expect("holds", "V5", [...fifteen, open(15)]);
     expect("holds", "V5", [...fifteen, "crash node=r3", open(16)]);
+    expect("holds", "V5", [...fifteen, "open instance=w role=writer"]);
+    expect("unjudged", "V5", [...fifteen, open(16)], ["promote"]);
   });
 
   it("does not include a read view from before a crash", () => {

@@ -201,7 +201,6 @@ function checkStored(view: View, event: EventOf<"store">): Finding {
 
 /** Was the record written to the group of the segment? */
 function checkWritten(view: View, { seg, lsn }: StoreEvent): Finding {
-  if (!view.isVisible("write")) return 0;
   const home = view.config.groupOf(seg);
   const record = view.log.record(lsn);
   if (record === undefined) {
@@ -451,8 +450,8 @@ export const baselineIsWhatItsSourceHad = defineInvariant({
         so: after the baseline ${seg} is taken to have all records of its group up to ${upto}
         so: the blocks of ${from} were made without R`;
     }
-    const vdl = view.durableCpl() ?? view.durablePoint();
-    const early = vdl === undefined ? undefined : firstRecordAbove(view, event, vdl);
+    const vdl = view.durableCpl() ?? view.durability.volumePoint();
+    const early = firstRecordAbove(view, event, vdl);
     if (early === undefined) return isSourceLogKnown(view, event) ? 1 : 0;
     return violation("upto")`
       ${what}, and VDL cannot be above ${vdl}

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Annulment, type Lsn, NO_LSN, type PageId } from "../../model/basics.ts";
+import { type Annulment, type Lsn, maxLsn, NO_LSN, type PageId } from "../../model/basics.ts";
 import { type GroupLog, lastUpto, type LogRecord, unpacked } from "../writer/log.ts";
 
 /** A set of records of one group. */
@@ -88,7 +88,7 @@ export class RecordSet {
 
   /** A backtrack follows: what is cut from now on can be brought back. */
   setAside(): void {
-    this.#aside ??= new RecordSet({ upto: this.#upto, singles: [] }, this.#bare);
+    (this.#aside ??= new RecordSet(NO_RECORDS, this.#bare)).raise(this.#upto);
   }
 
   /** Adds a record that a backtrack undid. */
@@ -502,6 +502,7 @@ export class SegmentView {
     this.held = RecordSet.bare();
     this.applied = RecordSet.bare();
     this.scl = NO_LSN;
+    this.#sclAside = undefined;
     this.incoming.clear();
     this.collected = NO_LSN;
     this.damaged.clear();
@@ -526,7 +527,7 @@ export class SegmentView {
 
   /** Saves its records before a backtrack, since a later one may go forward again. */
   setAside(): void {
-    this.#sclAside ??= this.scl;
+    this.#sclAside = maxLsn(this.#sclAside ?? NO_LSN, this.scl);
     for (const records of this.#recordSets()) records.setAside();
   }
 

@@ -105,8 +105,8 @@ export const durableCommitIsAcknowledged = defineInvariant({
   `,
 }, {
   end(view) {
-    const point = view.durablePoint();
-    if (point === undefined || !canTellWhoWaits(view)) return 0;
+    if (!canTellWhoWaits(view)) return 0;
+    const point = view.durability.volumePoint();
     const known = isWriterGone(view) ? NO_LSN : knowablePoint(view);
     for (const [txn, { scn, client, requested, abandoned }] of view.commits.open) {
       if (!requested || abandoned || scn === undefined || scn > point || scn > known) continue;
@@ -134,8 +134,7 @@ function mayStayUnanswered(view: View, scn: Lsn): boolean {
   const record = durability.mayRestOnReports && scn > points.vdl ? log.record(scn) : undefined;
   if (record === undefined || durability.isAcked(record) && !record.restsOnReports) return false;
   const holds = (seg: SegmentId) => view.holds(seg, scn) && !view.segment(seg).merelyReports(scn);
-  const group = config.group(record.pg);
-  return group !== undefined && !group.isWriteQuorum(holds);
+  return config.group(record.pg)?.isWriteQuorum(holds) === false;
 }
 
 const KINDS_ENDING_A_WAIT = ["crash", "freeze", "partition", "commit-unknown"] as const;

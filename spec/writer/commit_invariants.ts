@@ -131,7 +131,6 @@ function whyUnproved({ commits, durability }: View): string | undefined {
     return `${commits.ackedWithoutScn} is acknowledged with neither an SCN nor a commit record: ` +
       "write its `scn`, or `async` if it changed nothing";
   }
-  if (!durability.mayRestOnReports) return undefined;
   return durability.firstOnReports(commits.lastAcked?.scn ?? NO_LSN) &&
     "what was acknowledged is reported by segments that came back empty, and nothing shows how they got it";
 }
@@ -313,9 +312,9 @@ function checkNotCutOff(view: View, txn: TxnId, scn = view.commits.pastScnOf(txn
 }
 
 /** Was an LSN given to no record, though those above and below it can be seen? */
-function isInNoRecord({ log, terms }: View, lsn: Lsn): boolean {
-  const isSeen = log.isStarted && lsn > log.floor && lsn <= log.highest;
-  return isSeen && (terms?.areUsed || lsn > log.annulled) && log.record(lsn) === undefined;
+function isInNoRecord({ log, config }: View, lsn: Lsn): boolean {
+  return lsn > log.floor && lsn <= log.highest && log.record(lsn) === undefined &&
+    !config.groups.some(({ pg }) => log.mayPrecede(lsn, pg));
 }
 
 /** Checking the acknowledged commit with the highest SCN covers all those below it. */

@@ -42,7 +42,7 @@ export const lsnsIncrease = defineInvariant({
 }, {
   write(view, { lsn, pg }) {
     const { highest } = view.log;
-    if (lsn > highest && lsn > NO_LSN) return coveredByEarlierScl(view, pg, lsn) ?? 1;
+    if (lsn > highest) return coveredByEarlierScl(view, pg, lsn) ?? 1;
     const holder = view.log.record(lsn);
     const what = holder === undefined
       ? `after LSN ${highest}`
