@@ -45,7 +45,7 @@ export const ALLOWED: readonly Allowance[] = [
       inSpec(
         /[\w.]+ !== undefined → true/,
         `backtrackStaysInTheWindow.backtrack restoreTooEarly
-        backupsDoNotRunAheadOfStaging.restorable isPreferred lastRecordUpTo
+        backupsDoNotRunAheadOfStaging.restorable isPreferred electableWithout lastRecordUpTo
         checkReadView collectionStaysBelowPgmrpl.collect vdlIsACplAtOrBelowVcl.vdl
         uncommittedChangesAreUndone.write isLateAck`,
       ),
