@@ -54,7 +54,7 @@ describe("the machines of a volume", () => {
       pg: ["1", "2"],
       as: ["store", "receive"],
     }),
-    eventsOf("tellMtr tellVdl tellCommit", { after: [0n, 1n], vdl: lsns, scn: lsns }),
+    eventsOf("tellMtr tellVdl tellCommit", { after: [0n, 1n], vdl: lsns }),
     eventsOf("ack", { segment: ["a1", "a2", "b1", "b2"], pg: ["1"], lsn: [2n], scl: [2n] }),
     eventsOf("ack", { segment: ["a3", "a4", "b3", "b4"], pg: ["2"], lsn: [3n], scl: [3n] }),
   );

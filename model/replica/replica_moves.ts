@@ -79,11 +79,7 @@ export function joinVolume(replica: InstanceId): Delivery {
 
 /** The stream from the writer: records, control records with VDL, and acknowledged commits. */
 function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
-  const drafts = workload.flatMap((mtr) =>
-    mtr.map(({ commits }, at) => ({ commits, cpl: at === mtr.length - 1 }))
-  );
-  const cpls = drafts.flatMap(({ cpl }, at) => cpl ? [BigInt(at + 1)] : []);
-  const scns = drafts.flatMap(({ commits }, at) => commits ? [BigInt(at + 1)] : []);
+  const cpls = workload.map((_, nth) => BigInt(workload.slice(0, nth + 1).flat().length));
   return [
     move(
       `${replica}.receives.an.MTR`,
@@ -105,17 +101,9 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
             : undefined,
       )
     ),
-    ...scns.map((scn) =>
-      move(
-        `${replica}.notes.the.commit.at.${scn}`,
-        label(replica, { step: "note" }),
-        (state) => [
-          to("writer", "tellCommit", { after: replicaIn(state, replica).noted, scn }, {
-            note: replica,
-          }),
-        ],
-      )
-    ),
+    move(`${replica}.notes.a.commit`, label(replica, { step: "note" }), (state) => [
+      to("writer", "tellCommit", { after: replicaIn(state, replica).noted }, { note: replica }),
+    ]),
   ];
 }
 

@@ -75,7 +75,8 @@ type SendEvent =
   /** Sends a replica the next MTR after the last LSN that it has. */
   | { readonly type: "tellMtr"; readonly after: Lsn }
   | { readonly type: "tellVdl"; readonly vdl: Lsn }
-  | { readonly type: "tellCommit"; readonly after: Lsn; readonly scn: Lsn };
+  /** Sends a replica the next acknowledged commit after the last one that it shows. */
+  | { readonly type: "tellCommit"; readonly after: Lsn };
 
 /** What a writer sends to segments, replicas and its recovery. */
 type WriterMessage =
@@ -122,8 +123,8 @@ export const writer = (config: WriterConfig) =>
       hasMtr: ({ context, event }) =>
         event.type === "tellMtr" && mtrAfter(context, event.after).length > 0,
       hasReached: ({ context, event }) => event.type === "tellVdl" && event.vdl <= context.vdl,
-      isNextCommit: ({ context, event }) =>
-        event.type === "tellCommit" && nextAcknowledged(context, event.after) === event.scn,
+      hasCommit: ({ context, event }) =>
+        event.type === "tellCommit" && nextAcknowledged(context, event.after) !== undefined,
     },
     actions: {
       allocateBatch: assign(({ context }) => ({ log: [...context.log, ...context.batch] })),
@@ -196,9 +197,9 @@ export const writer = (config: WriterConfig) =>
         const { vdl } = event as Asked<"tellVdl">;
         return { type: "learn", vdl } as const;
       }),
-      sendCommit: emit(({ event }) => {
-        const { scn } = event as Asked<"tellCommit">;
-        return { type: "note", scn } as const;
+      sendCommit: emit(({ context, event }) => {
+        const { after } = event as Asked<"tellCommit">;
+        return { type: "note", scn: nextAcknowledged(context, after)! } as const;
       }),
     },
   }).createMachine({
@@ -219,7 +220,7 @@ export const writer = (config: WriterConfig) =>
         hasRecord: "Only a record that was written can arrive (a choice of the model).",
         hasMtr: "Only an MTR that was written reaches a replica (a choice of the model).",
         hasReached: "A replica hears only of a VDL that the writer has reached (S18 §3.4).",
-        isNextCommit:
+        hasCommit:
           "A replica hears of acknowledged commits, in their order (a choice of the model).",
       },
     },
@@ -246,7 +247,7 @@ export const writer = (config: WriterConfig) =>
       fetchPgmrpl: { actions: "answerPgmrpl" },
       tellMtr: { guard: "hasMtr", actions: "sendMtr" },
       tellVdl: { guard: "hasReached", actions: "sendVdl" },
-      tellCommit: { guard: "isNextCommit", actions: "sendCommit" },
+      tellCommit: { guard: "hasCommit", actions: "sendCommit" },
     },
     states: {
       closed: {

@@ -229,10 +229,8 @@ describe("a writer and its replicas (facts 7.1)", () => {
   it("tells no VDL that it has not reached, and acknowledged commits one after the other", () => {
     const tellVdl = (vdl: Lsn) => answers(machine, written, { type: "tellVdl", vdl });
     assertEquals([tellVdl(2n), tellVdl(3n)], [[{ type: "learn", vdl: 2n }], []]);
-    const tellCommit = (after: Lsn, scn: Lsn) =>
-      answers(machine, written, { type: "tellCommit", after, scn });
-    assertEquals(tellCommit(0n, 2n), [{ type: "note", scn: 2n }]);
-    assertEquals([tellCommit(2n, 2n), tellCommit(2n, 3n)], [[], []]);
+    const tellCommit = (after: Lsn) => answers(machine, written, { type: "tellCommit", after });
+    assertEquals([tellCommit(0n), tellCommit(2n)], [[{ type: "note", scn: 2n }], []]);
   });
 });
 
