@@ -59,7 +59,7 @@ import {
   baselineEvents,
   blockEvent,
   epochsLostInCrash,
-  gossipEvent,
+  gossipEvents,
   pipelineEvents,
   sclEvents,
   segmentFacts,
@@ -311,7 +311,7 @@ function storageEvents(
     case "gossip":
       return [
         ...epochEntryEvents(step, label.segment),
-        gossipEvent(step, label),
+        ...gossipEvents(step, label),
         ...sclEvents(step, label.segment),
       ];
     case "hydrate":

@@ -76,14 +76,18 @@ export function evictionEvents(step: StorageStep, page: PageId): TraceEvent[] {
   return [{ kind: "cache", instance: readerInstance(step), page, lsn, result: "dropped" }];
 }
 
-/** After a recovery: the pages that were in the cache, and which of them are there still. */
+/**
+ * After a recovery: the pages that were in the cache, and which of them are there still. Of another
+ * instance, only those that it starts with.
+ */
 export function cacheAfterRecoveryEvents(
   { system, before, after }: StorageStep,
   instance: string,
 ): TraceEvent[] {
-  if (system.bounds.reads === undefined || !isEngineDown(before)) return [];
+  if (system.bounds.reads === undefined) return [];
   const kept = readerIn(after).cache;
-  return Object.entries(readerIn(before).cache).map(([page, block]) => ({
+  const had = isEngineDown(before) ? readerIn(before).cache : kept;
+  return Object.entries(had).map(([page, block]) => ({
     kind: "cache",
     instance,
     page,

@@ -91,6 +91,7 @@ export function replicaEvents(step: StorageStep, label: ReplicaActionLabel): Tra
     case "read":
       return [replicaReadEvent(step, label)];
     case "evict": {
+      if (label.page in replicaIn(step.after, replica).pages) return [];
       const lsn = replicaIn(step.before, replica).pages[label.page]!;
       return [{ kind: "cache", instance: replica, page: label.page, lsn, result: "dropped" }];
     }
@@ -134,6 +135,7 @@ function replicaStateEvents(step: StorageStep, label: ReplicaActionLabel): Trace
     case "openView":
       return [{ kind: "read-view", instance, view: label.view, at: now.views[label.view]! }];
     case "closeView":
+      if (label.view in now.views) return [];
       return [{
         kind: "read-view",
         instance,
@@ -145,11 +147,12 @@ function replicaStateEvents(step: StorageStep, label: ReplicaActionLabel): Trace
       return [commitNotedEvent(step, instance)];
     case "arrive": {
       const { page, segment: seg } = label;
-      const { at } = old.fetching[page]!;
+      const { at, held } = old.fetching[page]!;
+      const applied = held.filter((lsn) => lsn <= (now.pages[page] ?? NO_LSN));
       const lsn = lastRecordOfPage(step, page, at);
       return [
         { kind: "read", page, at, seg, instance, lsn },
-        ...applyEvents(step, instance, label),
+        ...applied.map((lsn) => ({ kind: "apply", instance, lsn }) as const),
       ];
     }
     default:
@@ -161,14 +164,9 @@ function replicaStateEvents(step: StorageStep, label: ReplicaActionLabel): Trace
 }
 
 /** The records that a step put into pages of the cache, in the order of the log. */
-function applyEvents(
-  { before, after }: StorageStep,
-  instance: InstanceId,
-  arrival?: { readonly page: PageId },
-): TraceEvent[] {
+function applyEvents({ before, after }: StorageStep, instance: InstanceId): TraceEvent[] {
   const [old, now] = [replicaIn(before, instance), replicaIn(after, instance)];
-  const hadUpto = (page: PageId) =>
-    page === arrival?.page ? old.fetching[page]!.at : old.pages[page] ?? old.vdl;
+  const hadUpto = (page: PageId) => old.pages[page] ?? old.vdl;
   return after.part("writer", writerLog).filter((record) => {
     const page = pageOfRecord(record);
     const upto = now.pages[page];

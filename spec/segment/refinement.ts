@@ -135,12 +135,13 @@ function survivingFact<T>(
 
 type GossipAction = Extract<ActionLabel, { readonly action: "gossip" }>;
 
-/** A record that a peer had. */
-export function gossipEvent(
+/** A record that a peer had, if the segment has kept it. */
+export function gossipEvents(
   step: StorageStep,
   { segment: seg, from, lsn }: GossipAction,
-): TraceEvent {
-  return { kind: "gossip", seg, from, lsn, ...peerEpoch(step, from) };
+): TraceEvent[] {
+  if (!isDurableOn(`${lsn}`)(segmentIn(step.after, seg))) return [];
+  return [{ kind: "gossip", seg, from, lsn, ...peerEpoch(step, from) }];
 }
 
 /** Blocks that a peer had, in place of a log. */
@@ -213,11 +214,18 @@ export function truncationEvents(step: StorageStep, seg: SegmentId): TraceEvent[
   ];
 }
 
-/** The SCL of a segment, if the step changed it. */
+/**
+ * The SCL of a segment, if the step changed it. One that knows what the last recovery annulled is
+ * taken at its word: it must have dropped those records.
+ */
 export function sclEvents({ system, before, after }: StorageStep, seg: SegmentId): TraceEvent[] {
-  const old = withoutAnnulledRecords(segmentIn(before, seg), lastRecovery(system, before));
-  const { scl } = withoutAnnulledRecords(segmentIn(after, seg), lastRecovery(system, after));
-  return scl === old.scl ? [] : [{ kind: "scl", seg, lsn: scl }];
+  const sclIn = (state: GlobalState) => {
+    const [copy, recovery] = [segmentIn(state, seg), lastRecovery(system, state)];
+    if (copy.truncationEpoch === recovery?.epoch) return copy.scl;
+    return withoutAnnulledRecords(copy, recovery).scl;
+  };
+  const lsn = sclIn(after);
+  return lsn === sclIn(before) ? [] : [{ kind: "scl", seg, lsn }];
 }
 
 // What becomes of a block on disk, as it is seen.
@@ -226,9 +234,10 @@ export function sclEvents({ system, before, after }: StorageStep, seg: SegmentId
 export function blockEvent({ after }: StorageStep, label: BlockActionLabel): TraceEvent {
   const { segment: seg, page } = label;
   if (label.action === "damage") return { kind: "damage", seg, page };
-  if (label.action === "repair") {
+  const { damaged, suspected } = segmentIn(after, seg);
+  if (suspected.includes(page)) return { kind: "scrub", seg, page, result: "bad" };
+  if (label.action === "repair" && !damaged.includes(page)) {
     return { kind: "scrub", seg, page, result: "repaired", from: label.from };
   }
-  const isBad = segmentIn(after, seg).suspected.includes(page);
-  return { kind: "scrub", seg, page, result: isBad ? "bad" : "ok" };
+  return { kind: "scrub", seg, page, result: "ok" };
 }
