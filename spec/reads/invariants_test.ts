@@ -114,6 +114,19 @@ describe("a copy that answers", () => {
     tail("b2, a tail segment, answers with page 7", "b2");
     assertVerdict("unjudged", "G3", "store,read", THREE_COPIES, "read page=7 at=1 seg=a1");
   });
+
+  it("is a full segment, for no other makes blocks", () => {
+    const applies = (expected: Verdict, seg: string) =>
+      assertVerdict(
+        expected,
+        "G3",
+        "store,coalesce,read",
+        FULL_AND_TAIL,
+        `coalesce seg=${seg} lsn=1`,
+      );
+    applies("unjudged", "a1");
+    applies("b2, a tail segment, applies LSN 1 to a block", "b2");
+  });
 });
 
 describe("a record that VDL passes", () => {

@@ -360,7 +360,7 @@ export const blocksCanBeMadeFromFullSegments = defineInvariant({
   code: "G3",
   statement:
     "Where a group has tail segments, which keep log only, each record that VDL passes has been " +
-    "durable on a full one, and only full segments serve pages.",
+    "durable on a full one, and only full segments make blocks and serve pages.",
   source: "S18 §4.2 (derived from its quorums)",
   needs: [["group"], ["store", "scl", "ack"], ["vdl", "read"]],
   example: `
@@ -393,6 +393,14 @@ export const blocksCanBeMadeFromFullSegments = defineInvariant({
       met++;
     }
     return met;
+  },
+  coalesce({ config }, { seg, lsn }) {
+    if (config.member(seg)?.kind !== "tail") return 0;
+    return violation("seg")`
+      ${seg}, a tail segment, applies LSN ${lsn} to a block
+      given: ${seg} is a tail segment
+      so: a tail segment keeps log and no blocks
+      so: ${seg} changes a block`;
   },
   read({ config }, { page, seg }) {
     const member = seg === undefined ? undefined : config.member(seg);
