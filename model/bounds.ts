@@ -141,7 +141,7 @@ export function describeBounds(bounds: Bounds): string {
     ...recovery ? [describeRecovery(recovery)] : [],
     ...cluster ? [describeCluster(cluster)] : [],
     ...replicas ? [describeReplicas(replicas)] : [],
-    ...reads ? [`reads of ${Object.keys(reads.pages).join(", ")}`] : [],
+    ...reads ? [`reads of ${Object.keys(reads.pages).join(", ") || "no page"}`] : [],
     ...damage ? [`${damage} damaged block${damage === 1 ? "" : "s"} at once`] : [],
     ...membership ? [describeMembership(membership)] : [],
   ].join("; ");

@@ -67,6 +67,17 @@ export const narrowScopes: Scopes<Bounds> = {
       recovery: { ...ONCE, writer: "alive" },
     },
   },
+  "recovery-missed": {
+    summary: "A copy misses a recovery, and the next writer reads above its annulled record.",
+    bounds: {
+      ...tiny,
+      workload: ONE_COMMIT,
+      lal: 1n,
+      background: "merged",
+      reads: { pages: {} },
+      recovery: { ...ONCE, workload: [[{ pg: "p1", commits: "T2" }]], absent: ["c1"] },
+    },
+  },
   "undo-two-changes": {
     summary: "A transaction has changed one page twice: the later change is undone first.",
     bounds: {
@@ -131,6 +142,29 @@ export const narrowScopes: Scopes<Bounds> = {
     summary: "A page changes twice while it is dropped, asked for and read in a view.",
     bounds: { ...oneGroup, workload: TWO_PAGE_COMMITS, lal: 1n, reads: { pages: { x: "p1" } } },
   },
+  "reads-two-pages": {
+    summary: "An MTR changes two pages: at least one of them is in the cache.",
+    bounds: {
+      ...oneGroup,
+      workload: [[{ pg: "p1", page: "x" }, { pg: "p1", page: "y", commits: "T1" }]],
+      reads: { pages: { x: "p1", y: "p1" } },
+    },
+  },
+  "reads-takeover": {
+    summary:
+      "Another instance takes over from a writer that still reads, and has none of its cache.",
+    bounds: {
+      ...oneGroup,
+      workload: PAGE_COMMIT,
+      lal: 1n,
+      reads: { pages: { x: "p1" } },
+      recovery: { ...ONCE, writer: "alive" },
+    },
+  },
+  "reads-idle-view": {
+    summary: "A read view that reads nothing holds back collection until it is closed.",
+    bounds: { ...oneGroup, background: "merged", reads: { pages: {} } },
+  },
   "replica-narrow": {
     summary: "A replica fetches a page while it changes, and reads it in a view.",
     bounds: {
@@ -152,6 +186,15 @@ export const narrowScopes: Scopes<Bounds> = {
       ...oneGroup,
       background: "merged",
       replicas: { count: 2, pages: [], views: 0, crash: true },
+    },
+  },
+  "replica-behind": {
+    summary: "A replica reports a read point that the VDL of the writer has passed since.",
+    bounds: {
+      ...tiny,
+      silent: ["c1"],
+      background: "merged",
+      replicas: { count: 1, pages: [], views: 0, crash: false },
     },
   },
   "replica-two-views": {

@@ -85,6 +85,14 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
       view.cluster.replicas.has(event.instance) && view.recoveries.vepoch > 0,
   },
   {
+    id: "unchanged-page-kept-by-the-promoted",
+    summary: "A replica that takes over keeps a page of which the recovered volume has no record.",
+    scopes: ["failover-narrow"],
+    on: "cache",
+    seen: (view, { instance, result, lsn }) =>
+      result === "kept" && lsn === NO_LSN && view.cluster.replicas.has(instance),
+  },
+  {
     id: "old-page-dropped-by-the-promoted",
     summary: "A replica that takes over drops a page that lacks a record of the recovered volume.",
     scopes: ["failover-replica", "failover-narrow"],

@@ -89,6 +89,14 @@ export const readMutants: readonly StorageMutant[] = [
     }),
   },
   {
+    name: "cache-of-the-old-writer",
+    summary: "An instance that takes over starts with the cache of the writer before it.",
+    scope: "reads-takeover",
+    caughtBy: "E4",
+    rule: "reader.startWith",
+    replacement: assign({ request: null, view: null }),
+  },
+  {
     name: "cache-kept-as-it-was",
     number: 80,
     summary: "A cache that outlives a crash keeps every page, be it annulled or not.",

@@ -19,7 +19,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "view-shows-what-was-before",
     summary: "What is read through a read view lacks a record that VDL has passed since.",
-    scopes: ["reads", "reads-twice", "reads-two-groups", "reads-narrow"],
+    scopes: ["reads", "reads-twice", "reads-two-groups", "reads-narrow", "reads-two-pages"],
     on: "read",
     seen: (view, event) =>
       event.view !== undefined && event.lsn! <= event.at &&
@@ -54,7 +54,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "old-writer-reads-while-the-next-one-recovers",
     summary: "A segment that has not heard of the next epoch answers the old writer.",
-    scopes: ["reads-recovery"],
+    scopes: ["reads-recovery", "reads-takeover"],
     on: "read",
     seen: (view, event) => event.vepoch === 1 && view.points.epoch("volume") > 1,
   },
@@ -68,9 +68,19 @@ export const readWitnesses: readonly WitnessDefinition[] = [
       event.lsn !== undefined && event.lsn > 0n,
   },
   {
+    id: "page-read-with-its-undo",
+    summary: "A page is read with the record that takes back a change of it.",
+    scopes: ["undo-reads"],
+    on: "read",
+    seen: ({ transactions }, { page, lsn }) =>
+      Object.values(transactions.facts()).some(({ changes }) =>
+        changes.some((change) => change.page === page && change.undone === lsn)
+      ),
+  },
+  {
     id: "read-view-closed",
     summary: "A read view is closed.",
-    scopes: ["reads-narrow", "replica-two-views"],
+    scopes: ["reads-narrow", "reads-idle-view", "replica-two-views"],
     on: "read-view",
     seen: (_, event) => event.closed === true,
   },

@@ -59,6 +59,15 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
     seen: (view) => view.points.epoch("volume") > 0 && view.recoveries.vepoch === 0,
   },
   {
+    id: "ack-from-before-the-fence",
+    summary:
+      "The old writer gets an ack from a segment that is fenced, and has a higher SCL by now.",
+    scopes: ["recovery-queues"],
+    on: "ack",
+    seen: (view, { seg, scl, vepoch = 1 }) =>
+      view.points.epoch(`volume on ${seg}`) > vepoch && view.segment(seg).scl > scl,
+  },
+  {
     id: "commit-after-a-recovery",
     summary: "A commit of the next writer is acknowledged.",
     scopes: ["recovery", "recovery-thrice", "recovery-replacement"],
@@ -89,6 +98,14 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
     seen: (view) =>
       view.recoveries.vepoch > 0 &&
       view.points.epoch("volume") > view.recoveries.vepoch,
+  },
+  {
+    id: "packet-of-the-dead-arrives-after-its-restart",
+    summary: "A record that an instance sent before it crashed is stored after it has recovered.",
+    scopes: ["recovery-of-the-next"],
+    on: "store",
+    seen: ({ recoveries }, { lsn, vepoch = 1 }) =>
+      vepoch > 1 && recoveries.annulling(lsn) !== undefined,
   },
   {
     id: "second-commit-outlives-a-second-crash",

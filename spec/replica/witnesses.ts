@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { scnOfNotedCommit } from "../apply.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
 export const replicaWitnesses: readonly WitnessDefinition[] = [
@@ -19,6 +20,13 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
     scopes: ["replica", "replica-commits", "replica-collect", "replica-narrow"],
     on: "read-view",
     seen: (view, event) => !event.closed && event.at < view.points.vdl,
+  },
+  {
+    id: "replica-told-an-old-vdl",
+    summary: "A replica is told a VDL that the writer has passed since.",
+    scopes: ["replica-behind"],
+    on: "replica-vdl",
+    seen: ({ points }, { lsn }) => lsn < points.vdl,
   },
   {
     id: "commit-acknowledged-before-a-replica-has-it",
@@ -50,9 +58,12 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
     id: "replica-shows-a-second-commit",
     summary: "A replica shows one commit after another.",
-    scopes: ["replica-lag"],
+    scopes: ["replica-lag", "replica-behind"],
     on: "commit-noted",
-    seen: (view, event) => (view.replicas.find(event.instance)?.noted ?? 0n) > 0n,
+    seen: (view, event) => {
+      const noted = view.replicas.find(event.instance)?.noted ?? 0n;
+      return noted > 0n && (scnOfNotedCommit(view, event) ?? 0n) > noted;
+    },
   },
   {
     id: "record-applied-to-a-cached-page",
@@ -60,6 +71,22 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
     scopes: ["replica-narrow"],
     on: "apply",
     seen: () => true,
+  },
+  {
+    id: "fetched-page-holds-nothing-back",
+    summary: "A replica keeps a page, and gives up the read point as of which it fetched it.",
+    scopes: ["failover-narrow"],
+    on: "pgmrpl",
+    seen: ({ replicas }, { instance = "", lsn }) =>
+      lsn > 0n && replicas.find(instance)?.level("x") !== undefined,
+  },
+  {
+    id: "crashed-replica-holds-nothing-back",
+    summary: "The writer raises PGMRPL while all replicas that had opened the volume are down.",
+    scopes: ["replica-pair"],
+    on: "pgmrpl",
+    seen: ({ faults, cluster }, { lsn }) =>
+      lsn > 0n && faults.crashed.has("r1") && cluster.replicas.size === 0,
   },
   {
     id: "replica-comes-back",

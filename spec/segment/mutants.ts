@@ -183,6 +183,18 @@ export const segmentMutants: readonly StorageMutant[] = [
     ),
   },
   {
+    name: "annulled-record-left-unsorted",
+    summary: "A segment drops annulled records from its log, and not from its update queue.",
+    scope: "recovery-queues",
+    caughtBy: "R1",
+    rule: "segment.dropAnnulled",
+    replacement: assign(({ context, event }) =>
+      event.type === "truncate"
+        ? { ...withoutAnnulled(context, event), updateQueue: context.updateQueue }
+        : {}
+    ),
+  },
+  {
     name: "fence-after-reading",
     number: 25,
     summary: "A segment answers a recovery before it is fenced against the old writer.",

@@ -30,6 +30,23 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     seen: () => true,
   },
   {
+    id: "applied-above-staged-log",
+    summary: "A segment applies a record while it keeps earlier ones that are applied and staged.",
+    scopes: ["undo-collected"],
+    on: "coalesce",
+    seen: (view, { seg }) => {
+      const { applied, staged, collected } = view.segment(seg);
+      return staged > collected && applied.has(staged);
+    },
+  },
+  {
+    id: "staged-before-applied",
+    summary: "A segment applies a record that it has staged already.",
+    scopes: ["replica-behind"],
+    on: "coalesce",
+    seen: (view, { seg, lsn }) => view.segment(seg).staged >= lsn,
+  },
+  {
     id: "block-repaired",
     summary: "A damaged block is repaired from a peer.",
     scopes: ["scrub", "scrub-tails", "scrub-recovery"],

@@ -339,6 +339,17 @@ export const writerMutants: readonly StorageMutant[] = [
     replacement: assign({ replicaReadPoints: {} }),
   },
   {
+    name: "replica-taken-for-current",
+    summary:
+      "A writer that hears of a replica takes its own VDL for the read point of the replica.",
+    scope: "replica-behind",
+    caughtBy: "G1",
+    rule: "writer.gatherReadPoint",
+    replacement: assign(({ context: { replicaReadPoints, vdl }, event }) =>
+      "from" in event ? { replicaReadPoints: { ...replicaReadPoints, [event.from]: vdl } } : {}
+    ),
+  },
+  {
     name: "pgmrpl-of-replicas-alone",
     summary: "A writer that has replicas leaves its own reads out of PGMRPL.",
     scope: "replica-beside-reads",
