@@ -77,7 +77,7 @@ export function withMtr(
 function restorePoint(contents: BackupContents, wanted: RestoreTarget): Lsn {
   return "time" in wanted
     ? consistentPointAt(contents, wanted.time)
-    : contents.snapshots[wanted.snapshot]?.at ?? NO_LSN;
+    : contents.snapshots[wanted.snapshot]!.at;
 }
 
 /** The blocks as of that LSN. */
@@ -87,7 +87,7 @@ function restoredPages(
   at: Lsn,
 ): PageVersions {
   if ("time" in wanted) return replayLog(base.blocks, log, at);
-  return snapshots[wanted.snapshot]?.blocks ?? {};
+  return snapshots[wanted.snapshot]!.blocks;
 }
 
 /** The machine of a volume. */

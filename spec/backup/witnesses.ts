@@ -58,6 +58,13 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
       event.at < (backups.commitsAround(backups.earliest ?? 0n).last?.lsn ?? NO_LSN),
   },
   {
+    id: "restored-to-the-only-restorable-time",
+    summary: "A volume is restored as soon as the log of its first moment is staged.",
+    scopes: ["backup"],
+    on: "restore",
+    seen: ({ backups: { window } }, { time }) => time === 0n && window?.latest === time,
+  },
+  {
     id: "restored-to-the-end-of-a-longer-window",
     summary: "Several times are restorable, and a volume is restored to the latest of them.",
     scopes: ["backup"],
@@ -67,10 +74,10 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "restored-over-a-whole-mini-transaction",
-    summary: "A restore ends with a mini-transaction of several records.",
+    summary: "A restore ends with the mini-transaction of several records that was written last.",
     scopes: ["backup"],
     on: "restore",
-    seen: ({ backups }, { at }) => backups.isCpl(at - 1n) === false,
+    seen: ({ backups, points }, { at }) => at === points.vdl && backups.isCpl(at - 1n) === false,
   },
   {
     id: "staged-log-collected-again",
