@@ -39,8 +39,8 @@ export interface BranchContext {
   readonly vdl: Lsn;
   /** Its records are applied to pages up to this LSN. */
   readonly applied: Lsn;
-  /** Its log and VDL before it was rewound. */
-  readonly rewound?: Pick<BranchContext, "log" | "vdl">;
+  /** Its log and VDL before it was rewound, and the point that it went to. */
+  readonly rewound?: Pick<BranchContext, "log" | "vdl"> & { readonly to: Lsn };
 }
 
 export type BranchEvent =
@@ -108,7 +108,7 @@ export const branch = setup({
       event.type === "rewind"
         ? {
           log: log.filter(({ lsn }) => lsn <= event.to),
-          rewound: { log, vdl },
+          rewound: { log, vdl, to: event.to },
           ...{ vcl: event.to, vdl: event.to, applied: event.to },
         }
         : {}

@@ -125,8 +125,9 @@ function clonedVolumeFacts(
 }
 
 /** What was undone in a volume that was rewound. */
-function branchFacts({ rewound, vdl: from }: BranchContext): BranchFacts {
+function branchFacts({ rewound }: BranchContext): BranchFacts {
   if (rewound === undefined) return NO_BRANCHES;
+  const from = rewound.to;
   const records = withPagePredecessors(rewound.log)
     .map((record) => ({ ...record, pg: ONLY_GROUP }));
   const to = rewound.log.at(-1)!.lsn;
@@ -147,7 +148,7 @@ function pageVersions({ log, vdl, rewound }: BranchContext): ClonedVolumeFacts["
     const versions = new PageVersions();
     for (const record of all) if (record.page === page) versions.add(record.lsn, NO_LSN);
     const facts = versions.facts(rewound?.vdl ?? vdl);
-    if (rewound !== undefined) versions.cut(vdl);
+    if (rewound !== undefined) versions.cut(rewound.to);
     return [page, rewound === undefined ? facts : versions.facts(vdl)];
   }));
 }

@@ -32,6 +32,14 @@ export const cloneWitnesses: readonly Witness[] = [
       isPageShared(families, volume!, page) && families.referrers(physical).length === 0,
   }),
   cloneWitness({
+    id: "source-goes-on-with-a-long-mini-transaction",
+    summary: "A volume that was cloned begins a mini-transaction of several records.",
+    scopes: ["clone"],
+    on: "write",
+    seen: (families, { volume, cpl }) =>
+      !cpl && [...families.volumes.values()].some(({ fork }) => fork?.of === volume),
+  }),
+  cloneWitness({
     id: "last-sharer-writes-in-place",
     summary: "A clone changes an inherited page in place, since no other volume points at it.",
     scopes: ["clone-of-clone"],
