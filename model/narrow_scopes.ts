@@ -180,6 +180,10 @@ export const narrowScopes: Scopes<Bounds> = {
       silent: ["c1"],
     },
   },
+  "failover-in-place": {
+    summary: "The only instance is lost, and is made anew.",
+    bounds: { ...clusterScopes["failover-alone"]!.bounds, workload: [], recovery: ONCE },
+  },
   "replica-pair": {
     summary: "Two replicas lag by different amounts: copies keep what the slower one may read.",
     bounds: {

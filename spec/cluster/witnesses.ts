@@ -41,9 +41,32 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "primary-made-anew",
     summary: "With nobody to take over, the writer that was lost opens the volume again.",
-    scopes: ["failover-alone"],
+    scopes: ["failover-alone", "failover-in-place"],
     on: "open",
     seen: (view, event) => event.instance === view.instances.writer,
+  },
+  {
+    id: "cut-off-writer-goes-on",
+    summary: "A writer that the cluster cannot reach is alive, and allocates a record.",
+    scopes: ["failover"],
+    on: "write",
+    seen: ({ faults, instances }) => faults.partitioned.has(instances.writer ?? ""),
+  },
+  {
+    id: "reader-lost-without-a-failover",
+    summary: "A replica is lost: the reader endpoint drops it, and the writer stays.",
+    scopes: ["failover-choice", "failover-endpoints"],
+    on: "endpoint",
+    seen: ({ faults, recoveries }, { role }) =>
+      role === "reader" && faults.crashed.size > 0 && recoveries.vepoch === 0,
+  },
+  {
+    id: "instance-endpoint-outlives-a-failover",
+    summary: "After a failover the endpoint of the old writer still leads to it.",
+    scopes: ["failover-endpoints"],
+    on: "endpoint",
+    seen: (view, { role, instances = [] }) =>
+      role === "instance" && instances.some((instance) => view.instances.isFormer(instance)),
   },
   {
     id: "reader-endpoint-leads-to-the-new-writer-for-a-while",
@@ -91,6 +114,21 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
     on: "cache",
     seen: (view, { instance, result, lsn }) =>
       result === "kept" && lsn === NO_LSN && view.cluster.replicas.has(instance),
+  },
+  {
+    id: "managed-cache-is-warm",
+    summary: "The replica of tier 0, whose cache follows that of the writer, fetches a page.",
+    scopes: ["failover-replica", "failover-narrow"],
+    on: "read",
+    seen: ({ cluster }, { instance = "" }) => cluster.attributes.get(instance)?.tier === 0,
+  },
+  {
+    id: "replica-of-any-tier-follows",
+    summary: "A replica that is not of tier 0 is told a new VDL all the same.",
+    scopes: ["failover-replica", "failover-narrow"],
+    on: "replica-vdl",
+    seen: ({ cluster }, { instance, lsn }) =>
+      lsn > NO_LSN && (cluster.attributes.get(instance)?.tier ?? 0) > 0,
   },
   {
     id: "old-page-dropped-by-the-promoted",

@@ -8,10 +8,10 @@ import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 export const growthWitnesses: readonly WitnessDefinition[] = [
   {
     id: "added-group-written",
-    summary: "A page is written to a group that was added.",
+    summary: "A mini-transaction ends with a page of a group that was added.",
     scopes: ["growth", "growth-twice"],
     on: "write",
-    seen: (_, event) => event.pg !== "p1",
+    seen: (_, event) => event.pg !== "p1" && event.cpl === true,
   },
   {
     id: "refused-when-full",
