@@ -84,6 +84,10 @@ export const lifecycleScopes: Scopes<LifecycleBounds> = {
       snapshots: ["s1", "s2"],
     },
   },
+  "life-clone": {
+    summary: "A cluster is made as a clone, which may fail.",
+    bounds: { ...PLAIN, instances: { i1: "A" }, origins: ["clone"] },
+  },
   "life-stops": {
     summary:
       "A cluster is stopped and started, by hand or by itself; one that replicates is promoted.",
@@ -242,6 +246,9 @@ function remove(final?: string): LifecycleMove {
   ]);
 }
 
+/** Who hears that an instance is done. Its chart says which of these it sends. */
+const NEWS = { join: ["lifecycle", "store"], halted: "lifecycle", running: "lifecycle" };
+
 /** What happens to one instance, or is asked of it. */
 function instanceMoves(
   instance: InstanceId,
@@ -253,16 +260,16 @@ function instanceMoves(
       to("lifecycle", action, { instance }, routes),
     ]);
   /** The instance is done with what its status says, and the cluster may hear of it. */
-  const ends = (name: string, action: InstanceAction, status: string, routes = {}) =>
+  const ends = (name: string, action: InstanceAction, status: string) =>
     move(
       `${instance}.${name}`,
       { action, instance },
       (state) =>
-        statusIn(state, instance) === status ? [to(instance, "settle", {}, routes)] : undefined,
+        statusIn(state, instance) === status ? [to(instance, "settle", {}, NEWS)] : undefined,
     );
   return [
     asks("is.added", "add", { add: instance }),
-    ends("joins", "join", "creating", { join: ["lifecycle", "store"] }),
+    ends("joins", "join", "creating"),
     asks("is.removed", "remove", { delete: instance, leave: "store" }),
     ends("is.gone", "vanish", "deleting"),
     ...instanceOperations.flatMap((operation) => [
@@ -286,9 +293,9 @@ function instanceMoves(
     ...stops
       ? [
         asks("stops", "halt", { stop: instance }),
-        ends("has.stopped", "halted", "stopping", { halted: "lifecycle" }),
+        ends("has.stopped", "halted", "stopping"),
         asks("starts", "run", { start: instance }),
-        ends("has.started", "running", "starting", { running: "lifecycle" }),
+        ends("has.started", "running", "starting"),
       ]
       : [],
     asks("takes.over", "takeOver"),

@@ -61,6 +61,13 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
       lifecycle.final === event.name && event.at > NO_LSN && backups.snapshots.size > 0,
   },
   {
+    id: "deleted-without-a-snapshot",
+    summary: "A cluster is deleted without a final snapshot, and leaves none behind.",
+    scopes: ["life-deletion"],
+    on: "cluster-status",
+    seen: ({ backups }, { status }) => status === "deleted" && backups.snapshots.size === 0,
+  },
+  {
     id: "key-lost-for-good",
     summary: "The key of a cluster is not back after seven days: the cluster can only be deleted.",
     scopes: ["life-statuses"],
@@ -85,6 +92,15 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     seen: ({ lifecycle }, { instance, status, writer }) =>
       status === "available" && !writer && lifecycle.members.get(instance)?.status === "creating",
   },
+  ...["i1", "i2"].map((reader): WitnessDefinition => ({
+    id: `reader-${reader}-leaves`,
+    summary: `Instance ${reader} is deleted, and the other one goes on as the writer.`,
+    scopes: ["life-instances"],
+    on: "instance-status",
+    seen: ({ lifecycle }, { instance, status }) =>
+      instance === reader && status === "deleting" &&
+      [...lifecycle.members].some(([name, { isWriter }]) => name !== reader && isWriter),
+  })),
   {
     id: "left-without-a-writer",
     summary: "The only instance is deleted, and is the writer no longer.",
@@ -103,7 +119,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   ...["cloning", "migration"].map((origin): WitnessDefinition => ({
     id: `deleted-after-failed-${origin}`,
     summary: `A cluster whose ${origin} failed is deleted.`,
-    scopes: ["life-statuses"],
+    scopes: ["life-statuses", ...origin === "cloning" ? ["life-clone"] : []],
     on: "cluster-status",
     seen: ({ lifecycle }, { status }) =>
       status === "deleting" && lifecycle.status === `${origin}-failed`,
