@@ -20,6 +20,7 @@ import {
   history,
   type HistoryContext,
   historyVdl,
+  isWriteQuorum,
   type MtrPlan,
   reachableRecords,
   recordsOfMtr,
@@ -182,11 +183,19 @@ describe("every reachable state of", () => {
       );
   };
 
+  /** Writes are taken to be durable at once: no scope may leave too few copies for that. */
+  const isDurable = (state: GlobalState) =>
+    isWriteQuorum(
+      THREE_COPIES.filter((segment) =>
+        hasEveryRecord(copyIn(state, segment), historyIn(state).log.slice(-1))
+      ),
+    );
+
   for (const [name, { bounds }] of Object.entries(backtrackScopes)) {
-    it(`${name} has copies that show its history`, () => {
+    it(`${name} has copies that show its history, and a write quorum for it`, () => {
       const { complete, violation } = explore(
         backtrackSystem(name, bounds),
-        { properties: stateProperties({ isShown }) },
+        { properties: stateProperties({ isShown, isDurable }) },
       );
       assert(complete);
       assertEquals(violation, undefined);

@@ -5,7 +5,14 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { type Epoch, FIRST_EPOCH, type Lsn, type PageAnswer, type PageId } from "../terms.ts";
+import {
+  type Epoch,
+  FIRST_EPOCH,
+  type Lsn,
+  NO_LSN,
+  type PageAnswer,
+  type PageId,
+} from "../terms.ts";
 import type { HistoryRecord } from "./history.ts";
 
 export interface CacheContext {
@@ -55,7 +62,7 @@ export const cache = setup({
     ),
     showPage: emit(({ context: { pages }, event }): PageAnswer => {
       const { page } = event as Extract<CacheEvent, { readonly page: PageId }>;
-      return { type: "page", page, lsn: pages[page]! };
+      return { type: "page", page, lsn: pages[page] ?? NO_LSN };
     }),
   },
 }).createMachine({

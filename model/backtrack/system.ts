@@ -9,6 +9,7 @@ import {
   type BoundedSystem,
   contextIn,
   type LabelledMove,
+  lossy,
   type Machines,
   move,
   type Scopes,
@@ -22,7 +23,6 @@ import { copy, type CopyContext, hasEveryRecord } from "./copy.ts";
 import {
   history,
   type HistoryContext,
-  isWriteQuorum,
   type MtrCount,
   reachableRecords,
   THREE_COPIES,
@@ -47,6 +47,12 @@ export interface BacktrackBounds {
   readonly piecewise: boolean;
   /** May a segment be away? */
   readonly absence: boolean;
+  /** The segments that the writer reaches. */
+  readonly written: readonly SegmentId[];
+  /** The segments that a backtrack reaches. */
+  readonly told: readonly SegmentId[];
+  /** Do segments learn from a peer what they have missed? */
+  readonly gossip: boolean;
   /** Is there a replica with a cache? */
   readonly replica: boolean;
 }
@@ -54,7 +60,8 @@ export interface BacktrackBounds {
 /** Nothing happens but writes and backtracks. */
 const PLAIN = {
   ...{ backtracks: 2, breaks: 0, window: 9, shrinks: false, collects: false },
-  ...{ piecewise: false, absence: false, replica: false },
+  ...{ piecewise: false, absence: false, gossip: false, replica: false },
+  ...{ written: THREE_COPIES, told: THREE_COPIES },
 };
 
 export const backtrackScopes: Scopes<BacktrackBounds> = {
@@ -64,11 +71,11 @@ export const backtrackScopes: Scopes<BacktrackBounds> = {
   },
   "backtrack-broken-off": {
     summary: "Copies hear of a backtrack one by one; it breaks off anywhere, and starts again.",
-    bounds: { ...PLAIN, workload: [[["x"]], [["x"]]], breaks: 1, piecewise: true },
+    bounds: { ...PLAIN, workload: [[["x"]], [["x"]]], breaks: 1, piecewise: true, gossip: true },
   },
   "backtrack-absent": {
     summary: "A copy is away while the volume is rewound, and learns from another what is undone.",
-    bounds: { ...PLAIN, workload: [[["x"]], [["y"]], [["x"]]], absence: true },
+    bounds: { ...PLAIN, workload: [[["x"]], [["y"]], [["x"]]], absence: true, gossip: true },
   },
   "backtrack-window": {
     summary:
@@ -84,8 +91,25 @@ export const backtrackScopes: Scopes<BacktrackBounds> = {
     bounds: {
       ...PLAIN,
       workload: [[["x"]], [["x"]]],
-      ...{ backtracks: 1, window: 1, collects: true, absence: true },
+      ...{ backtracks: 1, window: 1, collects: true, absence: true, gossip: true },
     },
+  },
+  "backtrack-kept": {
+    summary: "Copies collect their log, and no peer makes up for one that drops too much.",
+    bounds: { ...PLAIN, workload: [[["x"]], [["x"]]], backtracks: 1, window: 1, collects: true },
+  },
+  "backtrack-unwritten": {
+    summary: "The writer does not reach a copy, which gets records and blocks from a peer.",
+    bounds: {
+      ...PLAIN,
+      workload: [[["x"]], [["x"]]],
+      ...{ backtracks: 1, window: 1, shrinks: true, collects: true },
+      ...{ gossip: true, written: ["a1", "c1"] },
+    },
+  },
+  "backtrack-untold": {
+    summary: "A copy has every record and hears of no backtrack, back or forward, but from a peer.",
+    bounds: { ...PLAIN, workload: [[["x"]]], gossip: true, told: ["b1", "c1"] },
   },
   "backtrack-replica": {
     summary: "A replica has pages in its cache when the volume is rewound, back or forward.",
@@ -98,10 +122,14 @@ export function describeBacktrackBounds(bounds: BacktrackBounds): string {
   const { workload, backtracks, breaks, window, shrinks, collects, absence, replica, piecewise } =
     bounds;
   const mtrs = workload.flat();
+  const missing = (reached: readonly SegmentId[], what: string) =>
+    THREE_COPIES.filter((segment) => !reached.includes(segment))
+      .map((segment) => `, ${segment} misses every ${what}`).join("");
   const times = (count: number) => count === 1 ? "once" : `${count} times`;
   return [
     `${THREE_COPIES.length} copies${piecewise ? ", told one by one" : ""}` +
-    (absence ? ", one may be away" : ""),
+    (absence ? ", one may be away" : "") +
+    missing(bounds.written, "write") + missing(bounds.told, "backtrack"),
     `${mtrs.flat().length} records in ${mtrs.length} MTR of ${workload.length} transactions`,
     `rewound ${times(backtracks)}, broken off ${breaks === 0 ? "never" : times(breaks)}`,
     `changes are kept for ${window} MTR${shrinks ? " or fewer" : ""}`,
@@ -183,8 +211,8 @@ export type BacktrackMove = LabelledMove<BacktrackActionLabel>;
 const ABSENT: SegmentId = "c1";
 
 function backtrackMoves(bounds: BacktrackBounds): BacktrackMove[] {
-  const { workload, shrinks, collects, absence, replica, piecewise } = bounds;
-  const parts = piecewise ? THREE_COPIES.map((segment) => [segment]) : [THREE_COPIES];
+  const { workload, shrinks, collects, absence, replica, piecewise, told, gossip } = bounds;
+  const parts = piecewise ? told.map((segment) => [segment]) : [told];
   const pages = [...new Set(workload.flat(2))].sort();
   return [
     move("volume.is.created", { action: "create" }, () => [to("history", "create")]),
@@ -193,7 +221,7 @@ function backtrackMoves(bounds: BacktrackBounds): BacktrackMove[] {
     ...THREE_COPIES.flatMap((segment) => pages.map((page) => serve(segment, page))),
     ...askAll(bounds),
     ...parts.flatMap((segments) => [fence(segments), tell(segments)]),
-    ...absence || piecewise ? THREE_COPIES.map(learn) : [],
+    ...gossip ? THREE_COPIES.map(learn) : [],
     move("everybody.is.cut.off", { action: "cutOff" }, () => [
       to("backtrack", "cutOff", {}, { disconnect: ["client", ...replica ? ["r1"] : []] }),
     ]),
@@ -225,13 +253,16 @@ function whileOpen(plan: Move["plan"]): Move["plan"] {
 
 const isAvailable = (history: LocalState): boolean => history.matches("available");
 
-/** The next mini-transaction goes to every segment that is there and knows the epoch. */
-function write({ replica }: BacktrackBounds): BacktrackMove {
+/**
+ * The next mini-transaction goes to every segment that is there and knows the epoch. A test shows that
+ * in every scope those are a write quorum.
+ */
+function write({ replica, written }: BacktrackBounds): BacktrackMove {
   return move("client.writes", { action: "write" }, (state) => {
     const { epoch } = backtrackIn(state);
-    const segments = present(state, THREE_COPIES)
-      .filter((segment) => copyIn(state, segment).undoneEpoch === epoch);
-    if (!isWriteQuorum(segments)) return undefined;
+    const segments = written.filter((segment) =>
+      isPresent(state, segment) && copyIn(state, segment).undoneEpoch === epoch
+    );
     const store = replica ? [...segments, "r1"] : segments;
     return [to("client", "write", {}, { write: "history", store })];
   });
@@ -277,36 +308,28 @@ function askAll({ workload }: BacktrackBounds): BacktrackMove[] {
   });
 }
 
-/** These segments, as far as they are there, enter the epoch of the backtrack. */
+/** These segments are asked to enter the epoch of the backtrack: each may refuse. */
 function fence(segments: readonly SegmentId[]): BacktrackMove {
-  return move(`${subject(segments)}.fenced`, { action: "fence" }, (state) => {
-    const { epoch } = backtrackIn(state);
-    const behind = present(state, segments).filter((segment) =>
-      copyIn(state, segment).epoch < epoch
-    );
-    if (behind.length === 0) return undefined;
-    return [to("backtrack", "tellFence", {}, { fence: behind, fenced: "backtrack" })];
-  });
+  return move(`${subject(segments)}.fenced`, { action: "fence" }, () => [
+    lossy(to("backtrack", "tellFence", {}, { fence: segments, fenced: "backtrack" })),
+  ]);
 }
 
 /** Those of these segments that are fenced learn which records are undone from now on. */
 function tell(segments: readonly SegmentId[]): BacktrackMove {
-  return move(`${subject(segments)}.told`, { action: "tell" }, (state) => {
-    const { epoch } = backtrackIn(state);
-    const fenced = present(state, segments).filter((segment) =>
-      copyIn(state, segment).epoch === epoch
-    );
-    const routes = { rewind: "history", tell: fenced, rewound: "backtrack" };
-    return fenced.length === 0 ? undefined : [to("backtrack", "tellPoint", {}, routes)];
-  });
+  const routes = { rewind: "history", tell: segments, rewound: "backtrack" };
+  return move(`${subject(segments)}.told`, { action: "tell" }, () => [
+    lossy(to("backtrack", "tellPoint", {}, routes)),
+  ]);
 }
 
 function subject(segments: readonly SegmentId[]): string {
   return segments.length === 1 ? `${segments[0]}.is` : "copies.are";
 }
 
-function present(state: GlobalState, segments: readonly SegmentId[]): SegmentId[] {
-  return segments.filter((segment) => state.part(segment, isHere));
+/** Is a segment in reach in a state of the system? */
+export function isPresent(state: GlobalState, segment: SegmentId): boolean {
+  return state.part(segment, isHere);
 }
 
 const isHere = (copy: LocalState): boolean => copy.matches("here");

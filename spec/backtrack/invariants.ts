@@ -85,7 +85,7 @@ export const backtrackStaysInTheWindow = defineInvariant({
   code: "B2",
   statement:
     "A volume is rewound no further than changes are kept: as long as its backtrack window says, " +
-    "at most 72 hours, and what is dropped does not come back.",
+    "at most 72 hours, and never to a target in the future; what is dropped does not come back.",
   source: "User Guide (Backtracking an Aurora DB cluster: Backtrack window)",
   needs: [["rewindable"]],
   example: `
@@ -98,8 +98,14 @@ export const backtrackStaysInTheWindow = defineInvariant({
     ✗ backtrack target=1 actual=1
   `,
 }, {
-  backtrack({ branches: { window } }, { actual, time }) {
+  backtrack({ log, branches: { window } }, { target = NO_LSN, actual, time }) {
     if (window === undefined) return 0;
+    if (log.isStarted && target > log.highest) {
+      return violation("target")`
+        A backtrack to LSN ${target} is accepted, which lies in the future
+        given: the highest LSN so far is ${log.highest}
+        so: the window ends there, and a request beyond it is refused`;
+    }
     const { at, earliest } = window;
     if (earliest === undefined && at === undefined) {
       return violation("actual")`
@@ -147,6 +153,12 @@ function checkWindow({ branches }: View, event: EventOf<"rewindable">): Finding 
       so: they are needed to go there`;
   }
   if (latest === undefined) return window?.earliest === undefined ? 0 : 1;
+  if (earliest > latest) {
+    return violation("earliest")`
+      The backtrack window begins at time ${earliest}, after its end at time ${latest}
+      given: time ${latest} is the latest to which the volume can be rewound
+      so: changes are dropped that were not made yet`;
+  }
   const most = keeps < LONGEST_WINDOW ? keeps : LONGEST_WINDOW;
   const kept = latest - earliest;
   if (kept <= most) return 1;

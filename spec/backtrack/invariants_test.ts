@@ -112,6 +112,21 @@ describe("B2, the window", () => {
     expect("unjudged", back(1), "rewindable at=2");
   });
 
+  it("ends with the last record that was ever written", () => {
+    const written = [THREE_COMMITS, "rewindable at=0"];
+    expect("holds 2", ...written, back(1), back(3));
+    expect(
+      "LSN 4 is accepted, which lies in the future",
+      ...written,
+      "backtrack target=4 actual=3",
+    );
+  });
+
+  it("may be empty, and does not begin after its end", () => {
+    expect("holds 1", "rewindable earliest=10 latest=10");
+    expect("begins at time 11, after its end", "rewindable earliest=11 latest=10");
+  });
+
   it("is no longer than was stated, and does not grow backwards", () => {
     const keeps = "backtrack-window keeps=72";
     expect("holds 1", keeps, "rewindable earliest=10 latest=82");

@@ -20,12 +20,14 @@ import {
   type HistoryContext,
   historyIn,
   historyVdl,
+  isPresent,
   openTransactions,
   reachableRecords,
   THREE_COPIES,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { NO_BACKUPS } from "../backup/view.ts";
+import { NO_FAULTS } from "../faults/view.ts";
 import {
   groupEvents,
   pageAnswerOf,
@@ -66,6 +68,10 @@ function backtrackViewSource({ bounds }: BacktrackSystem, state: GlobalState): V
       THREE_COPIES.includes(id)
         ? { ...UNSEEN_SEGMENT, collected: copyIn(state, id).collected }
         : UNSEEN_SEGMENT,
+    faults: () => ({
+      ...NO_FAULTS,
+      frozen: THREE_COPIES.filter((segment) => !isPresent(state, segment)),
+    }),
     backups: () => ({ ...NO_BACKUPS, start: history().lastBacktrack?.highest ?? NO_LSN }),
     branches: () => ({
       ...branchFacts(history()),
@@ -136,6 +142,8 @@ export const BACKTRACK_EVENT_KINDS: readonly EventKind[] = [
   "backtrack",
   "rewindable",
   "read",
+  "freeze",
+  "thaw",
   "end",
 ];
 
@@ -176,15 +184,17 @@ function backtrackEvents({ bounds }: BacktrackSystem, step: Transition): TraceEv
       const [seg, upto] = [label.segment, copyIn(after, label.segment).collected];
       return upto > copyIn(before, seg).collected ? [{ kind: "collect", seg, upto }] : [];
     }
-    // The inner steps of a backtrack, and the absence of a segment, show no event.
+    case "leave":
+      return [{ kind: "freeze", node: label.segment }];
+    case "return":
+      return [{ kind: "thaw", node: label.segment }];
+    // The inner steps of a backtrack show no event.
     case "ask":
     case "fence":
     case "tell":
     case "cutOff":
     case "breakOff":
     case "startAgain":
-    case "leave":
-    case "return":
       return [];
   }
 }

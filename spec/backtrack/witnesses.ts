@@ -54,6 +54,61 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
       branches.facts().discarded.some(({ from }) => event.actual < from),
   },
   {
+    id: "transaction-begins-on-an-empty-volume",
+    summary: "A client is seen to begin a transaction before anything is written.",
+    scopes: ["backtrack-kept"],
+    on: "begin",
+    seen: ({ log, lastBacktrack }) => !log.isStarted && lastBacktrack === undefined,
+  },
+  {
+    id: "rewound-while-a-copy-is-away",
+    summary: "A backtrack ends with a write quorum, and does not wait for a segment that is away.",
+    scopes: ["backtrack-absent", "backtrack-collected"],
+    on: "backtrack",
+    seen: ({ faults }) => faults.frozen.size > 0,
+  },
+  {
+    id: "written-while-a-copy-is-away",
+    summary: "A write does not wait for a segment that is away, though it knows the epoch.",
+    scopes: ["backtrack-absent", "backtrack-collected"],
+    on: "write",
+    seen: ({ lastBacktrack, faults }) => lastBacktrack === undefined && faults.frozen.size > 0,
+  },
+  {
+    id: "missed-writes-made-up-for",
+    summary: "Segment b1, which the writer does not reach, serves a record that a peer gave it.",
+    scopes: ["backtrack-unwritten"],
+    on: "read",
+    seen: (view, { seg, lsn = 0n }) =>
+      view.branches.window !== undefined && view.lastBacktrack === undefined && seg === "b1" &&
+      lsn > view.segment(seg).collected,
+  },
+  {
+    id: "missed-backtrack-made-up-for",
+    summary: "Segment a1, which lacks no record, serves again once a peer told it what is undone.",
+    scopes: ["backtrack-untold"],
+    on: "read",
+    seen: ({ branches }, { seg }) => branches.undone !== undefined && seg === "a1",
+  },
+  {
+    id: "blocks-taken-from-a-peer",
+    summary: "A segment takes the blocks of a peer, as of a point that the window has left behind.",
+    scopes: ["backtrack-unwritten"],
+    on: "collect",
+    seen: ({ branches }, { upto }) => upto < (branches.window?.at ?? 0n),
+  },
+  {
+    id: "log-of-the-window-kept",
+    summary: "A segment that has collected a part of its log serves a record of the window.",
+    scopes: ["backtrack-window", "backtrack-kept"],
+    on: "read",
+    seen(view, { seg, lsn = 0n }) {
+      if (view.branches.window === undefined || view.lastBacktrack !== undefined) return false;
+      const collected = seg === undefined ? 0n : view.segment(seg).collected;
+      return collected > 0n && lsn > collected;
+    },
+  },
+  {
     id: "transaction-cut-off",
     summary: "A backtrack finds a transaction under way that has changed something.",
     scopes: ["backtrack"],
@@ -92,6 +147,15 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
       branches.undone !== undefined && instance !== undefined && lsn > 0n &&
       (seg === undefined) === (source === "cache"),
   })),
+  {
+    id: "uncached-page-is-not-followed",
+    summary: "A replica drops the record of a page that it does not have, and asks storage for it.",
+    scopes: ["backtrack-replica"],
+    on: "read",
+    seen: ({ branches, lastBacktrack }, { instance, seg, lsn = 0n }) =>
+      branches.window !== undefined && lastBacktrack === undefined && instance !== undefined &&
+      seg !== undefined && lsn > 0n,
+  },
   {
     id: "forward-all-the-way",
     summary: "A volume goes forward again, and nothing stays undone.",

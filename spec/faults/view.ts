@@ -16,7 +16,7 @@ export interface FaultFacts {
   readonly azs: readonly AzId[];
 }
 
-const NO_FAULTS: FaultFacts = { crashed: [], frozen: [], partitioned: [], azs: [] };
+export const NO_FAULTS: FaultFacts = { crashed: [], frozen: [], partitioned: [], azs: [] };
 
 export class Faults {
   readonly crashed: Set<string>;
