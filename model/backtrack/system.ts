@@ -109,7 +109,7 @@ export const backtrackScopes: Scopes<BacktrackBounds> = {
   },
   "backtrack-untold": {
     summary: "A copy has every record and hears of no backtrack, back or forward, but from a peer.",
-    bounds: { ...PLAIN, workload: [[["x"]]], gossip: true, told: ["b1", "c1"] },
+    bounds: { ...PLAIN, workload: [[["x"]], [["y"]]], gossip: true, told: ["b1", "c1"] },
   },
   "backtrack-replica": {
     summary: "A replica has pages in its cache when the volume is rewound, back or forward.",

@@ -79,7 +79,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     scope: "backtrack-window",
     caughtBy: "B2",
     rule: "history.isInWindow",
-    replacement: () => true,
+    replacement: ({ context, event }) => event.type === "pause" && event.target <= context.highest,
   },
   {
     name: "session-outlives-the-backtrack",

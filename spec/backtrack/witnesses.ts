@@ -85,10 +85,10 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "missed-backtrack-made-up-for",
-    summary: "Segment a1, which lacks no record, serves again once a peer told it what is undone.",
+    summary: "Segment a1 holds the only record, and serves again once a peer says it is undone.",
     scopes: ["backtrack-untold"],
     on: "read",
-    seen: ({ branches }, { seg }) => branches.undone !== undefined && seg === "a1",
+    seen: ({ branches }, { seg }) => branches.undone?.to === 1n && seg === "a1",
   },
   {
     id: "blocks-taken-from-a-peer",
