@@ -116,7 +116,7 @@ function hashPair(left: number, right: number): number {
 // State vectors, numbered: a state vector is a pair of half vectors, which are numbered themselves.
 // State vectors of a search share most of their halves, so a state vector costs little more than
 // one pair. Source: Blom, Lisser, van de Pol, Weber, "A Database Approach to Distributed State
-// Space Generation", PDMC 2007 (tree compression).
+// Space Generation", PDMC 2007 (tree compression). Small values need no numbering: they are packed.
 
 /** The numbered state vectors of some variables. */
 export interface StateCompression {
@@ -132,15 +132,22 @@ export interface StateCompression {
   with(id: number, variable: number, value: number): number;
 }
 
-/** The compression of a list of variables, which may be empty. */
-export function compressionOf(variables: readonly number[]): StateCompression {
+/** The bits of an id in which small values stand side by side. */
+const PACKED_BITS = 30;
+
+/**
+ * The compression of a list of variables, which may be empty.
+ *
+ * @param bits Values that all fit in so many bits are their own id, and need no table. With 0, ids
+ * have no gaps.
+ */
+export function compressionOf(
+  variables: readonly number[],
+  bits: number = Math.floor(PACKED_BITS / variables.length),
+): StateCompression {
   if (variables.length === 0) return new NoVariables();
   if (variables.length === 1) return new OneVariable(variables[0]!);
-  const middle = variables.length >> 1;
-  return new VariableTree(
-    compressionOf(variables.slice(0, middle)),
-    compressionOf(variables.slice(middle)),
-  );
+  return new VariableTree(variables, bits);
 }
 
 class NoVariables implements StateCompression {
@@ -181,26 +188,26 @@ class OneVariable implements StateCompression {
   }
 }
 
-/** Where actors have few states, a step is one lookup in an array, not a hash for each level. */
-const MAX_REMEMBERED_ID = 1 << 13, MAX_REMEMBERED_VALUE = 8;
-
 class VariableTree implements StateCompression {
   readonly variables: readonly number[];
   readonly #first: StateCompression;
   readonly #second: StateCompression;
   readonly #pairs = new PairTable();
-  /** The half of each variable: is it the first one? */
-  readonly #isFirst: boolean[] = [];
-  /** The results of `with` plus one, by variable and value, then by id. */
-  readonly #results: Int32Array[] = [];
+  /** The place of each variable among `variables`, and the first place of the second half. */
+  readonly #places: number[] = [];
+  readonly #middle: number;
+  readonly #bits: number;
+  /** Ids below this one are packed values, the first variable lowest. The others number pairs. */
+  readonly #firstPair: number;
 
-  constructor(first: StateCompression, second: StateCompression) {
-    this.#first = first;
-    this.#second = second;
-    this.variables = [...first.variables, ...second.variables];
-    for (const variable of this.variables) {
-      this.#isFirst[variable] = first.variables.includes(variable);
-    }
+  constructor(variables: readonly number[], bits: number) {
+    this.variables = variables;
+    variables.forEach((variable, place) => this.#places[variable] = place);
+    this.#middle = variables.length >> 1;
+    this.#first = compressionOf(variables.slice(0, this.#middle), bits);
+    this.#second = compressionOf(variables.slice(this.#middle), bits);
+    this.#bits = bits;
+    this.#firstPair = 1 << bits * variables.length;
   }
 
   get bytes(): number {
@@ -208,28 +215,43 @@ class VariableTree implements StateCompression {
   }
 
   intern(vector: Int32Array): number {
-    return this.#pairs.intern(this.#first.intern(vector), this.#second.intern(vector));
+    return this.#idOf(this.#first.intern(vector), this.#second.intern(vector));
   }
 
   read(id: number, vector: Int32Array): void {
-    this.#first.read(this.#pairs.left(id), vector);
-    this.#second.read(this.#pairs.right(id), vector);
+    if (id >= this.#firstPair) {
+      this.#first.read(this.#left(id), vector);
+      this.#second.read(this.#right(id), vector);
+      return;
+    }
+    const { variables } = this, bits = this.#bits, mask = (1 << bits) - 1;
+    for (let i = 0; i < variables.length; i++, id >>= bits) vector[variables[i]!] = id & mask;
   }
 
   with(id: number, variable: number, value: number): number {
-    if (id >= MAX_REMEMBERED_ID || value >= MAX_REMEMBERED_VALUE) {
-      return this.#with(id, variable, value);
+    const place = this.#places[variable]!, bits = this.#bits;
+    if (id < this.#firstPair && value >> bits === 0) {
+      return id & ~((1 << bits) - 1 << bits * place) | value << bits * place;
     }
-    const results = this.#results[variable * MAX_REMEMBERED_VALUE + value] ??= new Int32Array(
-      MAX_REMEMBERED_ID,
-    );
-    return (results[id] ||= this.#with(id, variable, value) + 1) - 1;
+    const left = this.#left(id), right = this.#right(id);
+    return place < this.#middle
+      ? this.#idOf(this.#first.with(left, variable, value), right)
+      : this.#idOf(left, this.#second.with(right, variable, value));
   }
 
-  #with(id: number, variable: number, value: number): number {
-    const left = this.#pairs.left(id), right = this.#pairs.right(id);
-    return this.#isFirst[variable]
-      ? this.#pairs.intern(this.#first.with(left, variable, value), right)
-      : this.#pairs.intern(left, this.#second.with(right, variable, value));
+  #idOf(left: number, right: number): number {
+    const shift = this.#bits * this.#middle;
+    const fits = left >> shift === 0 && right < this.#firstPair >> shift;
+    return fits ? right << shift | left : this.#firstPair + this.#pairs.intern(left, right);
+  }
+
+  #left(id: number): number {
+    const pair = id - this.#firstPair;
+    return pair < 0 ? id & (1 << this.#bits * this.#middle) - 1 : this.#pairs.left(pair);
+  }
+
+  #right(id: number): number {
+    const pair = id - this.#firstPair;
+    return pair < 0 ? id >> this.#bits * this.#middle : this.#pairs.right(pair);
   }
 }

@@ -246,11 +246,11 @@ export class StateEncoder {
     this.#messages = model.width - 1;
     const { rest, symmetric } = splitVariables(model);
     this.#isRest = Array.from({ length: model.width }, (_, variable) => rest.includes(variable));
-    this.rest = compressionOf(rest);
+    const isSymmetric = (model.system.symmetry ?? []).length > 0;
+    // The canonical form of a rest is kept in arrays, by its id.
+    this.rest = isSymmetric ? compressionOf(rest, 0) : compressionOf(rest);
     this.symmetric = compressionOf(symmetric);
-    if ((model.system.symmetry ?? []).length > 0) {
-      this.#symmetry = new CanonicalStates(model, this.rest, this.symmetric);
-    }
+    if (isSymmetric) this.#symmetry = new CanonicalStates(model, this.rest, this.symmetric);
   }
 
   get bytes(): number {

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
-import { PairTable } from "./state_compression.ts";
+import { compressionOf, PairTable } from "./state_compression.ts";
 import { ParentLinks } from "./state_store.ts";
 
 const number = fc.oneof(fc.nat(30), fc.nat(2 ** 30));
@@ -36,6 +36,26 @@ describe("a table of pairs", () => {
       assertEquals([pairs.find(left, right(left)), pairs.find(left, 65538)], [left, -1]);
     }
   });
+});
+
+it("a state vector has one id, however it came about and whether or not its values are packed", () => {
+  const changes = fc.array(fc.tuple(fc.nat(4), fc.constantFrom(0, 1, 3, 4, 63, 64, 2 ** 20)), {
+    maxLength: 200,
+    size: "max",
+  });
+  fc.assert(
+    fc.property(changes, fc.constantFrom(0, 2, undefined), (changes, bits) => {
+      const compression = compressionOf([3, 0, 4, 1, 2], bits);
+      const [vector, read] = [new Int32Array(5), new Int32Array(5)];
+      let id = compression.intern(vector);
+      for (const [variable, value] of changes) {
+        id = compression.with(id, variable, vector[variable] = value);
+        compression.read(id, read);
+        assertEquals([read, compression.intern(vector)], [vector, id]);
+      }
+    }),
+    { seed: 20260521, numRuns: 30 },
+  );
 });
 
 it("the parents of states are told as they were given, for any numbers of children", () => {

@@ -48,7 +48,7 @@ class Talk {
     this.model = new TransitionSystem(system);
     this.#symmetric = this.model.actors.slice(0, -1);
     this.#others = compressionOf(this.#symmetric.map((_, variable) => variable));
-    this.#rest = compressionOf([this.#symmetric.length, this.#symmetric.length + 1]);
+    this.#rest = compressionOf([this.#symmetric.length, this.#symmetric.length + 1], 0);
     this.#symmetry = new CanonicalStates(this.model, this.#rest, this.#others);
   }
 
