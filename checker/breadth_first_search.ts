@@ -21,7 +21,7 @@ import {
 } from "./property_checker.ts";
 import { confirmByReplay } from "./replay.ts";
 import { Successors } from "./decision_tree.ts";
-import { OrderedTransitions, SleepSets } from "./sleep_sets.ts";
+import { SleepSets } from "./sleep_sets.ts";
 import { StateStore } from "./state_store.ts";
 import { SymmetryCheck, SymmetryError } from "./symmetry/symmetry_check.ts";
 import type { System } from "./system.ts";
@@ -274,7 +274,6 @@ export class StateExpansion {
   readonly #checker: PropertyChecker;
   readonly #store: StateStore;
   readonly #successors: Successors;
-  readonly #ordered: OrderedTransitions;
   readonly #sleepSets: SleepSets | undefined;
 
   /** @param sleepSets Transitions that need not be taken. */
@@ -289,7 +288,6 @@ export class StateExpansion {
     this.#store = store;
     this.#successors = new Successors(model, checker);
     this.#sleepSets = sleepSets;
-    this.#ordered = new OrderedTransitions(model);
   }
 
   get transitions(): number {
@@ -320,21 +318,33 @@ export class StateExpansion {
   /** Stores the successors, in the order of the moves. True if the state is terminal. */
   #take(at: number, vector: Int32Array): boolean {
     const { found, size } = this.#successors;
-    const sleepSets = this.#sleepSets;
-    const ordered = this.#ordered;
     const { transitions } = this.#model;
+    const asleep = this.#sleepSets?.partition(at, found, size) ?? 0;
+    this.#sort(found, asleep, size);
     let isTerminal = true;
-    ordered.order(found, size);
-    sleepSets?.begin(at);
-    for (let i = 0; i < size; i++) {
-      const transition = ordered.ids[i]!;
-      if (!sleepSets?.has(transitions.changes[transition]!)) {
-        if (!this.#store.take(at, vector, transitions.get(transition))) continue;
-        sleepSets?.took(ordered, i);
-      }
-      if (isTerminal && !this.#model.move(transitions.moves[transition]!).fault) isTerminal = false;
+    for (let i = 0; i < asleep && isTerminal; i++) isTerminal = this.#isFault(found[i]!);
+    for (let i = asleep; i < size; i++) {
+      if (!this.#store.take(at, vector, transitions.get(found[i]!))) continue;
+      this.#sleepSets?.took(found, i);
+      isTerminal &&= this.#isFault(found[i]!);
     }
     return isTerminal;
+  }
+
+  #isFault(transition: number): boolean {
+    return this.#model.move(this.#model.transitions.moves[transition]!).fault === true;
+  }
+
+  /** Sorts some transitions by their moves. By insertion, since they are few and nearly sorted. */
+  #sort(ids: Int32Array, start: number, end: number): void {
+    const { transitions: { moves }, order: { ranks } } = this.#model;
+    for (let i = start + 1; i < end; i++) {
+      const transition = ids[i]!;
+      const rank = ranks[moves[transition]!]!;
+      let at = i;
+      for (; at > start && ranks[moves[ids[at - 1]!]!]! > rank; at--) ids[at] = ids[at - 1]!;
+      ids[at] = transition;
+    }
   }
 }
 

@@ -31,9 +31,8 @@ export class SleepSets {
   #end = 0;
   /** How many states were found before the step at hand. */
   #size = 0;
-  /** By change, the last state in which it sleeps, plus one. */
+  /** By change, the last state in which it sleeps. Nothing sleeps in state 0. */
   #sleepsIn = new Int32Array(64);
-  #at = 0;
   /** By transition, the change that undoes it: -1 if there is none. */
   readonly #undoing: number[] = [];
   readonly #store: StateStore;
@@ -49,38 +48,41 @@ export class SleepSets {
     this.#dependence = new Dependence(model);
   }
 
-  /** Loads the sleep set of the state that is expanded next. */
-  begin(at: number): void {
-    this.#at = at;
+  /**
+   * Moves the transitions that sleep in a state to the front, and gives their number. States must
+   * come in their order.
+   */
+  partition(at: number, ids: Int32Array, size: number): number {
     this.#size = this.#store.size;
     if (this.#first < 0) this.#first = this.#size;
-    if (at < this.#first) return;
+    if (at < this.#first) return 0;
     this.#first++;
-    const words = this.#words, mask = words.length - 1, start = this.#start;
-    const end = this.#start = start + 1 + words[start & mask]!;
-    for (let word = start + 1; word < end; word++) {
-      const change = words[word & mask]!;
-      while (change >= this.#sleepsIn.length) this.#sleepsIn = doubled(this.#sleepsIn);
-      this.#sleepsIn[change] = at + 1;
+    const { changes, changeCount } = this.#model.transitions;
+    while (changeCount > this.#sleepsIn.length) this.#sleepsIn = doubled(this.#sleepsIn);
+    const words = this.#words, mask = words.length - 1, sleepsIn = this.#sleepsIn;
+    const start = this.#start, end = this.#start = start + 1 + words[start & mask]!;
+    for (let word = start + 1; word < end; word++) sleepsIn[words[word & mask]!] = at;
+    let asleep = 0;
+    for (let i = 0; i < size; i++) {
+      const id = ids[i]!;
+      if (sleepsIn[changes[id]!] !== at) continue;
+      ids[i] = ids[asleep]!;
+      ids[asleep++] = id;
     }
-  }
-
-  /** Does a change sleep in the state at hand? Then it need not be taken. */
-  has(change: number): boolean {
-    return change < this.#sleepsIn.length && this.#sleepsIn[change] === this.#at + 1;
+    return asleep;
   }
 
   /**
    * Computes the sleep set of the state that a transition has just found: its inverse, and the
-   * transitions independent of it that were taken earlier from the current state or sleep there.
+   * transitions independent of it that sleep in the current state or were taken earlier.
    *
-   * @param ordered All steps from the state at hand, in their order.
+   * @param ids The transitions from the state at hand: first those that sleep, then the others.
    * @param nth Which of them was taken.
    */
-  took({ ids, size }: OrderedTransitions, nth: number): void {
+  took(ids: Int32Array, nth: number): void {
     if (this.#store.size === this.#size) return;
     this.#size = this.#store.size;
-    while (this.#end - this.#start + size + 2 > this.#words.length) this.#grow();
+    while (this.#end - this.#start + nth + 2 > this.#words.length) this.#grow();
     const words = this.#words, mask = words.length - 1, head = this.#end;
     let end = head + 1;
     if (head - this.#start < this.#most) {
@@ -88,13 +90,10 @@ export class SleepSets {
       const undoing = this.#undoing[taken] ??= this.#undo(taken);
       const { changes } = this.#model.transitions, { encoder } = this.#store;
       dependence.select(taken);
-      for (let i = 0; i < size; i++) {
-        const change = i === nth ? undoing : changes[ids[i]!]!;
-        if (i === nth ? change < 0 : i > nth && !this.has(change) || dependence.disturbs(ids[i]!)) {
-          continue;
-        }
+      for (let i = 0; i <= nth; i++) {
+        if (i === nth ? undoing < 0 : dependence.disturbs(ids[i]!)) continue;
         // It sleeps by the name that it has in the new state.
-        const renamed = encoder.renamedChange(change);
+        const renamed = encoder.renamedChange(i === nth ? undoing : changes[ids[i]!]!);
         if (renamed >= 0) words[end++ & mask] = renamed;
       }
     }
@@ -185,35 +184,5 @@ export class Dependence {
 
   #set(at: number, bit: number): void {
     this.#bits[at + (bit >> 5) % WORDS_PER_SET]! |= 1 << (bit & 31);
-  }
-}
-
-/** The transitions from one state in the order of their moves. The list is used again for each state. */
-export class OrderedTransitions {
-  /** The numbers of the transitions: the first `size` are meant. */
-  ids: Int32Array<ArrayBuffer> = new Int32Array(64);
-  size = 0;
-  readonly #model: TransitionSystem;
-
-  constructor(model: TransitionSystem) {
-    this.#model = model;
-  }
-
-  /** Sorts the first `size` transitions by insertion, since they are nearly sorted. */
-  order(found: Int32Array, size: number): void {
-    while (size > this.ids.length) this.ids = doubled(this.ids);
-    this.size = size;
-    const { ids } = this;
-    const { moves } = this.#model.transitions;
-    const { ranks } = this.#model.order;
-    for (let i = 0; i < size; i++) {
-      const transition = found[i]!;
-      const rank = ranks[moves[transition]!]!;
-      let at = i;
-      for (; at > 0 && ranks[moves[ids[at - 1]!]!]! > rank; at--) {
-        ids[at] = ids[at - 1]!;
-      }
-      ids[at] = transition;
-    }
   }
 }

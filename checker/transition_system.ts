@@ -527,6 +527,11 @@ export class TransitionTable {
     return this.#transitions[id]!;
   }
 
+  /** The numbers of all changes are below this one. */
+  get changeCount(): number {
+    return this.#sequences.size;
+  }
+
   /** The change with a number. */
   change(number: number): StateUpdate {
     return this.#updates[number]!;
