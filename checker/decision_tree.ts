@@ -50,9 +50,6 @@ interface DecisionNode {
   readonly tests: VariableTest[];
 }
 
-/** The first test, which has the same value for every state. */
-const ROOT_TEST: Reading = { variable: 0, part: { of: () => 0 } };
-
 /** A variable with at most this many values is tested whole, not part by part. */
 const MAX_VALUES_AT_ONCE = 16;
 
@@ -71,6 +68,12 @@ export class Successors {
   /** The tests and the nodes of the tree, by number. */
   #tests: VariableTest[] = [];
   #nodes: DecisionNode[] = [];
+  /** The rules of the system's own moves, by the variable that they read first. */
+  #moves: PendingRule[][] | undefined;
+  /** By set of messages, the first test of each variable. */
+  #starts: (readonly number[])[] = [];
+  /** The same by variable and the messages for its actor: sets that agree in these share a test. */
+  #sharedStarts = new Map<string, number>();
   /** The edition of the property checker whose results the nodes hold. */
   #edition = 0;
   /** The number of the current state. */
@@ -105,7 +108,8 @@ export class Successors {
     this.#at = at;
     this.#checker.refresh();
     if (this.#edition !== this.#checker.edition) this.#begin();
-    this.#tree.follow(vector);
+    const sent = vector[this.#messages]!;
+    this.#tree.follow(vector, this.#starts[sent] ??= this.#startsOf(sent, vector));
   }
 
   /** Adds up the passes through each node since the last call. */
@@ -122,21 +126,55 @@ export class Successors {
   #begin(): void {
     if (this.#nodes.length > 0) this.settle();
     this.#edition = this.#checker.edition;
-    const rules = this.#model.system.moves.map((_, move) => ({
-      rule: this.#model.ruleOf(move),
-      position: undefined,
-    }));
-    this.#tests = [{ ...ROOT_TEST, rules, above: undefined, depth: -1 }];
-    this.#nodes = [];
-    this.#tree = new DecisionTree([ROOT_TEST], (number, value, isNew, vector) => {
+    [this.#tests, this.#nodes, this.#starts, this.#sharedStarts] = [[], [], [], new Map()];
+    this.#tree = new DecisionTree((number, _value, isNew, vector) => {
       const test = this.#tests[number]!;
-      const rules = test.variable === this.#messages ? this.#deliveries(value) : test.rules;
-      if (!isNew) return this.#learn(rules, test, vector);
+      if (!isNew) return this.#learn(test, vector);
       // A value may never come again: the first time, rules are evaluated without a node.
-      this.#evaluateAll(rules, vector);
-      if (test.depth < 0) this.#evaluateAll(this.#deliveries(vector[this.#messages]!), vector);
+      this.#evaluateAll(test.rules, vector);
       return NO_NODE;
     });
+  }
+
+  /** The first test of a rule reads a whole value, so that many rules share it. */
+  #startsOf(sent: number, vector: Int32Array): number[] {
+    const model = this.#model;
+    this.#moves ??= this.#movesByVariable(vector);
+    const inboxes = model.messageSets.byReceiver(sent);
+    // A delivery asks whether its message was sent: that is decided before any test.
+    const above = {
+      variable: this.#messages,
+      part: undefined,
+      rules: [],
+      above: undefined,
+      depth: -1,
+    };
+    return this.#moves.flatMap((moves, variable) => {
+      const messages = inboxes.get(model.actors[variable]!) ?? [], key = `${variable} ${messages}`;
+      if (moves.length + messages.length === 0) return [];
+      if (!this.#sharedStarts.has(key)) {
+        const deliveries = messages.map((one) => ({
+          rule: model.ruleOf(model.deliveryOf(one)),
+          position: undefined,
+        }));
+        const rules = [...moves, ...deliveries];
+        const test = { variable, part: undefined, rules, above, depth: 0 };
+        this.#tests.push(test);
+        this.#sharedStarts.set(key, this.#tree.start(test));
+      }
+      return this.#sharedStarts.get(key)!;
+    });
+  }
+
+  /** A rule that reads nothing may stand anywhere. */
+  #movesByVariable(vector: Int32Array): PendingRule[][] {
+    const byVariable = Array.from(vector, (): PendingRule[] => []);
+    for (const move of this.#model.system.moves.keys()) {
+      const rule = this.#model.ruleOf(move);
+      rule.ask(vector);
+      byVariable[Math.max(rule.root!.variable, 0)]!.push({ rule, position: undefined });
+    }
+    return byVariable;
   }
 
   #evaluateAll(rules: readonly PendingRule[], vector: Int32Array): void {
@@ -150,13 +188,6 @@ export class Successors {
         this.#tree.find(transition.id);
       }
     }
-  }
-
-  #deliveries(sent: number): PendingRule[] {
-    return Array.from(this.#model.messageSets.messages(sent), (message) => {
-      const rule = this.#model.ruleOf(this.#model.deliveryOf(message));
-      return { rule, position: rule.root };
-    });
   }
 
   #judge(
@@ -174,13 +205,9 @@ export class Successors {
   }
 
   /** Makes a node: rules are evaluated up to their next test or to their result. */
-  #learn(rules: readonly PendingRule[], above: VariableTest, vector: Int32Array): number {
+  #learn(above: VariableTest, vector: Int32Array): number {
     const node: DecisionNode = { transitions: [], results: [], tests: [] };
-    for (const rule of rules) this.#evaluate(rule, above, node, vector);
-    // The messages sent are tested for every state: the value says which deliveries are possible.
-    if (above.depth < 0) {
-      node.tests.push({ variable: this.#messages, part: undefined, rules: [], above, depth: 0 });
-    }
+    for (const rule of above.rules) this.#evaluate(rule, above, node, vector);
     this.#nodes.push(node);
     this.#tests.push(...node.tests);
     return this.#tree.node(this.#changesOf(node.transitions), node.tests);
@@ -223,9 +250,7 @@ export class Successors {
     }
   }
 
-  /** The first test of a rule reads whole values, so that many rules share it. */
   #isTestedWhole(variable: number, above: VariableTest): boolean {
-    if (above.depth < 0) return true;
     const machine = this.#model.machines[variable];
     return above.depth + 1 < MAX_DEPTH_OF_WHOLE_TESTS && machine !== undefined &&
       machine.states <= MAX_VALUES_AT_ONCE;
@@ -287,7 +312,7 @@ const VARIABLE = 0, ANSWERS = 2, CAPACITY = 3, NUMBER = 4, SEEN = 5, TEST_WORDS 
 // An answer is one of these, or the offset of a node.
 const NEVER_SEEN = 0, SEEN_ONCE = 1;
 
-/** The offset of the first test, and what comes after the last. */
+/** The offset of the first test, and what comes after the last test below a start. */
 const FIRST_TEST = 2, END = 0;
 
 /** The tests and nodes of a decision tree. Each knows the test after it, so no stack is needed. */
@@ -304,20 +329,20 @@ export class DecisionTree {
   /** The answers to values too sparse for an array, by the number of the pair (test, value). */
   readonly #sparse: number[] = [];
   readonly #sparsePairs = new PairTable();
+  /** How many of the starts were taken for the vector at hand. */
+  #started = 0;
   /** The test that comes after the node that is being made, and after all below it. */
   #following = END;
   readonly #onUnknown: OnUnknownValue;
   readonly #most: number;
 
   /**
-   * @param first Tests that are asked of every state vector: test 0 and on.
    * @param onUnknown Called for values without a node. It may add a node.
    * @param most Approximate limit on the number of nodes.
    */
-  constructor(first: readonly Reading[], onUnknown: OnUnknownValue, most = MAX_NODES) {
+  constructor(onUnknown: OnUnknownValue, most = MAX_NODES) {
     this.#most = most;
     this.#onUnknown = onUnknown;
-    this.#addTests(first);
   }
 
   get nodes(): number {
@@ -333,6 +358,14 @@ export class DecisionTree {
     for (const node of this.#nodes) this.#words[node + PASSES] = 0;
   }
 
+  /** Adds a test below no node, which gets the next number, and gives where to start for it. */
+  start(test: Reading): number {
+    const start = this.#end;
+    this.#following = END;
+    this.#addTests([test]);
+    return start;
+  }
+
   /** Adds a node with its enabled transitions and its further tests, which get the next numbers. */
   node(transitions: readonly number[], tests: readonly Reading[]): number {
     const node = this.#allocate(NODE_WORDS + transitions.length);
@@ -344,9 +377,9 @@ export class DecisionTree {
   }
 
   /** Passes all nodes that the values of a state vector lead to, and collects their transitions. */
-  follow(vector: Int32Array): void {
-    this.size = 0;
-    for (let test = this.#run(FIRST_TEST, vector); test !== END; test = this.#run(test, vector)) {
+  follow(vector: Int32Array, starts: readonly number[]): void {
+    this.size = this.#started = 0;
+    for (let test = END; (test = this.#run(test, vector, starts)) !== END;) {
       const node = this.#lead(test, this.#valueOf(test, vector), vector);
       test = (node === NO_NODE ? END : this.#pass(node)) || this.#words[test + NEXT]!;
     }
@@ -359,23 +392,28 @@ export class DecisionTree {
   }
 
   /** The fast path: goes on up to a test whose array has no node for its value. */
-  #run(test: number, vector: Int32Array): number {
+  #run(test: number, vector: Int32Array, starts: readonly number[]): number {
     const words = this.#words, { found } = this;
-    let { size } = this;
-    while (test !== END) {
+    let { size } = this, started = this.#started;
+    while (test !== END || started < starts.length) {
+      if (test === END) test = starts[started++]!;
       const variable = words[test + VARIABLE]!;
       const value = variable >= 0 ? vector[variable]! : this.#valueOf(test, vector);
       if (value >= words[test + CAPACITY]!) break;
       const node = words[words[test + ANSWERS]! + value]!;
       if (node <= SEEN_ONCE) break;
-      // As `#pass`, on local variables.
+      // As `#pass`. Two words are copied whatever the count: a branch on it is hard to predict.
       const count = words[node + COUNT]!;
-      if (size + count > found.length) break;
-      for (let i = 0; i < count; i++) found[size++] = words[node + NODE_WORDS + i]!;
+      if (size + count + 2 > found.length) break;
+      found[size] = words[node + NODE_WORDS]!;
+      found[size + 1] = words[node + NODE_WORDS + 1]!;
+      for (let i = 2; i < count; i++) found[size + i] = words[node + NODE_WORDS + i]!;
+      size += count;
       words[node + PASSES]!++;
       test = words[node + NEXT] || words[test + NEXT]!;
     }
     this.size = size;
+    this.#started = started;
     return test;
   }
 
@@ -456,7 +494,8 @@ export class DecisionTree {
 
   #allocate(words: number): number {
     this.#end += words;
-    while (this.#end > this.#words.length) this.#words = doubled(this.#words);
+    // `#run` reads two words beyond a node.
+    while (this.#end + 2 > this.#words.length) this.#words = doubled(this.#words);
     return this.#end - words;
   }
 }

@@ -141,16 +141,16 @@ function treeOfThree(most?: number) {
   const names = ["first", "second", "third"];
   const found: string[] = [];
   let learned = 0;
-  const tests = names.map((_, variable) => ({ variable, part: undefined }));
-  const tree: DecisionTree = new DecisionTree(tests, (test, value, isNew): number => {
+  const tree: DecisionTree = new DecisionTree((test, value, isNew): number => {
     learned++;
     if (isNew) return NO_NODE;
     const follows = test === 0 ? [{ variable: 1, part: remainder }] : [];
     if (test === 0) names.push(`remainder after ${value}`);
     return tree.node([found.push(`${names[test]} is ${value}`) - 1], follows);
   }, most);
+  const starts = names.map((_, variable) => tree.start({ variable, part: undefined }));
   const follow = (vector: readonly number[]) => {
-    tree.follow(Int32Array.from(vector));
+    tree.follow(Int32Array.from(vector), starts);
     return Array.from(tree.found.subarray(0, tree.size), (index) => found[index]!);
   };
   return { tree, follow, learned: () => learned };

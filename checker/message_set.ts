@@ -23,8 +23,9 @@ export class MessageSets {
     this.#onNew = onNew;
   }
 
-  messages(set: number): Iterable<number> {
-    return this.#sets[set]!;
+  /** The messages of a set, by the name of the actor that they are for. */
+  byReceiver(set: number): Map<string, number[]> {
+    return Map.groupBy(this.#sets[set]!, (message) => this.#messages[message]!.to);
   }
 
   /** Whether a message is in a set, as something that can be read of it. */
