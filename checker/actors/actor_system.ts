@@ -9,15 +9,10 @@ import { type AnyStateMachine, createActor } from "xstate";
 import { invokedName } from "../chart_parts.ts";
 import type { Event } from "../system.ts";
 import { InternalEvents } from "./internal_events.ts";
-import {
-  ObservedMachine,
-  type Observer,
-  type Place,
-  type StepRecord,
-  type Untyped,
-} from "./observed_machine.ts";
+import { ObservedMachine, type Observer, type Untyped } from "./observed_machine.ts";
+import { type Region, Regions } from "./regions.ts";
 import type { Environment, Outcomes } from "./specification.ts";
-import type { Context } from "./tracked_context.ts";
+import type { Place, StepRecord } from "./step_record.ts";
 import { holdsUnknown, isComputedFromUnknown, unknownUses, watched } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
 
@@ -89,6 +84,8 @@ export class ActorSystem implements Observer {
   /** The names by which `outcomes` could speak of the actors so far. */
   readonly offerNames = new Set<string>();
   readonly facts = new WeakMap<Actor, ActorFacts>();
+  /** Those of the root, once it is started. */
+  regions!: Regions;
   /** The actors of the present state, the root first. */
   actors: Actor[] = [];
   waiting: readonly WaitingEvent[] = [];
@@ -179,8 +176,8 @@ export class ActorSystem implements Observer {
     };
   }
 
-  /** @param context Stands in for that of the root. */
-  restore({ actors, waiting, registered }: Checkpoint, context?: Context): void {
+  /** @param rootSnapshot Stands in for that of the root. */
+  restore({ actors, waiting, registered }: Checkpoint, rootSnapshot?: unknown): void {
     [this.waiting, this.registered] = [waiting, registered];
     this.actors = actors.map(({ actor, snapshot, status, mailbox, observers }) => {
       actor._snapshot = snapshot;
@@ -190,7 +187,7 @@ export class ActorSystem implements Observer {
       if (actor.observers.size + observers.length > 0) actor.observers = new Set(observers);
       return actor;
     });
-    if (context) this.root._snapshot = { ...this.root._snapshot, context };
+    if (rootSnapshot) this.root._snapshot = rootSnapshot;
   }
 
   /** Lets each read of the unknown value in the present state be counted. */
@@ -304,7 +301,18 @@ export class ActorSystem implements Observer {
       this.machines.set(logic, new ObservedMachine(logic, machine, this));
     }
     actor.logic = this.machines.get(logic)!.copy;
+    if (!parent) this.#watchRegions(actor);
     record.enter({ machine, rule: "its context" });
+  }
+
+  /** A rule that gets hold of the root's snapshot may read any region. */
+  #watchRegions(root: Actor): void {
+    const read = (region: Region) => void this.record?.tracked?.reads.add(region);
+    this.regions = new Regions(root.logic, read);
+    for (const method of ["getSnapshot", "getPersistedSnapshot"]) {
+      const own = root[method].bind(root);
+      root[method] = (options: unknown) => (this.regions.all.forEach(read), own(options));
+    }
   }
 
   #noteErrors(actor: Actor, isRun: boolean): void {

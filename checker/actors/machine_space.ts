@@ -1,6 +1,6 @@
 /**
  * The state space of a machine with its actors. A state is a configuration, which is all but the
- * scalar fields of the root's context, and a vector of these.
+ * scalar fields of the root's context and the states of its regions, and a vector of these.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { ModelError } from "../model_error.ts";
 import { PairTable } from "../state_compression.ts";
 import { type Actor, ActorSystem, type Checkpoint, isRunning, SETTLE } from "./actor_system.ts";
 import { type ActorMove, externalMove, isInternal, movesOf } from "./moves.ts";
-import { type Place, StepRecord, unstableText } from "./observed_machine.ts";
+import { type Region, withRegions } from "./regions.ts";
 import type { Environment } from "./specification.ts";
 import { StateKey } from "./state_key.ts";
 import {
@@ -22,6 +22,7 @@ import {
   type StateSpace,
   stateText,
 } from "./state_space.ts";
+import { type Place, StepRecord, unstableText } from "./step_record.ts";
 import { type Context, TrackedContext } from "./tracked_context.ts";
 import { unknownUses } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
@@ -50,9 +51,11 @@ interface Configuration {
   readonly checkpoint: Checkpoint;
   /** The root's context in the first state that had this configuration. */
   readonly context: Context;
-  /** The field of each place in a vector. */
+  /** What each place of a vector stands for: first the scalars, by name, and then the regions. */
+  readonly variables: readonly (string | Region)[];
+  /** The values of each scalar. */
   readonly fields: readonly ScalarField[];
-  /** Its moves, each with its results by the scalars that it reads. */
+  /** Its moves, each with its results by the variables that it reads. */
   moves?: readonly { readonly move: ActorMove; readonly results: MemoizedRule<Result[]> }[];
 }
 
@@ -62,7 +65,7 @@ interface Result {
   /** The number of the name; -1 for a line of a log. */
   move: number;
   readonly to: Configuration;
-  /** For each scalar: its place in the vector before, or the complement of its new value. */
+  /** For each variable: its place in the vector before, or the complement of its new value. */
   readonly sources: readonly number[];
   readonly answers: readonly boolean[];
   readonly echoes: readonly string[];
@@ -101,7 +104,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   /** A vector is a pair: all but its last number, and that one. */
   readonly #vectors = new PairTable();
   readonly #states = new PairTable();
-  /** The scalars of the state at hand. */
+  /** The variables of the state at hand. */
   #vector = new Int32Array(0);
   readonly #used = { work: 0, characters: 0, depth: 0, values: 0 };
   readonly #unknownMoves = new Set<string>();
@@ -116,7 +119,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     const record = new StepRecord(name);
     this.#system.start(record);
     this.firstEchoes = [...record.delivered];
-    this.#stateAfter(this.#resultOf("", record, []));
+    this.#stateAfter(this.#resultOf("", record));
   }
 
   get size(): number {
@@ -144,7 +147,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   expand(at: number, visit: (move: number, to: number) => void): void {
     const from = this.#load(at);
     const moves = this.#movesOf(from);
-    this.#used.work += WORK.lookup * moves.length * from.fields.length;
+    this.#used.work += WORK.lookup * moves.length * from.variables.length;
     for (const { results } of moves) {
       for (const result of results.ask(this.#vector)) visit(result.move, this.#stateAfter(result));
     }
@@ -152,8 +155,8 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
 
   view(at: number): AnyMachineSnapshot {
     const configuration = this.#load(at);
-    const context = this.#contextOf(configuration);
-    this.#system.restore(configuration.checkpoint, context);
+    const snapshot = this.#snapshotOf(configuration, this.#contextOf(configuration));
+    this.#system.restore(configuration.checkpoint, snapshot);
     if (this.#unknownMoves.size > 0 || configuration.key.text.includes("unknown")) {
       this.#system.watchUnknown();
     }
@@ -177,7 +180,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     );
   }
 
-  describe(at: number): ActorDescription[] {
+  describe(at: number, show = displayed): ActorDescription[] {
     this.view(at);
     const { actors, facts } = this.#system;
     return actors.filter((actor) => /machine|reducer/.test(facts.get(actor)!.kind)).map((actor) => {
@@ -186,7 +189,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
       return {
         actor: facts.get(actor)!.name,
         state: stateText(value),
-        context: Object.fromEntries(fields.map(([name, one]) => [name, displayed(one)])),
+        context: Object.fromEntries(fields.map(([name, one]) => [name, show(one)])),
       };
     });
   }
@@ -350,7 +353,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   /** Makes a state the one at hand. */
   #load(at: number): Configuration {
     const configuration = this.#configurations[this.#states.left(at)]!;
-    const { length } = configuration.fields;
+    const { length } = configuration.variables;
     if (this.#vector.length < length) this.#vector = new Int32Array(length);
     for (let i = length - 1, rest = this.#states.right(at); i >= 0; i--) {
       this.#vector[i] = i === 0 ? rest : this.#vectors.right(rest);
@@ -375,6 +378,13 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     return copy;
   }
 
+  /** The root's snapshot in the state at hand. */
+  #snapshotOf({ checkpoint, key }: Configuration, context: Context): AnyMachineSnapshot {
+    const snapshot = { ...checkpoint.actors[0]!.snapshot, context };
+    if (key.regions.length === 0) return snapshot;
+    return withRegions(snapshot, key.regions, this.#vector.subarray(key.scalars.length));
+  }
+
   #movesOf(from: Configuration): NonNullable<Configuration["moves"]> {
     if (from.moves) return from.moves;
     this.#system.restore(from.checkpoint);
@@ -383,8 +393,8 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
       results: new MemoizedRule((read) => this.#numbered(move, this.#compute(from, move, read))),
     }));
     this.#hasRacingTimers ||= moves.filter(({ move }) => move.isTimer).length > 1;
-    // Without scalars a configuration is one state: nothing would be asked twice.
-    return from.fields.length > 0 ? from.moves = moves : moves;
+    // Without variables a configuration is one state: nothing would be asked twice.
+    return from.variables.length > 0 ? from.moves = moves : moves;
   }
 
   #numbered(move: ActorMove, results: Result[]): Result[] {
@@ -422,7 +432,10 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
           ? new ModelError(error.message, { path: [move.name] })
           : error;
       }
-      for (const field of record.tracked!.reads) read(from.key.scalars.indexOf(field));
+      for (const one of record.tracked!.reads) {
+        const variable = from.variables.indexOf(one as string | Region);
+        if (variable >= 0) read(variable);
+      }
       refusedBy?.push(...record.refusedBy);
       const guesses = [...record.guesses.values()];
       for (let i = answers.length; i < guesses.length; i++) {
@@ -452,15 +465,15 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     );
   }
 
-  #placeOf({ checkpoint }: Configuration, move: ActorMove): Place {
-    const state = stateText(checkpoint.actors[0]!.snapshot.value);
+  #placeOf(from: Configuration, move: ActorMove): Place {
+    const state = stateText(this.#snapshotOf(from, from.context).value);
     return { machine: this.name, ...state && { state }, rule: `a rule of the move ${move.name}` };
   }
 
   #attempt(from: Configuration, move: ActorMove, record: StepRecord): Result | undefined {
     const seen = unknownUses.seen;
     record.changedField = () => from.key.changedField()?.path;
-    this.#system.restore(from.checkpoint, record.tracked!.context);
+    this.#system.restore(from.checkpoint, this.#snapshotOf(from, record.tracked!.context));
     this.#system.step(record, move.happen);
     if (record.changedField()) record.assertUnchanged(this.#placeOf(from, move));
     this.#used.work += WORK.actor * from.key.actors.length + WORK.character * from.key.text.length +
@@ -481,25 +494,33 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
       record.delivered.shift();
     }
     const name = guesses.length === 0 ? move.name : `${move.name} [${guesses.join(", ")}]`;
-    return this.#resultOf(name, record, from.key.scalars);
+    return this.#resultOf(name, record, from);
   }
 
-  #resultOf(name: string, record: StepRecord, scalarsBefore: readonly string[]): Result {
+  #resultOf(name: string, record: StepRecord, from?: Configuration): Result {
     const key = new StateKey(this.#system, record);
     this.#used.work += WORK.character * key.text.length;
-    const { context } = this.#system.root.getSnapshot();
-    const { tracked } = record;
+    const snapshot = this.#system.root.getSnapshot();
+    const [{ context }, { tracked }] = [snapshot, record];
     if (tracked) tracked.isCopying = true;
     const to = this.#byKey.get(key.text) ?? this.#addConfiguration(key, { ...context });
     this.ignoredOrder ||= key.order !== to.key.order;
     const sources = key.scalars.map((field, i) => {
-      if (tracked?.isUntouched(context, field)) return scalarsBefore.indexOf(field);
+      if (tracked?.isUntouched(context, field)) return from!.variables.indexOf(field);
       const known = to.fields[i]!.values.length;
       const number = to.fields[i]!.numberOf(context[field]);
       if (number === known) this.#used.characters += lengthOf(context[field]);
       this.#used.values = Math.max(this.#used.values, number);
       return ~number;
     });
+    // A region that is a variable no more has become part of the configuration.
+    for (const one of from?.key.regions ?? []) {
+      if (!key.regions.includes(one)) tracked!.reads.add(one);
+    }
+    for (const region of key.regions) {
+      const before = tracked?.reads.has(region) === false ? from!.variables.indexOf(region) : -1;
+      sources.push(before < 0 ? ~region.numberIn(snapshot) : before);
+    }
     for (const type of record.delivered) this.#sentTypes.add(type);
     const answers = [...record.guesses.values()];
     return { name, move: -1, to, sources, answers, echoes: record.delivered };
@@ -511,7 +532,8 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
       return this.#fields.get(name)!;
     });
     const checkpoint = this.#system.save(key.actors);
-    const configuration = { id: this.#configurations.length, key, checkpoint, context, fields };
+    const [id, variables] = [this.#configurations.length, [...key.scalars, ...key.regions]];
+    const configuration = { id, key, checkpoint, context, variables, fields };
     this.#used.characters += key.text.length;
     this.#used.depth = Math.max(this.#used.depth, key.depth);
     this.#configurations.push(configuration);

@@ -62,10 +62,21 @@ function actorMoves(system: ActorSystem, actor: Actor): ActorMove[] {
   const { kind } = system.facts.get(actor)!;
   if (kind === "reducer") return [];
   if (kind !== "machine") return outcomeMoves(system, actor);
+  const { _nodes } = actor.getSnapshot();
+  if (!knownEventMoves.has(_nodes)) knownEventMoves.set(_nodes, eventMoves(system, actor));
+  return knownEventMoves.get(_nodes)!;
+}
+
+/** By the active states of an actor: XState keeps that list through a step that only assigns. */
+const knownEventMoves = new WeakMap<object, ActorMove[]>();
+
+function eventMoves(system: ActorSystem, actor: Actor): ActorMove[] {
   const { events = [] } = system.environment;
-  const nodes: AnyStateNode[] = actor.getSnapshot()._nodes.toSorted(
-    (one: AnyStateNode, other: AnyStateNode) => one.order - other.order,
-  );
+  // The moves are the same whatever state a region is in: an event that none takes leads nowhere.
+  const snapshot = actor.getSnapshot();
+  const regions = actor === system.root ? system.regions.activeIn(snapshot) : [];
+  const nodes: AnyStateNode[] = [...snapshot._nodes, ...regions.flatMap(({ nodes }) => [...nodes])]
+    .sort((one, other) => one.order - other.order);
   const handled = nodes.flatMap(({ transitions }) => [...transitions.keys()]);
   // An event without a transition still makes XState try `always` again.
   const isAnyHeard = nodes.some(({ always }) => always);

@@ -6,17 +6,12 @@
  */
 import { and, type AnyStateMachine, type AnyStateNode } from "xstate";
 import { type CoverageMark, stateName, visitChart } from "../chart_parts.ts";
-import { ModelError } from "../model_error.ts";
-import {
-  awaitClockTick,
-  clockTime,
-  listening,
-  underOtherLuck,
-  watchedFunction,
-} from "./impurity.ts";
+import { awaitClockTick, clockTime, underOtherLuck, watchedFunction } from "./impurity.ts";
 import type { Environment } from "./specification.ts";
-import type { Context, TrackedContext } from "./tracked_context.ts";
+import { inPlaceText, type Place, StepRecord, unstableText } from "./step_record.ts";
+import type { Context } from "./tracked_context.ts";
 import {
+  bringsUnknown,
   holdsUnknown,
   isComputedFromUnknown,
   UNKNOWN,
@@ -30,121 +25,11 @@ import { displayed, isScalar } from "./value_text.ts";
 // deno-lint-ignore no-explicit-any
 export type Untyped = any;
 
-/** Where a rule stands. */
-export interface Place {
-  readonly machine: string;
-  readonly state?: string;
-  /** Such as `action "add" of idle --go--> busy`. */
-  readonly rule: string;
-}
-
-/** Rules in one step beyond which it is taken to go round in circles. */
-const MAX_RULES = 10_000;
-
 /** The first calls of each rule are made twice: one that counts in a variable outside shows it. */
 const REPEATED_CALLS = 16;
 
 /** The very first call is made so often: a coin that cannot be watched shows both sides. */
 const FIRST_CALLS = 64;
-
-/** What is seen of one step. */
-export class StepRecord {
-  /** The rule at work. */
-  place: Place;
-  /** Why the machine cannot be explored. Kept here, because XState catches what a rule throws. */
-  refusal: ModelError | undefined;
-  /** The first impure call, such as `reads the clock (Date.now)`. */
-  impurity: { readonly sentence: string; readonly place: Place } | undefined;
-  /** Whether any actor had a transition for its event. */
-  isTaken = false;
-  /** The types of the events that actors were sent. */
-  readonly delivered: string[] = [];
-  /** How many actors were made. */
-  spawned = 0;
-  /** The answer that was assumed of each guard that read the unknown value. */
-  readonly guesses = new Map<string, boolean>();
-  /** The guards that were false. */
-  readonly refusedBy: string[] = [];
-  /** The rule that last assigned each field. */
-  readonly writers = new Map<string, Place>();
-  /** Finds a field of the state before the step that has been changed in place. */
-  changedField: (() => string | undefined) | undefined;
-  /** Whether a transition was taken for the first time. */
-  isNew = false;
-  /** Whether the unknown value was assigned. */
-  assignsUnknown = false;
-  /** How many rules were run. */
-  rules = 0;
-  readonly #firstTypes = new Map<string, string>();
-
-  /** @param answers The first guesses; later ones are true. */
-  constructor(
-    machine: string,
-    readonly answers: readonly boolean[] = [],
-    readonly tracked?: TrackedContext,
-  ) {
-    this.place = { machine, rule: "its context" };
-  }
-
-  enter(place: Place): void {
-    if (this.refusal) throw this.refusal;
-    this.place = place;
-    if (++this.rules <= MAX_RULES) return;
-    this.assertPure();
-    const advice = this.guesses.size > 0 ? ", with a guard on an unknown value: offer values" : "";
-    this.refuse(`is part of a step that never ends, or not within ${MAX_RULES} rules${advice}`);
-  }
-
-  refuse(what: string, { machine, state, rule }: Place = this.place): never {
-    const where = state === undefined || state === machine ? "" : `, state "${state}"`;
-    throw this.refusal ??= new ModelError(`Machine "${machine}"${where}: ${rule} ${what}`);
-  }
-
-  /** Runs a step, and notes its first impure call. */
-  listen(step: () => unknown): void {
-    listening((sentence, real) => {
-      this.impurity ??= { sentence, place: this.place };
-      return real();
-    }, step);
-  }
-
-  /** Refuses the machine if an impure function was called. */
-  assertPure(fields: readonly string[] = []): void {
-    if (this.impurity === undefined) return;
-    const { sentence, place } = this.impurity;
-    this.refuse(`${sentence}${forFields(fields)}. ${purityAdvice(place)}`, place);
-  }
-
-  /** Refuses the machine if the state before the step is not what it was. */
-  assertUnchanged(place: Place): void {
-    const field = this.changedField?.();
-    if (field) this.refuse(inPlaceText(field), place);
-  }
-
-  /** A guard keeps its answer within a step, unless it is asked about another event. */
-  guess(name: string, type: string): boolean {
-    if (!this.#firstTypes.has(name)) this.#firstTypes.set(name, type);
-    const guard = this.#firstTypes.get(name) === type ? name : `${name} on ${type}`;
-    if (!this.guesses.has(guard)) this.guesses.set(guard, this.answers[this.guesses.size] ?? true);
-    return this.guesses.get(guard)!;
-  }
-}
-
-/** `provide` replaces only rules that have a name, and never the first context. */
-function purityAdvice(place?: Place): string {
-  return place?.rule === "its context"
-    ? 'Let "input" bring the value, or explore a copy with a fixed context: ' +
-      "createMachine({ ...machine.config, context }, machine.implementations)"
-    : "Let an event bring the value, or replace the rule by its name with machine.provide()";
-}
-
-function inPlaceText(field: string): string {
-  return `changes ${field} in place: assign a changed copy instead`;
-}
-
-function forFields(fields: readonly string[]): string {
-  return fields.length === 0 ? "" : ` for ${fields.map((field) => `context.${field}`).join(", ")}`;
-}
 
 /** What an observed machine reports to. */
 export interface Observer {
@@ -157,6 +42,8 @@ export interface Observer {
   readonly blindRules: Set<string>;
   /** True once any context has held the unknown value. */
   keepsUnknown: boolean;
+  /** Notes what `stateIn` reads of a snapshot. */
+  readonly regions?: { watched(snapshot: unknown): unknown };
 }
 
 /** Source text by which a custom action shows that it is more than a side effect. */
@@ -297,9 +184,10 @@ export class ObservedMachine {
         }),
       });
     }
-    const resolve = (...args: Untyped[]) => {
+    const resolve = (scope: unknown, snapshot: unknown, ...rest: Untyped[]) => {
       const [seen, place] = [unknownUses.seen, this.#record.place];
-      const [snapshot, params, actions] = action.resolve(...args);
+      const args = [scope, this.#observer.regions?.watched(snapshot) ?? snapshot, ...rest];
+      const [, params, actions] = action.resolve(...args);
       const again = (...both: unknown[]) => action.resolve(...args.toSpliced(2, 2, ...both));
       this.#watchedRun(again, args[2], args[3]);
       if (unknownUses.seen > seen) this.#noteBlind(place);
@@ -343,10 +231,7 @@ export class ObservedMachine {
   }
 
   #mayReadUnknown({ event }: Untyped, params?: unknown): boolean {
-    const { seen } = unknownUses;
-    const may = this.#observer.keepsUnknown || holdsUnknown(event) || holdsUnknown(params);
-    unknownUses.seen = seen;
-    return may;
+    return this.#observer.keepsUnknown || bringsUnknown(event) || bringsUnknown(params);
   }
 
   #assign(action: Untyped): Untyped {
@@ -513,14 +398,6 @@ function needs(name: string): string {
   return `needs "${name}", which has no implementation: add one with machine.provide()`;
 }
 
-/** Why a rule is refused whose result is not a function of its arguments. */
-export function unstableText(fields: readonly string[], place?: Place): string {
-  return `gives two results${
-    forFields(fields)
-  } when asked twice: it reads the clock, draws at random, counts in a ` +
-    `variable outside, or changes its arguments in place. ${purityAdvice(place)}`;
-}
-
 function watchedArguments(args: Untyped): Untyped {
   return { ...args, context: watched(args.context), event: watched(args.event) };
 }
@@ -582,12 +459,12 @@ function knownDelay(delay: Untyped): Untyped {
 }
 
 /** An action that XState runs at once, in its turn; the actions that it gives follow. */
-function builtIn(run: () => Untyped[] | undefined): Untyped {
+export function builtIn(run: () => Untyped[] | undefined): Untyped {
   return changed({}, { resolve: (_: unknown, snapshot: unknown) => [snapshot, undefined, run()] });
 }
 
 /** XState's own actions and guards are functions with fields. */
-function changed(rule: object, fields: object): Untyped {
+export function changed(rule: object, fields: object): Untyped {
   return Object.assign(() => {}, rule, fields);
 }
 
@@ -596,5 +473,7 @@ function nameOf(rule: Untyped): string | undefined {
 }
 
 function mapValues(record: object, map: (value: Untyped, name: string) => unknown): Untyped {
-  return Object.fromEntries(Object.entries(record).map(([name, one]) => [name, map(one, name)]));
+  const mapped: Untyped = { ...record };
+  for (const name of Object.keys(mapped)) mapped[name] = map(mapped[name], name);
+  return mapped;
 }

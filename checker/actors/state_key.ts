@@ -6,7 +6,9 @@
 import type { AnyStateNode } from "xstate";
 import { type Actor, type ActorSystem, isRunning } from "./actor_system.ts";
 import { timersBefore } from "./moves.ts";
-import type { StepRecord, Untyped } from "./observed_machine.ts";
+import type { Untyped } from "./observed_machine.ts";
+import { nodesOutside, nodesText, type Region } from "./regions.ts";
+import type { StepRecord } from "./step_record.ts";
 import { IncomparableError, isScalar, textOf, type TextOptions } from "./value_text.ts";
 
 /** One value of a state, and its text when the state was reached. */
@@ -18,7 +20,7 @@ export interface StateField {
   readonly text: string;
 }
 
-/** The key of the present state, without the scalar fields of the root's context. */
+/** The key of the present state, without the root's regions and the scalars of its context. */
 export class StateKey {
   readonly text: string;
   /** The actors that run or are referred to, in an order that equal states share. */
@@ -27,6 +29,8 @@ export class StateKey {
   readonly scalars: string[] = [];
   /** The fields that are not. */
   readonly fields: StateField[] = [];
+  /** The regions that are left out. */
+  readonly regions: readonly Region[];
   /** The order within maps, sets and objects, where the text ignores it. */
   order = "";
   /** How deep its values are nested. */
@@ -38,6 +42,7 @@ export class StateKey {
   constructor(system: ActorSystem, record: StepRecord) {
     this.#system = system;
     this.actors = [system.root];
+    this.regions = regionsApart(system);
     this.#options = {
       ordered: system.environment.ordered,
       structural: system.environment.structural,
@@ -99,7 +104,7 @@ export class StateKey {
     for (const [id, other] of registered) if (other === actor) text += ` as ${id}`;
     // A machine that failed before its first state has no chart.
     if (kind === "machine" && snapshot._nodes) {
-      text += ` ${this.#chartText(snapshot)} ${this.#contextText(actor, record)}`;
+      text += ` ${this.#chartText(actor, snapshot)} ${this.#contextText(actor, record)}`;
     }
     const readsInput = typeof environment.outcomes?.[offer!] === "function";
     for (const name of kind === "machine" ? ["output", "error"] : Object.keys(snapshot)) {
@@ -111,7 +116,9 @@ export class StateKey {
     return text;
   }
 
-  #chartText({ _nodes: nodes, historyValue, children }: Untyped): string {
+  #chartText(actor: Actor, snapshot: Untyped): string {
+    const { historyValue, children } = snapshot;
+    const nodes = nodesOutside(actor === this.#system.root ? this.regions : [], snapshot);
     let text = `${nodesText(nodes)} ${eventlessOrder(nodes)}`;
     for (const id of Object.keys(historyValue).sort()) {
       text += ` ${id}=${nodesText(historyValue[id])}`;
@@ -159,8 +166,13 @@ export class StateKey {
   }
 }
 
-function nodesText(nodes: readonly AnyStateNode[]): string {
-  return nodes.map(({ order }) => order).sort((one, other) => one - other).join();
+/**
+ * The regions that are variables. There are none while an observer sees them all in each step, nor
+ * while a timer may outlive its state, which decides when it is due.
+ */
+function regionsApart({ root, regions, waiting }: ActorSystem): Region[] {
+  if (root.observers.size > 0 || waiting.some(({ isForgotten }) => isForgotten)) return [];
+  return regions.activeIn(root.getSnapshot());
 }
 
 /** XState tries the `always` of parallel regions in the order in which their states were entered. */

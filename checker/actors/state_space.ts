@@ -57,7 +57,8 @@ export interface StateSpace<State> {
   status(at: number): "active" | "done" | "error";
   /** The snapshot of each machine, by the name of its actor. */
   snapshots(at: number): Record<string, LocalState>;
-  describe(at: number): ActorDescription[];
+  /** @param show Writes a value of a context. */
+  describe(at: number, show?: (value: unknown) => string): ActorDescription[];
   /** The state after a path, without anything that was remembered; undefined if it is impossible. */
   play(path: readonly string[]): State | undefined;
   charts(): ChartCoverage[];

@@ -76,11 +76,11 @@ export class SystemSpace implements StateSpace<GlobalState> {
     return Object.fromEntries(this.#model.actors.map((actor) => [actor, state.local(actor)]));
   }
 
-  describe(at: number): ActorDescription[] {
+  describe(at: number, show = displayed): ActorDescription[] {
     const state = this.view(at);
     return this.#model.actors.map((actor) => {
       const { value, context } = state.local(actor);
-      const fields = Object.entries(context).map(([name, one]) => [name, displayed(one)]);
+      const fields = Object.entries(context).map(([name, one]) => [name, show(one)]);
       return { actor, state: stateText(value), context: Object.fromEntries(fields) };
     });
   }

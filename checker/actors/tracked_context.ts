@@ -10,8 +10,8 @@ export type Context = Record<string, unknown>;
 
 /** The context of one step. Scalar fields are getters until they are written. */
 export class TrackedContext {
-  /** The fields that were read before they were written, in that order. */
-  readonly reads = new Set<string>();
+  /** The fields that were read before they were written, and the regions, in that order. */
+  readonly reads = new Set<string | object>();
   /** True while XState copies the context in `assign`: that reads nothing. */
   isCopying = false;
   /** The context that the step starts with. */

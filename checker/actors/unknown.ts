@@ -34,9 +34,12 @@ function converted<T>(value: T): T {
   return value;
 }
 
+/** The events that make up their payload when asked for it: they hold nothing. */
+const bareEvents = new WeakSet<object>();
+
 /** An event of which only the type is known. */
 export function withUnknownPayload(type: string): Event {
-  return new Proxy({ type }, {
+  const event = new Proxy({ type }, {
     get(event, field) {
       if (typeof field === "symbol" || field in event || field === "toJSON") {
         return Reflect.get(event, field);
@@ -47,6 +50,8 @@ export function withUnknownPayload(type: string): Event {
     has: (event, field) => field in event || converted(false),
     ownKeys: (event) => (unknownUses.seen++, Reflect.ownKeys(event)),
   });
+  bareEvents.add(event);
+  return event;
 }
 
 /**
@@ -77,9 +82,20 @@ export function watchedIfUnknown<T>(data: T): T {
 export function holdsUnknown(value: unknown, visited?: Set<unknown>): boolean {
   if (typeof value !== "object" || visited?.has(value)) return value === UNKNOWN;
   const isCollection = value instanceof Map || value instanceof Set;
-  const parts = isCollection ? [...value] : isPlain(value) ? Object.values(value) : [];
-  (visited ??= new Set()).add(value);
-  return parts.some((part) => holdsUnknown(part, visited));
+  for (const part of isCollection ? value : isPlain(value) ? Object.values(value) : []) {
+    if (typeof part === "object") (visited ??= new Set()).add(value);
+    if (holdsUnknown(part, visited)) return true;
+  }
+  return false;
+}
+
+/** As {@link holdsUnknown}, but it does not count as a use, and is quick for the usual event. */
+export function bringsUnknown(value: unknown): boolean {
+  if (bareEvents.has(value as object)) return false;
+  const { seen } = unknownUses;
+  const holds = holdsUnknown(value);
+  unknownUses.seen = seen;
+  return holds;
 }
 
 /** Whether a rule has read the unknown value since `before`, and done more than to pass it on. */

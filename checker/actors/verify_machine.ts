@@ -370,7 +370,7 @@ class Search {
       if (step < offsets[at + 1]! || this.#outside.has(at) || this.space.status(at) !== status) {
         continue;
       }
-      const key = chartStates(this.space.describe(at));
+      const key = chartStates(this.space.describe(at, () => ""));
       if (!groups.has(key)) groups.set(key, { states: 0, run: this.#runOf(this.#paths.to(at)) });
       groups.get(key)!.states++;
     }

@@ -38,7 +38,7 @@ const unreached = ({ charts }: MachineReport) => charts.flatMap(({ unreached }) 
 const assumed = ({ assumptions }: MachineReport) => assumptions.join("\n");
 
 it("random machines do what they do in plain XState", async () => {
-  for (const seed of [5, 7]) assertEquals(await compareWithXState(seed), true);
+  for (const seed of [5, 7]) assertEquals(await compareWithXState(seed, "actors"), true);
 });
 
 it("a wildcard is taken by an event that the development build of XState allows", () => {

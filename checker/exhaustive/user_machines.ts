@@ -8,11 +8,13 @@ import { ModelError } from "../model_error.ts";
 import { compareWithXState } from "../testing/random_machines.ts";
 import { machineOf } from "../testing/user_machines.ts";
 
-it("many random machines do what they do in plain XState", async () => {
-  let compared = 0;
-  for (let seed = 0; seed < 60; seed++) if (await compareWithXState(seed)) compared++;
-  assert(compared > 35, `only ${compared} were not refused`);
-});
+for (const kind of ["actors", "regions"] as const) {
+  it(`many random machines with ${kind} do what they do in plain XState`, async () => {
+    let compared = 0;
+    for (let seed = 0; seed < 60; seed++) if (await compareWithXState(seed, kind)) compared++;
+    assert(compared > 35, `only ${compared} were not refused`);
+  });
+}
 
 function growing(value: Untyped, grow: (value: Untyped) => unknown) {
   const actions = assign({ value: ({ context }) => grow(context.value) });

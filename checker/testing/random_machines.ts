@@ -15,10 +15,10 @@ import { textOf } from "../actors/value_text.ts";
 import { ModelError } from "../model_error.ts";
 import { Random } from "../simulate.ts";
 
-const EVENTS = [{ type: "a" }, { type: "b" }];
+const EVENTS = ["a", "b", "u", "v"].map((type) => ({ type }));
 const ENVIRONMENT = {
   events: EVENTS,
-  internal: ["c", "d"],
+  internal: ["c", "d", "d.*"],
   outcomes: { job: { done: [1], error: [0] }, child: { done: [1], error: [0] } },
 };
 
@@ -44,6 +44,68 @@ class Generator extends Random {
       output: ({ context }: Untyped) => context.n,
       on: { "xstate.error.*": { actions: this.#action() } },
     }, { actors: { job, child: levels > 0 ? this.machine(levels - 1) : job } });
+  }
+
+  /** Regions that have little to do with each other, so that many steps read few of them. */
+  regions(): x.AnyStateMachine {
+    const names = ["a", "u", "v"];
+    const states = Object.fromEntries(names.map((name) => [name, this.#region(name, names)]));
+    const history = this.pick("deep", "shallow");
+    return x.createMachine({
+      context: { n: 0, m: 0 },
+      initial: "all",
+      states: {
+        all: {
+          type: "parallel",
+          states: { ...states, h: { type: "history", history } },
+          on: { b: this.pick("none", "#u-q", undefined) },
+          onDone: "none",
+        },
+        none: { on: { b: this.pick("all", "all.h", "#v-q") } },
+      },
+    } as Untyped, { actors: { job } });
+  }
+
+  #region(name: string, names: readonly string[]): object {
+    const guard = (): Untyped => {
+      const [other, state] = [this.pick(...names), this.pick("p", "q")];
+      const named = [`#${other}-${state}`, `all.${other}.${state}`, { all: { [other]: state } }];
+      return this.pick<unknown>(...named.map(x.stateIn), ({ context }: Untyped) => context.n === 1);
+    };
+    const action = (isMet = guard()) =>
+      this.pick<unknown>(
+        x.raise({ type: this.pick("c", "d") }),
+        x.assign({ n: ({ context }) => 1 - context.n }),
+        x.assign({ m: ({ self }) => Number(self.getSnapshot().hasTag("u-q")) }),
+        x.enqueueActions(({ enqueue, check }) => enqueue.assign({ m: Number(check(isMet)) })),
+      );
+    const go = (next: string) => ({
+      target: this.pick(next, next, next, next, next, "h", `#${this.pick(...names)}-q`),
+      ...this.oneIn(10, () => ({ reenter: true })),
+      ...this.oneIn(4, () => ({ guard: x.not(guard()) })),
+      ...this.oneIn(4, () => ({ actions: action() })),
+    });
+    const state = (key: string, next: string) => ({
+      id: `${name}-${key}`,
+      tags: `${name}-${key}`,
+      on: {
+        [name]: go(next),
+        ...this.oneIn(4, () => ({ [this.pick("b", "c", "d.*")]: go(next) })),
+      },
+      ...this.oneIn(10, () => ({ exit: action() })),
+      ...this.oneIn(20, () => ({ after: { 1: go(next) } })),
+      ...this.oneIn(20, () => ({ always: { target: next, guard: guard() } })),
+      ...this.oneIn(10, () => ({ invoke: { src: "job", onDone: go(next), onError: next } })),
+    });
+    const r = this.pick<object>({ type: "final" }, { type: "final" }, state("r", "p"));
+    return {
+      initial: "p",
+      states: { p: state("p", "q"), q: state("q", "r"), r, h: { type: "history" } },
+      ...this.oneIn(
+        3,
+        () => ({ on: { [name]: { target: ".p", reenter: this.pick(true, false) } } }),
+      ),
+    };
   }
 
   #parent(depth: number): object {
@@ -128,9 +190,9 @@ class Generator extends Random {
 }
 
 /** What a property can see of a snapshot, without the ids that XState makes up. */
-function seenOf({ status, value, context, output, children = {} }: Untyped): string {
+function seenOf({ status, value, context, output, tags, children = {} }: Untyped): string {
   const other = (actor: Untyped) => seenOf(actor.getSnapshot());
-  return textOf([status, value, context, output], { other }) +
+  return textOf([status, value, context, output, tags], { other }) +
     `(${Object.values(children).map(other).sort()})`;
 }
 
@@ -213,9 +275,12 @@ async function compareWalk(machine: x.AnyStateMachine, space: MachineSpace, rand
  *
  * @returns False for a machine with a step that throws or never ends.
  */
-export async function compareWithXState(seed: number): Promise<boolean> {
+export async function compareWithXState(
+  seed: number,
+  kind: "actors" | "regions",
+): Promise<boolean> {
   const random = new Generator(seed);
-  const machine = random.machine(2);
+  const machine = kind === "actors" ? random.machine(2) : random.regions();
   try {
     const space = new MachineSpace(machine, "m", ENVIRONMENT);
     // So that the walks come to states that were first reached on other paths.
@@ -224,6 +289,6 @@ export async function compareWithXState(seed: number): Promise<boolean> {
     return true;
   } catch (cause) {
     if (cause instanceof ModelError && /never ends|throws/.test(cause.message)) return false;
-    throw new Error(`The machine of seed ${seed} differs`, { cause });
+    throw new Error(`The machine with ${kind} of seed ${seed} differs`, { cause });
   }
 }
