@@ -1,12 +1,19 @@
 /**
  * States per second of `verifyMachine`, beside `getShortestPaths` of `xstate/graph` on the same
- * machines in the same run. A count that differs is an error.
+ * machines in the same run, and beside the limit of any search that asks XState about each event in
+ * each state. A count that differs is an error.
  *
  *     deno run bench/machines_bench.ts
  *
  * @module
  */
-import { type AnyStateMachine, assign, createMachine } from "xstate";
+import {
+  type AnyMachineSnapshot,
+  type AnyStateMachine,
+  assign,
+  createActor,
+  createMachine,
+} from "xstate";
 import { getShortestPaths } from "xstate/graph";
 import { verifyMachine } from "../checker/mod.ts";
 import { formatCount } from "../conformance/terminal.ts";
@@ -62,11 +69,33 @@ function measure(count: () => number): { states: number; rate: number } {
   return runs.sort((one, other) => other.rate - one.rate)[0]!;
 }
 
+/** XState's `transition` and nothing else, on states that were found beforehand. */
+function bareSteps(machine: AnyStateMachine): () => number {
+  const actor = createActor(machine);
+  const { _actorScope } = actor as unknown as { _actorScope: never };
+  const events = machine.events.map((type) => ({ type }));
+  const successors = (state: AnyMachineSnapshot) =>
+    events.map((event) => machine.transition(state, event, _actorScope));
+  const states = new Map<string, AnyMachineSnapshot>();
+  const add = (state: AnyMachineSnapshot) =>
+    states.set(JSON.stringify([state.value, state.context]), state);
+  add(actor.getSnapshot());
+  for (const state of states.values()) successors(state).forEach(add);
+  return () => (states.forEach(successors), states.size);
+}
+
 function printRow(name: string, ...cells: string[]): void {
   console.log(name.padEnd(34) + cells.map((cell) => cell.padStart(18)).join(""));
 }
 
-printRow("states per second", "states", "getShortestPaths", "verifyMachine", "ratio");
+printRow(
+  "states per second",
+  "states",
+  "getShortestPaths",
+  "verifyMachine",
+  "ratio",
+  "XState alone",
+);
 for (const [name, config] of Object.entries(CONFIGS)) {
   const machine: AnyStateMachine = createMachine(config as never);
   const ours = measure(() => verifyMachine(machine, { maxStates: Infinity }).states);
@@ -75,5 +104,6 @@ for (const [name, config] of Object.entries(CONFIGS)) {
     throw new Error(`${name}: ${ours.states}, not ${theirs.states}`);
   }
   const counts = [ours.states, theirs.rate, ours.rate].map((one) => formatCount(Math.round(one)));
-  printRow(name, ...counts, (ours.rate / theirs.rate).toFixed(1));
+  const ratios = [ours, measure(bareSteps(machine))].map(({ rate }) => rate / theirs.rate);
+  printRow(name, ...counts, ...ratios.map((ratio) => ratio.toFixed(1)));
 }
