@@ -10,7 +10,7 @@ import { MemoizedRule, type ReadVariable } from "../memoized_rule.ts";
 import { ModelError } from "../model_error.ts";
 import { PairTable } from "../state_compression.ts";
 import { type Actor, ActorSystem, type Checkpoint, isRunning, SETTLE } from "./actor_system.ts";
-import { type ActorMove, externalMove, isInternal, movesOf } from "./moves.ts";
+import { type ActorMove, externalMove, isInternal, movesOf, noteAwaited } from "./moves.ts";
 import { type Region, withRegions } from "./regions.ts";
 import type { Environment } from "./specification.ts";
 import { StateKey } from "./state_key.ts";
@@ -500,8 +500,8 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   #resultOf(name: string, record: StepRecord, from?: Configuration): Result {
     const key = new StateKey(this.#system, record);
     this.#used.work += WORK.character * key.text.length;
-    const snapshot = this.#system.root.getSnapshot();
-    const [{ context }, { tracked }] = [snapshot, record];
+    const { context } = this.#system.root.getSnapshot();
+    const { tracked } = record;
     if (tracked) tracked.isCopying = true;
     const to = this.#byKey.get(key.text) ?? this.#addConfiguration(key, { ...context });
     this.ignoredOrder ||= key.order !== to.key.order;
@@ -513,17 +513,29 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
       this.#used.values = Math.max(this.#used.values, number);
       return ~number;
     });
-    // A region that is a variable no more has become part of the configuration.
-    for (const one of from?.key.regions ?? []) {
-      if (!key.regions.includes(one)) tracked!.reads.add(one);
-    }
-    for (const region of key.regions) {
-      const before = tracked?.reads.has(region) === false ? from!.variables.indexOf(region) : -1;
-      sources.push(before < 0 ? ~region.numberIn(snapshot) : before);
-    }
+    sources.push(...this.#regionSources(key, tracked?.reads, from));
     for (const type of record.delivered) this.#sentTypes.add(type);
     const answers = [...record.guesses.values()];
     return { name, move: -1, to, sources, answers, echoes: record.delivered };
+  }
+
+  /** A region that a step has not read stays as it was. */
+  #regionSources(
+    { regions }: StateKey,
+    reads = new Set<unknown>(),
+    from?: Configuration,
+  ): number[] {
+    const { root } = this.#system;
+    // A region that is a variable no more has become part of the configuration.
+    for (const region of from?.key.regions ?? []) if (!regions.includes(region)) reads.add(region);
+    return regions.map((region) => {
+      if (!reads.has(region) && from?.variables.includes(region)) {
+        return from.variables.indexOf(region);
+      }
+      const number = region.numberIn(root.getSnapshot());
+      noteAwaited(this.#system, root, region.states[number]!.nodes);
+      return ~number;
+    });
   }
 
   #addConfiguration(key: StateKey, context: Context): Configuration {

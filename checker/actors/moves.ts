@@ -72,8 +72,9 @@ const knownEventMoves = new WeakMap<object, ActorMove[]>();
 
 function eventMoves(system: ActorSystem, actor: Actor): ActorMove[] {
   const { events = [] } = system.environment;
-  // The moves are the same whatever state a region is in: an event that none takes leads nowhere.
   const snapshot = actor.getSnapshot();
+  noteAwaited(system, actor, snapshot._nodes);
+  // The moves are the same whatever state a region is in: an event that none takes leads nowhere.
   const regions = actor === system.root ? system.regions.activeIn(snapshot) : [];
   const nodes: AnyStateNode[] = [...snapshot._nodes, ...regions.flatMap(({ nodes }) => [...nodes])]
     .sort((one, other) => one.order - other.order);
@@ -84,11 +85,7 @@ function eventMoves(system: ActorSystem, actor: Actor): ActorMove[] {
     isAnyHeard || handled.some((pattern) => matchesEventType(pattern, { type }))
   );
   return [...new Set([...handled, ...others])].flatMap((type) => {
-    if (isInternal(system, actor, type)) {
-      const isAwaited = handled.includes(type) && !type.startsWith("xstate.");
-      if (isAwaited) system.internalEvents.awaited.add(type);
-      return [];
-    }
+    if (isInternal(system, actor, type)) return [];
     const offered = type === ROUTE
       ? routesOf(actor)
       : events.filter((event) => event.type === type);
@@ -97,6 +94,20 @@ function eventMoves(system: ActorSystem, actor: Actor): ActorMove[] {
     const event = withUnknownPayload(type === "*" ? "(other)" : type);
     return [{ ...externalMove(system, actor, event), isUnknown: true }];
   });
+}
+
+/** Notes the internal events for which some active states of an actor have a transition. */
+export function noteAwaited(
+  system: ActorSystem,
+  actor: Actor,
+  nodes: readonly AnyStateNode[],
+): void {
+  for (const { transitions } of nodes.toSorted((one, other) => one.order - other.order)) {
+    for (const type of transitions.keys()) {
+      if (type.startsWith("xstate.") || !isInternal(system, actor, type)) continue;
+      system.internalEvents.awaited.add(type);
+    }
+  }
 }
 
 const ROUTE = "xstate.route";

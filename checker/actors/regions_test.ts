@@ -55,6 +55,13 @@ it("XState is asked for a step of one region once, whatever the others are in", 
   assertEquals([report.states, report.transitions, asked], [64, 6 * 64, 2 * 6]);
 });
 
+it("a region waits for an internal event only in the states that it reaches", () => {
+  const waiting = { on: { reached: {} } }, never = { on: { unreached: {} } };
+  const a = { initial: "off", states: { off: { on: { a: "waiting" } }, waiting, never } };
+  const { assumptions } = verifyMachine(machineOf(both(a)), { internal: ["reached", "unreached"] });
+  assertEquals(assumptions, ['nothing sends these "internal" events: reached']);
+});
+
 it("random regions do what they do in plain XState", async () => {
   for (const seed of [0, 1]) assertEquals(await compareWithXState(seed, "regions"), true);
 });
