@@ -68,7 +68,7 @@ function streamOf(pieces: AsyncGenerator<string>): ReadableStream<string> {
 function sharedFolder([first = "", ...others]: readonly string[]): string {
   let folder = first.slice(0, first.lastIndexOf("/") + 1);
   while (!others.every((name) => name.startsWith(folder))) {
-    folder = folder.slice(0, folder.lastIndexOf("/", folder.length - 2) + 1);
+    folder = folder.replace(/[^/]*\/$/, "");
   }
   return folder;
 }

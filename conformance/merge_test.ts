@@ -34,6 +34,15 @@ describe("logs of several nodes", () => {
     assertEquals(lsnsOf(lines), ["store 7", "store 1", "store 2", "store 8", "store 3"]);
   });
 
+  it("are merged though one path is absolute and the other is not", async () => {
+    const open = () => Promise.resolve(new Response(`${header("vdl").join("\n")}\n`).body!);
+    const trace = mergedTrace(
+      [{ name: "/logs/a.trace", open }, { name: "b.trace", open }],
+      () => {},
+    );
+    assertStringIncludes(await new Response(await trace.open()).text(), "clock=wall");
+  });
+
   it("are merged by position where they have no times, answers after their records", async () => {
     const lines = await merged({
       a: [...header("store"), "store seg=a lsn=1", "store seg=a lsn=2"],
