@@ -17,6 +17,16 @@ export interface TimedLine {
   readonly time: number | undefined;
 }
 
+/**
+ * In which of six orders a node is early, a bit for each. Each has three bits, so of any two nodes
+ * either one is early once while the other is not. Beyond twenty nodes the patterns repeat.
+ */
+const EARLY_IN = Array.from({ length: 64 }, (_, bits) => bits)
+  .filter((bits) => bits.toString(2).replaceAll("0", "").length === 3);
+
+/** How many orders {@link AllowedOrders.skewed} has. */
+export const SKEWS = 6;
+
 /** Some lines of a trace, in the orders in which they may have happened. */
 export class AllowedOrders<L extends TimedLine> {
   readonly #lines: readonly L[];
@@ -67,10 +77,21 @@ export class AllowedOrders<L extends TimedLine> {
    * its lines does. `turn` says with which node that begins, and in which direction it goes on. In
    * twice as many turns as there are nodes, each is once the earliest and once the latest.
    */
-  byNodes(turn: number, isTaken?: (line: L) => boolean): L[] {
+  byNodes(turn: number): L[] {
     const first = (turn >> 1) % this.#nodes.length;
     const nodes = [...this.#nodes.slice(first), ...this.#nodes.slice(0, first)];
-    return this.#arrange((turn % 2 === 0 ? nodes : nodes.reverse()).flat(), isTaken);
+    return this.#arrange((turn % 2 === 0 ? nodes : nodes.reverse()).flat());
+  }
+
+  /** One of {@link SKEWS} orders in which the clocks of half of the nodes are ahead. */
+  skewed(turn: number, isTaken?: (line: L) => boolean): L[] {
+    // The busiest first: a client for each transaction must not use the patterns up.
+    const ranked = this.#nodes.toSorted((one, other) => other.length - one.length);
+    const early = new Set(
+      ranked.filter((_, rank) => EARLY_IN[rank % EARLY_IN.length]! >> turn & 1)
+        .map(([first]) => this.#lines[first!]!.node),
+    );
+    return this.earliest(({ node }) => early.has(node), isTaken);
   }
 
   /** An order in which these lines are as early as they can be. */

@@ -412,18 +412,47 @@ describe("a trace with more orders than can be tried", () => {
   });
 
   it("is not violated where only an order between the extremes is right", () => {
-    // Both losses may have come before the store.
+    // All three losses may have come before the store.
     const lines = [
       "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit by=w t=0",
-      "disk-loss node=a1 by=m t=100",
-      "store seg=a1 lsn=1 by=a1 t=101",
-      "disk-loss node=a1 by=n t=102",
-      "store seg=b1 lsn=1 by=b1 t=200",
+      "store seg=a1 lsn=1 by=a1 t=103",
+      "store seg=b1 lsn=1 by=b1 t=105",
+      ...["n t=107", "m t=107", "o t=109"].map((by) => `disk-loss node=a1 by=${by}`),
       "commit-acked txn=t1 by=w t=300",
       "disk-loss node=b1 by=n t=400",
     ];
     assertMatch(verdictText(judged(lines, 10)), CLOCKS);
-    assertMatch(verdictText(judged(lines, 10, 0)), /when the fault on line 5 happened/);
+    assertMatch(verdictText(judged(lines, 10, 0)), /when the fault on line 7 happened/);
+  });
+
+  it("is not violated by a line that is too early in some orders and too late in the others", () => {
+    const lines = [
+      THREE_COPIES,
+      "write lsn=1 pg=p0 prev=0 cpl by=w t=0",
+      "volume-epoch vepoch=1 seg=c1 by=c1 t=30",
+      "open instance=w2 role=writer vepoch=2 by=w2 t=102",
+      "recovery vepoch=2 responders=a1,b1 vcl=1 vdl=1 from=1 to=9 by=r t=103",
+      "volume-epoch vepoch=2 seg=a1 by=a1 t=104",
+      "volume-epoch vepoch=2 seg=b1 by=b1 t=107",
+    ];
+    const asked = invariants.filter(({ code }) => code === "R4");
+    assertMatch(verdictText(verdictsOn(mergedTrace(lines, 10), asked, 0)[0]!), CLOCKS);
+  });
+
+  it("does not hold where one node may have been ahead of another, whichever the two are", () => {
+    const asked = invariants.filter(({ code }) => code === "V1");
+    const others = ["n1", "n2", "n3", "n4"].map((node) => `x-tick by=${node} t=1`);
+    const lines = [
+      ...others,
+      "write lsn=1 pg=p0 prev=0 cpl by=w t=2",
+      "vdl lsn=1 by=w t=100",
+      "replica-vdl instance=r lsn=1 by=r t=105",
+    ];
+    for (const [ticks, kept] of [[20_000, undefined], [0, 0]] as const) {
+      const idle = Array.from({ length: ticks }, (_, i) => `x-tick by=w t=${300 + i}`);
+      const trace = mergedTrace([...lines, ...idle], 10);
+      assertMatch(verdictText(verdictsOn(trace, asked, kept)[0]!), CLOCKS);
+    }
   });
 
   it("is not violated by lines that come too late to be tried, where it is too long to be kept", () => {

@@ -1,13 +1,13 @@
 /**
  * A trace of any length, judged in a few orders at once. In the one that is reported the copies are as
- * early as they can be, in others the answers to clients, or one node after the other. Memory does not
+ * early as they can be, in others the answers to clients, or half of the nodes. Memory does not
  * grow with the trace.
  *
  * @module
  */
 import type { Finding, Invariant } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
-import { AllowedOrders } from "./allowed_orders.ts";
+import { AllowedOrders, SKEWS } from "./allowed_orders.ts";
 import { FaultRaces } from "./fault_races.ts";
 import {
   disagreementAt,
@@ -22,17 +22,17 @@ import {
 const [WINDOW, WIDEST_WINDOW] = [4096, 65_536];
 
 /** How many orders are judged besides the reported one. */
-const OTHER_ORDERS = 6;
+const OTHER_ORDERS = 4 + SKEWS;
 
 /** A line that some order has still to take. */
 interface OpenLine<L extends Line> extends MovableLine<L> {
   /** The orders that have taken it, a bit for each. */
   takenBy: number;
-  /** What it breaks in other orders than the reported one. */
-  breaks: readonly string[];
+  /** What it breaks in other orders than the reported one, and the conclusion of each argument. */
+  breaks: readonly { readonly code: string; readonly conclusion: string | undefined }[];
 }
 
-const isBroken = ({ breaks }: { readonly breaks: readonly string[] }) => breaks.length > 0;
+const isBroken = ({ breaks }: OpenLine<Line>) => breaks.length > 0;
 
 /** One order of the trace, as far as it is decided. */
 interface SlidingOrder<L extends Line> {
@@ -62,7 +62,6 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   #latest = -Infinity;
   /** Lines in the reported order, which other orders have still to take. */
   #passed: OpenLine<L>[] = [];
-  #turn = 0;
   /** The latest time of the lines that were released; undefined before the first. */
   #judgedUpTo: number | undefined;
   /** The earliest time of a line that came too late to be tried before those. */
@@ -96,7 +95,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
             return lines.earliest(({ event }) => "seg" in event && event.kind !== "ack", isTaken);
           }
           if (which === 2) return lines.asWritten(isTaken);
-          if (which < OTHER_ORDERS - 1) return lines.byNodes(this.#turn++, isTaken);
+          if (which < OTHER_ORDERS - 1) return lines.skewed(which - 3, isTaken);
           return lines.canBeChosen && this.#open.some(isBroken)
             ? lines.chosen(leastViolating<OpenLine<L>>(checker, isBroken), isTaken)
             : lines.earliest(({ event }) => event.kind !== "commit-acked", isTaken);
@@ -150,11 +149,17 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     this.#settle();
   }
 
-  /** A violation counts if the same line has one in every order, and no fault may excuse it. */
+  /**
+   * A violation counts if the line has the same one in every order, and no fault may excuse it. A line
+   * that is too early in one order and too late in another may be right between them.
+   */
   compare(code: string, finding: Finding): Finding {
     if (this.#judged === undefined) return finding;
     const { breaks, of: { line } } = this.#judged;
-    const count = breaks.filter((one) => one === code).length;
+    const count =
+      breaks.filter((one) =>
+        one.code === code && (typeof finding === "number" || one.conclusion === finding.so.at(-1))
+      ).length;
     const fault = count === OTHER_ORDERS ? this.#races.excusing(this.#judged) : undefined;
     const isAgreed = count === (typeof finding === "number" ? 0 : OTHER_ORDERS);
     if (isAgreed && fault === undefined) return finding;
@@ -173,7 +178,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
         const finding = invariant.check(view, event);
         const line = this.#judged;
         if (line !== undefined && typeof finding !== "number") {
-          line.breaks = [...line.breaks, invariant.code];
+          line.breaks = [...line.breaks, { code: invariant.code, conclusion: finding.so.at(-1) }];
         }
         return finding;
       },

@@ -6,7 +6,7 @@
  */
 import type { Finding, Invariant } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
-import { AllowedOrders } from "./allowed_orders.ts";
+import { AllowedOrders, SKEWS } from "./allowed_orders.ts";
 import { isFault } from "./fault_races.ts";
 import {
   disagreementAt,
@@ -21,7 +21,7 @@ import {
 const LINES_FOR_ALL_ORDERS = 5000;
 
 /** Budget of lines for selected orders, and the minimum number of such orders. */
-const [LINES_FOR_CHOSEN_ORDERS, FEWEST_ORDERS] = [100_000, 5];
+const [LINES_FOR_CHOSEN_ORDERS, FEWEST_ORDERS] = [100_000, 3 + SKEWS];
 
 /** So many orders may excuse a violation where there are faults, however long the trace is. */
 const ORDERS_WITH_FAULTS = 32;
@@ -165,6 +165,9 @@ class OrderSearch<L extends MovableLine> {
     yield this.asWritten;
     yield this.#earliest(({ event }) => event.kind === "commit-acked");
     yield this.copiesFirst();
+    for (let turn = 0; turn < SKEWS; turn++) {
+      yield this.#allowed.flatMap((part) => part.skewed(turn));
+    }
     yield this.#earliest(({ event }) => !("seg" in event));
     yield this.#earliest(({ event }) => event.kind !== "commit-acked");
     const kinds = [
