@@ -24,6 +24,7 @@ import {
   truncateSegment,
 } from "./history.ts";
 import { applyRead } from "./reads/apply.ts";
+import { withoutSeen } from "./reads/view.ts";
 import {
   absentRecord,
   beginTerm,
@@ -156,7 +157,8 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (view.terms !== undefined) view.terms.isVdlAnnounced = true;
     if (view.hasRecovered) view.recoveries.isOpen = true;
   },
-  pgmrpl: ({ points }, { pg, lsn, instance }) => points.setPgmrpl(pg, lsn, instance),
+  pgmrpl: ({ points, cluster }, { pg, lsn, by, instance = cluster.asReplica(by) }) =>
+    points.setPgmrpl(pg, lsn, instance),
   "replica-vdl": ({ replicas }, { instance, lsn }) => replicas.get(instance).learn(lsn),
 
   // Clients and their transactions.
@@ -172,11 +174,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   "commit-acked"(view, { txn, scn = view.commits.scnOf(txn), async }) {
     if (async) {
       // An asynchronous commit promises nothing, neither to its client nor to its readers.
-      const { lastSeen } = view;
-      if (lastSeen?.lsn === scn) view.lastSeen = lastSeen?.before;
-      else if (lastSeen && lastSeen.before?.lsn === scn) {
-        view.lastSeen = { ...lastSeen, before: undefined };
-      }
+      view.lastSeen = withoutSeen(view.lastSeen, scn);
       view.commits.ackedAsync(txn);
     } else {
       const old = scn === undefined ? view.commits.forgottenScnOf(txn) : undefined;
@@ -201,15 +199,8 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
 
   // Faults.
   crash(view, { node }) {
-    const { cluster, commits, instances } = view;
-    const mayWrite = !cluster.replicas.has(node) && mayBeWriter(view, node);
-    if (mayWrite) view.transactions.abandon();
-    if (node !== instances.writer && commits.clients.has(node)) commits.abandon(node);
-    else if (mayWrite) commits.abandon();
-    else if (mayBeClient(view, node)) commits.abandonNameless();
-    view.replicas.lose(node);
-    view.points.lose(node);
-    view.readViews.lose(node);
+    const { cluster } = view;
+    loseMemory(view, node);
     view.faults.crashed.add(node);
     view.faults.starting.add(node);
     if (isSegment(view, node)) view.segment(node).crash();
@@ -217,6 +208,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     cluster.choices.delete(node);
   },
   restart(view, { node }) {
+    if (!view.isVisible("crash")) loseMemory(view, node);
     view.faults.crashed.delete(node);
     view.faults.starting.add(node);
     if (isSegment(view, node)) view.segment(node).restart();
@@ -228,6 +220,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   },
   "az-down"(view, { az }) {
     view.faults.azs.add(az);
+    if (view.cluster.attributes.get(view.instances.writer ?? "")?.az === az) view.commits.abandon();
     for (const segment of view.config.segmentsIn(az)) view.segment(segment).loseMemory();
   },
   "az-up"(view, { az }) {
@@ -425,6 +418,18 @@ function isSegment({ config, segments }: View, node: string): boolean {
   return config.wasSegment(node) || segments.has(node);
 }
 
+/** A node forgets what it had in memory: the commits that wait, its cache and its read views. */
+function loseMemory(view: View, node: string): void {
+  const { cluster, commits, instances } = view;
+  const mayWrite = !cluster.replicas.has(node) && mayBeWriter(view, node);
+  if (mayWrite) view.transactions.abandon();
+  if (node !== instances.writer && commits.clients.has(node)) commits.abandon(node);
+  else if (mayWrite) commits.abandon();
+  else if (mayBeClient(view, node)) commits.abandonNameless();
+  view.replicas.lose(node);
+  forgetReadPoints(view, node);
+}
+
 /** Is a node known as neither a segment nor an instance? */
 function mayBeClient(view: View, node: string): boolean {
   const { cluster, instances } = view;
@@ -560,7 +565,7 @@ function closeFormerReadViews(view: View): void {
   }
 }
 
-/** A promoted replica loses its read views. */
+/** An instance that crashes or is promoted loses its read views. */
 function forgetReadPoints({ points, readViews }: View, instance: string): void {
   points.lose(instance);
   readViews.lose(instance);

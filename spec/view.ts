@@ -271,8 +271,12 @@ export function areWriteQuorumsInReach({ config, faults }: View): boolean {
 /** The choice of a failover that promotes this instance now. */
 export function failoverChoice(view: View, instance: string): FailoverChoice {
   const { replicas, lateCandidates } = view.cluster;
+  // Where the nodes that a partition names have the write quorums, the others may be cut off.
+  const isNamed = (node: string) => view.faults.partitioned.has(node);
+  const mayBeCutOff = view.config.groups.some((group) => group.isWriteQuorum(isNamed));
   const ready = [...replicas].filter((name) =>
-    name !== instance && name !== view.instances.writer && !lateCandidates.has(name) &&
+    !mayBeCutOff && name !== instance && name !== view.instances.writer &&
+    !lateCandidates.has(name) &&
     isServing(view, name)
   );
   return { isDown: isUnavailable(view, instance), ready };

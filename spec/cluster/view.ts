@@ -108,6 +108,11 @@ export class Cluster {
     this.lateCandidates.clear();
   }
 
+  /** The node if it is a replica, which announces read points for itself alone. */
+  asReplica(node: string | undefined): string | undefined {
+    return node !== undefined && this.replicas.has(node) ? node : undefined;
+  }
+
   /** The instances of an AZ. */
   namesIn(az: AzId): string[] {
     return [...this.attributes].filter(([, shape]) => shape.az === az).map(([name]) => name);

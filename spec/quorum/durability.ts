@@ -8,13 +8,7 @@
 import { type Lsn, NO_LSN, type PgId, type SegmentId, survivorsOf } from "../../model/basics.ts";
 import type { SegmentView } from "../segment/view.ts";
 import type { ViewParts } from "../view_parts.ts";
-import {
-  type GroupLog,
-  lastInVolumeUpto,
-  lastUpto,
-  type LogRecord,
-  unpacked,
-} from "../writer/log.ts";
+import { type GroupLog, lastInVolumeUpto, lastUpto, LogRecord, unpacked } from "../writer/log.ts";
 import { GroupConfig, type PastMembership } from "./view.ts";
 
 /** A record that a loss would take away for good. */
@@ -55,7 +49,10 @@ export class Durability {
     record.wasDurable = this.#isRecovered(record) ||
       group?.isWriteQuorum((segment) => this.#view.everHeld(segment, record.lsn)) ||
       wasDurableInPast(this.#view, record);
-    record.restsOnReports = record.wasDurable && this.mayRestOnReports && !this.#isProved(record);
+    record.restsOnReports = record.wasDurable && this.mayRestOnReports && !this.#isProved(record) &&
+      group!.segments.some((segment) =>
+        this.#view.everHeld(segment, record.lsn) && !this.#view.provablyHeld(segment, record.lsn)
+      );
     return record.wasDurable;
   }
 
@@ -66,6 +63,8 @@ export class Durability {
    */
   firstOnReports(upto: Lsn): LogRecord | undefined {
     if (!this.mayRestOnReports) return undefined;
+    const unseen = unseenRecord(this.#view, upto);
+    if (unseen && this.isDurable(unseen) && unseen.restsOnReports) return unseen;
     let next = nextInVolume(this.#view, this.#proved);
     while (isAtMost(next, upto) && this.isDurable(next)) {
       if (next.restsOnReports && !this.#isProved(next)) return next;
@@ -407,6 +406,14 @@ export function mayHold(view: ViewParts, segment: SegmentId, lsn: Lsn): boolean 
   const isReported = view.isVisible("scl") && group !== undefined &&
     group.isWriteQuorum((member) => view.everHeld(member, lsn));
   return !isReported && !copy.beganEmptyAfter(view.recoveries.end) && !copy.knowsAnnulled(lsn);
+}
+
+/**
+ * A stand-in for a record whose `write` is not recorded; with several groups, its group is unknown.
+ */
+export function unseenRecord(view: ViewParts, lsn: Lsn): LogRecord | undefined {
+  if (view.isVisible("write") || view.config.size !== 1) return undefined;
+  return new LogRecord({ lsn, pg: view.config.groups[0]!.pg, prev: NO_LSN, cpl: true });
 }
 
 /** A segment surely holds no record up to here, so its loss does not concern them. */

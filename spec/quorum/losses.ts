@@ -18,7 +18,7 @@ import {
 } from "../invariant.ts";
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
-import { floorOfHeld, mayHold } from "./durability.ts";
+import { floorOfHeld, mayHold, unseenRecord } from "./durability.ts";
 import { readSegments } from "./view.ts";
 
 /** A promise that every record up to a point survives. */
@@ -223,12 +223,16 @@ function firstOnNone(
   return undefined;
 }
 
-/**
- * A stand-in for a record whose `write` is not recorded; with several groups, its group is unknown.
- */
-export function unseenRecord(view: View, lsn: Lsn): LogRecord | undefined {
-  if (view.isVisible("write") || view.config.size !== 1) return undefined;
-  return new LogRecord({ lsn, pg: view.config.groups[0]!.pg, prev: NO_LSN, cpl: true });
+/** The members without a record, if they are a read quorum and one of them was told to annul it. */
+export function truncatedReadQuorum(view: View, lsn: Lsn): readonly SegmentId[] | undefined {
+  const record = view.isVisible("truncate")
+    ? view.log.record(lsn) ?? unseenRecord(view, lsn)
+    : undefined;
+  const group = record && view.config.group(record.pg);
+  const lacks = (seg: SegmentId) => !mayHold(view, seg, lsn) && !view.segment(seg).beganEmpty;
+  if (!group?.isReadQuorum(lacks)) return undefined;
+  const without = group.segments.filter(lacks);
+  return without.some((seg) => view.segment(seg).knowsAnnulled(lsn)) ? without : undefined;
 }
 
 /** Why the records up to a point may be lost at the end of a trace, though no line is to blame. */
@@ -275,7 +279,7 @@ export function electableWithout(
 /** Excludes reports of a segment that began empty, and an SCL that it has since lowered. */
 function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const copy = view.segment(segment);
-  const reportsLess = !view.isVisible("store") && copy.scl !== NO_LSN && copy.scl < lsn &&
-    copy.holds(lsn) && copy.collected < lsn;
+  const reportsLess = !view.isVisible("store") && (copy.scl !== NO_LSN || copy.hasLoweredScl) &&
+    copy.scl < lsn && copy.holds(lsn) && copy.collected < lsn;
   return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !reportsLess;
 }

@@ -7,6 +7,7 @@ import { NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import type { View } from "../view.ts";
 import type { LogRecord } from "../writer/log.ts";
+import { withSeen } from "./view.ts";
 
 export function applyRead(view: View, event: EventOf<"read">): void {
   cacheReplicaRead(view, event);
@@ -41,9 +42,8 @@ function noteSeen(
   const seen = record.txn === undefined || record.commits !== undefined
     ? record.lsn
     : view.commits.scnOf(record.txn);
-  if (seen === undefined || seen > at || seen <= (view.lastSeen?.lsn ?? NO_LSN)) return;
-  const before = view.lastSeen && { ...view.lastSeen, before: undefined };
-  view.lastSeen = { lsn: seen, page, ...txn && { txn }, before };
+  if (seen === undefined || seen > at || seen === NO_LSN) return;
+  view.lastSeen = withSeen(view.lastSeen, { lsn: seen, page, txn });
 }
 
 /** A page from storage is complete up to the read point, and then in the cache of the replica. */

@@ -301,7 +301,7 @@ export const givenUpPointsAreNotRead = defineInvariant({
 }, {
   pgmrpl(view, event) {
     const { readViews, points } = view;
-    const { pg, lsn, instance } = event;
+    const { pg, lsn, by, instance = view.cluster.asReplica(by) } = event;
     // A PGMRPL without `instance` applies to all instances that announce none of their own.
     const giving = instance === undefined
       ? readViews.instances.filter((name) => points.pgmrplOf(pg, name) === NO_LSN)

@@ -95,7 +95,31 @@ export interface SeenRecord {
   /** The page in which it was seen. */
   readonly page: PageId;
   /** The transaction that has seen it, if known. */
-  readonly txn?: TxnId;
-  /** What was seen before: it counts again if this commit turns out to have promised nothing. */
+  readonly txn: TxnId | undefined;
+  /** The next lower one: it counts again if this commit turns out to have promised nothing. */
   readonly before?: SeenRecord | undefined;
+}
+
+/** Limit on the seen records that are remembered, the highest ones. */
+const MAX_SEEN = 16;
+
+/** The seen records with one more, the highest first. */
+export function withSeen(
+  last: SeenRecord | undefined,
+  seen: SeenRecord,
+  room = MAX_SEEN,
+): SeenRecord | undefined {
+  if (room === 0) return undefined;
+  if (last?.lsn === seen.lsn) return last;
+  const [{ lsn, page, txn }, lower] = last && last.lsn > seen.lsn ? [last, seen] : [seen, last];
+  return { lsn, page, txn, before: lower && withSeen(last!.before, lower, room - 1) };
+}
+
+/** The seen records without the one that has this LSN. */
+export function withoutSeen(
+  last: SeenRecord | undefined,
+  lsn: Lsn | undefined,
+): SeenRecord | undefined {
+  if (last === undefined || lsn === undefined || last.lsn < lsn) return last;
+  return last.lsn === lsn ? last.before : { ...last, before: withoutSeen(last.before, lsn) };
 }

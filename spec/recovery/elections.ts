@@ -156,7 +156,8 @@ function electionBefore(
   const { log, recoveries } = view;
   const { lsn, prev } = event;
   const here = terms.nameOf(prev);
-  const end = log.chain(event.pg)?.end;
+  // The first record of one of several groups follows no record of the others.
+  const end = log.chain(event.pg)?.end ?? (view.config.size > 1 ? here : undefined);
   if (here === end && terms.leader !== "replaced" || !log.isStarted) return undefined;
   const isNew = terms.areInLsns ? termIn(lsn) > presentTerm(view) : terms.leader === "replaced" ||
     isInLog(view, here) && !KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));

@@ -317,6 +317,8 @@ export class SegmentView {
   #refill: Refill | undefined;
   /** It started again and has reported no SCL since: it may begin with less than it had confirmed. */
   mayReportLess = false;
+  /** Did it ever announce a lower SCL than before? Traces only. */
+  hasLoweredScl = false;
   /** Records that a crash took from its memory, and that it did not receive again. Traces only. */
   lost: Set<Lsn> | undefined = undefined;
 
@@ -492,6 +494,7 @@ export class SegmentView {
 
   /** It announced that it is complete up to a point. */
   announce(scl: Lsn): void {
+    this.hasLoweredScl ||= scl < this.scl;
     this.scl = scl;
     this.mayReportLess = false;
     this.held.raise(scl);

@@ -172,10 +172,20 @@ export const failedCommitIsNeverSeen = defineInvariant({
     "A client is told that its transaction failed only if nobody will ever see it: its commit " +
     "record is not written, or is annulled before it is durable.",
   source: "S17 §4.2.2, S18 §2.3-2.4 (derived: what is durable outlives every recovery)",
-  needs: [["commit-failed"], ["write", "commit-requested"], ["store", "scl", "ack", "vdl", "read"]],
-  whyInDoubt: ({ terms, commits }) =>
-    terms?.areUsed && commits.failedEarly.size > 0
-      ? "the leader has the record of a failed commit, and may yet make it durable"
+  needs: [["commit-failed"], ["write", "commit-requested"], [
+    "store",
+    "scl",
+    "ack",
+    "vdl",
+    "read",
+    "commit-acked",
+    "recovery",
+  ]],
+  whyInDoubt: (view) =>
+    view.commits.failedEarly.values().some((scn) =>
+        view.terms?.areUsed || !invalidRangeAt(view, scn)
+      )
+      ? "the log has the record of a failed commit, which may yet become durable"
       : undefined,
   example: `
     ✓ declares kinds=write,vdl,commit-failed,recovery
@@ -192,14 +202,18 @@ export const failedCommitIsNeverSeen = defineInvariant({
     const scn = view.commits.scnOf(txn) ?? view.commits.forgottenScnOf(txn);
     if (scn === undefined) return view.isVisible("write") ? 1 : 0;
     if (invalidRangeAt(view, scn) !== undefined) return 1;
-    const isDurable = scn <= settledPoint(view);
-    if (!isDurable && scn > (view.lastSeen?.lsn ?? NO_LSN)) return 0;
+    const isDurable = covers(view, settledPoint(view), scn);
+    if (!isDurable && !covers(view, view.lastSeen?.lsn ?? NO_LSN, scn)) return 0;
     const fact = isDurable ? "is durable" : "was seen by a reader";
     const why = `${txn} is reported as failed, but SCN ${scn} ${fact}`;
     return seenThoughFailed(why, { txn, scn }, "txn");
   },
   vdl: (view, { lsn }) => checkFailedEarly(view, () => lsn, `VDL ${lsn} passes`, "lsn"),
   read: (view, { at }) => checkFailedEarly(view, () => at, `a read at ${at} shows`, "at"),
+  "commit-acked": (view, { txn, scn = view.commits.scnOf(txn), async }) =>
+    async || scn === undefined
+      ? 0
+      : checkFailedEarly(view, () => scn, `the acknowledgement of ${txn} covers`, "txn"),
   // The next leader may still drop what an elected one has.
   recovery: (view, { vdl }) =>
     view.terms?.areUsed ? 0 : checkFailedEarly(view, () => vdl, "the recovery keeps", "vdl"),
@@ -218,11 +232,18 @@ function seenThoughFailed(why: string, { txn, scn }: CommitRecord, field: string
     so: its client was told that it failed`;
 }
 
-/** Up to here commits stay: VDL, or what the segments have proved of it. */
+/** Does a point include a commit? Without `write` events, a new leader may have replaced it unseen. */
+function covers(view: View, point: Lsn, scn: Lsn): boolean {
+  return scn <= point &&
+    (view.isVisible("write") || !view.terms?.areUsed && termIn(point) === termIn(scn));
+}
+
+/** Up to here commits stay: VDL, or what the segments and acknowledged commits have proved of it. */
 function settledPoint(view: View): Lsn {
   const isProved = view.config.size > 0 && view.areHoldersVisible();
   const proved = isProved ? view.durableCpl() ?? view.durablePoint() : undefined;
-  return maxLsn(view.points.vdl, safeFromElections(view, proved ?? NO_LSN));
+  const promised = maxLsn(view.points.vdl, view.commits.lastAcked?.scn ?? NO_LSN);
+  return maxLsn(promised, safeFromElections(view, proved ?? NO_LSN));
 }
 
 /** The part of a durable log that every leader to come must have. */
@@ -239,7 +260,9 @@ function checkFailedEarly(view: View, settles: () => Lsn, how: string, field: st
   // What was settled before has been reported, unless an election settled it: that is not checked.
   const [before, after] = [view.terms?.areUsed ? NO_LSN : settledPoint(view), settles()];
   for (const [txn, scn] of failedEarly) {
-    if (scn <= before || scn > after || invalidRangeAt(view, scn) !== undefined) continue;
+    if (scn <= before || !covers(view, after, scn) || invalidRangeAt(view, scn) !== undefined) {
+      continue;
+    }
     const why = `${how} SCN ${scn} of ${txn}, which was reported as failed`;
     return seenThoughFailed(why, { txn, scn }, field);
   }

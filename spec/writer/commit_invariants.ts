@@ -18,8 +18,8 @@ import {
   violation,
 } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
-import { knownScl, type RecordAtRisk } from "../quorum/durability.ts";
-import { checkNothingIsLost, unseenRecord, whyPerhapsLost } from "../quorum/losses.ts";
+import { knownScl, type RecordAtRisk, unseenRecord } from "../quorum/durability.ts";
+import { checkNothingIsLost, truncatedReadQuorum, whyPerhapsLost } from "../quorum/losses.ts";
 import { takenBack } from "../recovery/elections.ts";
 import type { View } from "../view.ts";
 
@@ -184,9 +184,11 @@ export const ackedCommitSurvives = defineInvariant({
   // A `recovery` names what it annuls and a `write` its predecessor, so either can show a loss.
   needs: [["commit-acked"], ["group", "recovery"], ["write", "store", "scl", "ack", "recovery"]],
   whyUnjudged: (view) =>
-    view.areHoldersVisible()
-      ? undefined
-      : "the trace does not show store or scl or ack or recovery",
+    !view.areHoldersVisible()
+      ? "the trace does not show store or scl or ack or recovery"
+      : view.commits.ackedCount === 0
+      ? "no commit of the trace is acknowledged as durable"
+      : undefined,
   whyInDoubt: (view) => whyUnproved(view) ?? whyPerhapsLost(view, view.commits.lastAcked?.scn),
   example: `
     declares kinds=write,store,commit-acked
@@ -200,7 +202,10 @@ export const ackedCommitSurvives = defineInvariant({
   `,
 }, {
   ...ACKED_STAYS,
-  "commit-acked": checkAckSurvivesLoss,
+  "commit-acked"(view, event) {
+    const finding = checkAckSurvivesLoss(view, event);
+    return finding === 1 ? checkNotTruncated(view, event) : finding;
+  },
   recovery: checkRecoveryKeepsAcked,
   write(view, event) {
     const lost = ACKED_STAYS.write!(view, event) || checkAckedWasWritten(view, event);
@@ -257,6 +262,20 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
     return isInSeenLog && durability.isKnownUpto(scn) ? checksUnlessReported(view, scn) : 0;
   }
   return ackedAtRisk(txn, scn, lost);
+}
+
+/** A truncation loses a commit whether its client is told before it or after. */
+function checkNotTruncated(
+  view: View,
+  { txn, scn = view.commits.scnOf(txn)! }: EventOf<"commit-acked">,
+): Finding {
+  const without = truncatedReadQuorum(view, scn);
+  return without === undefined ? 1 : violation("scn")`
+    ${txn} is acknowledged with SCN ${scn}, which ${listNames(without)} have truncated or never had
+    given: LSN ${scn} is the commit record of ${txn}
+    given: ${listNames(without)} meet the read rule, and one of them was told to annul LSN ${scn}
+    so: a recovery that hears from these alone does not find it
+    so: the client of ${txn} was told that its commit is durable`;
 }
 
 /** Without `write` events, D1 can be checked exactly when C2 can. */

@@ -221,6 +221,8 @@ export const pgclHasReachedAWriteQuorum = defineInvariant({
     "the same one for each record.",
   source: "S18 §2.3, Figure 3",
   needs: [["group"], ["write"], ["store", "scl"], ["pgcl"]],
+  whyInDoubt: (view) =>
+    view.config.groups.map(({ pg }) => whyOnReports(view, view.points.pgcl(pg))).find(Boolean),
   example: `
     declares kinds=write,store,pgcl
     ${THREE_COPIES}
@@ -249,6 +251,7 @@ export const vclLeavesNoRecordBehind = defineInvariant({
     "of its group.",
   source: "S17 §4.1, S18 §2.3",
   needs: [["group"], ["write"], ["store", "scl"], ["vcl"]],
+  whyInDoubt: (view) => whyOnReports(view, view.points.vcl),
   example: `
     declares kinds=write,store,vcl
     ${TWO_GROUPS}
@@ -264,6 +267,11 @@ export const vclLeavesNoRecordBehind = defineInvariant({
 }, {
   vcl: (view, { lsn }) => checkPointIsDurable(view, `VCL ${lsn}`, lsn),
 });
+
+function whyOnReports({ durability }: View, point: Lsn): string | undefined {
+  return durability.firstOnReports(point) &&
+    "what was announced is reported by segments that came back empty, and nothing shows how they got it";
+}
 
 /** Was each record up to a point, of one group or of all, durable on a write quorum of its group? */
 function checkPointIsDurable(view: View, point: string, lsn: Lsn, pg?: PgId): Finding {
@@ -294,6 +302,7 @@ export const vdlIsACplAtOrBelowVcl = defineInvariant({
   statement: "VDL is a CPL at or below VCL, or lies before the first record.",
   source: "S17 §4.1, S18 §3.3",
   needs: [["write"], ["vdl"], ["vcl", "group"], ["vcl", "store", "scl", "ack"]],
+  whyInDoubt: (view) => view.isVisible("vcl") ? undefined : whyOnReports(view, view.points.vdl),
   example: `
     declares kinds=write,vcl,vdl
     ${SIX_COPIES}
@@ -362,7 +371,7 @@ export const pointsNeverGoBack = defineInvariant({
   pgcl: ({ points }, { pg, lsn }) => checkNotBelow(points.pgcl(pg), lsn, `the PGCL of group ${pg}`),
   vcl: ({ points }, { lsn }) => checkNotBelow(points.vcl, lsn, "VCL"),
   vdl: ({ points }, { lsn }) => checkNotBelow(points.vdl, lsn, "VDL"),
-  pgmrpl({ points, log }, { pg, instance, lsn }) {
+  pgmrpl({ points, log, cluster }, { pg, by, instance = cluster.asReplica(by), lsn }) {
     // Storage may have collected what lay below the PGMRPL when the instance opened the volume.
     const opened = instance && log.isWhole ? points.floorOf(pg, instance) : undefined;
     const before = points.pgmrplOf(pg, instance) || opened;
