@@ -43,8 +43,13 @@ function noteSeen(
     ? record.lsn
     : view.commits.scnOf(record.txn);
   if (seen === undefined || seen > at || seen === NO_LSN) return;
-  view.lastSeen = withSeen(view.lastSeen, { lsn: seen, page, txn });
+  // Only a commit that has no answer yet can turn out to be asynchronous.
+  const room = Math.min(view.commits.open.size + 2, MAX_SEEN);
+  view.lastSeen = withSeen(view.lastSeen, { lsn: seen, page, txn }, room);
 }
+
+/** Limit on the seen records that are remembered. */
+const MAX_SEEN = 16;
 
 /** A page from storage is complete up to the read point, and then in the cache of the replica. */
 function cacheReplicaRead(view: View, { instance, page, at, seg }: EventOf<"read">): void {

@@ -100,14 +100,11 @@ export interface SeenRecord {
   readonly before?: SeenRecord | undefined;
 }
 
-/** Limit on the seen records that are remembered, the highest ones. */
-const MAX_SEEN = 16;
-
-/** The seen records with one more, the highest first. */
+/** The seen records with one more, the highest first; only `room` of them are kept. */
 export function withSeen(
   last: SeenRecord | undefined,
   seen: SeenRecord,
-  room = MAX_SEEN,
+  room: number,
 ): SeenRecord | undefined {
   if (room === 0) return undefined;
   if (last?.lsn === seen.lsn) return last;
