@@ -66,6 +66,13 @@ Deno.test("a commit shows as lost after a wrong recovery, and as undone while it
   ]);
 });
 
+Deno.test("a read is shown in its own step only, also where the next is of another volume", () => {
+  assertEquals([9, 10].map((step) => frameOf("clone", { step }).scene!.volumes.at(-1)!.read), [
+    "read: page p1 as of record 1",
+    undefined,
+  ]);
+});
+
 Deno.test("a false SCL does not fill the hole below it", () => {
   const { cells, scl } = volumeIn("gossip", { isWeakened: true }).groups[0]!.copies.at(-1)!;
   assertEquals([cells, scl], [["hole", "stored"], 1]);

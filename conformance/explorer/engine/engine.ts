@@ -125,6 +125,9 @@ export class Engine {
     }
     const mutant = mutants.find(({ name }) => name === variant && !this.own);
     if (variant !== undefined && !mutant) throw new Error(`There is no mutant "${variant}"`);
+    if (mutant && scopes[mutant.scope]!.kind !== scopes[system]!.kind) {
+      throw new Error(`${variant} is a mutant of scopes such as ${mutant.scope}, not of ${system}`);
+    }
     const subject = this.own
       ? new MachineSubject(system, this.own[system]!)
       : new ModelSubject(system, mutant);

@@ -92,7 +92,10 @@ export class ModelSubject implements Subject {
           ) => [field, displayed(value).replace(/\b(\d+)n\b/g, "$1")]),
         ),
       })),
-      lamps: follower.checker.finish().filter(({ lacks }) => !lacks).map(lampOf),
+      // Every walk can come to an end: a lamp that waits only for that has its place from the start.
+      lamps: follower.checker.finish().filter(({ lacks = [] }) =>
+        lacks.every((kinds) => kinds.includes("end"))
+      ).map(lampOf),
       example: exampleOf(Object.keys(system.actors).map((name) => [name, start.local(name)])),
     };
   }

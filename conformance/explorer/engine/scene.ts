@@ -90,10 +90,11 @@ export class SceneFollower {
     this.checker.take(event, place);
     this.events++;
     if (settle) settle();
-    if (known && kind !== "end") {
-      known.read = kind === "read" && event.lsn
-        ? `read: page ${event.page} as of record ${written(this.viewOf(volume), event.lsn)}`
-        : undefined;
+    if (kind !== "end") { for (const one of this.#volumes.values()) one.read = undefined; }
+    if (known && kind === "read" && event.lsn) {
+      known.read = `read: page ${event.page} as of record ${
+        written(this.viewOf(volume), event.lsn)
+      }`;
     }
     if (kind === "delete-volume") this.#volumes.delete(event.name);
     const state = COMMIT_STATES[kind];
