@@ -34,6 +34,11 @@ export function storyPath({ steps }: Pick<Story, "steps">, count: number = steps
   return steps.slice(0, count).flatMap(([moves]) => moves.match(/\S+/g) ?? []);
 }
 
+/** The number of the step of a story at which a path ends, from 1; 0 for a path off the story. */
+export function stepAt(story: Pick<Story, "steps">, path: readonly string[]): number {
+  return story.steps.findIndex((_, i) => `${storyPath(story, i + 1)}` === `${path}`) + 1;
+}
+
 /** The steps that a story tells of the correct model, or of a mutant, from the first state. */
 export function tellingOf(story: Story, variant?: string): Pick<Story, "steps"> {
   const { mutant, after, steps } = story.weakening;
@@ -56,11 +61,11 @@ export const stories: readonly Story[] = [
     scope: "small",
     steps: [
       ["volume.creates",
-        "Six copies, three availability zones (AZs): a commit must outlive one AZ and one more disk."],
+        "Six copies, three availability zones (AZs): a commit must survive losing an AZ and one more disk."],
       ["writer.allocates",
         "A client commits T1: the writer sends log record 1 to all six, and the client waits."],
       ["a1.stores.1", "The record reaches the disk of one copy, the segment a1, which acknowledges it."],
-      ["a1.acks.1", "The writer gets it: one of the four that it waits for."],
+      ["a1.acks.1", "The writer gets that acknowledgement: the first of the four that it waits for."],
       [acked(1, "a2"), "Two, but both in AZ A: one fire would take them both."],
       [acked(1, "b1"),
         "Three, and T1 still waits: the loss of AZ A and of one more disk would take all three."],
@@ -79,13 +84,13 @@ export const stories: readonly Story[] = [
       violates: "Q1",
       after: 5,
       steps: [
-        ["", "Back at two acknowledgements, with a write quorum of three: the red lamps warn before any harm is done."],
+        ["", "Back at two acknowledgements, but now three will do: the red lamps warn before any harm."],
         [acked(1, "b1"), "The third arrives, and the client is told that T1 is committed."],
         ["A.goes.down", "AZ A goes down: one copy of T1 is left."],
         ["b1.crashes",
           "One more fails: none of the three that are left has T1, and if the writer dies now, it is lost."],
       ],
-      lesson: "A recovery asks three copies. Any three meet any four of six, but can miss another three.",
+      lesson: "A recovery asks three copies: if four had T1, one of them has it; if only three, maybe none.",
     },
   },
   {
