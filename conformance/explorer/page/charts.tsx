@@ -21,6 +21,9 @@ function abridged(state: ChartState, events: readonly string[]): ChartState {
   };
 }
 
+/** A chart up to this high can still be read when it is shrunk to its sheet. Unit: pixels. */
+const MAX_FITTED = 480;
+
 async function draw(variant: Variant, key: string, events?: readonly string[]): Promise<Element> {
   const { name, root } = await engine.chart(variant, key);
   const svg = await layout.toSvg({ name, root: events ? abridged(root, events) : root });
@@ -30,7 +33,10 @@ async function draw(variant: Variant, key: string, events?: readonly string[]): 
     /(?<=<tspan class="guard">)[^<]+/g,
     (text) => text.replace(/(?<![&\w])\w+/g, "<tspan>$&</tspan>"),
   );
-  return Object.assign(document.createElement("div"), { innerHTML });
+  const drawing = Object.assign(document.createElement("div"), { innerHTML });
+  const height = Number(drawing.firstElementChild!.getAttribute("height"));
+  drawing.classList.toggle("whole", height <= MAX_FITTED);
+  return drawing;
 }
 
 const drawings = new Map<string, Promise<Element>>();
@@ -69,8 +75,14 @@ async function drawAhead(
   }
 }
 
-/** The rules of the protocol come before the bookkeeping of the model. */
-const rank = ({ rule = "" }: RefusingGuard) => Number(rule.endsWith("of the model)."));
+/** The rules of the protocol, and behind them, unless a story is told, the model's bookkeeping. */
+function worthTelling({ refusing }: ActorFrame, isStory: boolean): RefusingGuard[] {
+  const { protocol = [], model = [] } = Object.groupBy(
+    refusing,
+    ({ rule }) => rule?.endsWith("of the model).") ? "model" : "protocol",
+  );
+  return isStory ? protocol : [...protocol, ...model];
+}
 
 interface ChartsProps {
   readonly variant: Variant;
@@ -83,7 +95,9 @@ export function Charts({ variant, actors, story }: ChartsProps) {
   const [pinned, pin] = useState("");
   const chosen = actors.find(({ name }) => name === pinned);
   const actor = chosen ?? moved(actors);
-  const wanted = drawingOf(variant, actor, chosen ? undefined : story);
+  const isAbridged = story !== undefined && !chosen;
+  const refusing = worthTelling(actor, isAbridged);
+  const wanted = drawingOf(variant, actor, isAbridged ? story : undefined);
   const drawing = useAnswer(wanted, () => wanted);
   const sheet = useRef<HTMLDivElement>(null);
   useAnswer(story, () => drawAhead(sheet.current!, variant, story));
@@ -91,8 +105,11 @@ export function Charts({ variant, actors, story }: ChartsProps) {
     if (!drawing.value || drawing.key !== wanted) return;
     // The text of a chart is slow to lay out: those that were seen stay, hidden.
     if (drawing.value.parentNode !== sheet.current) sheet.current!.append(drawing.value);
+    const isAnother = drawing.value.classList.contains("away");
     for (const one of sheet.current!.children) one.classList.toggle("away", one !== drawing.value);
-    light(drawing.value, actor);
+    light(drawing.value, { ...actor, refusing });
+    underlayTaken(drawing.value);
+    if (isAnother) sheet.current!.scrollTo(0, 0);
     scrollToStep(sheet.current!, drawing.value);
   }, [drawing, wanted, actor]);
   const chooser = (
@@ -108,13 +125,13 @@ export function Charts({ variant, actors, story }: ChartsProps) {
   return (
     <Panel
       name="charts"
-      title={`The state chart of ${actor.name}${story && !chosen ? ", abridged" : ""}`}
+      title={`The state chart of ${actor.name}${isAbridged ? ", abridged" : ""}`}
       tools={actors.length > 1 && chooser}
     >
       {drawing.error && <Problem>{drawing.error}</Problem>}
       <div class="sheet" tabIndex={0} ref={sheet} aria-busy={drawing.key !== wanted} />
       <ul class="refusing" tabIndex={0} aria-label="Guards that refuse">
-        {actor.refusing.toSorted((one, other) => rank(one) - rank(other)).map((
+        {refusing.map((
           { guard, rule = "", moves },
         ) => (
           <li key={guard}>
@@ -145,8 +162,9 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
     const { from, state = "" } = text.closest("g")!.dataset;
     return from ?? state;
   };
-  const isTaken = ({ dataset: { from = "", to, event = "" } }: SVGElement) => {
-    const triggers = event.split("\n");
+  /** An arrow may stand for several events: with a label, only that one counts. */
+  const isTaken = ({ dataset: { from = "", to, event = "" } }: SVGElement, label = "") => {
+    const triggers = event.split("\n").includes(label) ? [label] : event.split("\n");
     const isAutomatic = triggers.some((one) => one === "always" || one === "done") &&
       !before.includes(to!);
     return before.includes(from) && active.includes(to!) &&
@@ -156,7 +174,7 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
   mark("[data-to]", "taken", isTaken);
   mark("tspan.event", "taken", (text) => {
     const arrow = text.closest<SVGElement>("[data-to]");
-    if (arrow) return isTaken(arrow);
+    if (arrow) return isTaken(arrow, text.textContent);
     const [state, event] = [sourceOf(text), text.textContent];
     const nth = [...text.closest("g")!.querySelectorAll(".event")].filter((one) =>
       one.textContent === event
@@ -171,6 +189,23 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
       active.includes(sourceOf(text)) &&
       refusing.some(({ guard }) => guard.split(/\W+/).includes(text.textContent)),
   );
+}
+
+/** SVG text has no background: a rectangle behind each event that was taken stands in for one. */
+function underlayTaken(chart: Element): void {
+  const texts = [...chart.querySelectorAll<SVGTSpanElement>("tspan.taken")];
+  const boxes = texts.map((text) => {
+    const { x, y, height } = text.getExtentOfChar(0);
+    return { x: x - 2, y, width: text.getComputedTextLength() + 4, height, rx: 3 };
+  });
+  chart.querySelectorAll(".underlay").forEach((old) => old.remove());
+  texts.forEach((text, i) => {
+    const rect = document.createElementNS(text.namespaceURI, "rect");
+    for (const [name, value] of Object.entries({ class: "underlay", ...boxes[i] })) {
+      rect.setAttribute(name, `${value}`);
+    }
+    text.parentElement!.before(rect);
+  });
 }
 
 function scrollToStep(sheet: Element, chart: Element): void {

@@ -29,7 +29,6 @@ export function Cluster({ scene: { volumes, pages }, wires }: { scene: Scene; wi
     <Panel name="cluster" title="The cluster" tools={hint}>
       {volumes.length === 0 && <p class="quiet">There is no volume yet.</p>}
       {volumes.map((volume) => <Volume key={volume.name} volume={volume} wires={wires} />)}
-      {Object.keys(pages).length > 0 && <SharedPages pages={pages} />}
       <p class="instances">
         {volumes.map(({ name, read }) =>
           read && (
@@ -39,6 +38,7 @@ export function Cluster({ scene: { volumes, pages }, wires }: { scene: Scene; wi
           )
         )}
       </p>
+      {Object.keys(pages).length > 0 && <SharedPages pages={pages} />}
     </Panel>
   );
 }
@@ -62,6 +62,7 @@ function Volume({ volume, wires }: { volume: VolumeScene; wires: Wires | undefin
     >
       <p class="chips">
         <b>{name ? `Volume ${name}` : "Clients"}</b>
+        {!name && commits.length === 0 && <small>no commit yet</small>}
         {commits.map(({ txn, state }, i) => (
           <span key={i} class={`chip ${state}`}>
             {COMMIT_SIGNS[state]} {txn} {state === "lost" && wires ? "committed, and lost" : state}
@@ -217,26 +218,25 @@ function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
         <Name node={copy} />
       </span>
       {copy.cells.map((cell, column) => {
-        const { lsn, state } = records[column]!;
+        const { lsn } = records[column]!;
         const [text, words] = CELL_WORDS[cell];
         const tip = `${copy.name} ${words.replace("#", lsn)}`;
-        // Gossip is nearly always possible: it is drawn where a copy has fallen behind.
-        const gossip = (cell === "hole" || cell === "missing" && state === "durable") &&
+        // Gossip is nearly always possible: it is drawn only where it fills a hole.
+        const gossip = cell === "hole" &&
           arriving.find(({ message }) => message!.peer && message!.label === lsn);
         return (
           <span key={column} class="slot">
             {gossip
               ? (
                 <Button
-                  look={`cell ${cell}`}
-                  label={`${text && `${text}: `}ask ${
+                  look="cell hole"
+                  label={`hole: ask ${
                     gossip.message!.peer
                   }. By gossip, ${gossip.who} ${gossip.what}`}
                   action={() => wires!.take(gossip.move)}
                 >
                   <span>
-                    {text}
-                    <span class={text && "wide"}>{text && ": "}ask {gossip.message!.peer}</span>
+                    hole<span class="wide">: ask {gossip.message!.peer}</span>
                   </span>
                 </Button>
               )
@@ -292,7 +292,7 @@ function Quorum(
         ? `${left || "none"} left`
         : isDurable
         ? "durable"
-        : `on ${holders.length}`}
+        : `${left || "no"} ${left > 1 ? "copies" : "copy"}`}
     </span>
   );
 }

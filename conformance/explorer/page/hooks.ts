@@ -91,18 +91,27 @@ export function go(address: string, { isStep = false } = {}): void {
   dispatchEvent(new Event("hashchange"));
 }
 
-/** Left or k goes back, right or j goes on, unless the key is meant for a field. */
+/**
+ * Does the focused element need this key? A chooser keeps the focus once a story is chosen, and has
+ * up and down.
+ */
+function needsKey(target: Element, key: string): boolean {
+  if (key.length === 1) return target.matches("input:not([type=range], [type=radio])");
+  return target.matches("input") ||
+    target.matches(".sheet") && target.scrollWidth > target.clientWidth;
+}
+
+/** Left or k goes back, right or j goes on, unless the key is meant for what has the focus. */
 export function useStepKeys(back: (() => void) | undefined, on: (() => void) | undefined): void {
   useLayoutEffect(() => {
     const listener = (event: KeyboardEvent) => {
       const { key, altKey, ctrlKey, metaKey, target } = event;
-      const step = { ArrowLeft: back, k: back, ArrowRight: on, j: on }[key];
-      const fields = key.length > 1
-        ? "input, select"
-        : "input:not([type=range], [type=radio]), select";
-      if (!step || altKey || ctrlKey || metaKey || (target as Element).matches(fields)) return;
+      const steps: Record<string, typeof on> = { ArrowLeft: back, k: back, ArrowRight: on, j: on };
+      if (!(key in steps) || altKey || ctrlKey || metaKey || needsKey(target as Element, key)) {
+        return;
+      }
       event.preventDefault();
-      step();
+      steps[key]?.();
     };
     addEventListener("keydown", listener);
     return () => removeEventListener("keydown", listener);

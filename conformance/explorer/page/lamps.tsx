@@ -18,7 +18,7 @@ export function violatedOf(lamps: readonly Lamp[]): Lamp[] {
 
 interface LampsProps {
   readonly lamps: readonly Lamp[];
-  /** The code of the one to argue, where several are violated. */
+  /** The code of the one to explain, unless another is chosen or only others are violated. */
   readonly featured?: string | undefined;
   readonly goTo: (at: number) => void;
   /** Are those that nothing puts to the test shown only on request? */
@@ -34,14 +34,15 @@ export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
   const [choice, choose] = useState({ code: "", occasion });
   const chosen = choice.occasion === occasion &&
     lamps.find(({ code }) => code === choice.code);
-  const shown = chosen || violated.find(({ code }) => code === featured) || violated[0];
+  const shown = chosen ||
+    (violated.length > 0 ? violated : lamps).find(({ code }) => code === featured) || violated[0];
   const holding = lamps.filter(({ verdict }) => verdict === "holds").length;
   const untested = `${lamps.length - holding - violated.length} not put to the test`;
   const listed = lamps.filter(({ verdict }) => !isFolded || verdict !== "unjudged");
   const summary = (
     <small>
       {violated.length > 0 && <em>{violated.length} violated,</em>}
-      {holding} hold, {folds
+      {holding} {holding === 1 ? "holds" : "hold"}, {folds
         ? (
           <button
             type="button"
@@ -93,7 +94,7 @@ function Argument({ lamp, goTo }: { lamp: Lamp } & Pick<LampsProps, "goTo">) {
       {violation && (
         <p class="why">
           ✕ {explained(violation.why)}{" "}
-          <Button look="link" action={() => goTo(violation.at)}>Go there</Button>
+          <Button look="link" action={() => goTo(violation.at)}>Go to where it breaks</Button>
         </p>
       )}
       <p>
@@ -114,7 +115,7 @@ function Argument({ lamp, goTo }: { lamp: Lamp } & Pick<LampsProps, "goTo">) {
           <p class="quiet">
             {verdict === "holds"
               ? `Holds after ${count(checks, "check")}.`
-              : "Not put to the test."}
+              : "Not put to the test."} Choose a lamp to read its promise.
           </p>
         )}
       {note && <p class="quiet note">{explained(note)}</p>}

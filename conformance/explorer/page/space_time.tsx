@@ -74,10 +74,12 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
   const zoomTo = (scale: number) =>
     select(canvas.current).call(zoomer.scaleTo, scale).call(zoomer.translateTo, whole(at), 0);
   useLayoutEffect(() => {
+    if (width === 1) return;
     select(canvas.current).call(
       zoomer.scaleExtent([1, Math.max(1, length / 4)]).translateExtent([[0, 0], [width, 0]]),
     );
-    zoomTo(length / Math.min(FIRST_SPAN, width / 16));
+    // Another width, as when a phone is turned, keeps the zoom.
+    zoomTo(transform === zoomIdentity ? length / Math.min(FIRST_SPAN, width / 16) : transform.k);
   }, [trace, width]);
   useLayoutEffect(() => void ((x(at) < 0 || x(at) > width) && zoomTo(transform.k)), [at]);
   useLayoutEffect(() => {

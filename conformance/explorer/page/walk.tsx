@@ -5,13 +5,14 @@
  * @module
  */
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import type { Trail } from "../../../checker/mod.ts";
-import { addressOf, type WalkPlace } from "../address.ts";
+import { addressOf, storyPlace, type WalkPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
-import type { Choice, Frame } from "../frame.ts";
-import { stories, type Story, storyPath, tellingOf } from "../stories.ts";
+import type { Frame } from "../frame.ts";
+import { stepAt, stories, type Story, storyPath, tellingOf } from "../stories.ts";
 import { Charts } from "./charts.tsx";
+import { Choices } from "./choices.tsx";
 import { Cluster } from "./cluster.tsx";
 import { addressNow, engine, go, opening, searcher, useAnswer, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
@@ -38,7 +39,7 @@ function useWalk(place: WalkPlace) {
     variant,
   ]);
   const { steps } = telling;
-  const told = steps.findIndex((_, i) => `${storyPath(telling, i + 1)}` === `${path}`) + 1;
+  const told = stepAt(telling, path);
   const ahead = told > 0 && told < steps.length
     ? storyPath(telling, told + 1)
     : furthest.current.path.slice(0, path.length + 1);
@@ -125,7 +126,7 @@ function Panels({ frame, planned, trail, story, told, show }: Shown) {
         goTo={(at) => show(trail.path.slice(0, at))}
       />
     ));
-  const choices = <Choices choices={frame.choices} take={take} />;
+  const choices = <Choices choices={frame.choices} planned={planned} take={take} />;
   const charts = (
     <Charts variant={trail} actors={frame.actors} story={told > 0 ? planned : undefined} />
   );
@@ -164,6 +165,7 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
   const violated = violatedOf(frame?.lamps ?? []).map(({ code }) => code);
   const summary = catalogue.find(({ name }) => name === system)?.summary;
   const sentence = steps[told - 1]?.[1] ?? frame?.steps.at(-1)?.concat(".") ?? summary;
+  const changes = frame?.changes.join("; ") ?? "";
   const mutant = catalogue.flatMap(({ mutants }) => mutants).find(({ name }) => name === variant);
   const sentences = useMemo(
     () => steps.length > 0 ? steps.map(([, one]) => one) : [summary ?? ""],
@@ -171,13 +173,13 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
   );
   const words = (sentence: string, isLast: boolean) => (
     <div class="told">
-      <p class="sentence">{explained(sentence)}</p>
+      <p key={sentence} class="sentence">{explained(sentence)}</p>
       {story && isLast && steps.length > 0
         ? <Ending story={story} walker={walker} />
         : (
-          <p class="changes">
+          <p key={changes} class="changes" data-tip={changes || undefined}>
             {violated.length > 0 && <em>Violated: {violated.join(", ")}.</em>}
-            {explained(frame?.changes.join("; ") ?? "")}
+            {explained(changes)}
           </p>
         )}
     </div>
@@ -192,11 +194,14 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
           {told > 0 ? `Step ${told} of ${steps.length}` : `After ${count(path.length, "step")}`}
         </small>
         {story && (told === 0 || variant) && (
-          <a href={`#${addressOf({ story, trail: { system, path: storyPath(story, 1) } })}`}>
+          <a href={`#${addressOf(storyPlace(story, 1))}`}>
             Back to the story
           </a>
         )}
-        {mutant && <small class="weakened">⚠ Weakened: {explained(mutant.summary)}</small>}
+        {mutant && (steps.length > 0
+          // The story tells what is weakened.
+          ? <small class="weakened" data-tip={mutant.summary}>⚠ A rule is weakened</small>
+          : <small class="weakened">⚠ Weakened: {explained(mutant.summary)}</small>)}
       </div>
       <Room all={sentences} draw={(one) => words(one, one === sentences.at(-1))}>
         <div role="status">{words(sentence ?? "", told === steps.length)}</div>
@@ -214,24 +219,28 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
 }
 
 function Ending({ story, walker }: { story: Story; walker: Walker }) {
-  const { label, mutant, lesson } = story.weakening;
-  const trail = {
-    system: story.scope,
-    variant: mutant,
-    path: storyPath(tellingOf(story, mutant), 1),
-  };
+  const { label, violates, lesson } = story.weakening;
   const next = stories[stories.indexOf(story) + 1];
   return (
     <p class="question">
-      {walker.trail.variant ? <b>{explained(lesson)}</b> : (
-        <>
-          <b>{explained(story.question)}</b>{" "}
-          <Button look="warning" action={() => go(addressOf({ story, trail }))}>
-            {label}
-          </Button>
-        </>
+      {walker.trail.variant
+        ? (
+          <b>
+            <em>{violates} is violated.</em> {explained(lesson)}
+          </b>
+        )
+        : (
+          <>
+            <b>{explained(story.question)}</b>{" "}
+            <Button look="warning" action={() => go(addressOf(storyPlace(story, 1, true)))}>
+              {label}
+            </Button>
+          </>
+        )} {next && (
+        <a href={`#story=${next.id}`}>
+          Next story<span>: {next.title}</span>
+        </a>
       )}
-      {next && <a href={`#story=${next.id}`}>Next story: {next.title}</a>}
     </p>
   );
 }
@@ -273,52 +282,6 @@ function SystemChooser({ walker, catalogue }: Omit<NarrationProps, "frame">) {
         </select>
       )}
     </>
-  );
-}
-
-/** An order that no step changes: the writer and its like first, then the numbered nodes. */
-function byName(one: string, other: string): number {
-  return Number(/\d/.test(one)) - Number(/\d/.test(other)) ||
-    Number(one < "a") - Number(other < "a") || one.localeCompare(other);
-}
-
-function Choices({ choices, take }: { choices: readonly Choice[]; take: (move: string) => void }) {
-  const list = useRef<HTMLDListElement>(null);
-  // The button that was pressed is gone after its step: the keyboard must not lose its place.
-  const hadFocus = list.current?.contains(document.activeElement);
-  useLayoutEffect(() => {
-    if (hadFocus && document.activeElement === document.body) {
-      list.current!.querySelector("button")?.focus({ preventScroll: true });
-    }
-  });
-  return (
-    <Panel
-      name="choices"
-      title="What can happen next"
-      tools={choices.length === 0 && <small>Nothing more</small>}
-    >
-      <dl ref={list}>
-        {[...Map.groupBy(choices, ({ who }) => who)].sort(([one], [other]) => byName(one, other))
-          .map(([who, own]) => (
-            <div key={who}>
-              <dt>{who}</dt>
-              <dd>
-                {own.map(({ move, what, isFault }) => (
-                  <button
-                    key={move}
-                    type="button"
-                    class={isFault ? "fault" : ""}
-                    aria-label={`${who} ${what}`}
-                    onClick={() => take(move)}
-                  >
-                    {what}
-                  </button>
-                ))}
-              </dd>
-            </div>
-          ))}
-      </dl>
-    </Panel>
   );
 }
 

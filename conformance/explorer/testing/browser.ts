@@ -9,17 +9,17 @@ import axe from "axe-core";
 import type { Page } from "playwright-core";
 import { printJson, readTrace } from "../../../traces/mod.ts";
 import { addressOf } from "../address.ts";
-import { stories, storyPath, tellingOf } from "../stories.ts";
+import { stories, storyPath } from "../stories.ts";
 import {
   addressIn,
   button,
   click,
   drop,
-  ETCD,
   type Explorer,
   launchExplorer,
   pathOf,
   POSTGRESQL,
+  press,
   sees,
   settled,
   SIZES,
@@ -28,6 +28,7 @@ import {
   visit,
 } from "./chromium.ts";
 import { find, SEARCHES } from "./searches.ts";
+import { STEADY } from "./steadiness.ts";
 import { OWN_VIEWS, VIEWS, weaken } from "./views.ts";
 
 const HEADER = `trace version=1 clock=order
@@ -58,34 +59,6 @@ const LIT = ".lines [aria-current=true]";
 
 const pixelsOf = (page: Page) =>
   page.locator("canvas").evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
-/** Where the panels, the buttons and the rows of the cluster are on the page. */
-const topsOf = (page: Page) =>
-  page.evaluate(() => {
-    scrollTo(0, 0);
-    const parts = [
-      ...document.querySelectorAll(".panel, .controls, .az"),
-      document.querySelector(".writer"),
-    ];
-    return parts.map((one) =>
-      `${one?.classList[1] ?? one?.className} ${Math.round(one?.getBoundingClientRect().top ?? 0)}`
-    );
-  });
-
-async function assertSteady(page: Page, address: string, steps: number): Promise<void> {
-  await visit(page, address);
-  const tops = await topsOf(page);
-  for (let step = 2; step <= steps; step++) {
-    await press(page, "j");
-    assertEquals(await topsOf(page), tops, `${address}, step ${step}`);
-  }
-}
-
-async function press(page: Page, ...keys: string[]): Promise<void> {
-  for (const key of keys) {
-    await page.keyboard.press(key);
-    await settled(page);
-  }
-}
 
 async function tabTo(page: Page, selector: string): Promise<void> {
   for (let presses = 0; await page.locator(`${selector}:focus`).count() === 0; presses++) {
@@ -121,32 +94,6 @@ const STORIES: Tests = Object.fromEntries(stories.map((story) => [
     await weaken(page, story);
     await sees(page, ".lamp.violated", story.weakening.violates);
     await sees(page, ".narration", story.weakening.lesson);
-  },
-]));
-
-const STEADY: Tests = Object.fromEntries((["laptop", "phone"] as const).map((size) => [
-  `no panel moves on a ${size}: in any story, weakened or not, or along a trace`,
-  async (page: Page) => {
-    // The first story is opened at another width, and weakened runs in a font that no style expects.
-    await visit(page, "story=");
-    await page.setViewportSize(SIZES[size]);
-    await page.evaluate(() => new Promise(requestAnimationFrame));
-    for (const story of stories) {
-      for (const variant of [undefined, story.weakening.mutant]) {
-        const telling = tellingOf(story, variant);
-        const trail = {
-          system: story.scope,
-          path: storyPath(telling, 1),
-          ...variant && { variant },
-        };
-        await assertSteady(page, addressOf({ story, trail }), telling.steps.length);
-        await page.evaluate(
-          (font) => document.body.style.fontFamily = font,
-          variant ? "" : "monospace",
-        );
-      }
-    }
-    await assertSteady(page, addressOf({ trace: ETCD, at: 100 }), 20);
   },
 ]));
 
@@ -230,6 +177,24 @@ const WALKS: Tests = {
     await press(page, "k", "k");
     assertEquals(await active(), "checkout.paying");
   },
+  async "of the events on one arrow, only the one that was taken is lit"(_, { open, ownFile }) {
+    await using page = await open("checkout/pay,charge.error", {}, ownFile);
+    assertEquals(await page.locator("tspan.taken").allTextContents(), ["charge.error"]);
+    assertEquals(await page.locator(".underlay").count(), 1);
+  },
+  async "an arrow key takes a step while the chooser of stories has the focus"(page) {
+    await visit(page, "story=quorum&9");
+    await page.getByLabel("Story", { exact: true }).focus();
+    await press(page, "ArrowRight", "ArrowRight");
+    assertEquals(await addressIn(page), "story=quorum&10");
+  },
+  async "a story explains its invariant, and strikes only guards of the protocol"(page) {
+    await visit(page, "story=quorum&3");
+    await sees(page, ".argument", "Q1 Each read quorum");
+    assertEquals(await page.locator(".refusing li, .sheet > :not(.away) .refuses").count(), 0);
+    await visit(page, "story=crash&10");
+    await sees(page, ".refusing", "isCurrent");
+  },
   async "a click fills a hole"(page) {
     await visit(
       page,
@@ -278,6 +243,8 @@ const WALKS: Tests = {
       await visit(page, address);
       await sees(page, ".problem", "nowhere");
     }
+    await visit(page, "small/clone-writes-in-place/");
+    await sees(page, ".problem", "a mutant of scopes such as clone");
     await visit(page, "%");
     await sees(page, ".problem a", "Start again");
   },
@@ -322,7 +289,7 @@ const TRACES: Tests = {
       await drop(page, [`${folder}/${name}`], name);
       await sees(page, LIT, RegExp(`^✕ ${line} .*commit-acked`));
       await sees(page, ".argument .why", "t1");
-      await sees(page, ".cluster", /t1 committed.*on 1/);
+      await sees(page, ".cluster", /t1 committed.*1 copy/);
     }
   },
   async "a name neither tells gzip nor hides another file of that name"(page, { folderOf }) {

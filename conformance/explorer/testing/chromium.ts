@@ -134,6 +134,13 @@ export async function click(page: Page, name: string | RegExp): Promise<void> {
   await settled(page);
 }
 
+export async function press(page: Page, ...keys: string[]): Promise<void> {
+  for (const key of keys) {
+    await page.keyboard.press(key);
+    await settled(page);
+  }
+}
+
 /** Changes the address, as in the browser's own field. */
 export async function visit(page: Page, address: string): Promise<void> {
   await settled(page);

@@ -4,12 +4,12 @@
  * @module
  */
 import type { Page } from "playwright-core";
-import { addressOf } from "../address.ts";
-import { stories, type Story, storyPath } from "../stories.ts";
+import { addressOf, storyPlace } from "../address.ts";
+import { stories, type Story } from "../stories.ts";
 import { click, drop, ETCD, pathOf, POSTGRESQL, settled, visit } from "./chromium.ts";
 
 function endOf(story: Story): string {
-  return addressOf({ story, trail: { system: story.scope, path: storyPath(story) } });
+  return addressOf(storyPlace(story, story.steps.length));
 }
 
 /** At the end of a story: weakens its rule, and goes on to the violation. */
