@@ -64,8 +64,12 @@ export interface Replay {
   readonly impossible?: ImpossibleStep;
   /** Names of the moves that are enabled after the last step. */
   possible(): string[];
-  /** The steps that can follow the last one and change something, and the events that are refused. */
-  outlook(): { readonly steps: ReplayedTransition[]; readonly refusals: Refusal[] };
+  /** The steps that can follow and change something, those that do not, and the refused events. */
+  outlook(): {
+    readonly steps: ReplayedTransition[];
+    readonly stutters: ReplayedTransition[];
+    readonly refusals: Refusal[];
+  };
   /** Whether only faults can change the last state. */
   isTerminal(): boolean;
 }
@@ -100,10 +104,11 @@ export function replay(system: System, path: readonly string[]): Replay {
     possible: () => [...possibleSteps(system, end)].map(({ step }) => step.move.name),
     outlook() {
       const [refusals, content]: [Refusal[], unknown] = [[], contentOf(end)];
-      const steps = [...possibleSteps(system, end, refusals)].filter((next) =>
-        !isEqual(content, contentOf(next.end))
-      );
-      return { steps: steps.map(({ step }) => step), refusals };
+      const [steps, stutters]: [ReplayedTransition[], ReplayedTransition[]] = [[], []];
+      for (const next of possibleSteps(system, end, refusals)) {
+        (isEqual(content, contentOf(next.end)) ? stutters : steps).push(next.step);
+      }
+      return { steps, stutters, refusals };
     },
     isTerminal() {
       // Tries moves until one changes something.

@@ -106,7 +106,7 @@ export const stories: readonly Story[] = [
         "c2 gets record 2 first, which names record 1 as the one before it: c2 knows that it has a hole."],
       [`a1.acks.1 ${acked(1, "a2 b1 b2")}`,
         "T1 commits on four other copies: a hole holds nobody up."],
-      [`a1.acks.2 c2.acks.2 ${acked(2, "a2 b1")}`,
+      [`c2.acks.2 ${acked(2, "a2 b1")}`,
         "T2 commits too, and c2 is one of its four: each record is counted by itself."],
       ["c2.learns.1.from.a1",
         "Copies gossip, comparing their logs: c2 fetches record 1 from a1, and its SCL jumps to 2."],

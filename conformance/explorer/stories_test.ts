@@ -73,6 +73,16 @@ Deno.test("a read is shown in its own step only, also where the next is of anoth
   ]);
 });
 
+Deno.test("every move of a story is offered as a choice, also a read", () => {
+  for (const story of stories) {
+    const path = storyPath(story);
+    for (const [at, move] of path.entries()) {
+      const { choices } = engine.frame({ system: story.scope, path: path.slice(0, at) });
+      assert(choices.some((one) => one.move === move), `${story.id}: ${move}`);
+    }
+  }
+});
+
 Deno.test("a false SCL does not fill the hole below it", () => {
   const { cells, scl } = volumeIn("gossip", { isWeakened: true }).groups[0]!.copies.at(-1)!;
   assertEquals([cells, scl], [["hole", "stored"], 1]);

@@ -57,7 +57,11 @@ export class ModelSubject implements Subject {
     for (const event of headerOf(system)) follower.take(event);
     const events = transitions.map((step) => system.eventsOf(step));
     events.forEach((ofStep, i) => ofStep.forEach((event) => follower.take(event, i + 1)));
-    const { steps, refusals } = played.outlook();
+    const { steps, stutters, refusals } = played.outlook();
+    // A read changes nothing, and is still worth trying.
+    const reads = stutters.filter((step) =>
+      system.eventsOf(step).some(({ kind }) => kind === "read")
+    );
     if (steps.every(({ move }) => move.fault)) follower.take({ kind: "end" }, path.length);
     const { before = start, after = start, deliveries = [], receivers = [] } = transitions.at(-1) ??
       {};
@@ -67,7 +71,7 @@ export class ModelSubject implements Subject {
       scene: follower.scene(insightOf(delivered, refusals)),
       steps: path.map(sentenceOf),
       changes: path.slice(-1).flatMap((move) => changesBy(move, events.at(-1)!)),
-      choices: steps.map((step) => choiceOf(step, system.eventsOf(step), segments)),
+      choices: [...steps, ...reads].map((step) => choiceOf(step, system.eventsOf(step), segments)),
       actors: Object.entries(system.actors).map(([name, { id }]) => ({
         name,
         chart: id,

@@ -292,7 +292,7 @@ function Quorum(
         ? `${left || "none"} left`
         : isDurable
         ? "durable"
-        : `${left || "no"} ${left > 1 ? "copies" : "copy"}`}
+        : `${left} ${left === 1 ? "copy" : "copies"}`}
     </span>
   );
 }
