@@ -28,6 +28,7 @@ export {
   hasRecord,
   type MembershipContext,
   newcomersIn,
+  newMembersOf,
   type Placement,
   type Proposal,
 } from "./membership/membership_state.ts";

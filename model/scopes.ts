@@ -378,6 +378,17 @@ const membershipScopes: Scopes<Bounds> = {
       recovery: { attempts: 1, writer: "dead", workload: [], absent: ["b1"] },
     },
   },
+  "recovery-joint-twice": {
+    summary:
+      "A second recovery while a copy is being replaced: the newcomer may not know of the first.",
+    bounds: {
+      ...tiny,
+      workload: [],
+      lal: 1n,
+      membership: { ...replacing, transitions: 1, reversals: false },
+      recovery: { ...ONCE, attempts: 2 },
+    },
+  },
   "recovery-replacement": {
     summary: "A change of members completes or is reversed, during a recovery or after it.",
     bounds: {

@@ -365,6 +365,8 @@ export interface NewMembers {
   readonly requiredLsns: readonly Lsn[];
   /** Newcomers must be complete up to here as well. */
   readonly requiredScl: Lsn;
+  /** And they must know the truncation of this volume epoch, or of a later one. */
+  readonly truncationEpoch: Epoch;
 }
 
 export interface VolumeGroups {
@@ -381,12 +383,13 @@ export function currentQuorumConfig(
 }
 
 export function newMembersOf(
-  { configuration, past, requiredLsns, requiredScl }: MembershipContext,
+  { configuration, past, requiredLsns, requiredScl, lastKnownRecovery }: MembershipContext,
 ): NewMembers {
   const { memberships } = [...past, configuration].findLast((each) =>
     each.memberships.length === 1
   )!;
-  return { settled: memberships[0]!, requiredLsns, requiredScl };
+  const { truncationEpoch } = lastKnownRecovery;
+  return { settled: memberships[0]!, requiredLsns, requiredScl, truncationEpoch };
 }
 
 /** The groups of a volume with their present members. */
@@ -401,18 +404,19 @@ export function currentGroups(
 
 /**
  * Has a read quorum of some membership answered, not counting newcomers that are not hydrated? A
- * read with such newcomers could miss a durable record. Source: S18 §4.1; that they do not count is
- * derived.
+ * read with such newcomers could miss a durable record, or what an earlier recovery annulled.
+ * Source: S18 §4.1; that they do not count is derived.
  */
 export function isReadable(
-  answers: Readonly<Record<SegmentId, OwnLog>>,
+  answers: Readonly<Record<SegmentId, OwnLog & Pick<SegmentReport, "truncationEpoch">>>,
   { configuration }: EpochQuorumConfig,
-  { settled, requiredLsns, requiredScl }: NewMembers,
+  { settled, requiredLsns, requiredScl, truncationEpoch }: NewMembers,
   placement: Placement,
 ): boolean {
-  const isReady = (copy: SegmentId) =>
-    settled[copy] || hasRequiredRecords(answers[copy], requiredLsns, requiredScl);
-  const ready = Object.keys(answers).filter(isReady);
+  const isHydrated = (copy: SegmentId) =>
+    answers[copy]!.truncationEpoch >= truncationEpoch &&
+    hasRequiredRecords(answers[copy], requiredLsns, requiredScl);
+  const ready = Object.keys(answers).filter((copy) => settled[copy] || isHydrated(copy));
   return configuration.memberships.some((membership) => {
     const members = membersOf(membership, placement);
     return meets(rulesFor(members).read, ready, members);

@@ -238,14 +238,13 @@ const answer = (
 });
 
 describe("the answers that a recovery may read from", () => {
-  const requiredLsns = { settled: ABCDEF, requiredLsns: [1n], requiredScl: 0n };
-  const isRead = (names: string, last: RecoveryAnswer) => {
+  const isRead = (names: string, last: RecoveryAnswer, truncationEpoch = 1) => {
     const copies = names.split(" ");
     const answers = Object.fromEntries(copies.map((copy) => [copy, answer([])]));
     return isReadable(
       { ...answers, [copies.at(-1)!]: last },
       jointConfig,
-      requiredLsns,
+      { settled: ABCDEF, requiredLsns: [1n], requiredScl: 0n, truncationEpoch },
       EIGHT_SEGMENTS,
     );
   };
@@ -259,6 +258,11 @@ describe("the answers that a recovery may read from", () => {
   it("are of a newcomer that knows that a required record was annulled", () => {
     assertEquals(isRead("a1 a2 c3", answer([], [{ from: 0n, to: 2n }])), true);
     assertEquals(isRead("a1 a2 c3", answer([], [{ from: 1n, to: 2n }])), false);
+  });
+
+  it("are none of a newcomer that does not know what the last recovery annulled", () => {
+    assertEquals(isRead("a1 a2 c3", answer([RECORD]), 2), false);
+    assertEquals(isRead("a1 a2 c3", { ...answer([RECORD]), truncationEpoch: 2 }, 2), true);
   });
 
   it("are a read quorum of one membership, not of all together", () => {
@@ -282,7 +286,12 @@ describe("a recovery that is told of other members", () => {
       writes: "every",
     },
   } as const;
-  const newMembers = { settled: of("a1 b1 c1"), requiredLsns: [], requiredScl: 0n };
+  const newMembers = {
+    settled: of("a1 b1 c1"),
+    requiredLsns: [],
+    requiredScl: 0n,
+    truncationEpoch: 1,
+  };
   const each = <T extends string>(type: T, names: string) =>
     names.split(" ").map((from) => ({ type, from, epoch: 2 }));
   const answers = (names: string) =>

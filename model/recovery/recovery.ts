@@ -172,7 +172,7 @@ export const recovery = (config: RecoveryConfig) => {
         isUnanswered: "Each copy answers once (a choice of the model).",
         hasReadQuorum: "A read quorum of every group must have answered (S18 §2.4).",
         isHydrated:
-          "A newcomer counts only with the records that were durable before it joined (derived from S18 §4.1).",
+          "A newcomer counts once it knows what was durable, and what annulled, before it joined (derived from S18 §4.1).",
         isWrittenBack:
           "What is kept must be on a write quorum, or the next recovery could miss it (derived from S18 §2.4).",
         hasBegun:

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assign } from "xstate";
+import { assign, emit } from "xstate";
 import {
   annulmentsAfter,
   changesToUndo,
@@ -11,6 +11,7 @@ import {
   inFlightTransactions,
   type Lsn,
   meets,
+  newMembersOf,
   NO_LSN,
   recoveredPgcls,
   recoverFrom,
@@ -70,6 +71,17 @@ export const recoveryMutants: readonly StorageMutant[] = [
     caughtBy: "M3",
     rule: "recovery.isHydrated",
     replacement: () => true,
+  },
+  {
+    name: "newcomer-read-before-truncation",
+    summary: "A recovery counts a newcomer that does not know what an earlier one annulled.",
+    scope: "recovery-joint-twice",
+    caughtBy: "R5",
+    rule: "membership.sendNewcomers",
+    replacement: emit(({ context }) => ({
+      type: "compute",
+      newMembers: { ...newMembersOf(context), truncationEpoch: FIRST_EPOCH },
+    })),
   },
   {
     name: "recovery-from-one-copy",
