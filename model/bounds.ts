@@ -92,6 +92,8 @@ export interface RecoveryBounds {
   readonly workload: readonly (readonly WorkloadRecord[])[];
   /** Copies that no request of a recovery reaches. */
   readonly absent?: readonly SegmentId[];
+  /** For each recovery in turn, the copies that its requests do not reach. */
+  readonly missedBy?: readonly (readonly SegmentId[])[];
 }
 
 /** The instances of a cluster, and what may become of them. */
@@ -147,10 +149,13 @@ export function describeBounds(bounds: Bounds): string {
   ].join("; ");
 }
 
-function describeRecovery({ attempts, writer, workload, absent }: RecoveryBounds): string {
+function describeRecovery(
+  { attempts, writer, workload, absent, missedBy }: RecoveryBounds,
+): string {
   const recoveries = attempts === 1 ? "a recovery" : `${attempts} recoveries`;
   const records = workload.flat().length || "nothing";
-  const away = absent ? `, ${absent.join(" and ")} away` : "";
+  const away = (absent ? `, ${absent.join(" and ")} away` : "") +
+    (missedBy ? `, missed by ${missedBy.map((each) => each.join(" and ")).join(", then ")}` : "");
   return `${recoveries}${away}, the old writer ${writer}, ${records} written after it`;
 }
 

@@ -386,7 +386,7 @@ const membershipScopes: Scopes<Bounds> = {
       workload: [],
       lal: 1n,
       membership: { ...replacing, transitions: 1, reversals: false },
-      recovery: { ...ONCE, attempts: 2 },
+      recovery: { ...ONCE, attempts: 2, missedBy: [["b1", "c2"], ["c1"]] },
     },
   },
   "recovery-replacement": {

@@ -223,15 +223,14 @@ const isRetired = (copy: LocalState): boolean => copy.matches("retired");
 
 /**
  * Sets of segments among which states may be exchanged. Segments that a change names, or that are
- * never heard of, are left out with their AZ; an AZ that may be given up is a set of its own.
+ * not always heard, are left out with their AZ; an AZ that may be given up is a set of its own.
  */
 export function interchangeableSegments(
   locations: readonly SegmentLocation[],
   { membership, recovery, silent = [] }: Bounds,
 ): SegmentLocation[][] {
-  const reachable = locations.filter(({ segment }) =>
-    !recovery?.absent?.includes(segment) && !silent.includes(segment)
-  );
+  const unheard = [silent, recovery?.absent, recovery?.missedBy].flat(2);
+  const reachable = locations.filter(({ segment }) => !unheard.includes(segment));
   if (membership === undefined) return [reachable];
   const { replacements, az } = membership;
   const named = [...replacements.map(({ suspect }) => suspect), ...silent].map((copy) =>

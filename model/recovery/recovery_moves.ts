@@ -35,6 +35,8 @@ export function recoveryMoves(
     ...recovery.attempts > 1 ? newWriterLsns(bounds, (draft) => draft.pg === pg) : [],
   ];
   const epochs = Array.from({ length: recovery.attempts }, (_, nth) => FIRST_EPOCH + 1 + nth);
+  const epochsReaching = ({ segment }: SegmentLocation) =>
+    epochs.filter((_, nth) => !recovery.missedBy?.[nth]?.includes(segment));
   return [
     move("recovery.starts", { action: "recover", step: "start" }, (state) => {
       if (!epochs.includes(state.part("volume", epochOf) + 1)) return undefined;
@@ -46,10 +48,10 @@ export function recoveryMoves(
     }),
     ...locations.filter(({ segment }) => !recovery.absent?.includes(segment)).flatMap((location) =>
       [
-        ...epochs.map((epoch) => fence(location, epoch)),
+        ...epochsReaching(location).map((epoch) => fence(location, epoch)),
         answer(location),
         ...lsns(location.pg).map((lsn) => writeBack(location, lsn)),
-        ...epochs.map((epoch) => truncate(location, epoch)),
+        ...epochsReaching(location).map((epoch) => truncate(location, epoch)),
       ].map(onlyToMembers(location.segment, bounds))
     ),
     move("recovery.computes", { action: "recover", step: "compute" }, () => [
