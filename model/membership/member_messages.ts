@@ -7,14 +7,7 @@
 import type { StorageMove } from "../actions.ts";
 import { to } from "../bounded_system.ts";
 import type { Bounds, MembershipBounds } from "../bounds.ts";
-import {
-  ackEvent,
-  deliverAck,
-  deliverGossip,
-  deliverRecord,
-  sentOn,
-  writerIn,
-} from "../network/network.ts";
+import { ackEvent, deliverAck, deliverGossip, deliverRecord, sentOn } from "../network/network.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, membershipStamp, type SegmentId } from "../terms.ts";
 import { isMemberAt, membershipEpochOf } from "./membership_moves.ts";
@@ -23,15 +16,12 @@ import { isMemberAt, membershipEpochOf } from "./membership_moves.ts";
 export function memberPipeline(
   location: SegmentLocation,
   lsn: Lsn,
-  { transitions, steps, replacements }: MembershipBounds,
-  collects: boolean,
+  { transitions, steps }: MembershipBounds,
 ): StorageMove[] {
   const { segment, peers } = location;
   const epochs = Array.from({ length: transitions }, (_, nth) => FIRST_EPOCH + nth);
-  const isNewcomer = replacements.some(({ newcomer }) => newcomer === segment);
-  const shipped = onlyToMember(deliverRecord(location, lsn, "store"), segment, "writer");
   return [
-    collects && isNewcomer ? unlessDurable(shipped, lsn, location) : shipped,
+    onlyToMember(deliverRecord(location, lsn, "store"), segment, "writer"),
     ...peers.map((peer) => onlyToMember(deliverGossip(location, peer, lsn), segment, peer)),
     deliverAck(location, lsn),
     ...steps === "apart" ? epochs.map((epoch) => ackFromPastEpoch(epoch, location, lsn)) : [],
@@ -57,14 +47,6 @@ function onlyToMember(move: StorageMove, segment: SegmentId, from: string): Stor
         ? move.plan(state)
         : undefined;
     },
-  };
-}
-
-/** A writer sends no record that is durable already: a newcomer gets it from peers. */
-function unlessDurable(move: StorageMove, lsn: Lsn, { pg }: SegmentLocation): StorageMove {
-  return {
-    ...move,
-    plan: (state) => writerIn(state).pgcl[pg]! < lsn ? move.plan(state) : undefined,
   };
 }
 

@@ -28,11 +28,6 @@ export function segmentIn(state: GlobalState, segment: SegmentId): SegmentContex
 /** An instance that writes, or wrote: the first one of a volume, or the one that took its place. */
 export type WriterRole = "writer" | "newWriter";
 
-/** The state of the first writer. */
-export function writerIn(state: GlobalState): WriterContext {
-  return state.local("writer").context;
-}
-
 /** A record of a writer's log reaches a segment: its incoming queue, or at once its hot log. */
 export function deliverRecord(
   { segment, pg }: SegmentLocation,

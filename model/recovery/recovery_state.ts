@@ -181,8 +181,8 @@ export interface RecoveredVolume {
  * What earlier recoveries annulled: the ranges of the latest truncation that any answer tells of.
  */
 function latestAnnulments(answers: readonly RecoveryAnswer[]): readonly Annulment[] {
-  const latest = answers.reduce((a, b) => b.truncationEpoch > a.truncationEpoch ? b : a);
-  return latest.annulled;
+  const latest = Math.max(...answers.map(({ truncationEpoch }) => truncationEpoch));
+  return answers.find(({ truncationEpoch }) => truncationEpoch === latest)!.annulled;
 }
 
 /** The records that any of the segments has, without annulled ones, in order. */

@@ -26,13 +26,11 @@ import { lastApplied, type SegmentContext } from "./segment_state.ts";
 /** Each record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
 export function pipelineMoves(
   location: SegmentLocation,
-  { workload, steps, membership, background }: Bounds,
+  { workload, steps, membership }: Bounds,
 ): StorageMove[] {
   const apart = steps === "apart";
   const lsns = lsnsOf(location.pg, workload);
-  if (membership) {
-    return lsns.flatMap((lsn) => memberPipeline(location, lsn, membership, background !== false));
-  }
+  if (membership) return lsns.flatMap((lsn) => memberPipeline(location, lsn, membership));
   const moves: StorageMove[] = [];
   for (const lsn of lsns) moves.push(deliverRecord(location, lsn, apart ? "receive" : "store"));
   if (apart) moves.push(segmentStep(location, "persist"), segmentStep(location, "sort"));
