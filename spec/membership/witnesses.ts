@@ -3,7 +3,14 @@
  *
  * @module
  */
-import { meets, type Member, type SegmentId, threeOfFour, twoOfThree } from "../../model/basics.ts";
+import {
+  type Group,
+  meets,
+  type Member,
+  type SegmentId,
+  threeOfFour,
+  twoOfThree,
+} from "../../model/basics.ts";
 import { firstUnreadable, readRules } from "../quorum/read_coverage.ts";
 import { isJointMembership, possibleMemberships } from "../quorum/view.ts";
 import type { View } from "../view.ts";
@@ -77,6 +84,32 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     seen: (view, event) => !["a1", "b1"].some((copy) => view.segment(copy).collected < event.upto),
   },
   {
+    id: "member-catches-up-by-a-baseline",
+    summary: "While members change, one of them takes a baseline with a record that it lacks.",
+    scopes: ["hydration"],
+    on: "baseline",
+    seen: (view, { seg, upto }) =>
+      view.config.groups.some((group) => isJointMembership(group) && group.has(seg)) &&
+      !view.holds(seg, upto),
+  },
+  {
+    id: "record-in-a-baseline-acknowledged",
+    summary: "A segment acknowledges a record of a baseline that its peer made from the log.",
+    scopes: ["hydration"],
+    on: "ack",
+    seen: (view, { seg, lsn }) => view.segment(seg).collected >= lsn && isNothingStaged(view),
+  },
+  {
+    id: "baseline-in-place-of-the-log",
+    summary: "A newcomer replaces a member with a baseline of a record that is still in the logs.",
+    scopes: ["hydration"],
+    on: "group",
+    seen: (view, event) =>
+      newcomersWhoStay(view, event).some((copy) => view.segment(copy).collected > 0n) &&
+      wasWrittenBeforeTheChange(view) && isNothingStaged(view) &&
+      firstMembers(view).every((copy) => view.segment(copy).collected === 0n),
+  },
+  {
     id: "record-above-a-baseline",
     summary: "A segment that took a baseline fetches the record above it from a peer.",
     scopes: ["hydration-above"],
@@ -122,6 +155,33 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
           members.filter(({ segment }) => event.responders.includes(segment)).length === 2
         )
       ),
+  },
+  {
+    id: "newcomer-completes-a-read-quorum",
+    summary: "While members change, a recovery hears a read quorum of the new membership only.",
+    scopes: ["recovery-replacement", "recovery-joint-twice"],
+    on: "recovery",
+    seen: ({ config }, { responders }) =>
+      config.groups.some((group) =>
+        isJointMembership(group) && !meets(readRules(group)[0]!, responders, group.members)
+      ),
+  },
+  {
+    id: "recovery-asks-again",
+    summary: "A recovery ends although a segment that it had told what is annulled was replaced.",
+    scopes: ["recovery-replacement"],
+    on: "recovery",
+    seen: (view, { vepoch }) =>
+      replacedMembers(view).some((copy) => view.segment(copy).knownAnnulments?.vepoch === vepoch),
+  },
+  {
+    id: "next-writer-knows-the-members",
+    summary: "A segment is replaced before a recovery, and the next writer commits without it.",
+    scopes: ["recovery-replacement"],
+    on: "commit-acked",
+    seen: (view) =>
+      view.recoveries.vepoch > 0 &&
+      replacedMembers(view).some((copy) => view.points.epoch(`volume on ${copy}`) === 0),
   },
   ...(["replaced", "taken-back"] as const).map((end): WitnessDefinition => ({
     id: `copy-${end}-after-a-recovery`,
@@ -196,6 +256,24 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
       ["a1", "b1"].every((copy) => points.epoch(`membership of p1 on ${copy}`) > 0),
   },
   {
+    id: "replaced-copy-enters-the-epoch",
+    summary: "A segment enters the membership epoch in which it is a member no more.",
+    scopes: ["second-fault-idle"],
+    on: "group",
+    seen: ({ config, points }, { pg, members }) =>
+      config.group(pg)?.segments.some((copy) =>
+        members.every(({ segment }) => segment !== copy) &&
+        points.epoch(`membership of ${pg} on ${copy}`) === points.epoch(`membership of ${pg}`)
+      ) ?? false,
+  },
+  {
+    id: "record-of-an-older-membership",
+    summary: "A segment that has not heard of a change takes a record of the epoch before it.",
+    scopes: ["replacement", "replacement-narrow"],
+    on: "store",
+    seen: ({ points }, { mepoch = Infinity }) => mepoch < points.epoch("membership of p1"),
+  },
+  {
     id: "both-suspects-replaced",
     summary: "Two newcomers have taken the places of two members.",
     scopes: ["second-fault-idle"],
@@ -218,6 +296,17 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     seen: (view, { from, upto }) => from !== undefined && view.segment(from).collected === upto,
   },
   {
+    id: "replaced-beside-a-member-that-lags",
+    summary: "A newcomer replaces a member while another still lacks a record from before.",
+    scopes: ["repair"],
+    on: "group",
+    seen: (view, event) =>
+      newcomersWhoStay(view, event).length > 0 && wasWrittenBeforeTheChange(view) &&
+      event.members.some(({ segment }) =>
+        firstMembers(view).includes(segment) && !view.holds(segment, 1n)
+      ),
+  },
+  {
     id: "newcomer-caught-up",
     summary: "A newcomer replaces a member once it has a record from before the change.",
     scopes: ["repair"],
@@ -234,6 +323,34 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     },
   },
 ];
+
+/** The members with which the group began, once they have changed. */
+function firstMembers({ config }: View): SegmentId[] {
+  return config.past("p1")[0]?.group.members.map(({ segment }) => segment) ?? [];
+}
+
+function replacedMembers(view: View): SegmentId[] {
+  return firstMembers(view).filter((copy) => view.config.groupOf(copy) === undefined);
+}
+
+/** The newcomers among the members with which a change ends. */
+function newcomersWhoStay(view: View, group: Group): SegmentId[] {
+  const first = firstMembers(view);
+  if (first.length === 0 || isJointMembership(group)) return [];
+  return group.members.map(({ segment }) => segment).filter((copy) => !first.includes(copy));
+}
+
+/** Did a member have the first record when it left the first membership epoch? */
+function wasWrittenBeforeTheChange(view: View): boolean {
+  return firstMembers(view).some((copy) =>
+    view.segment(copy).epochHistory.of(view.held(copy)).get(0)?.has(1n)
+  );
+}
+
+/** Then no segment has collected its log, but by taking a baseline. */
+function isNothingStaged(view: View): boolean {
+  return [...view.config.segments].every((copy) => view.segment(copy).staged === 0n);
+}
 
 export const refutedAboutMembership: readonly RefutedClaim[] = [
   {

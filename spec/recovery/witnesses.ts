@@ -143,11 +143,34 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
     seen: ({ recoveries }, { vepoch = 1 }) => recoveries.vepoch > 0 && vepoch > recoveries.vepoch,
   },
   {
+    id: "record-above-two-annulled-ranges",
+    summary: "A segment stores a record of the writer after two recoveries that both annulled.",
+    scopes: ["recovery-collected-twice"],
+    on: "store",
+    seen: ({ recoveries }, { lsn }) =>
+      recoveries.facts().annulled.length > 1 && lsn > recoveries.end,
+  },
+  {
     id: "third-recovery-keeps-a-commit",
     summary: "A third recovery keeps a record that was written after the second.",
     scopes: ["recovery-thrice"],
     on: "recovery",
     seen: ({ recoveries }, event) => recoveries.vepoch > 2 && event.vdl > recoveries.end,
+  },
+  {
+    id: "late-fence",
+    summary: "A segment is fenced after a write quorum was, and still answers the recovery.",
+    scopes: ["failover-twice"],
+    on: "recovery",
+    seen: (view, { responders }) => segmentNames(view).every((copy) => responders.includes(copy)),
+  },
+  {
+    id: "truncation-repeated",
+    summary: "A recovery that still waits tells a segment again what is annulled.",
+    scopes: ["recovery-quorums"],
+    on: "truncate",
+    seen: (view, { seg, vepoch }) =>
+      view.recoveries.vepoch < vepoch && view.segment(seg).knownAnnulments?.vepoch === vepoch,
   },
   {
     id: "late-truncation",
