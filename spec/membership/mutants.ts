@@ -88,6 +88,14 @@ export const membershipMutants: readonly StorageMutant[] = [
       }),
   },
   {
+    name: "switch-before-truncation",
+    summary: "A newcomer replaces a segment that knows what is annulled, and does not know it.",
+    scope: "recovery-replacement",
+    caughtBy: "R9",
+    rule: "membership.isFenced",
+    replacement: () => true,
+  },
+  {
     name: "az-given-up-without-spreading",
     number: 68,
     summary: "Four segments go on alone before each record is on three of them.",

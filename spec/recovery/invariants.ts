@@ -30,6 +30,7 @@ import {
 } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
 import { checkNothingIsLost, whyPerhapsLost } from "../quorum/losses.ts";
+import { isJointMembership } from "../quorum/view.ts";
 import type { SeenRecord } from "../reads/view.ts";
 import type { View } from "../view.ts";
 import { takenBack } from "./elections.ts";
@@ -303,8 +304,9 @@ export const openedVolumeIsCut = defineInvariant({
   code: "R9",
   statement:
     "Before a writer opens the volume after a recovery, or writes to it, a write quorum of every " +
-    "group knows which LSNs that recovery annulled.",
-  source: "S17 §4.3 (ranges are stored durably), S18 §2.4 (that it comes before is derived)",
+    "group knows which LSNs that recovery annulled, and no change of members ends with a read " +
+    "quorum that does not.",
+  source: "S17 §4.3 (ranges are stored durably), S18 §2.4, §4.1 (by when: derived)",
   needs: [["recovery"], ["truncate"], ["group"], ["open", "promote", "write"]],
   assumesNewLsns: true,
   example: `
@@ -321,13 +323,12 @@ export const openedVolumeIsCut = defineInvariant({
     opensToWrite(view, event) ? checkRangeIsKnown(view, `${event.instance} opens the volume`) : 0,
   promote: (view, { instance }) => checkRangeIsKnown(view, `${instance} opens the volume`),
   write: (view, { lsn }) => checkRangeIsKnown(view, `LSN ${lsn} is written`, "lsn"),
+  group: checkRangeStaysKnown,
 });
 
 function checkRangeIsKnown(view: View, what: string, field = "instance"): Finding {
-  const { recoveries: { isOpen, vepoch, vdl, end }, config, points, log } = view;
-  // Where a trace starts in the middle of a recovery, segments may have learned before.
-  const isSeen = log.isWhole || points.epoch("volume") >= vepoch;
-  if (isOpen || end <= vdl || !isSeen) return 0;
+  const { recoveries: { isOpen, vepoch, vdl, end }, config } = view;
+  if (isOpen || !seesTruncation(view)) return 0;
   const knows = (segment: SegmentId) => knowsAnnulledRange(view, segment);
   const group = config.groups.find((group) => !group.isWriteQuorum(knows));
   if (group === undefined) return config.size;
@@ -342,13 +343,38 @@ function checkRangeIsKnown(view: View, what: string, field = "instance"): Findin
     so: it takes what is annulled for a part of the volume`;
 }
 
+function checkRangeStaysKnown(view: View, event: EventOf<"group">): Finding {
+  const { recoveries: { vepoch, isOpen }, config } = view;
+  const knows = (segment: SegmentId) => knowsAnnulledRange(view, segment);
+  const [old, next] = [config.group(event.pg), config.changed(event)];
+  if (!isOpen || old === undefined || !isJointMembership(old) || isJointMembership(next)) return 0;
+  // A group that was added after the recovery has nothing to know.
+  if (!seesTruncation(view) || !old.segments.some(knows) || !view.isHydrationVisible()) return 0;
+  // A segment that has caught up may have got the ranges with its records, and no line shows that.
+  const isUnaware = (segment: SegmentId) => !knows(segment) && view.chainEnd(segment) === NO_LSN;
+  if (!next.isReadQuorum(isUnaware)) return 1;
+  const unaware = listNames(next.segments.filter(isUnaware));
+  return violation("members")`
+    Group ${event.pg} changes to ${listNames(next.segments)}, and a read quorum of these has not
+      learned what the recovery of volume epoch ${vepoch} annulled
+    given: the members that have not learned so, and have caught up with no peer: ${unaware}
+    so: ${unaware} meet the read rule, so the next recovery may hear no segment that knows
+    so: it takes what is annulled for a part of the volume`;
+}
+
+/** Where a trace starts in the middle of a recovery, segments may have learned before. */
+function seesTruncation({ recoveries: { vepoch, vdl, end }, points, log }: View): boolean {
+  return end > vdl && (log.isWhole || points.epoch("volume") >= vepoch);
+}
+
 /** A segment that was told the same by an earlier recovery need not be told again. */
 function knowsAnnulledRange(view: View, segment: SegmentId): boolean {
   const { vepoch, vdl, end } = view.recoveries;
-  const { knownAnnulments } = view.segment(segment);
-  return knownAnnulments !== undefined &&
-    (knownAnnulments.vepoch >= vepoch ||
-      knownAnnulments.ranges.some(({ from, to }) => from <= vdl && to >= end));
+  const known = view.segment(segment).knownAnnulments;
+  if (known === undefined) return false;
+  // A segment may show only the part of the range that lies above its own last record.
+  return known.vepoch > vepoch ||
+    known.ranges.some(({ from, to }) => to >= end && (from <= vdl || known.vepoch === vepoch));
 }
 
 // What a newer volume epoch forbids: R1, R3, R4.
