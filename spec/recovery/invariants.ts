@@ -351,14 +351,15 @@ function checkRangeStaysKnown(view: View, event: EventOf<"group">): Finding {
   // A group that was added after the recovery has nothing to know.
   if (!seesTruncation(view) || !old.segments.some(knows) || !view.isHydrationVisible()) return 0;
   // A segment that has caught up may have got the ranges with its records, and no line shows that.
-  const isUnaware = (segment: SegmentId) => !knows(segment) && view.chainEnd(segment) === NO_LSN;
-  if (!next.isReadQuorum(isUnaware)) return 1;
-  const unaware = listNames(next.segments.filter(isUnaware));
+  const unaware = next.segments.filter((one) => !knows(one) && view.chainEnd(one) === NO_LSN);
+  if (!next.isReadQuorum((segment) => unaware.includes(segment))) return 1;
   return violation("members")`
     Group ${event.pg} changes to ${listNames(next.segments)}, and a read quorum of these has not
       learned what the recovery of volume epoch ${vepoch} annulled
-    given: the members that have not learned so, and have caught up with no peer: ${unaware}
-    so: ${unaware} meet the read rule, so the next recovery may hear no segment that knows
+    given: the members that have not learned so, and have caught up with no peer: ${
+    listNames(unaware)
+  }
+    so: they meet the read rule, so the next recovery may hear no segment that knows
     so: it takes what is annulled for a part of the volume`;
 }
 
