@@ -26,7 +26,7 @@ export {
   systemOfScope,
   withoutZeros,
 } from "./scopes.ts";
-export { refutedClaims, witnesses } from "./witnesses.ts";
+export { refutedClaims, witnesses, witnessesOf } from "./witnesses.ts";
 export {
   headerOf,
   type LivenessFinding,

@@ -35,7 +35,7 @@ import { checkableInvariants, modelProperties } from "./properties.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
 import { type FirstViolation, TraceChecker } from "./trace_checker.ts";
 import { View } from "./view.ts";
-import { witnesses } from "./witnesses.ts";
+import { witnessesOf } from "./witnesses.ts";
 
 /** What the results of all kinds of searches have in common. */
 export interface ScopeRun {
@@ -71,7 +71,7 @@ export interface Verification extends ScopeRun {
 export function verify(scope: string, options: VerifyOptions = {}): Verification {
   const { mutant, invariants = checkableInvariants, symmetry, instrument, ...explored } = options;
   const system = systemOfScope(scope, mutant, symmetry);
-  const properties = modelProperties(system, invariants, witnesses);
+  const properties = modelProperties(system, invariants, witnessesOf(scope));
   const exploration = explore(instrument?.(system) ?? system, { ...explored, properties });
   const { violation } = exploration;
   return {
@@ -87,9 +87,7 @@ export function verify(scope: string, options: VerifyOptions = {}): Verification
 }
 
 function missingWitnesses(scope: string, { witnesses: seen }: Exploration): string[] {
-  return witnesses
-    .filter(({ id, scopes }) => scopes.includes(scope) && seen[id] === undefined)
-    .map(({ id }) => id);
+  return witnessesOf(scope).map(({ id }) => id).filter((id) => seen[id] === undefined);
 }
 
 // A path through the model, told as a trace.
@@ -140,7 +138,7 @@ export interface SimulationResult extends ScopeRun {
 export function simulateScope(scope: string, options: SimulateScopeOptions = {}): SimulationResult {
   const { mutant, invariants = checkableInvariants, ...walked } = options;
   const system = systemOfScope(scope, mutant);
-  const properties = modelProperties(system, invariants, witnesses);
+  const properties = modelProperties(system, invariants, witnessesOf(scope));
   return {
     scope,
     size: system.size,

@@ -37,6 +37,11 @@ export const witnesses: readonly Witness[] = [
   ...readWitnesses,
 ];
 
+/** The witnesses that a scope promises. No others are sought: one that is never seen costs most. */
+export function witnessesOf(scope: string): Witness[] {
+  return witnesses.filter(({ scopes }) => scopes.includes(scope));
+}
+
 export const refutedClaims: readonly RefutedClaim[] = [
   ...refutedAboutWriters,
   ...refutedAboutRecoveries,

@@ -24,7 +24,7 @@ import {
   StateEncoder,
   TransitionSystem,
 } from "../../checker/tables.ts";
-import { checkableInvariants, modelProperties, witnesses } from "../../spec/verification.ts";
+import { checkableInvariants, modelProperties, witnessesOf } from "../../spec/verification.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { Labels, type VisibleGraph } from "./visible_graph.ts";
 import { cached, CORRECT, type SwitchedSystem } from "./switched_system.ts";
@@ -97,7 +97,7 @@ export class SharedSearch {
     this.#properties = modelProperties(
       { ...switched.system, eventsOf: ({ move }) => this.#events.get(move)! },
       checkableInvariants,
-      witnesses.filter(({ scopes }) => scopes.includes(switched.scope)),
+      witnessesOf(switched.scope),
     );
     this.#correctPlans = this.#plansOf(switched.correctMoves());
   }

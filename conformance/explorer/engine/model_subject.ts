@@ -20,7 +20,7 @@ import {
   headerOf,
   modelProperties,
   systemOfScope,
-  witnesses,
+  witnessesOf,
 } from "../../../spec/verification.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { type Chart, chartOf } from "../../chart/chart.ts";
@@ -110,6 +110,7 @@ export class ModelSubject implements Subject {
 
   startSearch(): SubjectSearch {
     const system = this.#system;
+    const witnesses = witnessesOf(system.name);
     const search = startSearch(system, {
       properties: modelProperties(system, checkableInvariants, witnesses),
     });
