@@ -234,7 +234,8 @@ describe("the machines of instances", () => {
 
 describe("the machines of backups", () => {
   const log = [{ ...records[0]!, time: 0 }];
-  const contents = [{ base: { at: 0n, blocks: {} }, log, snapshots: {} }];
+  const image = { at: 0n, blocks: {} };
+  const contents = [{ base: image, log, snapshots: { s1: image } }];
   const mark = { at: 1n, last: { "1": 1n } };
 
   machineLaws(
