@@ -11,39 +11,19 @@ import {
   stateProperties,
   walkPath,
 } from "../checker/mod.ts";
-import { countOrbits } from "../checker/testing/plain_search.ts";
 import type { Bounds } from "./bounds.ts";
 import { faultsIn } from "./faults/fault_moves.ts";
 import { segmentIn } from "./network/network.ts";
 import { layoutOf } from "./quorum/volume.ts";
 import { storageScopes } from "./scopes.ts";
 import { segmentLocations } from "./segment/segment_locations.ts";
-import { durableRecords } from "./segment/segment_state.ts";
 import {
   segmentSymmetries,
   storageSystem,
   unsupportedBounds,
   unsupportedCombinations,
 } from "./system.ts";
-import { type LocalView, Names, reachableSets, whole } from "./testing/reachable.ts";
-
-const commits = (count: number) =>
-  Array.from({ length: count }, (_, i) => [{ pg: "1", commits: `T${i + 1}` }]);
-const three: Bounds = {
-  volume: { groups: { "1": "threeCopies" } },
-  workload: commits(2),
-  lal: 10n,
-  faults: { azs: 0, copies: 0 },
-  steps: "merged",
-  background: false,
-};
-const six: Bounds = { ...three, volume: { groups: { "1": "sixCopies" } } };
-
-/** The system with every copy told from every other. */
-function withoutSymmetry(name: string, bounds: Bounds) {
-  const { symmetry: _, ...system } = storageSystem(name, bounds);
-  return system;
-}
+import { commits, six, three, withoutSymmetry } from "./testing/small_systems.ts";
 
 /** Permutations of the copies 0 to 5, two in each AZ: exchanges in an AZ, and of whole AZs. */
 const exchanges: number[][] = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]]
@@ -97,12 +77,6 @@ describe("a storage system, counted by hand", () => {
   });
 });
 
-/** All but what merged steps leave out of a copy: its incoming queue, what is sorted, its SCL. */
-const merged: LocalView = (snapshot, actor) => {
-  if (actor.length > 2) return whole(snapshot, actor);
-  return [snapshot.value, durableRecords(snapshot.context).map(({ lsn }) => lsn)];
-};
-
 describe("exchanges of full and tail segments", () => {
   it("leave 6 of the 48: a full and a tail differ, 2 + 165 of 731 states are told apart", () => {
     const bounds: Bounds = {
@@ -115,47 +89,6 @@ describe("exchanges of full and tail segments", () => {
     assertEquals([states, symmetry], [2 + colourings(3, alike), alike.length]);
     assertEquals(explore(withoutSymmetry("full and tail", bounds)).states, 2 + 3 ** 6);
   });
-});
-
-describe("steps taken as one", () => {
-  it("change nothing in what is durable, what the writer knows, its points, and what is down", () => {
-    const bounds = { ...three, faults: { azs: 0, copies: 1 } };
-    const names = new Names();
-    const one = reachableSets(withoutSymmetry("merged", bounds), merged, names);
-    const many = reachableSets(
-      withoutSymmetry("apart", { ...bounds, steps: "apart" }),
-      merged,
-      names,
-    );
-    assert(many.size > one.size, "nothing is told apart");
-    assertEquals([...one.states.symmetricDifference(many.states)], []);
-    // The other way round it takes several: a copy may persist two records at once.
-    assertEquals([...one.steps.difference(many.steps)], []);
-  });
-});
-
-describe("exchanges of copies and AZs", () => {
-  const { volume, ...rest } = { ...six, workload: commits(1) };
-  const cases: Record<string, Bounds> = {
-    mtr: storageScopes["mtr"]!.bounds,
-    three,
-    "three, steps apart": { ...three, workload: commits(1), steps: "apart" },
-    "three, one down": { ...three, faults: { azs: 0, copies: 1 } },
-    "three, in the background": { ...three, workload: commits(1), background: true },
-    "six": { volume, ...rest },
-    "six, full and tail": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
-    "two groups": {
-      ...rest,
-      volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
-      workload: [...commits(1), [{ pg: "2", commits: "T2" }]],
-    },
-  };
-  for (const [name, bounds] of Object.entries(cases)) {
-    it(`lose no state and invent none: ${name}`, () => {
-      const system = storageSystem(name, bounds);
-      assertEquals(countOrbits(system), { orbits: explore(system).states, areAlike: true });
-    });
-  }
 });
 
 describe("outages", () => {

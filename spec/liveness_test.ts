@@ -8,7 +8,7 @@ import {
   type LivenessRequirement,
   livenessRequirements,
 } from "./liveness_properties.ts";
-import { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
+import { livenessMutants, mutants } from "./mutants.ts";
 import { observableStorage } from "./refinement.ts";
 import { assertHappensEventually, quickLivenessScopes, smallestOf } from "./testing/searches.ts";
 import { checkLivenessOf, verifyLiveness } from "./verify.ts";
@@ -114,26 +114,6 @@ describe("where copies are down again and again", () => {
 });
 
 describe("a mutant that keeps somebody waiting", () => {
-  for (const mutant of [...mutants, ...livenessMutants]) {
-    const { name, scope, caughtBy } = mutant;
-    const caught = livenessRequirements.filter(({ catches }) => catches.includes(name));
-    if (caught.length === 0) continue;
-    it(`${name} is caught by ${caught.map(({ code }) => code)}`, () => {
-      const requirements = livenessRequirements.filter(({ scopes, catches }) =>
-        scopes.includes(scope) || catches.includes(name)
-      );
-      const lassos = verifyLiveness(scope, { mutant, requirements }).findings.flatMap((finding) => {
-        const { verdicts } = finding.liveness;
-        const lasso = verdicts.find(({ verdict }) => verdict === "violated")?.lasso;
-        return lasso ? [{ code: finding.requirement.code, lasso }] : [];
-      });
-      assertEquals(lassos.map(({ code }) => code), caught.map(({ code }) => code));
-      if (!livenessMutants.some((mutant) => mutant.name === name)) return;
-      const { stem, cycle } = lassos.find(({ code }) => code === caughtBy)!.lasso;
-      assertEquals(stem.length + cycle.length, counterexampleLengths[name]);
-    });
-  }
-
   it("is known for each requirement", () => {
     const names = [...mutants, ...livenessMutants].map(({ name }) => name);
     for (const { code, catches } of livenessRequirements) {

@@ -3,7 +3,8 @@ import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
-import { livenessMutants, mutants } from "../mutants.ts";
+import { livenessRequirements } from "../liveness_properties.ts";
+import { counterexampleLengths, livenessMutants, mutants } from "../mutants.ts";
 import { observableStorage } from "../refinement.ts";
 import { checkableInvariants, modelProperties } from "../properties.ts";
 import {
@@ -12,7 +13,7 @@ import {
   quicklyRefuted,
   quickMutants,
 } from "../testing/searches.ts";
-import { verify } from "../verify.ts";
+import { verify, verifyLiveness } from "../verify.ts";
 import { refutedClaims } from "../witnesses.ts";
 
 describe("mutants", () => {
@@ -47,4 +48,26 @@ Deno.test("that a write quorum is fenced before anybody is asked is more than th
   assertEquals([found.violation, found.complete], [undefined, true]);
   assertGreater(found.checks["D1"]!, 0);
   assertGreater(found.states, 20_000);
+});
+
+describe("a mutant that keeps somebody waiting", () => {
+  for (const mutant of [...mutants, ...livenessMutants]) {
+    const { name, scope, caughtBy } = mutant;
+    const caught = livenessRequirements.filter(({ catches }) => catches.includes(name));
+    if (caught.length === 0) continue;
+    it(`${name} is caught by ${caught.map(({ code }) => code)}`, () => {
+      const requirements = livenessRequirements.filter(({ scopes, catches }) =>
+        scopes.includes(scope) || catches.includes(name)
+      );
+      const lassos = verifyLiveness(scope, { mutant, requirements }).findings.flatMap((finding) => {
+        const { verdicts } = finding.liveness;
+        const lasso = verdicts.find(({ verdict }) => verdict === "violated")?.lasso;
+        return lasso ? [{ code: finding.requirement.code, lasso }] : [];
+      });
+      assertEquals(lassos.map(({ code }) => code), caught.map(({ code }) => code));
+      if (!livenessMutants.some((mutant) => mutant.name === name)) return;
+      const { stem, cycle } = lassos.find(({ code }) => code === caughtBy)!.lasso;
+      assertEquals(stem.length + cycle.length, counterexampleLengths[name]);
+    });
+  }
 });

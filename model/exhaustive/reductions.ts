@@ -1,0 +1,166 @@
+/**
+ * Each way in which the model saves states, beside a search that does without it.
+ *
+ * @module
+ */
+import { assert, assertEquals, assertGreater } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { explore } from "../../checker/mod.ts";
+import { countOrbits } from "../../checker/testing/plain_search.ts";
+import type { Bounds } from "../bounds.ts";
+import { storageScopes } from "../scopes.ts";
+import { durableRecords } from "../segment/segment_state.ts";
+import { storageSystem } from "../system.ts";
+import { onlyHearing, withExplicitMessages } from "../testing/explicit_network.ts";
+import { type LocalView, Names, reachableSets, whole } from "../testing/reachable.ts";
+import { commits, six, three, withoutSymmetry } from "../testing/small_systems.ts";
+
+/** All but what merged steps leave out of a copy: its incoming queue, what is sorted, its SCL. */
+const merged: LocalView = (snapshot, actor) => {
+  if (actor.length > 2) return whole(snapshot, actor);
+  return [snapshot.value, durableRecords(snapshot.context).map(({ lsn }) => lsn)];
+};
+
+describe("steps taken as one", () => {
+  it("change nothing in what is durable, what the writer knows, its points, and what is down", () => {
+    const bounds = { ...three, faults: { azs: 0, copies: 1 } };
+    const names = new Names();
+    const one = reachableSets(withoutSymmetry("merged", bounds), merged, names);
+    const many = reachableSets(
+      withoutSymmetry("apart", { ...bounds, steps: "apart" }),
+      merged,
+      names,
+    );
+    assert(many.size > one.size, "nothing is told apart");
+    assertEquals([...one.states.symmetricDifference(many.states)], []);
+    // The other way round it takes several: a copy may persist two records at once.
+    assertEquals([...one.steps.difference(many.steps)], []);
+  });
+});
+
+describe("exchanges of copies and AZs", () => {
+  const { volume, ...rest } = { ...six, workload: commits(1) };
+  const cases: Record<string, Bounds> = {
+    mtr: storageScopes["mtr"]!.bounds,
+    three,
+    "three, steps apart": { ...three, workload: commits(1), steps: "apart" },
+    "three, one down": { ...three, faults: { azs: 0, copies: 1 } },
+    "three, in the background": { ...three, workload: commits(1), background: true },
+    "six": { volume, ...rest },
+    "six, full and tail": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
+    "two groups": {
+      ...rest,
+      volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
+      workload: [...commits(1), [{ pg: "2", commits: "T2" }]],
+    },
+  };
+  for (const [name, bounds] of Object.entries(cases)) {
+    it(`lose no state and invent none: ${name}`, () => {
+      const system = storageSystem(name, bounds);
+      assertEquals(countOrbits(system), { orbits: explore(system).states, areAlike: true });
+    });
+  }
+});
+
+const crashes = { azs: 0, copies: 1 };
+const apart: Bounds = { ...three, steps: "apart" };
+
+/** A system, and the copies that are heard of. */
+interface Case {
+  readonly summary: string;
+  readonly bounds: Bounds;
+  readonly heard: string[];
+}
+
+const cases: Case[] = [
+  { summary: "steps merged", bounds: three, heard: ["a1", "b1", "c1"] },
+  {
+    summary: "steps merged, with crashes",
+    bounds: { ...three, faults: crashes },
+    heard: ["a1", "b1"],
+  },
+  {
+    summary: "steps merged, three records, with crashes",
+    bounds: { ...three, workload: commits(3), faults: crashes },
+    heard: ["a1"],
+  },
+  {
+    summary: "steps merged, four records",
+    bounds: { ...three, workload: commits(4) },
+    heard: ["a1"],
+  },
+  {
+    summary: "steps merged, in the background",
+    bounds: { ...three, background: true },
+    heard: ["a1", "b1"],
+  },
+  {
+    summary: "steps apart, one record, collected while a peer lacks it",
+    bounds: { ...apart, workload: commits(1), background: true },
+    heard: ["a1", "b1", "c1"],
+  },
+  {
+    // What the writer allocated last tells that it knew of other records before.
+    summary: "steps merged, an MTR that LAL keeps waiting",
+    bounds: { ...three, lal: 2n, workload: [[{ pg: "1" }, { pg: "1" }], [{ pg: "1" }]] },
+    heard: ["a1", "b1", "c1"],
+  },
+  {
+    summary: "steps merged, two groups",
+    bounds: {
+      ...three,
+      volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
+      workload: [[{ pg: "1" }], [{ pg: "2" }], [{ pg: "1" }]],
+    },
+    heard: ["a1", "b1", "a2"],
+  },
+  {
+    summary: "steps apart, one record, with crashes",
+    bounds: { ...apart, workload: commits(1), faults: crashes },
+    heard: ["a1", "b1", "c1"],
+  },
+  {
+    // A copy may persist 2, acknowledge it, and only then learn 1 from a peer.
+    summary: "steps apart, two records, with crashes",
+    bounds: { ...apart, faults: crashes },
+    heard: ["a1", "b1"],
+  },
+  {
+    summary: "steps apart, three records, with crashes",
+    bounds: { ...apart, workload: commits(3), faults: crashes },
+    heard: ["a1"],
+  },
+  {
+    summary: "steps apart, in the background",
+    bounds: { ...apart, background: true },
+    heard: ["a1", "b1"],
+  },
+  {
+    summary: "steps apart, commits that LAL keeps waiting",
+    bounds: { ...apart, workload: commits(3), lal: 1n },
+    heard: ["a1", "b1"],
+  },
+];
+
+/** How many there are in one set and not in the other. */
+const beyond = (one: ReadonlySet<string>, other: ReadonlySet<string>) => one.difference(other).size;
+
+/** What is on its way is kept in two forms: it is not looked at. */
+const look: LocalView = (
+  { value, context: { sentAcks: _, sentRecords: __, ...context } },
+) => [value, context];
+
+describe("a network in which a later acknowledgement takes the place of an earlier one", () => {
+  for (const { summary, bounds, heard } of cases) {
+    it(`reaches the same states as one that keeps every message: ${summary}`, () => {
+      const system = storageSystem(summary, bounds);
+      const names = new Names();
+      const merged = reachableSets(onlyHearing(system, heard), look, names);
+      const kept = reachableSets(withExplicitMessages(system, heard), look, names);
+      assertGreater(kept.size, merged.size, "messages tell nothing apart");
+      assertEquals(beyond(merged.states, kept.states), 0, "states that messages do not reach");
+      assertEquals(beyond(kept.states, merged.states), 0, "states that only messages reach");
+      assertEquals(beyond(merged.steps, kept.steps), 0, "steps that messages do not make");
+    });
+  }
+});
