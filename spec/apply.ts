@@ -37,6 +37,7 @@ import {
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
 import {
+  countUnwritten,
   failoverChoice,
   forgetOldRecords,
   isFailingOver,
@@ -117,6 +118,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     acked.add(lsn);
     view.reportedScls.report(seg, scl, lsn);
     if (view.hasForgotten) view.trustReportedScl(seg, scl);
+    countUnwritten(view);
   },
   baseline(view, { seg, upto }) {
     view.segment(seg).hydrate(upto);
@@ -497,6 +499,7 @@ function storeRecord(view: View, { kind, seg, lsn }: EventOf<"store"> | EventOf<
     !copy.incoming.has(lsn);
   copy.store(lsn, !isFromNowhere);
   view.reportedScls.add(seg, lsn);
+  countUnwritten(view);
 }
 
 // Clones.

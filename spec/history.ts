@@ -12,7 +12,7 @@ import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view
 import { floorOfHeld } from "./quorum/durability.ts";
 import { plainLsn, type PointEvent } from "./recovery/terms.ts";
 import type { AnnulledRange } from "./recovery/view.ts";
-import type { RecordSet } from "./segment/view.ts";
+import type { RecordSet } from "./segment/record_set.ts";
 import type { View } from "./view.ts";
 
 /** Does an event come too late to change anything? */

@@ -14,7 +14,7 @@ import type { CloneFamilies } from "./clones/view.ts";
 import type { FailoverChoice } from "./cluster/view.ts";
 import { Durability, pgclByScls } from "./quorum/durability.ts";
 import type { AnsweredPage, SeenRecord } from "./reads/view.ts";
-import type { RecordSet } from "./segment/view.ts";
+import type { RecordSet } from "./segment/record_set.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
 
@@ -77,6 +77,8 @@ export class View extends ViewParts {
   writesUntilForgetting: number;
   /** How many records were written. */
   writes = 0;
+  /** How many were stored or acknowledged before any was written. */
+  unwritten = 0;
   #durability: Durability | undefined;
 
   /** A view of what the source shows. Default: empty, as at the start of a trace. */
@@ -305,10 +307,20 @@ export function forgetOldRecords(view: View): void {
   }
   view.commits.forget(log.floor);
   view.transactions.forget(log.floor, view.isVisible("rolled-back"));
-  for (const segment of view.segments.values()) segment.tidy();
-  view.acks.tidy();
-  view.reportedScls.tidy();
+  tidyRecordSets(view);
+  log.dropOldLinks();
   view.writesUntilForgetting = Math.max(every, log.size);
+}
+
+/** Counts a record that a segment stores or acknowledges: in a trace without writes, these set the pace. */
+export function countUnwritten(view: View): void {
+  if (view.writes === 0 && ++view.unwritten % view.limits.run === 0) tidyRecordSets(view);
+}
+
+function tidyRecordSets({ segments, acks, reportedScls, log }: View): void {
+  for (const segment of segments.values()) segment.tidy(log);
+  acks.tidy(log);
+  for (const records of reportedScls.recordSets()) records.tidy(log);
 }
 
 /** Packs the old records that cannot be forgotten yet. */

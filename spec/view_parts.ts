@@ -18,13 +18,8 @@ import { type ReadViewFacts, ReadViews } from "./reads/view.ts";
 import { NO_RECOVERY, Recoveries, type RecoveryFacts } from "./recovery/view.ts";
 import type { Terms } from "./recovery/terms.ts";
 import { type ReplicaFacts, Replicas } from "./replica/view.ts";
-import {
-  NO_RECORDS,
-  RecordSet,
-  type RecordSetFacts,
-  type SegmentFacts,
-  SegmentView,
-} from "./segment/view.ts";
+import { NO_RECORDS, RecordSet, type RecordSetFacts } from "./segment/record_set.ts";
+import { type SegmentFacts, SegmentView } from "./segment/view.ts";
 import { Log, type LogFacts } from "./writer/log.ts";
 import { type CommitFacts, Commits, type PointFacts, Points, WriterAcks } from "./writer/view.ts";
 import { type TransactionFacts, Transactions } from "./writer/transactions.ts";
@@ -180,11 +175,6 @@ export class ReportedScls {
   retire(segment: SegmentId): void {
     this.#reports.delete(segment);
     this.#highest.delete(segment);
-  }
-
-  /** Drops records that need not be listed one by one any more. */
-  tidy(): void {
-    for (const { held } of this.#reports.values()) held.tidy();
   }
 
   #of(segment: SegmentId): ReportedSegment {
@@ -347,8 +337,9 @@ export class ViewParts {
   retire(segment: SegmentId): void {
     const held = this.held(segment).facts(undefined);
     this.#retired ??= new Map();
-    if (held.upto === NO_LSN && held.singles.length === 0) this.#retired.delete(segment);
-    else this.#retired.set(segment, held);
+    if (held.upto === NO_LSN && held.singles.length === 0 && !held.ranges) {
+      this.#retired.delete(segment);
+    } else this.#retired.set(segment, held);
     this.#segments.delete(segment);
     this.reportedScls.retire(segment);
     this.acks.retire(segment);

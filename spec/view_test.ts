@@ -5,7 +5,8 @@ import { parseLine } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
 import { exampleTrace, SIX_COPIES } from "./example_traces.ts";
 import { invariants } from "./invariants.ts";
-import { NO_RECORDS, RecordSet, UNSEEN_SEGMENT } from "./segment/view.ts";
+import { NO_RECORDS, RecordSet } from "./segment/record_set.ts";
+import { UNSEEN_SEGMENT } from "./segment/view.ts";
 import {
   RANDOM_TRACE_KINDS,
   randomTrace,

@@ -308,7 +308,7 @@ function advanceWhile(
   const first = chain.first ?? chain.last;
   if (first === undefined) return undefined;
   const cursor = cursors.get(first.pg);
-  const from = chain.has(cursor) ? unpacked(cursor) : undefined;
+  const from = chain.has(cursor) && cursor.lsn >= chain.floor ? unpacked(cursor) : undefined;
   let at = from;
   let next = at === undefined ? chain.first : at.next;
   while (isAtMost(next, upto) && passes(next)) {

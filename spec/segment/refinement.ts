@@ -23,7 +23,8 @@ import type { TraceEvent } from "../../traces/mod.ts";
 import { epochEntryEvents } from "../membership/refinement.ts";
 import { requestEpochs, type StorageStep } from "../observable_system.ts";
 import { lastRecovery, withoutAnnulledRecords } from "../recovery/refinement.ts";
-import type { KnownAnnulments, RecordSetFacts, SegmentFacts } from "./view.ts";
+import type { RecordSetFacts } from "./record_set.ts";
+import type { KnownAnnulments, SegmentFacts } from "./view.ts";
 
 type SegmentState = { readonly context: SegmentContext };
 

@@ -5,166 +5,8 @@
  * @module
  */
 import { type Annulment, type Lsn, maxLsn, NO_LSN, type PageId } from "../../model/basics.ts";
-import { type GroupLog, lastUpto, type LogRecord, unpacked } from "../writer/log.ts";
-
-/** A set of records of one group. */
-export interface RecordSetFacts {
-  /** Every record of the group up to here, inclusive. */
-  readonly upto: Lsn;
-  /** Single records above that, in any order. */
-  readonly singles: readonly Lsn[];
-}
-
-export const NO_RECORDS: RecordSetFacts = { upto: NO_LSN, singles: [] };
-
-/** A growing set of records of one group: all up to an LSN, and single ones above it. */
-export class RecordSet {
-  #upto: Lsn;
-  readonly #singles = new Set<Lsn>();
-  /** No single record lies above this. */
-  #top: Lsn = NO_LSN;
-  /** The last record up to which the set was found complete. */
-  #at: LogRecord | undefined;
-  /** True for a lost disk: records from before the trace are not in the set either. */
-  readonly #bare: boolean;
-  /** What backtracks cut off, for a later one that goes forward again. */
-  #aside: RecordSet | undefined;
-
-  /** A set with these records. `bare`: records from before the trace are not in it. */
-  constructor({ upto, singles }: RecordSetFacts = NO_RECORDS, bare = false) {
-    this.#upto = upto;
-    for (const lsn of singles) this.add(lsn);
-    this.#bare = bare;
-  }
-
-  has(lsn: Lsn): boolean {
-    return lsn <= this.#upto || lsn <= this.#top && this.#singles.has(lsn);
-  }
-
-  /** Number of records that are listed one by one. */
-  get size(): number {
-    return this.#singles.size;
-  }
-
-  /** No record up to here is in it. */
-  get floor(): Lsn {
-    if (this.#upto !== NO_LSN) return NO_LSN;
-    return this.#singles.values().reduce((low, lsn) => lsn <= low ? lsn - 1n : low, this.#top);
-  }
-
-  add(lsn: Lsn): void {
-    if (lsn <= this.#upto) return;
-    this.#singles.add(lsn);
-    if (lsn > this.#top) this.#top = lsn;
-  }
-
-  /** Adds every record up to an LSN. */
-  raise(upto: Lsn): void {
-    if (upto > this.#upto) this.#upto = upto;
-  }
-
-  /** Adds the records of another set. */
-  absorb(other: RecordSet): void {
-    this.raise(other.#upto);
-    for (const lsn of other.#singles) this.add(lsn);
-  }
-
-  /** Removes every record above an LSN, or those between two. */
-  cut(above: Lsn, upto?: Lsn): void {
-    const isCut = (lsn: Lsn) => lsn > above && (upto === undefined || lsn <= upto);
-    if (isCut(this.#upto)) this.#upto = above;
-    this.#at = lastUpto(this.#at, above);
-    if (this.#top <= above) return;
-    // Behind a gap that is never filled, the singles are many more than the LSNs to cut.
-    const span = Number(this.#top - above);
-    const candidates = span < this.#singles.size
-      ? Array.from({ length: span }, (_, i) => this.#top - BigInt(i))
-      : this.#singles;
-    for (const lsn of candidates) {
-      if (isCut(lsn) && this.#singles.delete(lsn)) this.#aside?.add(lsn);
-    }
-    if (isCut(this.#top)) this.#top = above;
-  }
-
-  /** A backtrack follows: what is cut from now on can be brought back. */
-  setAside(): void {
-    (this.#aside ??= new RecordSet(NO_RECORDS, this.#bare)).raise(this.#upto);
-  }
-
-  /** Adds a record that a backtrack undid. */
-  addAside(lsn: Lsn): void {
-    this.#aside?.add(lsn);
-  }
-
-  /** Adds every undone record up to an LSN. */
-  raiseAside(upto: Lsn): void {
-    this.#aside?.raise(upto);
-  }
-
-  /** Restores the remembered set, up to an LSN. */
-  bringBack(upto: Lsn): void {
-    if (this.#aside === undefined) return;
-    this.absorb(this.#aside);
-    this.cut(upto);
-  }
-
-  /** Undone records cannot come back any more. */
-  forgetAside(): void {
-    this.#aside = undefined;
-  }
-
-  /**
-   * The first record of its group that is not in it, or undefined if none is missing. One that
-   * lacks records which the log has forgotten lacks the last of those.
-   */
-  firstMissing(chain: GroupLog): LogRecord | undefined {
-    if (!this.isKnown(chain)) return chain.lastForgotten ?? chain.first;
-    let at = this.#at && unpacked(this.#at);
-    let next = at === undefined ? chain.first : at.next;
-    // Searches from both ends: a baseline covers all of a long log but its last records.
-    for (let back = chain.last; next !== undefined && this.has(next.lsn); back = back?.before) {
-      if (back !== undefined && back.lsn > next.lsn && back.lsn <= this.#upto) next = back;
-      this.#singles.delete(next.lsn);
-      if (next.lsn > this.#upto) this.#upto = next.lsn;
-      at = next;
-      next = next.next;
-    }
-    this.#at = at;
-    return next;
-  }
-
-  /** Is it known where the set has its first gap? Not if that is among forgotten records. */
-  isKnown(chain: GroupLog): boolean {
-    if (!chain.has(this.#at)) this.#at = undefined;
-    if (this.#at !== undefined) return true;
-    if (!this.#bare && this.#upto < chain.start) this.#upto = chain.start;
-    return this.#upto >= chain.floor;
-  }
-
-  /** The LSN up to which it has every record of its group; undefined if not known. */
-  end(chain: GroupLog | undefined): Lsn | undefined {
-    if (chain === undefined) return this.#upto;
-    if (!this.isKnown(chain)) return undefined;
-    this.firstMissing(chain);
-    return this.#upto;
-  }
-
-  /** Stops listing single records that the LSN covers. */
-  tidy(): void {
-    for (const lsn of this.#singles) if (lsn <= this.#upto) this.#singles.delete(lsn);
-  }
-
-  facts(chain: GroupLog | undefined): RecordSetFacts {
-    if (chain !== undefined) this.firstMissing(chain);
-    this.tidy();
-    return { upto: this.#upto, singles: [...this.#singles].sort((a, b) => a < b ? -1 : 1) };
-  }
-
-  /** The empty set of a segment that lost its disk. */
-  static bare(): RecordSet {
-    return new RecordSet({ upto: NO_LSN, singles: [] }, true);
-  }
-}
+import type { Log } from "../writer/log.ts";
+import { NO_RECORDS, RecordSet, type RecordSetFacts } from "./record_set.ts";
 
 /** Limit on the past membership epochs remembered for a segment. */
 const MAX_PAST_EPOCHS = 32;
@@ -568,12 +410,10 @@ export class SegmentView {
     this.knownAnnulments = addAnnulment(this.knownAnnulments, vepoch, range);
   }
 
-  /** Stops listing single records where an LSN covers them. */
-  tidy(): void {
-    this.held.tidy();
-    this.applied.tidy();
-    this.lostRecords?.tidy();
-    for (const records of this.epochHistory.of(this.held).values()) records.tidy();
+  /** Lists as few records one by one as it can. */
+  tidy(log: Log): void {
+    for (const records of this.#recordSets()) records.tidy(log);
+    this.#refill?.records.tidy(log);
     for (const memory of this.#memories()) {
       for (const lsn of memory) if (this.held.has(lsn)) memory.delete(lsn);
     }

@@ -9,7 +9,8 @@ import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import { type TraceEvent } from "../../traces/mod.ts";
 import type { ObservableSystem } from "../observable_system.ts";
 import { viewAfterEvents } from "../properties.ts";
-import type { RecordSet, RecordSetFacts, SegmentView } from "../segment/view.ts";
+import type { RecordSet, RecordSetFacts } from "../segment/record_set.ts";
+import type { SegmentView } from "../segment/view.ts";
 import type { View } from "../view.ts";
 
 /** Plain data: what JSON can hold. */

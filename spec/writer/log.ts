@@ -293,6 +293,9 @@ export class MiniTransactions {
   }
 }
 
+/** Limit on the links of forgotten records that are remembered, for segments that store them late. */
+const MAX_OLD_LINKS = 2 ** 14;
+
 export class Log {
   /** The first record of the volume that is kept. */
   first: LogRecord | undefined = undefined;
@@ -319,6 +322,8 @@ export class Log {
   /** No record up to here is packed again. */
   #packedUpto: Lsn = NO_LSN;
   readonly #blocks = new Map<string, Lsn>();
+  /** Recently forgotten records, in order, whose predecessors in their groups are not the LSN below. */
+  readonly #oldLinks: { readonly lsn: Lsn; readonly before: Lsn }[] = [];
   /** LSN of the first record that was seen. */
   #opening: Lsn = NO_LSN;
 
@@ -442,6 +447,10 @@ export class Log {
     const record = this.first;
     if (record === undefined) return;
     const chain = this.#chainOf(record);
+    const { lsn } = record;
+    if (chain.floor + 1n !== lsn) this.#oldLinks.push({ lsn, before: chain.floor });
+    // Otherwise a cursor that stays behind would keep every later record alive.
+    if (chain.lastForgotten) chain.lastForgotten.next = chain.lastForgotten.vnext = undefined;
     chain.lastForgotten = record;
     chain.first = record.next;
     record.before = undefined;
@@ -449,6 +458,18 @@ export class Log {
     this.first = record.vnext;
     if (this.first !== undefined) this.first.vbefore = undefined;
     this.#records.delete(record.lsn);
+  }
+
+  /** The group of a record that is not kept has no other one between this LSN and the record. */
+  beforeForgotten(lsn: Lsn): Lsn {
+    const link = this.#oldLinks[countWhile(this.#oldLinks, (each) => each.lsn < lsn)];
+    return link?.lsn === lsn ? link.before : lsn - 1n;
+  }
+
+  /** Drops the links of all but the most recently forgotten records. */
+  dropOldLinks(): void {
+    if (this.#oldLinks.length < 2 * MAX_OLD_LINKS) return;
+    this.#oldLinks.splice(0, this.#oldLinks.length - MAX_OLD_LINKS);
   }
 
   /** Removes and returns the records above `from`; no LSN up to `upto` is reused. */
@@ -470,6 +491,7 @@ export class Log {
   #annulForgotten(from: Lsn): void {
     for (const [pg, { floor }] of this.#chains) if (floor > from) this.#chains.delete(pg);
     for (const [page, last] of this.#blocks) if (last > from) this.#blocks.delete(page);
+    this.#oldLinks.length = countWhile(this.#oldLinks, ({ lsn }) => lsn <= from);
     this.floor = this.start = from;
   }
 

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { completeUpto, type Lsn, NO_LSN } from "../../model/basics.ts";
-import { NO_RECORDS, RecordSet } from "../segment/view.ts";
+import { NO_RECORDS, RecordSet } from "../segment/record_set.ts";
 import {
   lastInVolumeUpto,
   lastUpto,

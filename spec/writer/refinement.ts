@@ -30,7 +30,7 @@ import { membershipEpochs } from "../membership/refinement.ts";
 import { type RecordAction, requestEpochs, type StorageStep } from "../observable_system.ts";
 import { currentWriter, lastRecovery, writerLog } from "../recovery/refinement.ts";
 import { replicaReadPoints } from "../replica/refinement.ts";
-import type { RecordSetFacts } from "../segment/view.ts";
+import type { RecordSetFacts } from "../segment/record_set.ts";
 import type { TransactionFacts } from "./transactions.ts";
 import type { CommitFacts, OpenCommit, PointFacts } from "./view.ts";
 

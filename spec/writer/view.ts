@@ -6,7 +6,8 @@
  */
 import { type Lsn, NO_LSN, type PgId, type SegmentId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import { NO_RECORDS, RecordSet, type RecordSetFacts } from "../segment/view.ts";
+import { NO_RECORDS, RecordSet, type RecordSetFacts } from "../segment/record_set.ts";
+import type { Log } from "./log.ts";
 
 /** The points that were announced: `NO_LSN`, or no entry, where none was. */
 export interface PointFacts {
@@ -514,10 +515,10 @@ export class WriterAcks {
     for (const segment of segments) this.#acked.set(segment, new RecordSet(NO_RECORDS));
   }
 
-  /** Stops listing single records where an LSN covers them. */
-  tidy(): void {
+  /** Lists as few records one by one as it can. */
+  tidy(log: Log): void {
     for (const [segment, acked] of this.#acked) {
-      acked.tidy();
+      acked.tidy(log);
       for (const lsn of this.#late.get(segment) ?? []) {
         if (acked.has(lsn)) this.#late.get(segment)!.delete(lsn);
       }
