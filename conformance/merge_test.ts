@@ -182,6 +182,12 @@ describe("check --merge", () => {
     for (const length of [2, 9]) {
       const { out } = await check({ a: log("a", length), b: log("b", length) }, "--merge");
       assertEquals(out.includes("provided  orders that were not tried agree"), length > 2, out);
+      const json = await check(
+        { a: log("a", length), b: log("b", length) },
+        "--merge",
+        "--json",
+      );
+      assertEquals(json.out.includes("one of the others may give another verdict"), length > 2);
     }
   });
 

@@ -34,6 +34,7 @@ import {
   noteTerms,
   replaceLeader,
 } from "./recovery/elections.ts";
+import { noteRecovery, noteTruncation } from "./recovery/old_commits.ts";
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
 import {
@@ -255,6 +256,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   truncate(view, event) {
     noteEpoch(view, event.vepoch);
     truncateSegment(view, event);
+    noteTruncation(view, event);
   },
   recovery(view, event) {
     recover(view, event);
@@ -443,6 +445,7 @@ function recover(view: View, event: EventOf<"recovery">): void {
   const exposed = highestExposedVdl(view);
   const cut = cutOf(view, event);
   const { vdl, from, to } = cut;
+  noteRecovery(view, cut);
   view.recoveries.take(cut, exposed);
   forgetWriterAcks(view);
   if (view.mayHaveBranched) {

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId, type SegmentId, survivorsOf } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
 import type { SegmentView } from "../segment/view.ts";
 import type { ViewParts } from "../view_parts.ts";
 import { type GroupLog, lastInVolumeUpto, lastUpto, LogRecord, unpacked } from "../writer/log.ts";
@@ -18,6 +18,8 @@ export interface RecordAtRisk {
   readonly loss: readonly SegmentId[];
   /** The segments that hold the record: all of them are lost. */
   readonly holders: readonly SegmentId[];
+  /** Other segments that hold it, and that count in no read quorum. */
+  readonly unread: readonly SegmentId[];
   /** The segments that held it and lost it: they are part of the loss. */
   readonly gone: readonly SegmentId[];
 }
@@ -225,7 +227,8 @@ export class Durability {
     for (const [pg, chain] of log.chains) {
       const group = config.group(pg);
       const mayBeLost = (lacking: readonly SegmentId[]) =>
-        group!.lossOfAll(survivorsOf(group!.members, lacking)) !== undefined;
+        group!.lossOfAll(group!.readable.filter((segment) => !lacking.includes(segment))) !==
+          undefined;
       const gap = group ? firstGapOf(this.#view, chain, group.segments, mayBeLost) : chain.first;
       if (isAtMost(gap, first?.lsn)) first = gap;
     }
@@ -251,16 +254,17 @@ export class Durability {
       if (this.isKnownUpto(record.lsn)) this.#unknownFrom = record.lsn;
       return undefined;
     }
-    const holders = group.segments.filter(holds);
+    const holders = group.readable.filter(holds);
     if (group.lossOfAll(holders) === undefined) return undefined;
-    const gone = group.segments.filter((segment) => {
+    const gone = group.readable.filter((segment) => {
       if (holders.includes(segment) || !this.#view.everHeld(segment, record.lsn)) return false;
       const copy = this.#view.segment(segment);
       return copy.beganEmpty || !copy.knowsAnnulled(record.lsn);
     });
     // A disk that is lost and not repaired yet is the "+1" of AZ+1, or in the AZ: S17 §2.1.
     const loss = group.lossOfAll([...holders, ...gone]) ?? (holders.length === 0 ? [] : undefined);
-    return loss && { record, loss, holders, gone };
+    const unread = group.segments.filter((segment) => holds(segment) && !holders.includes(segment));
+    return loss && { record, loss, holders, unread, gone };
   }
 
   #isProved(record: LogRecord): boolean {

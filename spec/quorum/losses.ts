@@ -16,10 +16,11 @@ import {
   type Violation,
   violation,
 } from "../invariant.ts";
+import { oldCommitsIn } from "../recovery/old_commits.ts";
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
 import { floorOfHeld, mayHold, unseenRecord } from "./durability.ts";
-import { readSegments } from "./view.ts";
+import { type GroupConfig, readSegments } from "./view.ts";
 
 /** A promise that every record up to a point survives. */
 export interface Reliance {
@@ -116,25 +117,40 @@ function lostByTruncation(
   if (relied <= from) return undefined;
   const group = view.config.groupOf(seg);
   if (group === undefined) return undefined;
+  const lost = (record: LogRecord, annulledOn?: ReadonlySet<SegmentId>) => {
+    const holds = (member: SegmentId) =>
+      !annulledOn?.has(member) && mayHold(view, member, record.lsn);
+    if (!holds(seg)) return undefined;
+    const lacking = group.segments.filter((member) => member === seg || !holds(member));
+    const without = reportingMissing(view, group, lacking, seg, record.lsn);
+    if (!meets(group.read, without, group.members)) return undefined;
+    const why = `${formatSet(without)} meet the read rule of ${group.pg}, and none of them has R`;
+    return { record, what: `${seg} is told to annul`, why, field: "from" };
+  };
   const chain = view.log.chain(group.pg);
   const upto = minLsn(relied, to);
   let record = chain ? firstAbove(view, chain, from, relied) : unseenRecord(view, relied);
   for (; record !== undefined && record.lsn <= upto; record = record.next) {
-    if (!mayHold(view, seg, record.lsn)) continue;
-    const without = reportingMissing(view, group.segments, seg, record.lsn);
-    if (!meets(group.read, without, group.members)) continue;
-    const why = `${formatSet(without)} meet the read rule of ${group.pg}, and none of them has R`;
-    return { record, what: `${seg} is told to annul`, why, field: "from" };
+    const found = lost(record);
+    if (found !== undefined) return found;
   }
-  return undefined;
+  if (view.config.size > 1) return undefined;
+  return oldCommitsIn(view, { from, to: upto }).values().map(({ txn, scn, annulledOn }) =>
+    lost(new LogRecord({ lsn: scn, pg: group.pg, prev: from, cpl: true, commits: txn }), annulledOn)
+  ).find(Boolean);
 }
 
 /**
  * The segments that report a record as missing once `seg` has truncated it. A segment that came back
  * empty knows that it must be refilled, which helps as long as another has the record.
  */
-function reportingMissing(view: View, segments: readonly SegmentId[], seg: SegmentId, lsn: Lsn) {
-  const lacking = segments.filter((segment) => segment === seg || !mayHold(view, segment, lsn));
+function reportingMissing(
+  view: View,
+  { segments }: GroupConfig,
+  lacking: readonly SegmentId[],
+  seg: SegmentId,
+  lsn: Lsn,
+) {
   return lacking.length === segments.length ? lacking : lacking.filter((segment) => {
     const copy = view.segment(segment);
     return segment === seg || !copy.beganEmpty || copy.knowsAnnulled(lsn);
@@ -252,12 +268,37 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
       return `no read quorum of group ${pg} is shown to have all that clients rely on: members that came ` +
         "back empty or fell behind may have got it in a way that the trace does not show";
     }
+    if (
+      chain && !segments.some((segment) => view.held(segment).isKnown(chain)) &&
+      view.areHoldersVisible()
+    ) {
+      return `each member of group ${pg} lacks some record that is too old to be remembered`;
+    }
+    if (!group.fullSegments.some((full) => hasBlocks(view, full, lsn)) && hasTails(group)) {
+      return `each full segment of group ${pg} came back empty, and none is shown to have its blocks ` +
+        "again: tail segments keep only the log";
+    }
     const rival = electableWithout(view, lsn, view.durability.volumePoint());
     if (rival) {
       return `${rival} lacks what clients rely on, and has a later term by which it may be elected`;
     }
   }
   return undefined;
+}
+
+function hasTails({ segments, fullSegments }: GroupConfig): boolean {
+  return fullSegments.length < segments.length;
+}
+
+/**
+ * Does a full segment have all that was written, up to an LSN, before it last began empty? Later
+ * records it can take from the log of any member. Source: S18 §4.2.
+ */
+function hasBlocks(view: View, full: SegmentId, upto: Lsn): boolean {
+  const chain = view.chainOf(full);
+  const point = minLsn(upto, view.segment(full).emptySince);
+  const lsn = chain?.endUpto(point) ?? point;
+  return surelyHolds(view, full, lsn) && (view.held(full).end(chain) ?? NO_LSN) >= lsn;
 }
 
 /**

@@ -136,6 +136,7 @@ export class GroupConfig implements Group {
    */
   readonly mustSurviveAzPlusOne: boolean;
   readonly #distinct: readonly Member[];
+  #readable: readonly SegmentId[] | undefined;
 
   /** Cached, because the model describes the same group in every state. */
   static of(pg: PgId, group: Group, azsAtMost = 0): GroupConfig {
@@ -193,6 +194,11 @@ export class GroupConfig implements Group {
   /** Do the members, or those that pass a test, meet the read rule? */
   isReadQuorum(passes?: (segment: SegmentId) => boolean): boolean {
     return isMetBy(this.read, this.#distinct, passes);
+  }
+
+  /** The members that count in some read quorum: a recovery finds nothing on the others. */
+  get readable(): readonly SegmentId[] {
+    return this.#readable ??= [...new Set(readSegments(this))];
   }
 
   /** Is the segment a member? */

@@ -17,7 +17,8 @@ const LINES_KEPT = 100_000;
 
 /** What a verdict leans on where only some orders were judged. */
 export const ORDERS_NOT_TRIED =
-  "orders that were not tried agree: the clocks allow too many to try them all";
+  "orders that were not tried agree: the clocks allow too many to try them all, and one of the " +
+  "others may give another verdict";
 
 /** The lines of a trace, in an order in which they can be judged. */
 export interface LineOrders<L extends Line> {

@@ -279,6 +279,11 @@ export class SegmentView {
     return this.#refill !== undefined;
   }
 
+  /** The last LSN that had been given when it last began empty; `NO_LSN` if it never did. */
+  get emptySince(): Lsn {
+    return this.#refill?.from ?? NO_LSN;
+  }
+
   /** Did it begin empty when an LSN had been given already? */
   beganEmptyAfter(lsn: Lsn): boolean {
     return this.#refill !== undefined && this.#refill.from >= lsn;

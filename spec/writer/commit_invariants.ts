@@ -17,10 +17,11 @@ import {
   type Violation,
   violation,
 } from "../invariant.ts";
-import { lsnText } from "../lsn_text.ts";
+import { lsnText, withLsnsAsWritten } from "../lsn_text.ts";
 import { knownScl, type RecordAtRisk, unseenRecord } from "../quorum/durability.ts";
 import { checkNothingIsLost, truncatedReadQuorum, whyPerhapsLost } from "../quorum/losses.ts";
 import { takenBack } from "../recovery/elections.ts";
+import { oldCommitsIn } from "../recovery/old_commits.ts";
 import type { View } from "../view.ts";
 
 /** The writer acknowledges a commit from its own state, without a round of consensus. */
@@ -189,7 +190,9 @@ export const ackedCommitSurvives = defineInvariant({
       : view.commits.ackedCount === 0
       ? "no commit of the trace is acknowledged as durable"
       : undefined,
-  whyInDoubt: (view) => whyUnproved(view) ?? whyPerhapsLost(view, view.commits.lastAcked?.scn),
+  whyInDoubt: (view) =>
+    whyUnproved(view) ?? whyPerhapsAnnulled(view) ??
+      whyPerhapsLost(view, view.commits.lastAcked?.scn),
   example: `
     declares kinds=write,store,commit-acked
     ${SIX_COPIES}
@@ -215,6 +218,15 @@ export const ackedCommitSurvives = defineInvariant({
   },
   "rolled-back": (view, { txn }) => checkNotAcked(view, txn, "A rollback ends", "txn"),
 });
+
+function whyPerhapsAnnulled(view: View): string | undefined {
+  const range = view.commits.perhapsAnnulled;
+  return range && withLsnsAsWritten(
+    `the records above LSN ${range.from} up to LSN ${range.to} are annulled, and are not shown ` +
+      "or too old: an acknowledged commit may be among them",
+    view,
+  );
+}
 
 /** LSNs increase: what was acknowledged ahead of the log is written before the log passes it. */
 function checkAckedWasWritten({ log, commits }: View, { lsn }: EventOf<"write">): Finding {
@@ -289,20 +301,24 @@ function checkSurvivalByScls(view: View, txn: TxnId, scn: Lsn): Finding {
 function ackedAtRisk(
   txn: TxnId,
   scn: Lsn,
-  { record, loss, holders, gone }: RecordAtRisk,
+  { record, loss, holders, unread, gone }: RecordAtRisk,
 ): Violation {
   const isLeft = holders.length > 0;
+  const none = unread.length > 0 ? "no segment of a read quorum" : "no segment";
   const what = isLeft
     ? `the loss of ${listNames(loss)} takes LSN ${record.lsn} away for good`
-    : `no segment holds LSN ${record.lsn}`;
+    : `${none} holds LSN ${record.lsn}`;
   return violation("scn")`
     ${txn} is acknowledged with SCN ${scn}, but ${what}
     given: ${introduceR(record)}
     given: the SCN of ${txn} is ${scn}: R is ${record.lsn === scn ? "its own record" : "below it"}
     given: the members of ${record.pg} that hold R: ${listNames(holders)}
+    given: ${
+    unread.length > 0 && `others that do, and count in no read quorum: ${listNames(unread)}`
+  }
     given: ${gone.length > 0 && `the members that had R and lost it: ${listNames(gone)}`}
     given: ${isLeft && `${listNames(loss)} may be lost at once`}
-    so: ${isLeft && "after that loss "}no segment holds R, and no recovery can find it
+    so: ${isLeft && "after that loss "}${none} holds R, and no recovery can find it
     so: without R, SCN ${scn} is not in the volume that is recovered
     so: the client of ${txn} was told that its commit is durable`;
 }
@@ -354,8 +370,10 @@ function checkRecoveryKeepsAcked(view: View, event: EventOf<"recovery">): Findin
     so: the client of ${txn} was told that its commit is durable`;
 }
 
-/** The first record above one LSN and up to another. */
-function firstLsnBetween({ log }: View, from: Lsn, to: Lsn): Lsn | undefined {
-  const [first] = log.above(from);
-  return first !== undefined && first.lsn <= to ? first.lsn : undefined;
+/** The first record above one LSN and up to another, or an old commit there. */
+function firstLsnBetween(view: View, from: Lsn, to: Lsn): Lsn | undefined {
+  const [first] = view.log.above(from);
+  return first !== undefined && first.lsn <= to
+    ? first.lsn
+    : oldCommitsIn(view, { from, to })[0]?.scn;
 }

@@ -4,9 +4,17 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId, type SegmentId, type TxnId } from "../../model/basics.ts";
+import {
+  type Annulment,
+  type Lsn,
+  NO_LSN,
+  type PgId,
+  type SegmentId,
+  type TxnId,
+} from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { NO_RECORDS, RecordSet, type RecordSetFacts } from "../segment/record_set.ts";
+import { AckedCommits } from "./acked_commits.ts";
 import type { Log } from "./log.ts";
 
 /** The points that were announced: `NO_LSN`, or no entry, where none was. */
@@ -285,6 +293,10 @@ export class Commits {
   readonly clients: Set<string> = new Set();
   /** The first transaction that was acknowledged with neither an SCN nor a commit record. */
   ackedWithoutScn: TxnId | undefined;
+  /** The last ones that were acknowledged with an SCN. Traces only. */
+  readonly recent: AckedCommits = new AckedCommits();
+  /** The first annulled range of which it cannot be told whether it had an acknowledged commit. */
+  perhapsAnnulled: Annulment | undefined;
   #pastScns = new Map<TxnId, PastScn>();
   #olderScns = new Map<TxnId, PastScn>();
   readonly #failedEarly = new Map<TxnId, Lsn>();
@@ -405,7 +417,9 @@ export class Commits {
     if (scn !== undefined && this.isRequested(txn)) this.#requiredAcks++;
     this.#open.delete(txn);
     this.#acked.add(txn);
-    if (scn !== undefined && scn > (this.#lastAcked?.scn ?? NO_LSN)) this.#lastAcked = { txn, scn };
+    if (scn === undefined) return;
+    this.recent.add({ txn, scn });
+    if (scn > (this.#lastAcked?.scn ?? NO_LSN)) this.#lastAcked = { txn, scn };
   }
 
   /** Its client was told that it is done, whether it is durable or not. */
@@ -425,6 +439,7 @@ export class Commits {
   /** A recovery or a backtrack took back what lies above a point. */
   cut(above: Lsn): void {
     if (this.#lastAcked !== undefined && this.#lastAcked.scn > above) this.#lastAcked = undefined;
+    this.recent.cut(above);
     for (const [txn, scn] of this.#failedEarly) if (scn > above) this.#failedEarly.delete(txn);
     if (this.#open.size > FEW_OPEN) this.forget(NO_LSN);
     for (const [txn, open] of this.#open) {

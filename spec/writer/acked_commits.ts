@@ -1,0 +1,60 @@
+/**
+ * The most recently acknowledged commits. Where the log does not show their records, or has forgotten
+ * them, they tell whether a range that is annulled has a commit in it.
+ *
+ * @module
+ */
+import { type Lsn, maxLsn, minLsn, type SegmentId, type TxnId } from "../../model/basics.ts";
+import { countWhile } from "./log.ts";
+
+/** A commit whose client was told that it is durable. */
+export interface AckedCommit {
+  readonly txn: TxnId;
+  /** LSN of its commit record. */
+  readonly scn: Lsn;
+  /** The segments that were told to annul it since. */
+  annulledOn?: Set<SegmentId>;
+}
+
+/** Between one and two times so many commits are remembered. */
+export const MIN_REMEMBERED = 4096;
+
+export class AckedCommits {
+  /** In the order of their SCNs. */
+  readonly #recent: AckedCommit[] = [];
+  /** The lowest and the highest SCN that was dropped. */
+  #dropped: { readonly low: Lsn; readonly high: Lsn } | undefined;
+
+  add(commit: AckedCommit): void {
+    const recent = this.#recent;
+    if (recent.length === 0 || recent.at(-1)!.scn < commit.scn) recent.push(commit);
+    else recent.splice(this.#countUpto(commit.scn), 0, commit);
+    if (recent.length < 2 * MIN_REMEMBERED) return;
+    const old = recent.splice(0, MIN_REMEMBERED);
+    const [first, last] = [old[0]!.scn, old.at(-1)!.scn];
+    const { low = first, high = last } = this.#dropped ?? {};
+    this.#dropped = { low: minLsn(low, first), high: maxLsn(high, last) };
+  }
+
+  /** Those that are remembered above one LSN and up to another. */
+  between(above: Lsn, upto: Lsn): AckedCommit[] {
+    return this.#recent.slice(this.#countUpto(above), this.#countUpto(upto));
+  }
+
+  /** The highest LSN above one and up to another that a dropped commit may have had, if any. */
+  lastDroppedBetween(above: Lsn, upto: Lsn): Lsn | undefined {
+    if (this.#dropped === undefined) return undefined;
+    const last = minLsn(upto, this.#dropped.high);
+    return last > above && last >= this.#dropped.low ? last : undefined;
+  }
+
+  /** A recovery or a backtrack took back what lies above a point. */
+  cut(above: Lsn): void {
+    this.#recent.length = this.#countUpto(above);
+    this.#dropped &&= { low: this.#dropped.low, high: minLsn(this.#dropped.high, above) };
+  }
+
+  #countUpto(lsn: Lsn): number {
+    return countWhile(this.#recent, ({ scn }) => scn <= lsn);
+  }
+}
