@@ -112,7 +112,7 @@ export const ALLOWED: readonly Allowance[] = [
   },
   {
     reason: "A record that stands in for an unknown one must say if it is a CPL, and nobody asks.",
-    pattern: inSpec(/true → false/, "firstAbove unseenRecord"),
+    pattern: inSpec(/true → false/, "firstAbove unseenRecord lostByTruncation"),
   },
   {
     reason: "A shortcut: the code after it comes to the same result, only more slowly.",
