@@ -58,6 +58,7 @@ export const ALLOWED: readonly Allowance[] = [
         "backupsDoNotRunAheadOfStaging.restorable cloneBeginsAsItsSourceWas.page annulledRangeOf",
       ),
       inSpec(/event\.(scn !== undefined|kind !== "rolled-back") → true/, "isLateEvent"),
+      inSpec(/scn === undefined → false/, "failedCommitIsNeverSeen.commit-acked"),
       inSpec(/event\.kind === "ack" → true/, "annulledRangeOf invalidRangeOf"),
     ),
   },
