@@ -78,6 +78,13 @@ export const readWitnesses: readonly WitnessDefinition[] = [
       ),
   },
   {
+    id: "commit-beside-a-read-view",
+    summary: "A commit is acknowledged while a read view is open.",
+    scopes: ["reads-idle-view"],
+    on: "commit-acked",
+    seen: ({ readViews }) => readViews.instances.length > 0,
+  },
+  {
     id: "read-view-closed",
     summary: "A read view is closed.",
     scopes: ["reads-narrow", "reads-idle-view", "replica-two-views"],

@@ -187,6 +187,15 @@ function segmentNames({ config }: View): string[] {
 
 export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   {
+    id: "commit-behind-a-recovered-one",
+    summary: "The next writer commits behind a recovered record that no segment has collected.",
+    scopes: ["recovery-missed"],
+    on: "write",
+    seen: (view, { pg, prev = NO_LSN, commit }) =>
+      view.recoveries.vepoch > 0 && commit === true && prev > NO_LSN &&
+      view.config.group(pg)!.members.every(({ segment }) => view.segment(segment).collected < prev),
+  },
+  {
     id: "whole-log-collected",
     summary: "Every segment that answers a recovery has garbage-collected its whole log.",
     scopes: ["recovery-background", "recovery-collected", "recovery-collected-twice"],
