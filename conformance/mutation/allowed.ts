@@ -15,6 +15,14 @@ function inSpec(change: RegExp, functions: string): RegExp {
   return new RegExp(`^spec/\\S+:(?:${functions.split(/\s+/).join("|")}):\\d+ ${change.source}$`);
 }
 
+/** Mutants of `model/`, by file: `FUNCTION:NTH,NTH` for each function. */
+function inModel(files: Readonly<Record<string, string>>): RegExp {
+  const names = Object.entries(files).flatMap(([file, functions]) =>
+    functions.split(/\s+/).map((one) => `${file}:${one.replace(":", ":(?:").replaceAll(",", "|")})`)
+  );
+  return new RegExp(`^model/(?:${names.join("|").replaceAll(".", "\\.")}) `);
+}
+
 /** Only the first of the patterns may refer back to a group: the groups of the others shift. */
 function anyOf(...patterns: RegExp[]): RegExp {
   return new RegExp(patterns.map(({ source }) => source).join("|"));
@@ -133,5 +141,124 @@ export const ALLOWED: readonly Allowance[] = [
       inSpec(/failedEarly\.size === 0 → false/, "checkFailedEarly"),
       inSpec(/record === undefined → false/, "checkSurvivalByScls"),
     ),
+  },
+  {
+    reason:
+      "The scope has one more fault, record, tick or request, and every invariant still holds.",
+    pattern: inModel({
+      "backtrack/backtrack.ts": "backtrack.mayBreakOff:3",
+      "backtrack/system.ts": "askAll:3",
+      "clock.ts": "clock.hasTime:3",
+      "clones/system.ts": "clone:2,3,4",
+      "cluster/failover_candidates.ts": "instanceEndpointsOf:2",
+      "faults/faults.ts": "faults.mayCrash:1,3,12,13 faults.mayLoseAz:1,3,9,10",
+      "growth/system.ts": "growthMoves:5",
+      "lifecycle/system.ts": "instanceMoves:8",
+      "membership/membership_moves.ts": "TransitionMoves.askedFor:4,5",
+      "segment/segment_moves.ts": "damageBlock.plan:1,3 isDamaged:2",
+    }),
+  },
+  {
+    reason:
+      "A client, an operator or a monitor acts where the scope does not let it, as real ones may.",
+    pattern: inModel({
+      "backup/system.ts": "takeSnapshot:2",
+      "cluster/cluster.ts": "cluster.hasNoReader:1",
+      "cluster/cluster_moves.ts": "withClusterPart:2,7,10",
+      "cluster/failover_candidates.ts": "readerWithManagedCache:1,2",
+      "growth/engine.ts": "engine.hasSeen:1,3,4",
+      "lifecycle/system.ts": "instanceMoves:10",
+      "membership/membership_moves.ts": "TransitionMoves:5,6,10,36",
+      "reads/reader.ts": "reader.hasNoView:1 reader.isAllRead:6 withSeen.left:2",
+      "replica/replica.ts": "replica.isNew:4,5,8",
+    }),
+  },
+  {
+    reason: "Steps are merged, or a node or a message is earlier or later than the scope has it.",
+    pattern: inModel({
+      "backup/system.ts": "stage:3",
+      "cluster/cluster_moves.ts": "lose:15",
+      "membership/membership.ts": "membership.isLatest:1,3",
+      "membership/membership_state.ts": "proposalOf:2,3,4",
+      "recovery/recovery.ts": "recovery.hasBegun:1,3,4",
+      "recovery/recovery_moves.ts": "recoveryMoves:6",
+      "segment/messages.ts": "withLatestOffers.isCollected:3",
+      "segment/segment.ts": "segment.isSuspected:1,3",
+      "segment/segment_moves.ts": "collectLog.plan:22",
+      "writer/writer_state.ts": "mtrAfter:2 previousIncarnations:1",
+    }),
+  },
+  {
+    reason: "A segment that is no member is sent records or epochs, too; no quorum counts it.",
+    pattern: inModel({
+      "membership/member_messages.ts": "takeBaseline.plan:3",
+      "membership/membership_moves.ts":
+        "TransitionMoves.voters:7 isMemberAt:1,3,6 isMemberNow:1 onlyToMembers:1",
+    }),
+  },
+  {
+    reason:
+      "Only which segments count as interchangeable changes; the counts of the ledger pin that.",
+    pattern: inModel({
+      "membership/membership_moves.ts":
+        "interchangeableSegments.named:1,2,3 interchangeableSegments:1,2,5,6,8,11,12,13",
+      "system.ts": "segmentSymmetries.inAz:1,2,4",
+    }),
+  },
+  {
+    reason: "A request that was handled already is handled again, and changes nothing that counts.",
+    pattern: inModel({
+      "backtrack/cache.ts": "cache.isAbsent:1,3",
+      "backtrack/copy.ts": "copy.isBehind:1,3,6,9",
+      "backtrack/history.ts": "history.records:5 history.sendRecords:1",
+      "backup/system.ts": "collect:2,4",
+      "cluster/cluster.ts": "cluster.isOtherTier:1,3,6",
+      "growth/engine.ts": "engine.isNewer:1,3,6,7",
+      "lifecycle/lifecycle.ts": "lifecycle.isOtherProtection:1,3,6",
+      "membership/membership_moves.ts": "replacementRequests.to:1",
+      "recovery/recovery.ts": "recovery.isUnanswered:1,3,6",
+    }),
+  },
+  {
+    reason:
+      "Another rule refuses the same: a quorum of fences, the window of a backup, or the epoch " +
+      "of a truncation.",
+    pattern: inModel({
+      "backtrack/copy.ts": "copy.isFenced:4,5,8",
+      "backup/archive.ts": "archive.hasWindow:1,3",
+      "membership/membership_state.ts": "isFencedAmong.isAware:5 withEntry:3",
+      "segment/segment.ts": "segment.knowsPeerTruncation:1,3,4",
+    }),
+  },
+  {
+    reason:
+      "More is waited for, written back or kept than is needed, and the run still gets to its " +
+      "end.",
+    pattern: inModel({
+      "backtrack/copy.ts": "collectedUpto.records:1,3 collectedUpto:1 mergedWithPeer:2",
+      "membership/membership_state.ts": "isReadable.isHydrated:5",
+      "recovery/recovery_state.ts": "recordsHeldBySegment:3,6,9 recoverFrom.records:7,8",
+      "writer/writer.ts": "writer.groupEnds:1 writer.sendStart:1",
+      "writer/writer_state.ts": "knownAfterAck:9,12,14",
+    }),
+  },
+  {
+    reason: "Only a name, or the order of a list, is another.",
+    pattern: inModel({
+      "backtrack/client.ts": "transactionName:1",
+      "cluster/failover_candidates.ts": "candidates:1 customEndpointTargets:7",
+      "lifecycle/lifecycle.ts": "lifecycle.isClone:1",
+      "quorum/volume.ts": "layoutOf:15",
+      "replica/replica_moves.ts": "replicaMoves.views:1",
+    }),
+  },
+  {
+    reason:
+      "A record that is written back while it waits in the update queue is kept twice. Blocks " +
+      "apply it once; a page that is made on demand would not, and the model shows only the " +
+      "last LSN of a page.",
+    pattern: inModel({
+      "segment/segment.ts": "segment.isMissing:1,3",
+    }),
   },
 ];
