@@ -23,7 +23,8 @@ describe("random walks", () => {
   // Random walks do not reach these states: exactly two segments with different gaps answer; of
   // five segments three know the annulled range, one only the epoch, and one nothing; a new member
   // lacks only records that were garbage-collected; a commit survives until a third recovery; a
-  // replica asks the one segment that lags; a record stays in memory throughout a recovery.
+  // replica asks the one segment that lags; a record stays in memory, or in the update queue,
+  // throughout a recovery; a newcomer and a member that missed one recovery answer the next.
   const missed = [
     "recovery-by-highest-scl",
     "gossip-before-the-ranges",
@@ -31,6 +32,8 @@ describe("random walks", () => {
     "last-annulled-range-only",
     "one-group-for-each-mtr",
     "annulled-record-left-in-memory",
+    "annulled-record-left-unsorted",
+    "newcomer-read-before-truncation",
   ];
   for (const mutant of mutants.filter(({ name }) => !missed.includes(name))) {
     it(`find the mutant ${mutant.name}`, () => {
