@@ -6,14 +6,16 @@ import { scopes, systemOfScope } from "../scopes.ts";
 import { assertEventsTellEachStep, quicklyRefined, scopesUpTo } from "../testing/searches.ts";
 import { refinementCheck } from "../testing/view_dump.ts";
 
-const searched = scopesUpTo(100_000).filter((scope) => !quicklyRefined.includes(scope));
+/** Two whole views are compared at each step, so larger scopes are only walked. */
+const small = scopesUpTo(20_000);
+const searched = small.filter((scope) => !quicklyRefined.includes(scope));
 
 describe("the events of a step tell all that it changes", () => {
   for (const scope of searched) {
     it(`on every step of ${scope}`, () => assertEventsTellEachStep(scope));
   }
 
-  for (const scope of Object.keys(scopes).filter((scope) => !scopesUpTo(100_000).includes(scope))) {
+  for (const scope of Object.keys(scopes).filter((scope) => !small.includes(scope))) {
     it(`on random walks of ${scope}`, () => {
       const system = systemOfScope(scope);
       const assertRefines = refinementCheck(system);
