@@ -153,6 +153,7 @@ export const ALLOWED: readonly Allowance[] = [
       "cluster/failover_candidates.ts": "instanceEndpointsOf:2",
       "faults/faults.ts": "faults.mayCrash:1,3,12,13 faults.mayLoseAz:1,3,9,10",
       "growth/system.ts": "growthMoves:5",
+      "lifecycle/lifecycle.ts": "lifecycle.isClone:1",
       "lifecycle/system.ts": "instanceMoves:8",
       "membership/membership_moves.ts": "TransitionMoves.askedFor:4,5",
       "segment/segment_moves.ts": "damageBlock.plan:1,3 isDamaged:2",
@@ -226,7 +227,6 @@ export const ALLOWED: readonly Allowance[] = [
     pattern: inModel({
       "backtrack/copy.ts": "copy.isFenced:4,5,8",
       "backup/archive.ts": "archive.hasWindow:1,3",
-      "membership/membership_state.ts": "isFencedAmong.isAware:5 withEntry:3",
       "segment/segment.ts": "segment.knowsPeerTruncation:1,3,4",
     }),
   },
@@ -247,7 +247,6 @@ export const ALLOWED: readonly Allowance[] = [
     pattern: inModel({
       "backtrack/client.ts": "transactionName:1",
       "cluster/failover_candidates.ts": "candidates:1 customEndpointTargets:7",
-      "lifecycle/lifecycle.ts": "lifecycle.isClone:1",
       "quorum/volume.ts": "layoutOf:15",
       "replica/replica_moves.ts": "replicaMoves.views:1",
     }),
@@ -259,6 +258,14 @@ export const ALLOWED: readonly Allowance[] = [
       "last LSN of a page.",
     pattern: inModel({
       "segment/segment.ts": "segment.isMissing:1,3",
+    }),
+  },
+  {
+    reason: "A real fault: members change before the new ones are fenced, and the old writer " +
+      "acknowledges what is then annulled. No scope changes members while the old writer is " +
+      "alive, so a test of that path catches it.",
+    pattern: inModel({
+      "membership/membership_state.ts": "isFencedAmong.isAware:5 withEntry:3",
     }),
   },
 ];

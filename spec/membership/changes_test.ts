@@ -189,6 +189,14 @@ describe("a change of members that meets a recovery", () => {
     assert(walkPath(system, fenced.toSpliced(-1, 0, "c2.truncates.at.epoch.2")).length > 0);
   });
 
+  // No scope has this: b1 and c2 would give the old writer a quorum for what is to be annulled.
+  it("waits for the fence alone, while no segment knows the truncation yet", () => {
+    const system = storageSystem("fenced", alive);
+    const untold = fenced.filter((move) => !move.includes(".truncates."));
+    assertMatch(`${attempt(() => walkPath(system, untold))}`, /Step 9 of the path, .* cannot/);
+    assert(walkPath(system, untold.toSpliced(-1, 0, "c2.enters.epoch.2")).length > 0);
+  });
+
   it("lets the old writer acknowledge what is annulled, if it does not wait for that", () => {
     const hasty = membership(membershipConfig(alive)).provide({ guards: { isFenced: () => true } });
     const machines = { ...storageMachines(alive), membership: hasty };
