@@ -7,7 +7,7 @@ import { assertEventsTellEachStep, quicklyRefined, scopesUpTo } from "../testing
 import { refinementCheck } from "../testing/view_dump.ts";
 
 /** Two whole views are compared at each step, so larger scopes are only walked. */
-const small = scopesUpTo(20_000);
+const small = scopesUpTo(25_000);
 const searched = small.filter((scope) => !quicklyRefined.includes(scope));
 
 describe("the events of a step tell all that it changes", () => {
