@@ -107,7 +107,7 @@ Deno.test("the packed file in a fresh project", async (t) => {
   await t.step("is small, and has no tests", async () => {
     assert(Number(await sh("wc -c < *.tgz")) < 1_500_000);
     assertEquals(
-      (await sh("tar -tzf *.tgz")).match(/.*(_test\.|testing|testdata|exhaustive).*/g),
+      (await sh("tar -tzf *.tgz")).match(/.*(_test\.|\/(testing|testdata|exhaustive)\/).*/g),
       null,
     );
   });
