@@ -1,4 +1,4 @@
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore, type GlobalState, stateProperties } from "../../checker/mod.ts";
 import { hasEveryRecord, pageLsnAt } from "../backtrack/copy.ts";
@@ -41,8 +41,7 @@ describe("every reachable state of", () => {
         backtrackSystem(name, bounds),
         { properties: stateProperties({ isShown, isDurable }) },
       );
-      assert(complete);
-      assertEquals(violation, undefined);
+      assertEquals([violation, complete], [undefined, true]);
     });
   }
 });
