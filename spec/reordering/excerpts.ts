@@ -21,6 +21,9 @@ const DRAWN_ORDERS = 200;
 /** Budget of lines for each error that a hint tries: dozens of invariants may be in doubt. */
 const LINES_FOR_HINTS = 5000;
 
+/** What an excerpt adds to an argument that rests on lines beyond it. */
+export const NOT_SHOWN = "the lines around it do not show that on their own";
+
 /** What an argument ends in. Only the reported order writes LSNs as the trace does, so in decimal. */
 export function conclusionOf({ so }: Violation): string {
   return so.at(-1)!.replace(/\b[0-9A-F]+\/[0-9A-F]+\b/g, (hex) => `${lsnOf(hex)}`);
@@ -89,7 +92,7 @@ export class Excerpt {
       else isShown ||= conclusionOf(own) === conclusionOf(violation);
       if (isShown && isRight) return undefined;
     }
-    if (!isShown) return "the lines around it do not show that on their own";
+    if (!isShown) return NOT_SHOWN;
     const [first, last] = [this.#lines.find(({ isFixed }) => !isFixed)!, this.#lines.at(-1)!];
     const tried = all ? "every order" : `${DRAWN_ORDERS} random orders`;
     return `so it is in ${tried} of lines ${first.of.line} to ${last.of.line} on their own`;

@@ -21,22 +21,31 @@ function subjectOf({ event }: MovableLine): string | undefined {
   return "seg" in event ? event.seg : "az" in event ? event.az : undefined;
 }
 
+/** Stands for every node and AZ. */
+const ALL = Symbol("all");
+
+type Subject = string | typeof ALL | undefined;
+
 /**
- * Does the order of a fault and another line make a difference to all that follows? A copy that is
- * frozen loses nothing, so an SCL means the same on either side of that.
+ * About whom later lines may be judged otherwise if a fault and another line change places. A lost
+ * disk counts for whole quorums, and so does who is down. Beside any other fault, the place of an
+ * SCL decides only whether its copy may report less next time.
  */
-function isLasting(fault: MovableLine, other: MovableLine): boolean {
+function affectedBy(fault: MovableLine, other: MovableLine): Subject {
   const { kind } = fault.event;
-  const mayLose = kind !== "freeze" && kind !== "thaw";
-  return subjectOf(fault) === subjectOf(other) &&
-    (kind === "disk-loss" || mayLose && other.event.kind === "scl" || isFault(other));
+  const subject = subjectOf(fault);
+  if (subject === subjectOf(other)) {
+    if (kind === "disk-loss" || kind === "discard" || isFault(other)) return ALL;
+  } else if (kind !== "az-down") return undefined;
+  return other.event.kind === "scl" ? other.event.seg : undefined;
 }
 
 /** Finds the fault that might excuse a line in an order that was not tried. */
 export class FaultRaces {
   readonly #error: number;
   readonly #near = new WeakMap<MovableLine, MovableLine>();
-  #firstLasting: MovableLine | undefined;
+  /** The first fault whose place matters for later lines about someone. */
+  readonly #lasting = new Map<Subject, MovableLine>();
 
   /** `error`: by how many microseconds the clocks of two nodes may differ. */
   constructor(error: number) {
@@ -45,21 +54,27 @@ export class FaultRaces {
 
   /** Takes lines that are put in order together. */
   note(lines: readonly MovableLine[]): void {
-    if (this.#firstLasting !== undefined && !this.#isBefore(lines[0]!, this.#firstLasting)) return;
+    if (this.#lastingFor(ALL, lines[0]!) !== undefined) return;
     for (const fault of lines.filter(isFault)) {
       for (const other of lines) {
         const isOrdered = this.#isBefore(fault, other) || this.#isBefore(other, fault);
         if (isOrdered || other.node === fault.node) continue;
         this.#near.set(other, fault);
-        if (isLasting(fault, other)) this.#firstLasting ??= fault;
+        const affected = affectedBy(fault, other);
+        if (affected && !this.#lasting.has(affected)) this.#lasting.set(affected, fault);
       }
     }
   }
 
   /** The number of the line of such a fault. */
   excusing(line: MovableLine): number | undefined {
-    const first = this.#firstLasting;
-    return (first && !this.#isBefore(line, first) ? first : this.#near.get(line))?.of.line;
+    const fault = this.#lastingFor(ALL, line) ?? this.#lastingFor(subjectOf(line), line);
+    return (fault ?? this.#near.get(line))?.of.line;
+  }
+
+  #lastingFor(subject: Subject, line: MovableLine): MovableLine | undefined {
+    const fault = this.#lasting.get(subject);
+    return fault && !this.#isBefore(line, fault) ? fault : undefined;
   }
 
   #isBefore({ time = Infinity }: MovableLine, other: MovableLine): boolean {

@@ -422,7 +422,7 @@ describe("a trace with more orders than can be tried", () => {
       "disk-loss node=b1 by=n t=400",
     ];
     assertMatch(verdictText(judged(lines, 10)), CLOCKS);
-    assertMatch(verdictText(judged(lines, 10, 0)), /when the fault on line 7 happened/);
+    assertMatch(verdictText(judged(lines, 10, 0)), CLOCKS);
   });
 
   it("is not violated by a line that is too early in some orders and too late in the others", () => {

@@ -8,7 +8,7 @@
 import type { Finding, Invariant, Violation } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders, SKEWS } from "./allowed_orders.ts";
-import { AROUND, conclusionOf, type Excerpt, RecentLines } from "./excerpts.ts";
+import { AROUND, conclusionOf, type Excerpt, NOT_SHOWN, RecentLines } from "./excerpts.ts";
 import { FaultRaces } from "./fault_races.ts";
 import { LateLines, REMEDY } from "./late_lines.ts";
 import {
@@ -184,8 +184,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   }
 
   /**
-   * A violation counts if the line has the same one in every order, and no fault may excuse it. A line
-   * that is too early in one order and too late in another may be right between them.
+   * A violation counts if the line has the same one in every order. A line that is too early in one order and too late in another may be right between them.
    */
   compare(code: string, finding: Finding): Finding {
     if (this.#judged === undefined) return finding;
@@ -197,27 +196,32 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     );
     // A line about several volumes may break an invariant more than once in one order.
     const count = new Set(same.map(({ order }) => order)).size;
-    const fault = count === OTHER_ORDERS ? this.#races.excusing(this.#judged) : undefined;
-    const isAgreed = count === (typeof finding === "number" ? 0 : OTHER_ORDERS);
-    if (isAgreed && fault === undefined) {
-      return typeof finding === "number" ? finding : this.#confirm(code, finding, this.#judged);
+    if (count !== (typeof finding === "number" ? 0 : OTHER_ORDERS)) {
+      return this.#leaveInDoubt(code, disagreementAt(line), this.#judged);
     }
-    const why = isAgreed
-      ? `line ${line} breaks it in the orders that were tried, but the clocks leave open when the fault on line ${fault} happened`
-      : disagreementAt(line);
-    return this.#leaveInDoubt(code, why, this.#judged, isAgreed);
+    return typeof finding === "number" ? finding : this.#confirm(code, finding, this.#judged);
   }
 
-  /** The violation with the orders that were tried, unless an order of the lines around excuses it. */
+  /**
+   * The violation with the orders that were tried, unless an order of the lines around excuses it.
+   * Where the place of a fault might, too, these lines must show the violation on their own.
+   */
   #confirm(code: string, violation: Violation, line: OpenLine<L>): Finding {
     if (this.#violated.has(code)) return violation;
-    const excused = this.#excused.get(code) ?? 0;
+    const fault = this.#races.excusing(line);
+    // Lines beside faults are counted apart: they must not use up the search for a plain violation.
+    const key = fault === undefined ? code : `${code} beside a fault`;
+    const excused = this.#excused.get(key) ?? 0;
     if (excused === MOST_SUSPECTS) return 0;
     const excerpt = this.#recent.around(line, this.#asked.get(code)!);
     const more = excerpt.confirm(violation, this.#error);
-    if (more === undefined) {
-      this.#excused.set(code, excused + 1);
-      return this.#leaveInDoubt(code, disagreementAt(line.of.line), line);
+    if (more === undefined || more === NOT_SHOWN && fault !== undefined) {
+      this.#excused.set(key, excused + 1);
+      const { of } = line;
+      const why = more === undefined
+        ? disagreementAt(of.line)
+        : `line ${of.line} breaks it in the orders that were tried, but the clocks leave open when the fault on line ${fault} happened`;
+      return this.#leaveInDoubt(code, why, line, more !== undefined);
     }
     this.#violated.set(code, excerpt);
     const tried = `the line is wrong in the ${

@@ -63,30 +63,63 @@ describe("a trace that is too long to be kept", () => {
     assertMatch(judgedAsLong("L8", [...lines, "vdl lsn=5 by=v t=100"]), /^line 6 happened before/);
   });
 
-  it("names a line that only a fault may excuse, rather than an earlier race", () => {
-    const lines = [
-      ...early,
-      "commit-acked txn=t1 by=w t=200",
-      "store seg=b1 lsn=1 by=b1 t=205",
-      "crash node=b1 by=recorder t=300",
-      "restart node=b1 by=recorder t=400",
-      "scl seg=b1 lsn=1 by=b1 t=405",
-      "write lsn=2 pg=p0 prev=1 txn=t2 cpl commit by=w t=1000",
-      "commit-acked txn=t2 by=w t=2000",
+  describe("after a line that races a fault", () => {
+    const racing = (fault: string, line: string) => [
+      `${fault} by=recorder t=400`,
+      `${line} by=b1 t=405`,
     ];
-    assertMatch(judgedAsLong("C2", lines), /^line 12 breaks it in the orders .* fault on line 9 /);
-  });
+    const SCL = "scl seg=b1 lsn=1";
+    const RACES = [
+      racing("thaw node=b1", SCL),
+      racing("restart node=b1", SCL),
+      racing("az-down az=B", SCL),
+      racing("disk-loss node=b1", SCL),
+      racing("crash node=b1", "restart node=b1"),
+    ];
 
-  it("does not let a copy that reports as it thaws excuse what comes long after", () => {
-    const lines = [
-      ...early,
-      "freeze node=b1 by=recorder t=300",
-      "thaw node=b1 by=recorder t=400",
-      "scl seg=b1 lsn=1 by=b1 t=405",
-      "write lsn=2 pg=p0 prev=1 txn=t2 cpl commit by=w t=1000",
-      "commit-acked txn=t2 by=w t=2000",
-    ];
-    assertMatch(judgedAsLong("C2", lines), /^t2 is acknowledged with SCN 2/);
+    it("is violated by what the lines around a later one show on their own", () => {
+      const lost = [
+        "write lsn=2 pg=p0 prev=1 txn=t2 cpl commit by=w t=90000",
+        "commit-acked txn=t2 by=w t=91000",
+      ];
+      for (const race of RACES) {
+        const lines = [...early, ...race, ...ticks(300), ...lost];
+        assertMatch(judgedAsLong("C2", lines), /^t2 is acknowledged with SCN 2/, race[0]);
+      }
+    });
+
+    it("is violated by other lines only where that race cannot matter", () => {
+      const falls = (point: string) => (race: string[]) => {
+        const [from, to] = [`${point} lsn=5 by=n t=0`, `${point} lsn=4 by=n t=90000`];
+        return verdictAsLong("L8", mergedTrace([from, ...race, ...ticks(300), to], 10)).verdict;
+      };
+      const [V, U] = ["violated", "unjudged"] as const;
+      assertEquals(RACES.map(falls("vdl")), [V, V, V, U, U]);
+      assertEquals(RACES.map(falls("scl seg=a1")), [V, V, V, U, U]);
+    });
+
+    it("is not violated by a copy whose restart may have come after its last report", () => {
+      const lines = [
+        ...racing("restart node=b1", "scl seg=b1 lsn=5"),
+        ...ticks(300),
+        "scl seg=b1 lsn=4 by=b1 t=90000",
+      ];
+      assertEquals(verdictAsLong("L8", mergedTrace(lines, 10)).verdict, "unjudged");
+    });
+
+    it("names a line that only the fault may excuse, rather than an earlier race", () => {
+      const lines = [
+        "vdl lsn=1 by=w t=0",
+        "vdl lsn=5 by=v t=5",
+        ...racing("disk-loss node=b1", SCL),
+        ...ticks(300),
+        "vdl lsn=0 by=w t=90000",
+      ];
+      assertMatch(
+        judgedAsLong("L8", lines),
+        /^line 307 breaks it in the orders .* fault on line 5 /,
+      );
+    });
   });
 
   it("is tried in each order of a few lines, whichever nodes that takes", () => {
