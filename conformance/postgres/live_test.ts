@@ -152,7 +152,12 @@ Deno.test("a live PostgreSQL logs, flushes and replays as its model does", async
 
 Deno.test("a measurement that is interrupted ends its server and removes every file", async () => {
   await using ground = await emptyTempFolder();
-  await assertRejects(() => measureServer(AbortSignal.abort()), Interrupted);
+  const stop = new AbortController();
+  const ended = assertRejects(() => measureServer(stop.signal), Interrupted);
+  // Its folder, and the process that names it.
+  await new Timeouts().until("a server", async () => (await leftovers(ground)).length > 1);
+  stop.abort();
+  await ended;
   assertEquals(await leftovers(ground), []);
 });
 

@@ -107,6 +107,17 @@ describe("a trace that is too long to be kept", () => {
       assertEquals(verdictAsLong("L8", mergedTrace(lines, 10)).verdict, "unjudged");
     });
 
+    it("looks closely at eight lines, and leaves the invariant in doubt after these", () => {
+      const verdict = (excused: number) => {
+        const each = (lsn: number, t: number) =>
+          Array.from({ length: excused }, (_, i) => `scl seg=s${i} lsn=${lsn} by=n t=${t}`);
+        const plain = ["vdl lsn=5 by=n t=95000", "vdl lsn=4 by=n t=96000"];
+        const lines = [...each(5, 0), ...RACES[3]!, ...ticks(300), ...each(4, 90000), ...plain];
+        return verdictAsLong("L8", mergedTrace(lines, 10)).verdict;
+      };
+      assertEquals([7, 8].map(verdict), ["violated", "unjudged"]);
+    });
+
     it("names a line that only the fault may excuse, rather than an earlier race", () => {
       const lines = [
         "vdl lsn=1 by=w t=0",
