@@ -1,9 +1,18 @@
 import fc from "fast-check";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { locate, type Located, print, recorderOf, type TraceEvent } from "../../traces/mod.ts";
+import { randomWalk } from "../../checker/mod.ts";
+import {
+  HEADER_KINDS,
+  locate,
+  type Located,
+  print,
+  recorderOf,
+  type TraceEvent,
+} from "../../traces/mod.ts";
 import { THREE_COPIES } from "../example_traces.ts";
 import { invariants } from "../invariants.ts";
+import { smallScopes, systemOfScope } from "../scopes.ts";
 import { CLOCKS, mergedTrace, verdictsOn, verdictText } from "../testing/clock_verdicts.ts";
 import { CrashHistory, LAL, type ProtocolBug } from "../testing/crash_histories.ts";
 import { examples } from "../testing/runs.ts";
@@ -299,9 +308,12 @@ function events(choices: readonly number[], bug?: ProtocolBug): TraceEvent[] {
 
 /** The same events by clocks that are so far ahead, one event in ten microseconds. */
 function byClocks(events: readonly TraceEvent[], skews: readonly number[]): string[] {
-  const nodes = [...new Set(events.map(({ by }) => by))];
+  const nodes = [...new Set(events.map(recorderOf))];
   return events
-    .map((event, i) => ({ ...event, t: BigInt(10 * (i + skews[nodes.indexOf(event.by) % 9]!)) }))
+    .map((event, i) => ({
+      ...event,
+      t: BigInt(10 * (i + skews[nodes.indexOf(recorderOf(event)) % 9]!)),
+    }))
     .sort((one, other) => Number(one.t - other.t))
     .map((event) => print(event));
 }
@@ -345,6 +357,36 @@ describe("a long history of recoveries that was merged by wall clocks", () => {
       }));
     });
   }
+});
+
+describe("a run of the model that was merged by wall clocks", () => {
+  /** The lines that say what a run is about, and the others by clocks that are so far ahead. */
+  function traceOf(scope: string, choices: readonly number[], skews: readonly number[]): string {
+    const system = systemOfScope(scope);
+    const events = randomWalk(system, choices).flatMap((step) => system.eventsOf(step));
+    const begin = events.findIndex(({ kind }) => !HEADER_KINDS.has(kind));
+    return [
+      "trace version=1 clock=wall error=60",
+      `declares kinds=${system.eventKinds.join()}`,
+      ...[...system.header ?? [], ...events.slice(0, begin)].map((event) => print(event)),
+      ...byClocks(events.slice(begin), skews),
+    ].join("\n");
+  }
+
+  it("breaks no invariant, whether it is kept whole or counts as long (property)", () => {
+    const violated = (trace: string, kept?: number) =>
+      verdictsOn(trace, invariants, kept).flatMap(({ found }) => found?.violation.why ?? []);
+    let wrong = 0;
+    fc.assert(
+      fc.property(fc.constantFrom(...smallScopes), choices, skews, (scope, choices, skews) => {
+        const trace = traceOf(scope, choices.slice(0, 50), skews);
+        assertEquals([...violated(trace), ...violated(trace, 0)], [], trace);
+        wrong += Math.min(1, violated(trace.replace("wall error=60", "order")).length);
+      }),
+      { seed: 2018, numRuns: examples(100), endOnFailure: true },
+    );
+    assert(wrong > examples(10), `the clocks must be far enough apart to matter: ${wrong}`);
+  });
 });
 
 describe("a trace with more orders than can be tried", () => {
