@@ -172,6 +172,21 @@ describe("import writes", () => {
     const order = out.matchAll(/seg=(\S+) lsn=(\d)/g).map(([, seg, lsn]) => `${seg}${lsn}`);
     assertEquals([...order], ["b1", "a1", "a2", "b2", "a3"]);
   });
+
+  it("a log with a row for each request by the times of start and end", async () => {
+    const mapping = `${HEADER}-- commit-acked\nSELECT row, done AS t, txn FROM log;
+      -- commit-requested\nSELECT row, sent AS t, txn FROM log;`;
+    for (const rows of [["2,3,b", "4,4,c", "1,9,a"], ["1,9,a", "2,3,b", "4,4,c"]]) {
+      const { out } = await imported(mapping, { "a.csv": `sent,done,txn\n${rows.join("\n")}\n` });
+      assertEquals(
+        out.match(/(?<=^commit-)\w+ txn=\w/gm)!.join(),
+        [
+          "requested txn=a,requested txn=b,acked txn=b",
+          "requested txn=c,acked txn=c,acked txn=a",
+        ].join(),
+      );
+    }
+  });
 });
 
 describe("import refuses", () => {
@@ -401,10 +416,25 @@ describe("import --suggest", () => {
       await Deno.writeTextFile(log, "hello\n");
       const { out } = await runCli("import", "--suggest", log);
       assertStringIncludes(out, "FROM log WHERE false;");
-      const { code, out: trace } = await imported(out, { "x.log": "hello\n" });
-      assertEquals([code, trace.split("\n").length], [0, 4]);
+      const { code, err } = await imported(out, { "x.log": "hello\n" });
+      assertStringIncludes(err, ": no query for write, store, commit-acked selects a row");
+      assertEquals(code, 3);
     });
   });
+
+  it("finds the column that says what happened by its words, and shows them all", () =>
+    inTempFolder(async (folder) => {
+      const words = ["boot", "vote", "propose", "wal_sync", "peer_ack", "reply_ok"];
+      const rows = [1, 2, 3].flatMap((n) => words.map((word) => `op${n},${word},${n}\n`));
+      await Deno.writeTextFile(`${folder}/x.csv`, `op,ev,seq\n${rows.join("")}`);
+      const { out } = await runCli("import", "--suggest", `${folder}/x.csv`);
+      assertEquals(/--   ev +VARCHAR +(.*)/.exec(out)![1]!.split(", ").sort(), words.toSorted());
+      assertEquals(out.match(/(?<=FROM log WHERE ev = ')\w+/g), [
+        "propose",
+        "wal_sync",
+        "reply_ok",
+      ]);
+    }));
 });
 
 describe("a mapping", () => {

@@ -86,7 +86,7 @@ export async function* traceOf(
       : "the first line: `-- trace`";
     throw new UsageError(`${mapping.file}: expected a query for ${lacking}`);
   }
-  let isFirst = true;
+  let [isFirst, hasEvents] = [true, false];
   for await (const chunk of await connection.stream(linesInOrder(files))) {
     const lines: string[] = [];
     for (const [query, file, row, line] of chunk.getRows() as LineRow[]) {
@@ -94,11 +94,16 @@ export async function* traceOf(
       lines.push(line);
       if (isFirst) lines.push(`declares kinds=${declared.join()}`);
       isFirst = false;
+      hasEvents ||= !isPlaceless(queries[query]!.kind);
     }
     yield `${lines.join("\n")}\n`;
   }
   if (isFirst) throw new UsageError(`${mapping.file}: expected \`-- trace\` to give one row`);
   await rejectUnmappedRows(connection, mapping, files);
+  if (hasEvents) return;
+  // The header alone would be judged, and pass.
+  const { place } = queries.find(({ kind }) => !isPlaceless(kind))!;
+  throw new UsageError(`${place}: no query for ${declared.join(", ")} selects a row; expected one`);
 }
 
 /** A row that is dropped unseen may be the one that shows a violation. Blank rows show nothing. */
@@ -361,16 +366,22 @@ function microsOf(column: Column): string {
 
 /**
  * All lines in the order of the trace. Lines of one log keep its order; several logs are merged by `t`,
- * where a clock that goes back does not hold back the lines after it.
+ * where a clock that goes back does not hold back the lines after it. A log whose rows have a start and
+ * an end, as that of a client, is not in the order of its events: these are sorted by `t`.
  */
 function linesInOrder(files: readonly string[]): string {
   return `
+    WITH spans AS (SELECT file FROM trace_lines GROUP BY file, row HAVING row > 0 AND min(t) < max(t))
     SELECT query, file, row, line FROM (
       SELECT *, rowid AS id, split_part(line, ' ', 1) AS kind,
-        max(t) OVER (PARTITION BY file ORDER BY row, rowid) AS reached
+        coalesce(
+          CASE WHEN file IN (FROM spans) THEN t END,
+          max(t) OVER (PARTITION BY file ORDER BY row, rowid)
+        ) AS reached
       FROM trace_lines
     ) ORDER BY kind <> 'trace', kind = 'end', row IS NOT NULL, reached NULLS FIRST,
-      list_position([${files.map(quoted).join()}], file) NULLS FIRST, row, id`;
+      list_position([${files.map(quoted).join()}], file) NULLS FIRST, row,
+      kind <> 'begin', kind <> 'commit-requested', id`;
 }
 
 const A_TIME = "a timestamp, or whole microseconds, in the column t";

@@ -28,7 +28,7 @@ type Role = keyof typeof ROLES;
 const EVENT_WORDS = {
   write: /append|propos|writ|alloc/i,
   store: /stor|persist|flush|sync/i,
-  "commit-acked": /commit|(?<![a-z])ack|appl/i,
+  "commit-acked": /^(?!.*(peer|follower)).*(commit|(?<![a-z])ack|appl|repl(y|ied))/i,
 } as const;
 
 /** The same for the outcomes in the log of a client. */
@@ -43,6 +43,10 @@ const LSN_MACRO = "-- A record is named by its term and its index, both hexadeci
 const WALL_CLOCKS =
   "'wall' AS clock, NULL AS error; -- fill in: by how many microseconds clocks may differ";
 
+const QUICK_COMMITS =
+  "-- Clocks cannot order a commit that is quicker than their error. Then take it from the leader's\n" +
+  "-- log, and add a query for the kind ack: each reply of a follower, as the leader got it.";
+
 interface Column {
   readonly name: string;
   readonly type: string;
@@ -52,6 +56,9 @@ interface Column {
 
 /** How many values of a column are shown, and how much of them. */
 const [EXAMPLES, EXAMPLE_WIDTH] = [3, 50];
+
+/** So many texts are all shown if they recur: they are likely to say what happened. */
+const MOST_WORDS = 20;
 
 /** The text of a mapping for the table `log`, which was made of `files`. */
 export async function suggestedMapping(
@@ -82,11 +89,11 @@ async function columnsOf(connection: DuckDBConnection, table = "log"): Promise<C
   // The most frequent values of a column that has few, and the first ones of any other.
   const values = names.map((name) => {
     const column = identifier(name);
-    const [top, first] = [
-      `approx_top_k(${column}, ${EXAMPLES})`,
-      `arg_min(${column}, row, ${EXAMPLES})`,
-    ];
-    return `CASE WHEN approx_count_distinct(${column}) > 50 THEN ${first} ELSE ${top} END::VARCHAR[]`;
+    const count = `approx_count_distinct(${column})`;
+    return `CASE WHEN ${count} > 50 THEN arg_min(${column}, row, ${EXAMPLES})
+      WHEN typeof(any_value(${column})) = 'VARCHAR' AND 2 * ${count} <= count(${column})
+      THEN approx_top_k(${column}, ${MOST_WORDS})
+      ELSE approx_top_k(${column}, ${EXAMPLES}) END::VARCHAR[]`;
   });
   const { rows: [found = []] } = await rowsOf(connection, `SELECT ${values.join()} FROM ${table}`);
   return described.map(([, type], i) => ({
@@ -121,7 +128,8 @@ async function guessColumns(
   const roles: Partial<Record<Role, string>> = {};
   const integers = new Set<Role>();
   for (const role of Object.keys(ROLES) as Role[]) {
-    const found = fields.find(({ name }) => ROLES[role].test(name));
+    const found = role === "event" && fields.find(namesEvents) ||
+      fields.find(({ name }) => ROLES[role].test(name));
     if (found === undefined) continue;
     // One log may have at the top what another has within an object.
     const same = fields.filter(({ name, type }) => name === found.name && type === found.type);
@@ -150,6 +158,12 @@ async function guessColumns(
     outcomes: await distinct(roles.outcome, `${roles.event ?? "NULL"} IS NULL`),
     members: await distinct(roles.seg ?? "file", ofServers),
   };
+}
+
+/** Whatever a column is called: has it words for records that are written and stored? */
+function namesEvents({ examples }: Column): boolean {
+  const words = examples.filter((text) => /^[\w.-]+$/.test(text));
+  return [EVENT_WORDS.write, EVENT_WORDS.store].every((kind) => words.some((it) => kind.test(it)));
 }
 
 /** SQL for the first of these values that is not NULL. */
@@ -249,6 +263,7 @@ function queriesFor(guess: Guess, areSeveral: boolean): string {
     `  ${majority} AS write, ${majority} AS read;\n`,
     query("write", { lsn, pg: "'p0'", prev, txn, cpl: "true", commit: "true" }, writes),
     query("store", { seg, lsn }, stores),
+    areSeveral && QUICK_COMMITS,
     // Commits without the rows that show their records would all look lost.
     query("commit-acked", { txn, scn: lsn }, writes && stores && (answers ?? commits)),
     timeouts && guess.txn && query("commit-unknown", { txn }, timeouts),
