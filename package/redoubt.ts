@@ -6,6 +6,13 @@
  */
 import process from "node:process";
 import { run } from "../conformance/cli.ts";
+import { EXIT } from "../conformance/command.ts";
 import { realIo } from "../conformance/terminal.ts";
+
+// npm only warns of an older Node.js, which would fail in the middle of a command.
+if (parseInt(process.versions.node) < 22) {
+  console.error(`error: redoubt needs Node.js 22 or later; this is ${process.versions.node}`);
+  process.exit(EXIT.unreadable);
+}
 
 process.exit(await run(process.argv.slice(2), realIo()));

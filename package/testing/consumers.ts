@@ -123,6 +123,12 @@ Deno.test("the packed file in a fresh project", async (t) => {
   await testLibraries(t, sh);
   for (const redoubt of [NPX, DENO_RUN]) await t.step(redoubt, (t) => testCommand(t, sh, redoubt));
   await testHeavyCommands(t, sh);
+  await t.step("an older Node.js is told which one is needed", async () => {
+    const older =
+      `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1"})`;
+    const said = await sh(`node --import '${older}' node_modules/.bin/redoubt --version`, 3);
+    assertStringIncludes(said, "needs Node.js 22 or later; this is 20.1");
+  });
 });
 
 Deno.test("a clone verifies a file of no project, with its imports and its environment", async () => {
