@@ -44,7 +44,9 @@ export function mergedTrace(
     placed: ({ error, invariants, ...report }) => ({
       ...report,
       invariants: invariants.map((one) =>
-        one.unjudged === undefined ? one : { ...one, unjudged: placed(one.unjudged, /^line (\d+)/) }
+        one.unjudged === undefined
+          ? one
+          : { ...one, unjudged: placed(one.unjudged, /\bline (\d+)/g) }
       ),
       ...error &&
         { error: { ...error, message: placed(error.message, RegExp(`^${MERGED}:(\\d+):\\d+`)) } },

@@ -58,6 +58,40 @@ describe("what a verdict takes for granted", () => {
   });
 });
 
+describe("an invariant that the clocks leave in doubt", () => {
+  /** The first commit races its second copy; the last one has none until long after. */
+  const LOST = [
+    ...header("write,store,commit-acked"),
+    ...[1, 2].flatMap((n) => [
+      `write lsn=${n} pg=p0 prev=${n - 1} txn=t${n} cpl commit by=w t=${n}00`,
+      `store seg=a1 lsn=${n} by=a1 t=${n}10`,
+      ...n === 1 ? ["store seg=b1 lsn=1 by=b1 t=120"] : [],
+      `commit-acked txn=t${n} by=w t=${n}30`,
+    ]),
+    "store seg=b1 lsn=2 by=b1 t=900",
+    "",
+  ].join("\n").replace(" error=10", "");
+
+  it("has a row and the last word of the summary, with the line that exact clocks would blame", async () => {
+    const { code, out } = await check(LOST);
+    assertMatch(
+      out.replace(/\s+/g, " "),
+      / in doubt C1, C2, D1: line 7 .* it is violated on line 10 if they differ by less than 670 us /,
+    );
+    assertStringIncludes(out, "\nNo violation is proved, but C1, C2, D1 may be violated.\n");
+    assertEquals(code, 0);
+  });
+
+  it("is named in a test, by a warning or a step", async () => {
+    const [{ warn }, warnings] = [console, [] as string[]];
+    console.warn = (text) => warnings.push(text);
+    await conforms(LOST).finally(() => console.warn = warn);
+    assertStringIncludes(warnings.join(), "in doubt, and perhaps violated: C1, C2, D1: line 7");
+    const names = (await invariantSteps(LOST)).map(({ name }) => name);
+    assertStringIncludes(names.join("\n"), "\nin doubt: C1, C2, D1: line 7");
+  });
+});
+
 describe("a wall-clock trace that is too long to be kept", () => {
   const ticks = Array.from({ length: 100_000 }, (_, i) => `x-tick by=w t=${1000 + 50 * i}`);
   const traceWith = (...last: string[]) =>

@@ -11,7 +11,7 @@ import { checkTrace, type InvariantSelection, type TraceSource } from "./judge.t
 import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
 import type { FileReport, InvariantReport } from "./report.ts";
 import { explain, shellQuoted } from "./reports/explain.ts";
-import { assumptionsOf, nothingJudgedText } from "./reports/text.ts";
+import { assumptionsOf, doubtsOf, nothingJudgedText } from "./reports/text.ts";
 import { countOf, PLAIN, printable } from "./terminal.ts";
 
 /** How a trace is tested. */
@@ -30,7 +30,7 @@ export interface InvariantStep {
 
 /**
  * Asserts that a trace violates no invariant: `await conforms("run.trace")`. Warns on the console
- * where wall clocks allow more orders than were tried.
+ * where an invariant is in doubt, or wall clocks allow more orders than were tried.
  *
  * @param source A file, a folder with the logs of the nodes of one run, or the trace itself; a
  * string of more than one line is its text.
@@ -41,12 +41,15 @@ export async function conforms(
   source: TraceSource | URL,
   options: ConformsOptions = {},
 ): Promise<void> {
-  const { file, asked, isFile } = await judged(source, options);
+  const { file, asked, doubts, isFile } = await judged(source, options);
   const lineOf = ({ violation }: InvariantReport) => violation?.line ?? Number.MAX_SAFE_INTEGER;
   const failed = asked.filter(({ verdict }) => verdict !== "holds")
     .sort((a, b) => lineOf(a) - lineOf(b));
   if (assumptionsOf(asked).includes(ORDERS_NOT_TRIED)) {
     console.warn(`${printable(file.file)}: the verdicts stand provided ${ORDERS_NOT_TRIED}`);
+  }
+  for (const doubt of doubts) {
+    console.warn(`${printable(file.file)}: in doubt, and perhaps violated: ${doubt}`);
   }
   if (failed.length === 0) return;
   throw new Error(failed.map((invariant) => failureText(file, invariant, isFile)).join("\n\n"));
@@ -64,7 +67,7 @@ export async function invariantSteps(
   source: TraceSource | URL,
   options: ConformsOptions = {},
 ): Promise<InvariantStep[]> {
-  const { file, asked, isFile } = await judged(source, options);
+  const { file, asked, doubts, isFile } = await judged(source, options);
   const steps = asked.map((invariant) => ({
     name: stepName(invariant),
     fn() {
@@ -72,6 +75,9 @@ export async function invariantSteps(
     },
   }));
   for (const basis of assumptionsOf(asked)) steps.push({ name: `provided ${basis}`, fn() {} });
+  for (const doubt of doubts) {
+    steps.push({ name: `in doubt: ${doubt}`, fn() {} });
+  }
   const missing = file.invariants.length - asked.length;
   if (missing === 0) return steps;
   const lists = isFile && file.file !== MERGED
@@ -98,7 +104,7 @@ async function judged(source: TraceSource | URL, options: ConformsOptions) {
   if (file.verdict === "unjudged") throw new Error(nothingJudgedText(file));
   const mustBeJudged = options.strict || options.only !== undefined;
   const asked = file.invariants.filter(({ verdict }) => mustBeJudged || verdict !== "unjudged");
-  return { file, asked, isFile };
+  return { file, asked, doubts: mustBeJudged ? [] : doubtsOf(file.invariants), isFile };
 }
 
 async function judgedPath(path: string, options: ConformsOptions): Promise<FileReport> {

@@ -39,6 +39,7 @@ import {
   fileRow,
   fileText,
   invariantListText,
+  isInDoubt,
   isSummedUp,
   nothingJudgedText,
   runText,
@@ -49,6 +50,7 @@ import {
   countOf,
   formatCount,
   type Io,
+  type Page,
   pageFor,
   printable,
   printableLines,
@@ -249,10 +251,19 @@ function printSummary(
   if (files.every(({ error }) => error !== undefined)) return;
   if (files.length > 1) io.out(`${values.all ? "\n" : ""}${runText(report, page, values)}`);
   if (verdict === "unjudged") return;
-  if (verdict === "holds") io.out(`\n${page.style.good("No invariant is violated.")}\n`);
+  if (verdict === "holds") io.out(`\n${lastWord(files, page)}\n`);
   if (values.all || !files.some((file) => isSummedUp(file.invariants))) return;
   const next = [redoubt("check"), ...args.map(shellQuoted), "--all"].join(" ");
   io.out(`${verdict === "holds" ? "" : "\n"}${page.style.strong("Next")}  ${next}\n`);
+}
+
+/** A doubt may hide a lost commit, so it is not passed over in green. */
+function lastWord(files: readonly FileReport[], { style }: Page): string {
+  const doubtful = files.flatMap(({ invariants }) => invariants.filter(isInDoubt));
+  const codes = [...new Set(doubtful.map(({ code }) => code))];
+  if (codes.length === 0) return style.good("No invariant is violated.");
+  const named = codes.length > 5 ? countOf(codes.length, "invariant") : codes.join(", ");
+  return style.unsure(`No violation is proved, but ${named} may be violated.`);
 }
 
 async function writeTestCases(
@@ -300,7 +311,8 @@ async function printShrunk(
     const title = `Breaks ${violated.code} on its last line: ${violated.statement}`;
     io.out(wrap(title, io.columns - 2).map((line) => `# ${line}\n`).join(""));
     io.out(small.map((event) => `${print(event, { lsn: form })}\n`).join(""));
-    io.err(`${countOf(small.length, "event")} left of ${countOf(events.length, "event")}\n`);
+    const upTo = `${formatCount(events.length)} up to the violation`;
+    io.err(`${countOf(small.length, "event")} left of ${upTo}\n`);
     return EXIT.violated;
   } catch (error) {
     if (!(error instanceof TraceError)) throw error;

@@ -200,6 +200,7 @@ function sumLines(rows: readonly InvariantRow[], page: Page, held: string): stri
     }),
     ...row("violated", (same) => `: ${violatedCodes(same)}`),
     ...row("unjudged", (same) => `: ${whyUnjudged(same)}`),
+    ...doubtsOf(rows).flatMap((doubt) => labelled("in doubt", doubt, page, "unsure")),
     ...unreadLines(rows, page),
   ];
 }
@@ -227,19 +228,27 @@ function violatedCodes(rows: readonly InvariantRow[]): string {
     .map(([line, same]) => `${codes(same)} ${firstLineText({ line })}`).join("; ");
 }
 
+/** Was it put to the test, and depends on something that the trace does not tell? */
+export function isInDoubt({ verdict, lacks, checks }: InvariantRow): boolean {
+  return verdict === "unjudged" && lacks === undefined && checks > 0;
+}
+
+/** A sentence for each reason to doubt, with its invariants. */
+export function doubtsOf(rows: readonly InvariantRow[]): string[] {
+  return [...Map.groupBy(rows.filter(isInDoubt), ({ unjudged }) => unjudged)]
+    .map(([why, same]) => `${same.map(({ code }) => code).join(", ")}: ${why}`);
+}
+
 /** Why so many could not be judged, with the kinds of events to record next. */
 function whyUnjudged(rows: readonly InvariantRow[]): string {
   const blind = rows.flatMap(({ lacks }) => lacks === undefined ? [] : [lacks]);
-  // What was put to the test, and depends on something that the trace does not tell.
-  const unsure = rows.filter(({ lacks, checks }) => lacks === undefined && checks > 0);
-  const idle = rows.length - blind.length - unsure.length;
+  const unsure = rows.filter(isInDoubt).length;
+  const idle = rows.length - blind.length - unsure;
   const next = kindsToRecordNext(blind).join(", ");
   return [
     ...blind.length > 0 ? [`${blind.length} need events that are not shown, such as ${next}`] : [],
     ...idle > 0 ? [`nothing put ${idle < rows.length ? idle : "them"} to the test`] : [],
-    ...[...Map.groupBy(unsure, ({ unjudged }) => unjudged)].map(([why, same]) =>
-      `${same.map(({ code }) => code).join(", ")}: ${why}`
-    ),
+    ...unsure > 0 ? [`${unsure} in doubt`] : [],
   ].join("; ");
 }
 

@@ -115,7 +115,7 @@ export class Excerpt {
     const below = Math.min(settled.below, this.#reach);
     if (!(below > 0 && below <= error && below < Infinity)) return "";
     const bound = `if they differ by less than ${formatMicros(below)}`;
-    return settled.isViolated
+    return settled.line !== undefined
       ? `; by the lines around it, that line breaks it ${bound}`
       : `; by the lines around it, that line is right ${bound}, but others may need less`;
   }

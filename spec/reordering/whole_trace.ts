@@ -99,7 +99,8 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   doubt({ invariant: { code }, verdict }: Verdict): string | undefined {
     const found = this.#found.get(code);
     if (found === undefined || verdict === "violated") return undefined;
-    return disagreementAt(found.line) + (found.isAgreed ? "" : this.#settlement!.hint(code));
+    return disagreementAt(found.line) +
+      (found.isAgreed ? "" : this.#settlement!.hint(code, found.line));
   }
 }
 
@@ -313,17 +314,23 @@ export class Settlement {
     this.#doubtful = doubtful;
   }
 
-  /** What would settle an invariant, to follow a sentence. */
-  hint(code: string): string {
+  /** What would settle an invariant, to follow a sentence that names a line. */
+  hint(code: string, named: number): string {
     const settled = this.of(code);
     if (settled === undefined) return this.#whyNever();
     if (settled.below === Infinity) return "";
-    const verdict = settled.isViolated ? "is violated" : "holds";
+    const { line } = settled;
+    const verdict = line === undefined
+      ? "holds"
+      : `is violated${line === named ? "" : ` on line ${line}`}`;
     return `; it ${verdict} if they differ by less than ${formatMicros(settled.below)}`;
   }
 
-  /** Below which error the orders agree on an invariant, and on what; undefined if they never do. */
-  of(code: string): { below: number; isViolated: boolean } | undefined {
+  /**
+   * Below which error the orders agree on an invariant, and which line breaks it then, if any does;
+   * undefined if they never agree.
+   */
+  of(code: string): { below: number; line: number | undefined } | undefined {
     const differences = this.#differences ??= differencesIn(this.#parts);
     if (this.isDoubtful(code, differences[0]!)) return undefined;
     // The last one at which the orders agree, and the first one at which they do not.
@@ -334,7 +341,9 @@ export class Settlement {
       else low = middle;
     }
     const below = isFew(this.#parts) ? differences[high] ?? Infinity : differences[low]! + 1;
-    return { below, isViolated: this.#at(differences[low]!).has(code) };
+    const found = this.#at(differences[low]!).get(code);
+    const [line = found?.line] = found?.always ?? [];
+    return { below, line };
   }
 
   /** Why no clocks would be exact enough. */
