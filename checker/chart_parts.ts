@@ -31,14 +31,15 @@ export interface ChartVisitor {
  * targets only.
  */
 export function visitChart(machine: Machine, visitor: ChartVisitor): void {
-  const { root } = machine as AnyStateMachine;
-  for (const node of activatableStates(root)) {
+  const none: AnyTransitionDefinition[] = [];
+  for (const node of activatableStates((machine as AnyStateMachine).root)) {
     // The machine itself is always active: that says something only where it has no states.
     if (node.parent !== undefined || Object.keys(node.states).length === 0) {
       visitor.state(stateName(node), node);
     }
     const taken = new Map<string, number>();
-    for (const definition of [...node.transitions.values(), node.always ?? []].flat()) {
+    // Not by `flat`, which is several times slower.
+    for (const definition of none.concat(...node.transitions.values(), node.always ?? [])) {
       const text = transitionName(definition);
       if (definition.target === undefined && definition.actions.length === 0) {
         visitor.ignoring?.(text, definition);
@@ -52,24 +53,23 @@ export function visitChart(machine: Machine, visitor: ChartVisitor): void {
 }
 
 /** The states that can be active, in the order in which they are written down. */
-function activatableStates(node: AnyStateNode): AnyStateNode[] {
-  if (node.type === "history") return [];
-  return [node, ...Object.values(node.states).flatMap(activatableStates)];
+function activatableStates(node: AnyStateNode, found: AnyStateNode[] = []): AnyStateNode[] {
+  if (node.type !== "history") found.push(node);
+  for (const child of Object.values(node.states)) activatableStates(child, found);
+  return found;
 }
 
 function transitionName({ source, eventType, guard, target }: AnyTransitionDefinition): string {
   const condition = typeof guard === "string" ? guard : (guard as { type?: unknown })?.type;
-  const event = [
-    eventName(eventType, source),
-    ...typeof condition === "string" ? [`[${condition}]`] : [],
-  ];
-  const targets = (target ?? [source]).map(stateName);
-  return `${stateName(source)} --${event.join(" ")}--> ${targets.join(", ")}`;
+  const event = eventName(eventType, source) +
+    (typeof condition === "string" ? ` [${condition}]` : "");
+  return `${stateName(source)} --${event}--> ${(target ?? [source]).map(stateName).join(", ")}`;
 }
 
 /** XState's own events are named as a chart has them: `done`, `after(500)`, `load.error`. */
 function eventName(eventType: string, source: AnyStateNode): string {
   if (eventType === "") return "always";
+  if (!eventType.startsWith("xstate.")) return eventType;
   if (eventType.startsWith("xstate.done.state.")) return "done";
   const delayed = source.after.find((one) => one.eventType === eventType);
   if (delayed) return `after(${delayed.delay})`;

@@ -49,58 +49,50 @@ export function coverageOfMarks(
   name: string,
   marks: Iterable<CoverageMark>,
 ): ChartCoverage {
-  const chart = unexercisedChart(machine);
-  for (const mark of marks) {
-    if ("state" in mark) chart.states.set(mark.state, true);
-    else chart.transitions.set(mark.transition, true);
-  }
-  return toChartCoverage(name, chart);
+  const used = new Set(Array.from(marks, (mark) => "state" in mark ? mark.state : mark.transition));
+  return coverageOf(machine, name, (part) => used.has(part));
 }
 
-/** The parts of a chart, and whether each was exercised. */
-interface ExercisedParts {
-  readonly states: Map<string, boolean>;
-  readonly transitions: Map<string, boolean>;
-}
-
-function toChartCoverage(machine: string, { states, transitions }: ExercisedParts): ChartCoverage {
-  return {
-    machine,
-    reached: partsWhere(states, true),
-    unreached: partsWhere(states, false),
-    taken: partsWhere(transitions, true),
-    never: partsWhere(transitions, false),
-  };
+/** @param isUsed Asked of each state and transition, by its name and as XState has it. */
+export function coverageOf(
+  machine: Machine,
+  name: string,
+  isUsed: (name: string, part: object) => boolean,
+): ChartCoverage {
+  const [reached, unreached]: [string[], string[]] = [[], []];
+  const [taken, never]: [string[], string[]] = [[], []];
+  visitChart(machine, {
+    state: (state, node) => (isUsed(state, node) ? reached : unreached).push(state),
+    transition: (text, definition) => (isUsed(text, definition) ? taken : never).push(text),
+  });
+  return { machine: name, reached, unreached, taken, never };
 }
 
 /** What several runs exercised together. A chart is known by the name of its machine. */
 export function mergeCoverage(runs: readonly (readonly ChartCoverage[])[]): ChartCoverage[] {
-  const charts = new Map<string, ExercisedParts>();
+  const charts = new Map<string, Record<"states" | "transitions", Map<string, boolean>>>();
   for (const { machine, reached, unreached, taken, never } of runs.flat()) {
     const seen = charts.get(machine) ?? { states: new Map(), transitions: new Map() };
     charts.set(machine, seen);
     markExercised(seen.states, reached, unreached);
     markExercised(seen.transitions, taken, never);
   }
-  return [...charts].map(([machine, parts]) => toChartCoverage(machine, parts));
+  return [...charts].map(([machine, { states, transitions }]) => ({
+    machine,
+    reached: partsWhere(states, true),
+    unreached: partsWhere(states, false),
+    taken: partsWhere(transitions, true),
+    never: partsWhere(transitions, false),
+  }));
 }
 
 function markExercised(
   parts: Map<string, boolean>,
-  seen: readonly string[],
-  unexercisedChart: readonly string[],
+  seen: Iterable<string>,
+  unseen: Iterable<string>,
 ) {
   for (const part of seen) parts.set(part, true);
-  for (const part of unexercisedChart) if (!parts.has(part)) parts.set(part, false);
-}
-
-function unexercisedChart(machine: Machine): ExercisedParts {
-  const seen: ExercisedParts = { states: new Map(), transitions: new Map() };
-  visitChart(machine, {
-    state: (name) => void seen.states.set(name, false),
-    transition: (name) => void seen.transitions.set(name, false),
-  });
-  return seen;
+  for (const part of unseen) if (!parts.has(part)) parts.set(part, false);
 }
 
 function partsWhere(parts: ReadonlyMap<string, boolean>, is: boolean): string[] {

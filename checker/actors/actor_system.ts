@@ -83,7 +83,7 @@ export class ActorSystem implements Observer {
   record: StepRecord | undefined;
   keepsUnknown = false;
   readonly blindRules = new Set<string>();
-  readonly skippedActions = new Set<string>();
+  readonly skippedActions = new Set<string | undefined>();
   readonly internalEvents = new InternalEvents();
   /** The machines that were started so far, by their originals. */
   readonly machines = new Map<unknown, ObservedMachine>();

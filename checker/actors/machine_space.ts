@@ -9,6 +9,7 @@ import { type Actor, ActorSystem, isRun, isRunning } from "./actor_system.ts";
 import { type Configuration, MachineStates, objectsText } from "./machine_states.ts";
 import { MachineSteps, type Result } from "./machine_steps.ts";
 import { type ActorMove, externalMove, isInternal, movesOf } from "./moves.ts";
+import { skippedText } from "./observed_machine.ts";
 import type { Environment } from "./specification.ts";
 import { StateKey } from "./state_key.ts";
 import { StateNames, stateText } from "./state_names.ts";
@@ -207,10 +208,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
         (list) =>
           `what actors send each other may come from outside, too: ${list} (else list it in "internal")`,
       ),
-      ...about(
-        skippedActions,
-        (list) => `custom actions change no state: ${list} (else see "runActions")`,
-      ),
+      ...skippedText(skippedActions),
       ...this.#system.internalEvents.assumptions(),
       ...this.#system.environment.structural
         ? ['closures and private fields hold nothing that tells states apart ("structural")']
@@ -233,10 +231,6 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
 
   growth(): string | undefined {
     return this.#states.growth();
-  }
-
-  isOptional(): boolean {
-    return false;
   }
 
   actionOf(move: number): string {

@@ -248,7 +248,8 @@ export class MachineSteps {
           record.refuse("is one of too many guards on unknown values: offer values");
         }
         result = this.#attempt(from, move, record);
-        if (result && record.isNew) this.#assertRepeats(from, move, result, record);
+        const hasRules = record.calls?.length !== 0;
+        if (result && record.isNew && hasRules) this.#assertRepeats(from, move, result, record);
       } catch (error) {
         throw withMove(error, move);
       }

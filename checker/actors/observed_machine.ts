@@ -39,8 +39,8 @@ export interface Observer {
   readonly environment: Environment;
   /** The step at hand; none while a property asks `can`. */
   readonly record: StepRecord | undefined;
-  /** The custom actions that were not run. */
-  readonly skippedActions: Set<string>;
+  /** The custom actions that were not run, by name. */
+  readonly skippedActions: Set<string | undefined>;
   /** The rules that choose by the unknown value, and of which only one choice was followed. */
   readonly blindRules: Set<string>;
   /** True once any context has held the unknown value. */
@@ -195,7 +195,7 @@ export class ObservedMachine {
           `Say whether to run it: runActions = ${name ? `["${name}"]` : "true"}, or false`,
       );
     }
-    skippedActions.add(name ?? "inline functions");
+    skippedActions.add(name);
     return false;
   }
 
@@ -455,6 +455,18 @@ export function refuseImpureRule(
   record.assertPure();
 }
 
+/** Whether an action is a custom one of which nothing is run, not even a function for `params`. */
+export function isSideEffect({ implementations }: AnyStateMachine, action: Untyped): boolean {
+  const code = typeof action === "function" ? action : implementations.actions[nameOf(action)!];
+  return !code?.resolve && typeof action.params !== "function" && !AFFECTS_ACTORS.test(`${code}`);
+}
+
+/** What is assumed of the custom actions with these names, if there are any. */
+export function skippedText(names: Iterable<string | undefined>): string[] {
+  const list = [...new Set(names)].map((name) => name ?? "inline functions").join(", ");
+  return list === "" ? [] : [`custom actions change no state: ${list} (else see "runActions")`];
+}
+
 function needs(name: string): string {
   return `needs "${name}", which has no implementation: add one with machine.provide()`;
 }
@@ -554,7 +566,8 @@ export function changed(rule: object, fields: object): Untyped {
   return Object.assign(() => {}, rule, fields);
 }
 
-function nameOf(rule: Untyped): string | undefined {
+/** Undefined for a rule that is written inline. */
+export function nameOf(rule: Untyped): string | undefined {
   return typeof rule === "function" ? undefined : rule.type ?? rule;
 }
 

@@ -93,7 +93,7 @@ export function replayLog(
     if (reached.isOverBudget) {
       throw new ModelError(
         `Machine "${space.name}" allows the first ${reached.events} events, but the states of more ` +
-          `do not fit in memory: ${space.growth()} grows`,
+          `do not fit in memory: ${space.growth?.()} grows`,
       );
     }
     const { events, candidates, isCut } = reached;

@@ -36,7 +36,7 @@ export interface LoggedStep {
 }
 
 /** States by their numbers; 0 is the first. `State` is what properties read. */
-export interface StateSpace<State> {
+export interface SearchSpace<State> {
   readonly name: string;
   /** How many states were found. */
   readonly size: number;
@@ -57,8 +57,6 @@ export interface StateSpace<State> {
   status(at: number): "active" | "done" | "error";
   /** The same text for states whose charts are in the same states. */
   chartStates(at: number): string;
-  /** The snapshot of each machine, by the name of its actor. */
-  snapshots(at: number): Record<string, LocalState>;
   /** @param show Writes a value of a context. */
   describe(at: number, show?: (value: unknown) => string): ActorDescription[];
   /** The state after a path, without anything that was remembered; undefined if it is impossible. */
@@ -67,11 +65,17 @@ export interface StateSpace<State> {
   /** What the results so far lean on, a sentence each. */
   assumptions(): string[];
   /** What has the most values, if anything is to blame for many states. */
-  growth(): string | undefined;
+  growth?(): string | undefined;
   /** True for a move that need never happen, such as a fault. */
-  isOptional(move: number): boolean;
+  isOptional?(move: number): boolean;
   /** The name of a move without the values that it brings. */
   actionOf(move: number): string;
+}
+
+/** The same, with what a log and a walk need. */
+export interface StateSpace<State> extends SearchSpace<State> {
+  /** The snapshot of each machine, by the name of its actor. */
+  snapshots(at: number): Record<string, LocalState>;
   /** The types of the events that actors sent each other at the start. */
   readonly firstEchoes: readonly string[];
   /** Whether a state is the `state` of a line. */

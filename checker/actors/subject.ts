@@ -29,12 +29,17 @@ export function isSystem(value: unknown): value is System {
   return Array.isArray(moves) && !!actors && Object.values(actors).every(isMachine);
 }
 
-/** Lends the state space of a subject, while clocks and random numbers are watched. */
-export function withStateSpace<T>(
+/**
+ * Lends the state space of a subject, while clocks and random numbers are watched.
+ *
+ * @param simpler Gives another space, for the machines that it can.
+ */
+export function withStateSpace<T, Simpler = never>(
   subject: Machine | System,
   environment: Environment,
   name: string | undefined,
-  use: (space: StateSpace<unknown>) => T,
+  use: (space: StateSpace<unknown> | Simpler) => T,
+  simpler?: (machine: AnyStateMachine, name: string, world: Environment) => Simpler | undefined,
 ): T {
   assertSpecification(environment);
   if (isSystem(subject)) {
@@ -53,7 +58,8 @@ export function withStateSpace<T>(
     return refusingImpurity(() => {
       if (isSystem(subject)) return use(new SystemSpace(subject));
       const machine = subject as AnyStateMachine;
-      return use(new MachineSpace(machine, machine.config.id ?? name ?? "machine", environment));
+      const id = machine.config.id ?? name ?? "machine";
+      return use(simpler?.(machine, id, environment) ?? new MachineSpace(machine, id, environment));
     });
   } catch (cause) {
     if (!(cause instanceof RangeError)) throw cause;

@@ -21,8 +21,9 @@ import {
 import { asModelError, ModelError } from "../model_error.ts";
 import type { Machine, System } from "../system.ts";
 import { listening, unwatched } from "./impurity.ts";
+import { plainChart } from "./plain_chart.ts";
 import type { Environment, Specification } from "./specification.ts";
-import { type ActorDescription, chartStates, type StateSpace } from "./state_space.ts";
+import { type ActorDescription, chartStates, type SearchSpace } from "./state_space.ts";
 import { type StateOf, withStateSpace } from "./subject.ts";
 import { unknownUses } from "./unknown.ts";
 
@@ -109,11 +110,11 @@ export function verifyMachine<Subject extends Machine | System>(
 ): MachineReport {
   const { name, maxStates, onProgress, ...specification } = options;
   const search = (more: Environment, share: number) =>
-    withStateSpace(machine, { ...specification, ...more }, name, (space) => {
+    withStateSpace(machine, { ...specification, ...more }, name, (space: SearchSpace<unknown>) => {
       const search = new Search(space, specification as Specification<unknown>);
       search.run(share < 1 ? undefined : maxStates, share, onProgress);
       return { report: search.report(), ignoredOrder: space.ignoredOrder };
-    });
+    }, plainChart);
   const { report, ignoredOrder } = search({}, 1);
   if (!ignoredOrder) return report;
   // A set may be a queue. Most are not, and have too many orders for more than a short search.
@@ -165,7 +166,7 @@ class Search {
   #paths!: ShortestPaths;
 
   constructor(
-    readonly space: StateSpace<unknown>,
+    readonly space: SearchSpace<unknown>,
     readonly specification: Specification<unknown>,
   ) {}
 
@@ -236,7 +237,7 @@ class Search {
       }))
     );
     const has = (verdict: string) => properties.some((one) => one.verdict === verdict);
-    const growing = this.#isComplete ? undefined : space.growth();
+    const growing = this.#isComplete ? undefined : space.growth?.();
     return {
       machine: space.name,
       verdict: has("violated")
@@ -256,7 +257,7 @@ class Search {
       assumptions: [
         ...this.#outside.size > 0 ? ['no run goes on beyond "within"'] : [],
         ...properties.some(({ kind, verdict }) => kind === "eventually" && verdict === "holds") &&
-            !space.moves.some((_, move) => space.isOptional(move))
+            !space.moves.some((_, move) => space.isOptional?.(move))
           ? ["no move that stays possible is put off for ever, not even an event from outside"]
           : [],
         ...space.assumptions(),
@@ -339,7 +340,7 @@ class Search {
     );
     if (this.#isComplete) strongly.forEach((one) => assertHasMoves(one, moves));
     const actions = Map.groupBy(
-      [...moves.keys()].filter((move) => !this.space.isOptional(move)),
+      [...moves.keys()].filter((move) => !this.space.isOptional?.(move)),
       (move) => this.space.actionOf(move),
     );
     return [
@@ -357,7 +358,7 @@ class Search {
     const groups = new Map<string, { states: number; run: Run }>();
     for (let at = 0; at < expanded; at++) {
       let step = offsets[at]!;
-      while (step < offsets[at + 1]! && this.space.isOptional(moves[step]!)) step++;
+      while (step < offsets[at + 1]! && this.space.isOptional?.(moves[step]!)) step++;
       if (step < offsets[at + 1]! || this.#outside.has(at) || this.space.status(at) !== status) {
         continue;
       }

@@ -1,0 +1,97 @@
+/**
+ * The states of a plain chart: one without a context, regions, histories, actors or any rule that is
+ * run. There is nothing to watch or to put back, so the user's own machine takes each step, once.
+ *
+ * @module
+ */
+import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode } from "xstate";
+import { coverageOf } from "../coverage.ts";
+import { isSideEffect, nameOf, skippedText, type Untyped } from "./observed_machine.ts";
+import { nodesText } from "./regions.ts";
+import type { Environment } from "./specification.ts";
+import { StateNames, stateText } from "./state_names.ts";
+import type { SearchSpace } from "./state_space.ts";
+
+/** Undefined for any other machine. */
+export function plainChart(
+  machine: AnyStateMachine,
+  name: string,
+  { events, internal, outcomes, runActions, structural }: Environment,
+): SearchSpace<unknown> | undefined {
+  if (machine.config.context || events || internal || outcomes || runActions || structural) return;
+  const actions: Untyped[] = [];
+  const isPlain = (node: AnyStateNode): boolean => {
+    const { type, always, output, entry, exit, config } = node;
+    if (type === "parallel" || type === "history" || always || config.invoke || output) {
+      return false;
+    }
+    actions.push(...entry, ...exit, ...config.initial ? node.initial.actions : []);
+    for (const [event, transitions] of node.transitions) {
+      if (/^xstate\.|\*/.test(event) || transitions.some(({ guard }) => guard)) return false;
+      for (const transition of transitions) actions.push(...transition.actions);
+    }
+    return Object.values(node.states).every(isPlain);
+  };
+  if (!isPlain(machine.root) || !actions.every((one) => isSideEffect(machine, one))) return;
+  return spaceOf(machine, name, skippedText(actions.map(nameOf)));
+}
+
+function spaceOf(machine: AnyStateMachine, name: string, assumed: string[]): SearchSpace<unknown> {
+  const used = new Set<unknown>();
+  const _sendInspectionEvent = ({ _transitions }: Untyped) => used.add(_transitions[0]);
+  // In place of an actor: it runs no action, and hears of each transition.
+  const scope: Untyped = {
+    self: {},
+    system: { _sendInspectionEvent },
+    defer() {},
+    actionExecutor() {},
+  };
+  const after = (from: AnyMachineSnapshot, type: string) =>
+    machine.transition(from, { type }, scope);
+  const snapshots: AnyMachineSnapshot[] = [];
+  const numbers = new Map<string, number>();
+  const numberOf = (snapshot: AnyMachineSnapshot) => {
+    const key = nodesText(snapshot._nodes);
+    if (!numbers.has(key)) {
+      numbers.set(key, snapshots.push(snapshot) - 1);
+      for (const node of snapshot._nodes) used.add(node);
+    }
+    return numbers.get(key)!;
+  };
+  numberOf(machine.getInitialSnapshot(scope));
+  const moves: string[] = [];
+  const names = new StateNames("the machine has no");
+  return {
+    name,
+    moves,
+    get size() {
+      return snapshots.length;
+    },
+    // There are no more states than the chart has.
+    used: { time: 0, memory: 0 },
+    expand(at, visit) {
+      for (const type of eventTypesOf(snapshots[at]!)) {
+        if (!moves.includes(type)) moves.push(type);
+        visit(moves.indexOf(type), numberOf(after(snapshots[at]!, type)));
+      }
+    },
+    view: (at) => names.add(machine).check({ ...snapshots[at]! }),
+    status: (at) => snapshots[at]!.status === "done" ? "done" : "active",
+    chartStates: (at) => stateText(snapshots[at]!.value),
+    describe: (at) => [{ actor: "", state: stateText(snapshots[at]!.value), context: {} }],
+    play: (path) => path.reduce(after, snapshots[0]!),
+    charts: () => [coverageOf(machine, name, (_, part) => used.has(part))],
+    assumptions: () => assumed,
+    actionOf: (move) => moves[move]!,
+  };
+}
+
+/** The events for which an active state has a transition, those of the outermost first. */
+function eventTypesOf({ status, _nodes }: AnyMachineSnapshot): Set<string> {
+  const types = new Set<string>();
+  if (status !== "active") return types;
+  for (const { transitions } of _nodes.toSorted((one, other) => one.order - other.order)) {
+    for (const [type, all] of transitions) if (all.length > 0) types.add(type);
+  }
+  return types;
+}
