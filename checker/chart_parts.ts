@@ -32,7 +32,8 @@ export interface ChartVisitor {
  */
 export function visitChart(machine: Machine, visitor: ChartVisitor): void {
   const none: AnyTransitionDefinition[] = [];
-  for (const node of activatableStates((machine as AnyStateMachine).root)) {
+  for (const node of nodesFrom((machine as AnyStateMachine).root)) {
+    if (node.type === "history") continue;
     // The machine itself is always active: that says something only where it has no states.
     if (node.parent !== undefined || Object.keys(node.states).length === 0) {
       visitor.state(stateName(node), node);
@@ -52,10 +53,10 @@ export function visitChart(machine: Machine, visitor: ChartVisitor): void {
   }
 }
 
-/** The states that can be active, in the order in which they are written down. */
-function activatableStates(node: AnyStateNode, found: AnyStateNode[] = []): AnyStateNode[] {
-  if (node.type !== "history") found.push(node);
-  for (const child of Object.values(node.states)) activatableStates(child, found);
+/** A state and all within it, in the order in which they are written down. */
+export function nodesFrom(node: AnyStateNode, found: AnyStateNode[] = []): AnyStateNode[] {
+  found.push(node);
+  for (const child of Object.values(node.states)) nodesFrom(child, found);
   return found;
 }
 

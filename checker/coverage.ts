@@ -70,31 +70,16 @@ export function coverageOf(
 
 /** What several runs exercised together. A chart is known by the name of its machine. */
 export function mergeCoverage(runs: readonly (readonly ChartCoverage[])[]): ChartCoverage[] {
-  const charts = new Map<string, Record<"states" | "transitions", Map<string, boolean>>>();
-  for (const { machine, reached, unreached, taken, never } of runs.flat()) {
-    const seen = charts.get(machine) ?? { states: new Map(), transitions: new Map() };
-    charts.set(machine, seen);
-    markExercised(seen.states, reached, unreached);
-    markExercised(seen.transitions, taken, never);
-  }
-  return [...charts].map(([machine, { states, transitions }]) => ({
-    machine,
-    reached: partsWhere(states, true),
-    unreached: partsWhere(states, false),
-    taken: partsWhere(transitions, true),
-    never: partsWhere(transitions, false),
-  }));
+  return [...Map.groupBy(runs.flat(), ({ machine }) => machine)].map(([machine, charts]) => {
+    const [reached, unreached] = merged(charts.map((one) => [one.reached, one.unreached]));
+    const [taken, never] = merged(charts.map((one) => [one.taken, one.never]));
+    return { machine, reached, unreached, taken, never };
+  });
 }
 
-function markExercised(
-  parts: Map<string, boolean>,
-  seen: Iterable<string>,
-  unseen: Iterable<string>,
-) {
-  for (const part of seen) parts.set(part, true);
-  for (const part of unseen) if (!parts.has(part)) parts.set(part, false);
-}
-
-function partsWhere(parts: ReadonlyMap<string, boolean>, is: boolean): string[] {
-  return [...parts].flatMap(([name, seen]) => seen === is ? [name] : []);
+/** Of pairs of used and unused parts: those that any pair has as used, and the others. */
+function merged(pairs: readonly (readonly string[])[][]): [string[], string[]] {
+  const used = new Set(pairs.flatMap(([used]) => used));
+  const all = [...new Set(pairs.flat(2))];
+  return [all.filter((part) => used.has(part)), all.filter((part) => !used.has(part))];
 }

@@ -33,7 +33,7 @@
  * @module
  */
 
-export { watchImpureFunctions } from "./actors/impurity.ts";
+export { onImpurityOutsideRules, watchImpureFunctions } from "./actors/impurity.ts";
 export {
   type HiddenMove,
   type LogReport,

@@ -9,6 +9,7 @@ import { stat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
+import { stripVTControlCharacters } from "node:util";
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 import {
   isMachine,
@@ -20,7 +21,7 @@ import {
 } from "../checker/mod.ts";
 import { nearest } from "../traces/mod.ts";
 import { unknownName, UsageError } from "./command.ts";
-import { importWatched } from "./watched_import.ts";
+import { importWatched, withImpureUses } from "./watched_import.ts";
 
 /** A machine or a system that a file exports. */
 export interface ExportedMachine {
@@ -31,6 +32,8 @@ export interface ExportedMachine {
   readonly machine: Machine | System;
   /** What stands beside it in `{ machine, always, ... }`; absent for a bare machine. */
   readonly specification?: Specification<unknown>;
+  /** What any result leans on because of what its file did while it was loaded, a sentence each. */
+  readonly assumptions: readonly string[];
 }
 
 /** What a file exports. */
@@ -50,7 +53,8 @@ export interface MachineFile {
  * @throws {UsageError} for a file that cannot be imported, or that exports no such machine.
  */
 export async function loadMachines(path: string, only?: string): Promise<MachineFile> {
-  const exports = await importFile(path);
+  const { loaded: exports, uses } = await withImpureUses(() => importFile(path));
+  const assumptions = uses.map((use) => `it does not matter that ${use} while it is loaded`);
   const specification = Object.fromEntries(
     Object.entries(exports).filter(([name, value]) =>
       specificationFields.includes(name) && !isMachine(value)
@@ -61,9 +65,11 @@ export async function loadMachines(path: string, only?: string): Promise<Machine
       Object.values(exports).filter((one) => one === value).length > 1;
     const name = key === "default" ? basename(path).replace(/\.\w+$/, "") : key;
     if (isAlias) return [];
-    if (isMachine(value) || isSystem(value)) return [{ name, key, machine: value }];
+    if (isMachine(value) || isSystem(value)) return [{ name, key, machine: value, assumptions }];
     const { machine, ...specification } = Object(value);
-    return isMachine(machine) || isSystem(machine) ? [{ name, key, machine, specification }] : [];
+    return isMachine(machine) || isSystem(machine)
+      ? [{ name, key, machine, specification, assumptions }]
+      : [];
   });
   if (all.length === 0) throw new UsageError(noMachineText(path, exports));
   const misnamed = misnamedExport(exports, [specification, ...all.map((one) => one.specification)]);
@@ -104,11 +110,8 @@ async function importFile(path: string): Promise<Record<string, unknown>> {
   try {
     return await exportsOf(resolve(path));
   } catch (error) {
-    throw new UsageError(
-      `cannot import ${path}: ${
-        error instanceof Error ? error.message.split("\nRequire stack:")[0] : error
-      }`,
-    );
+    const reason = error instanceof Error ? error.message.split("\nRequire stack:")[0] : error;
+    throw new UsageError(`cannot import ${path}: ${stripVTControlCharacters(`${reason}`)}`);
   } finally {
     Object.assign(console, { log, info, debug });
   }

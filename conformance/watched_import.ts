@@ -5,7 +5,7 @@
  */
 import module from "node:module";
 import process from "node:process";
-import { watchImpureFunctions } from "../checker/mod.ts";
+import { onImpurityOutsideRules, watchImpureFunctions } from "../checker/mod.ts";
 
 /** Imports may overlap: the last one to end puts the functions back. */
 let loading = 0;
@@ -23,6 +23,38 @@ export async function importWatched<T>(load: () => Promise<T>): Promise<T> {
     return await load().finally(() => hooks?.deregister());
   } finally {
     if (--loading === 0) restore();
+  }
+}
+
+/**
+ * Tells where the user's code reads the clock or draws at random during an {@link importWatched},
+ * as for `context: { id: Math.random() }`. A search sees only the value that came of it.
+ */
+export async function withImpureUses<T>(
+  load: () => Promise<T>,
+): Promise<{ loaded: T; uses: string[] }> {
+  const uses = new Set<string>();
+  const note = (sentence: string) => {
+    const place = userPlaceIn(new Error().stack ?? "");
+    if (place) uses.add(`${place} ${sentence}`);
+  };
+  onImpurityOutsideRules.add(note);
+  try {
+    return { loaded: await load(), uses: [...uses] };
+  } finally {
+    onImpurityOutsideRules.delete(note);
+  }
+}
+
+/** The lines of a stack above the caller: the message, the listener, and two of the replacement. */
+const OWN_LINES = 4;
+
+/** The file and line that made a call, be it through a library; none for a library that loads. */
+function userPlaceIn(stack: string): string | undefined {
+  for (const frame of stack.split("\n").slice(OWN_LINES)) {
+    if (/ at async |[ (](node|ext):|[/\\]jiti[/\\]/.test(frame)) return undefined;
+    const [, place] = /([^/\\]+:\d+):\d+\)?$/.exec(frame) ?? [];
+    if (place && !/[/\\](node_modules|npm|jsr\.io)[/\\]/.test(frame)) return place;
   }
 }
 

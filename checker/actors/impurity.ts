@@ -19,6 +19,8 @@ const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
   "Date": CLOCK,
   "Date.prototype.constructor": CLOCK,
   "Intl.DateTimeFormat.prototype.formatToParts": CLOCK,
+  "performance.mark": CLOCK,
+  "performance.measure": CLOCK,
   "performance.now": CLOCK,
   "process.hrtime.bigint": CLOCK,
   "process.hrtime": CLOCK,
@@ -54,6 +56,9 @@ const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
 type Global = any;
 
 let listener: ImpurityListener | undefined;
+
+/** Each is told of the clocks and random numbers that are used outside of rules. */
+export const onImpurityOutsideRules: Set<(sentence: string) => void> = new Set();
 
 /** The replacement of each function, and of each replacement itself. */
 const replacements = new WeakMap<object, object>();
@@ -115,6 +120,9 @@ function builtIn(name: string): Global {
 
 function replacementOf(real: Global, path: string, verb: string): object {
   const heard = (call: () => Global): Global => {
+    if (listener === undefined && (verb === CLOCK || verb === RANDOM)) {
+      for (const tell of onImpurityOutsideRules) tell(`${verb} (${path})`);
+    }
     if (listener === undefined || verb === PRINTS && listener === refuse) return call();
     if (verb !== PRINTS) {
       return listener(

@@ -75,6 +75,23 @@ describe("a rule is refused, whatever its luck, that", () => {
       { actions: enqueueActions(() => void performance.now()) },
       "the enqueueActions of",
     ],
+    "enqueues the time": [
+      { actions: enqueueActions(({ enqueue }) => enqueue.assign({ at: Date.now() })) },
+      "the enqueueActions of a --go--> a reads the clock (Date.now) for context.at.",
+    ],
+    "keeps a getter": [
+      {
+        actions: assign({
+          die: () => Object.defineProperty({}, "n", { enumerable: true, get: Math.random }),
+        }),
+      },
+      "draws at random (Math.random) for context.die.",
+    ],
+    "marks the time": [{ guard: () => performance.mark("m").startTime < 0 }, "(performance.mark)"],
+    "assigns in a guard": [
+      { guard: ({ context }) => context.n = 1 },
+      "the guard of a --go--> a changes context.n in place",
+    ],
     "counts outside while it enqueues": [
       { actions: enqueueActions(({ enqueue }) => enqueue.assign({ id: next++ })) },
       "the enqueueActions of a --go--> a gives two results for context.id",

@@ -5,6 +5,7 @@
  * @module
  */
 import { matchesEventType } from "../chart_parts.ts";
+import { about } from "./state_space.ts";
 
 /** Which internal events the states so far waited for, and who may have sent them. */
 export class InternalEvents {
@@ -32,11 +33,13 @@ export class InternalEvents {
 
   /** What the results lean on, a sentence each. */
   assumptions(): string[] {
-    const [unsent, silent] = [this.#unsent.join(", "), [...this.silentActors].join(", ")];
+    const silent = this.awaited.size > 0 ? this.silentActors : [];
     return [
-      unsent && `nothing sends these "internal" events: ${unsent}`,
-      this.awaited.size > 0 && silent &&
-      `these actors send no "internal" event: ${silent} (else list their "sends" in "outcomes")`,
-    ].filter((sentence): sentence is string => Boolean(sentence));
+      ...about(this.#unsent, 'nothing sends these "internal" events: %'),
+      ...about(
+        silent,
+        'these actors send no "internal" event: % (else list their "sends" in "outcomes")',
+      ),
+    ];
   }
 }

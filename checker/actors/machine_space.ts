@@ -9,16 +9,17 @@ import { type Actor, ActorSystem, isRun, isRunning } from "./actor_system.ts";
 import { type Configuration, MachineStates, objectsText } from "./machine_states.ts";
 import { MachineSteps, type Result } from "./machine_steps.ts";
 import { type ActorMove, externalMove, isInternal, movesOf } from "./moves.ts";
-import { skippedText } from "./observed_machine.ts";
 import type { Environment } from "./specification.ts";
 import { StateKey } from "./state_key.ts";
 import { StateNames, stateText } from "./state_names.ts";
 import {
+  about,
   type ActorDescription,
   anonymous,
   chartStates,
   type LoggedEvent,
   type LoggedStep,
+  skippedText,
   type StateSpace,
 } from "./state_space.ts";
 import { StepRecord } from "./step_record.ts";
@@ -189,24 +190,22 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   assumptions(): string[] {
     const { skippedActions, environment: { outcomes = {}, events = [] }, offerNames } =
       this.#system;
-    const about = (names: Iterable<string>, sentence: (list: string) => string) => {
-      const list = [...new Set(names)].join(", ");
-      return list === "" ? [] : [sentence(list)];
-    };
     const unusedEvents = events.map(({ type }) => type).filter((type) =>
       !this.#steps.externalTypes.has(type)
     );
     return [
       ...about(
         this.#steps.unknownMoves,
-        (list) =>
-          `one unknown value stands for the data of ${list} (offer values in "events" or "outcomes")`,
+        'one unknown value stands for the data of % (offer values in "events" or "outcomes")',
       ),
-      ...about(this.#steps.guessedGuards, (list) => `guards that read it go both ways: ${list}`),
+      ...about(
+        this.#steps.wildcardMoves,
+        'the rules of % ask for no other type of event (else list it in "events")',
+      ),
+      ...about(this.#steps.guessedGuards, "guards that read it go both ways: %"),
       ...about(
         [...this.#steps.sentTypes].filter((type) => this.#steps.externalTypes.has(type)),
-        (list) =>
-          `what actors send each other may come from outside, too: ${list} (else list it in "internal")`,
+        'what actors send each other may come from outside, too: % (else list it in "internal")',
       ),
       ...skippedText(skippedActions),
       ...this.#system.internalEvents.assumptions(),
@@ -214,17 +213,11 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
         ? ['closures and private fields hold nothing that tells states apart ("structural")']
         : [],
       ...this.#steps.hasRacingTimers ? ["timers of different states run out in any order"] : [],
-      ...about(
-        this.#system.blindRules,
-        (list) => `these rules do the same whatever the unknown value is: ${list}`,
-      ),
-      ...about(
-        unusedEvents,
-        (list) => `these "events" are spelled right, though never taken: ${list}`,
-      ),
+      ...about(this.#system.blindRules, "these rules do the same whatever the unknown value is: %"),
+      ...about(unusedEvents, 'these "events" are spelled right, though never taken: %'),
       ...about(
         Object.keys(outcomes).filter((name) => !offerNames.has(name)),
-        (list) => `these "outcomes" are spelled right, though no such actor started: ${list}`,
+        'these "outcomes" are spelled right, though no such actor started: %',
       ),
     ];
   }
@@ -266,7 +259,11 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
       }`;
     }
     if (refusedBy.length > 0) return `it is refused by ${[...new Set(refusedBy)].join(", ")}`;
-    return this.status(at) === "active" ? undefined : "the machine has ended";
+    if (this.status(at) !== "active") return "the machine has ended";
+    this.#restore(at);
+    const { actor: named } = line;
+    const isThere = !named || this.#system.actors.some((actor) => this.#isNamed(actor, named));
+    return isThere ? undefined : `no machine named ${named} is running`;
   }
 
   follow(at: number, line: LoggedEvent, refusedBy?: string[]): LoggedStep[] {

@@ -75,6 +75,8 @@ export class MachineSteps {
   readonly namedMoves = new Map<string, NamedMove>();
   /** The moves whose unknown data was used. */
   readonly unknownMoves = new Set<string>();
+  /** The moves that stand for all types that a wildcard takes, and have run a rule. */
+  readonly wildcardMoves = new Set<string>();
   readonly guessedGuards = new Set<string>();
   /** The types of the events that were taken from outside, and of those that actors sent. */
   readonly externalTypes = new Set<string>();
@@ -249,6 +251,7 @@ export class MachineSteps {
         }
         result = this.#attempt(from, move, record);
         const hasRules = record.calls?.length !== 0;
+        if (hasRules && /(\(other\)|\.\*)$/.test(move.name)) this.wildcardMoves.add(move.name);
         if (result && record.isNew && hasRules) this.#assertRepeats(from, move, result, record);
       } catch (error) {
         throw withMove(error, move);

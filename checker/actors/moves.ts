@@ -6,7 +6,7 @@
  */
 import type { AnyStateNode } from "xstate";
 import { patternOf } from "../liveness/temporal_properties.ts";
-import { matchesEventType, stateName } from "../chart_parts.ts";
+import { matchesEventType, nodesFrom, stateName } from "../chart_parts.ts";
 import { asModelError } from "../model_error.ts";
 import type { Event } from "../system.ts";
 import {
@@ -113,11 +113,8 @@ export function noteAwaited(
 const ROUTE = "xstate.route";
 
 function routesOf({ logic }: Actor): Event[] {
-  const nodes: AnyStateNode[] = [...logic.idMap.values()];
-  return nodes.filter(({ config }) => config.route).map(({ id }) => ({
-    type: ROUTE,
-    to: `#${id}`,
-  }));
+  const nodes = nodesFrom(logic.root).filter(({ config }) => config.route);
+  return nodes.map(({ id }) => ({ type: ROUTE, to: `#${id}` }));
 }
 
 /** Whether an event never comes to an actor from outside. */

@@ -154,7 +154,7 @@ export class ObservedMachine {
       const place = this.#place(state, `${name ? `action "${name}"` : `the ${kind}`} ${where}`);
       const prepared = this.#builtIn(action);
       const check = builtIn(() => void this.#record.assertUnchanged(place));
-      const isPlain = this.#isPlain(action) || this.#codeOf(action)?.type === ENQUEUE;
+      const isPlain = this.#isPlain(action) || codeOf(this.original, action)?.type === ENQUEUE;
       let calls = 0;
       return builtIn(() => {
         this.#record.enter(place);
@@ -170,21 +170,15 @@ export class ObservedMachine {
   /** Whether an action is an assignment, or does the same whatever the context is. */
   #isPlain(action: Untyped): boolean {
     const { delays } = this.original.implementations;
-    const { type, event, id, sendId, delay } = this.#codeOf(action) ?? action;
+    const { type, event, id, sendId, delay } = codeOf(this.original, action) ?? action;
     const parts = [event, id, sendId, delay, delays[delay]];
     return /^xstate\.(assign|raise|cancel)$/.test(type) &&
       parts.every((part) => typeof part !== "function");
   }
 
-  /** What a name stands for, if anything. */
-  #codeOf(action: Untyped): Untyped {
-    const name = nameOf(action);
-    return name ? this.original.implementations.actions[name] : action;
-  }
-
   /** Custom actions are side effects, such as a mail that is sent: they run only if asked to. */
   #isRun(action: Untyped): boolean {
-    const [name, code] = [nameOf(action), this.#codeOf(action)];
+    const [name, code] = [nameOf(action), codeOf(this.original, action)];
     if (code?.resolve && this.#isMissing(code.src)) this.#record.refuse(needs(code.src));
     if (code?.resolve) return code.type !== "xstate.log";
     const { environment: { runActions }, skippedActions } = this.#observer;
@@ -313,10 +307,12 @@ export class ObservedMachine {
       const effects = () => record.spawned + record.delivered.length;
       const [before, place, seen] = [effects(), record.place, unknownUses.seen];
       const run = () => assignedBy(assignment, args);
-      // An outer rule that is impure may spawn this actor: that one knows the fields.
-      if (record.impurity) return run();
+      const wasImpure = record.impurity !== undefined;
       const assigned = run();
       record.place = place;
+      for (const field in assigned) record.writers.set(field, place);
+      // The fields are then those of the rule that was impure, which may be spawning this actor.
+      if (wasImpure) return assigned;
       const isRepeatable = effects() === before;
       if (record.impurity) {
         const fields = isRepeatable ? fieldsThatDependOnLuck(run) : [];
@@ -336,7 +332,6 @@ export class ObservedMachine {
       if (isRepeatable && this.#mayHaveBranched(assignment, args, assigned)) this.#noteBlind(place);
       if (holdsUnknown(assigned)) record.assignsUnknown = this.#observer.keepsUnknown = true;
       else if (readsUnknown && isRepeatable) this.#noteBlind(place);
-      for (const field in assigned) record.writers.set(field, place);
       return assigned;
     };
   }
@@ -373,9 +368,7 @@ export class ObservedMachine {
     context: Context = {},
     isFirst: boolean,
   ): void {
-    // By descriptors, so that a tracked field does not count as read.
-    const texts = () =>
-      mapValues(Object.getOwnPropertyDescriptors(context), ({ value }) => displayed(value));
+    const texts = () => mapValues(storedValues(context), displayed);
     const before = texts();
     const start = clockTime();
     let unstable = differing(assigned, run());
@@ -385,6 +378,7 @@ export class ObservedMachine {
     }
     const [changed] = differing(before, texts());
     if (changed) this.#record.refuse(inPlaceText(`context.${changed}`));
+    this.#record.assertPure();
     if (unstable.length > 0) this.#record.refuse(unstableText(unstable, this.#record.place));
   }
 
@@ -411,6 +405,7 @@ export class ObservedMachine {
       const plain = { context, event };
       const args = this.#mayReadUnknown(plain) ? watchedArguments(plain) : plain;
       const ask = () => Boolean(watchedFunction(guard)(args, watchedIfUnknown(params)));
+      const before = calls < REPEATED_CALLS ? storedValues(context) : {};
       const answer = ask();
       if (record === undefined || record.impurity) return answer;
       if (unknownUses.seen > seen) {
@@ -425,6 +420,8 @@ export class ObservedMachine {
       if (calls < REPEATED_CALLS || args !== plain) record.calls = undefined;
       if (calls++ < REPEATED_CALLS) {
         record.assertUnchanged(record.place);
+        const [changed] = differing(before, storedValues(context));
+        if (changed) record.refuse(inPlaceText(`context.${changed}`));
         const again = Array.from({ length: calls === 1 ? FIRST_CALLS : 1 }, ask);
         if (again.includes(!answer)) record.refuse(unstableText([]));
       }
@@ -456,15 +453,14 @@ export function refuseImpureRule(
 }
 
 /** Whether an action is a custom one of which nothing is run, not even a function for `params`. */
-export function isSideEffect({ implementations }: AnyStateMachine, action: Untyped): boolean {
-  const code = typeof action === "function" ? action : implementations.actions[nameOf(action)!];
+export function isSideEffect(machine: AnyStateMachine, action: Untyped): boolean {
+  const code = codeOf(machine, action);
   return !code?.resolve && typeof action.params !== "function" && !AFFECTS_ACTORS.test(`${code}`);
 }
 
-/** What is assumed of the custom actions with these names, if there are any. */
-export function skippedText(names: Iterable<string | undefined>): string[] {
-  const list = [...new Set(names)].map((name) => name ?? "inline functions").join(", ");
-  return list === "" ? [] : [`custom actions change no state: ${list} (else see "runActions")`];
+/** What a name stands for, if anything. */
+function codeOf({ implementations }: AnyStateMachine, action: Untyped): Untyped {
+  return typeof action === "function" ? action : implementations.actions[nameOf(action)!];
 }
 
 function needs(name: string): string {
@@ -539,6 +535,11 @@ function blurred(value: unknown): unknown {
 
 function fieldsThatDependOnLuck(run: () => Context): string[] {
   return differing(underOtherLuck("low", run), underOtherLuck("high", run));
+}
+
+/** By descriptors, so that a tracked field does not count as read. */
+function storedValues(context: Context): Context {
+  return mapValues(Object.getOwnPropertyDescriptors(context), ({ value }) => value);
 }
 
 function differing(one: Context, other: Context): string[] {

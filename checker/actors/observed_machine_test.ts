@@ -1,7 +1,7 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { assign, fromPromise } from "xstate";
-import { loader, machineOf, mustNotRun } from "../testing/user_machines.ts";
+import { loader, type LooseConfig, machineOf, mustNotRun } from "../testing/user_machines.ts";
 import type { Untyped } from "./observed_machine.ts";
 import { verifyMachine } from "./verify_machine.ts";
 
@@ -45,4 +45,13 @@ it("a guard that ignores an event by the unknown value goes both ways", () => {
   const go = [{ guard: ({ event }: Untyped) => event.isSpam }, { target: "b" }];
   const { charts } = verifyMachine(machineOf({ states: { a: { on: { go } }, b: {} } }));
   assertEquals(charts[0]!.unreached, []);
+});
+
+it("a rule behind a wildcard is said to know of no other events", () => {
+  const assumed = (type: string, go: LooseConfig) =>
+    verifyMachine(machineOf({ states: { a: { on: { [type]: go } } } })).assumptions.join();
+  const guard = ({ event }: Untyped) => event.type === "key.up";
+  assertStringIncludes(assumed("*", { guard }), "the rules of (other) ask for no other type");
+  assertStringIncludes(assumed("key.*", { guard }), "the rules of key.* ask for no other type");
+  assertEquals(assumed("*", { target: "a" }), "");
 });

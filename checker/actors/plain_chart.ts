@@ -4,13 +4,14 @@
  *
  * @module
  */
-import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode } from "xstate";
+import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
+import { nodesFrom } from "../chart_parts.ts";
 import { coverageOf } from "../coverage.ts";
-import { isSideEffect, nameOf, skippedText, type Untyped } from "./observed_machine.ts";
+import { isSideEffect, nameOf, type Untyped } from "./observed_machine.ts";
 import { nodesText } from "./regions.ts";
 import type { Environment } from "./specification.ts";
 import { StateNames, stateText } from "./state_names.ts";
-import type { SearchSpace } from "./state_space.ts";
+import { type SearchSpace, skippedText } from "./state_space.ts";
 
 /** Undefined for any other machine. */
 export function plainChart(
@@ -20,19 +21,16 @@ export function plainChart(
 ): SearchSpace<unknown> | undefined {
   if (machine.config.context || events || internal || outcomes || runActions || structural) return;
   const actions: Untyped[] = [];
-  const isPlain = (node: AnyStateNode): boolean => {
+  for (const node of nodesFrom(machine.root)) {
     const { type, always, output, entry, exit, config } = node;
-    if (type === "parallel" || type === "history" || always || config.invoke || output) {
-      return false;
-    }
+    if (type === "parallel" || type === "history" || always || config.invoke || output) return;
     actions.push(...entry, ...exit, ...config.initial ? node.initial.actions : []);
     for (const [event, transitions] of node.transitions) {
-      if (/^xstate\.|\*/.test(event) || transitions.some(({ guard }) => guard)) return false;
+      if (/^xstate\.|\*/.test(event) || transitions.some(({ guard }) => guard)) return;
       for (const transition of transitions) actions.push(...transition.actions);
     }
-    return Object.values(node.states).every(isPlain);
-  };
-  if (!isPlain(machine.root) || !actions.every((one) => isSideEffect(machine, one))) return;
+  }
+  if (!actions.every((one) => isSideEffect(machine, one))) return;
   return spaceOf(machine, name, skippedText(actions.map(nameOf)));
 }
 

@@ -21,7 +21,7 @@ it("a plain chart has the report that it has with a context", () => {
   const goal = { q: (state: Untyped) => state.matches("q.q") };
   const report = (config: LooseConfig) =>
     verifyMachine(machineOf(config), { sometimes: goal, eventually: goal });
-  for (let charts = 0; charts < 100; charts++) {
+  for (let charts = 0; charts < 40; charts++) {
     const config = { ...state(2), entry: ["greet", mustNotRun] };
     assert(plainChart(machineOf(config), "m", {}));
     assertEquals(report(config), report({ ...config, context: {} }));

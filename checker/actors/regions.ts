@@ -6,7 +6,7 @@
  * @module
  */
 import { and, type AnyStateMachine, type AnyStateNode, type StateValue } from "xstate";
-import { matchesEventType } from "../chart_parts.ts";
+import { matchesEventType, nodesFrom } from "../chart_parts.ts";
 import { builtIn, changed, type Untyped } from "./observed_machine.ts";
 
 /** One child of a parallel state, and the combinations of active states within it, numbered. */
@@ -17,7 +17,7 @@ export class Region {
   readonly #numbers = new Map<string, number>();
 
   constructor(readonly root: AnyStateNode) {
-    this.nodes = new Set(descendantsOf(root));
+    this.nodes = new Set(nodesFrom(root).slice(1));
   }
 
   /** Its part of the value of a snapshot; undefined where it is not active. */
@@ -57,7 +57,7 @@ export class Regions {
     for (const region of this.all) {
       for (const node of [region.root, ...region.nodes]) this.#regionOf.set(node, region);
     }
-    for (const node of [machine.root, ...descendantsOf(machine.root)]) this.#watchState(node);
+    for (const node of nodesFrom(machine.root)) this.#watchState(node);
     this.#watchMachine(machine);
   }
 
@@ -150,12 +150,8 @@ export function nodesOutside(regions: readonly Region[], { _nodes }: Untyped): A
 function regionsBelow(node: AnyStateNode): Region[] {
   if (node.always) return [];
   const isApart = node.parent?.type === "parallel" && node.type === "compound" &&
-    descendantsOf(node).every(({ type, always }) => type !== "parallel" && !always);
+    nodesFrom(node).every(({ type, always }) => type !== "parallel" && !always);
   return isApart ? [new Region(node)] : Object.values(node.states).flatMap(regionsBelow);
-}
-
-function descendantsOf({ states }: AnyStateNode): AnyStateNode[] {
-  return Object.values(states).flatMap((node) => [node, ...descendantsOf(node)]);
 }
 
 function replaced(value: Untyped, [key, ...rest]: readonly string[], part: StateValue): StateValue {

@@ -43,16 +43,18 @@ describe("a log", () => {
     assertEquals([index, possible, missing], [2, ["pay"], ["pay", "charge.done [isPaid]"]]);
   });
 
-  it("is told what stands in the way: a guard, another state, the end", () => {
+  it("is told what stands in the way: a guard, another state, the end, another actor", () => {
     const obstacles = [
       replayLog(counter(1), logOf("up", "up")),
       replayLog(shop, [{ event: { type: "pay" }, state: "paid" }]),
       replayLog(shop, logOf("pay", "ship", "ship")),
+      replayLog(shop, [{ event: { type: "pay" }, actor: "till" }]),
     ].map(({ refused }) => refused?.obstacle);
     assertEquals(obstacles, [
       "it is refused by isBelowLimit",
       "it leads to paying, not to paid",
       "the machine has ended",
+      "no machine named till is running",
     ]);
   });
 

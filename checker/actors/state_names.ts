@@ -5,6 +5,7 @@
  * @module
  */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, StateValue } from "xstate";
+import { nodesFrom } from "../chart_parts.ts";
 
 type Matches = (this: { value: StateValue }, value: StateValue) => boolean;
 
@@ -92,10 +93,6 @@ export function stateText(value: string | object): string {
       return below.length === 0 ? [name] : below.map((path) => `${name}.${path}`);
     });
   return paths(value).join(", ");
-}
-
-function nodesFrom(node: AnyStateNode): AnyStateNode[] {
-  return [node, ...Object.values(node.states).flatMap(nodesFrom)];
 }
 
 function allActive({ states }: AnyStateNode): StateValue {

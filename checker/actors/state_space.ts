@@ -97,3 +97,15 @@ export function chartStates(actors: readonly ActorDescription[]): string {
 export function anonymous(name: string): string {
   return name.replace(/(?<=^|^xstate\..*\.)x:\d+$/, "x:");
 }
+
+/** An assumption about some names, which stand in place of its `%`; none without names. */
+export function about(names: Iterable<string>, sentence: string): string[] {
+  const list = [...new Set(names)].join(", ");
+  return list === "" ? [] : [sentence.replace("%", () => list)];
+}
+
+/** What is assumed of the custom actions with these names, if there are any. */
+export function skippedText(names: Iterable<string | undefined>): string[] {
+  const shown = Array.from(names, (name) => name ?? "inline functions");
+  return about(shown, 'custom actions change no state: % (else see "runActions")');
+}

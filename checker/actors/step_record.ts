@@ -126,9 +126,12 @@ export class StepRecord {
     }, step);
   }
 
-  /** Refuses the machine if an impure function was called. */
-  assertPure(fields: readonly string[] = []): void {
-    if (this.impurity) this.refuseImpurity(this.impurity, fields);
+  /** Refuses the machine if an impure function was called. Default: all fields of that action. */
+  assertPure(fields?: readonly string[]): void {
+    const { impurity, writers } = this;
+    if (!impurity) return;
+    fields ??= [...writers.keys()].filter((field) => writers.get(field) === impurity.place);
+    this.refuseImpurity(impurity, fields);
   }
 
   refuseImpurity({ sentence, place }: Impurity, fields: readonly string[] = []): never {

@@ -4,7 +4,8 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import { ModelError } from "../model_error.ts";
+import { nodesFrom } from "../chart_parts.ts";
+import { asModelError, ModelError } from "../model_error.ts";
 import type { GlobalState, Machine, System } from "../system.ts";
 import { isInspectable } from "./actor_system.ts";
 import { refusingImpurity } from "./impurity.ts";
@@ -53,6 +54,13 @@ export function withStateSpace<T, Simpler = never>(
     throw new ModelError(
       `Machine "${subject.id}" was made by an early XState 5: 5.7 or later is needed`,
     );
+  }
+  // XState looks for an initial state only when it is first asked for it.
+  for (const machine of isSystem(subject) ? Object.values(subject.actors) : [subject]) {
+    const parents = nodesFrom((machine as AnyStateMachine).root).filter(({ config }) =>
+      config.initial
+    );
+    asModelError(() => `Machine "${machine.id}"`, () => parents.map(({ initial }) => initial));
   }
   try {
     return refusingImpurity(() => {

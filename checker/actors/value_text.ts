@@ -48,8 +48,8 @@ export function textOf(value: unknown, options: TextOptions = {}, above: unknown
   const text = objectText(value, options, above) ?? options.other?.(value) ??
     (options.structural ? structureOf(value, options, above) : undefined);
   above.pop();
-  if (text === undefined) throw new IncomparableError(`a ${kindOf(value)}`);
-  return text;
+  if (text !== undefined) return text;
+  throw new IncomparableError(`a ${kindOf(value)}`.replace(/^a(?= [AEIO])/i, "an"));
 }
 
 /** The text of any value, for people only: what cannot be compared is named by its kind. */

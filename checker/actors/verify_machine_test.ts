@@ -522,8 +522,8 @@ describe("a refusal names the place of", () => {
       `${where}puts a function into context.list.0.call`,
     ],
     "a socket": [
-      on(assign({ to: () => new (class Socket {})() })),
-      `${where}puts a Socket into context.to`,
+      on(assign({ to: () => new (class IpcSocket {})() })),
+      `${where}puts an IpcSocket into context.to`,
     ],
     "a change in place": [
       on(assign({ list: ({ context }) => (context.list.push(1), context.list) })),

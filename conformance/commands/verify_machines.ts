@@ -104,13 +104,13 @@ export async function specifiedMachines(
 }
 
 function explored(
-  { name, machine, specification }: ExportedMachine,
+  { name, machine, specification, assumptions }: ExportedMachine,
   values: MachineValues,
   io: Io,
 ): MachineReport {
   const status = statusLine(io);
   try {
-    return verifyMachine(machine, {
+    const report = verifyMachine(machine, {
       ...specification,
       name,
       ...values["max-states"] && { maxStates: values["max-states"] },
@@ -119,6 +119,7 @@ function explored(
           `${name}: ${countOf(states, "state")}, ${countOf(frontier, "state")} to go`
         ),
     });
+    return { ...report, assumptions: [...assumptions, ...report.assumptions] };
   } finally {
     status.done();
   }

@@ -49,6 +49,31 @@ describe("verify FILE", () => {
     }
   });
 
+  it("says what a file got from the clock or by chance while it was loaded", async () => {
+    const { out } = await verify(
+      `setTimeout(() => {}); new Date(0);
+      export const m = createMachine({ context: { id: Math.random() } });`,
+      ["--json"],
+    );
+    assertEquals(JSON.parse(out)[0].assumptions, [
+      "it does not matter that m.js:3 draws at random (Math.random) while it is loaded",
+    ]);
+  });
+
+  it("refuses a first state that does not exist, also in a system", async () => {
+    const lost = 'createMachine({ initial: "z", states: { a: {} } })';
+    for (const subject of [lost, `{ name: "s", actors: { one: ${lost} }, moves: [] }`]) {
+      const { code, err } = await verify(`export const m = ${subject};`);
+      assertEquals(code, 3);
+      assertStringIncludes(err, 'Initial state node "z"');
+    }
+  });
+
+  it("tells of a missing import without Deno's colours", async () => {
+    const { err } = await verify('import "./missing.js";');
+    assertEquals([err.includes("missing.js"), err.includes("[0m")], [true, false]);
+  });
+
   it("explores a child as part of its parent only", async () => {
     const { out } = await verify(
       `${DOOR} export default createMachine({ invoke: { src: door } });`,
