@@ -25,7 +25,7 @@ import { observableClones } from "./clones/refinement.ts";
 import { growthKind } from "./growth/refinement.ts";
 import { lifecycleKind } from "./lifecycle/refinement.ts";
 import type { Mutant } from "./mutant.ts";
-import { neighbourScopes } from "./neighbours/refinement.ts";
+import { neighbourScopes } from "./neighbours/scopes.ts";
 import {
   buildSystem,
   type ObservableSystem,

@@ -32,7 +32,7 @@ Deno.test("the shared search kills the mutants that a search of their own kills"
 });
 
 Deno.test("a mutant of the data in a rule is searched, though no call runs it", async () => {
-  await using copy = await instrument(["model/neighbours/global/region.ts"]);
+  await using copy = await instrument(["model/neighbours/global.ts"]);
   const searches: typeof import("../mutation/testing/plain_search.ts") = await import(
     `file://${copy.path}/conformance/mutation/testing/plain_search.ts`
   );

@@ -156,7 +156,7 @@ export const ALLOWED: readonly Allowance[] = [
       "lifecycle/lifecycle.ts": "lifecycle.isClone:1",
       "lifecycle/system.ts": "instanceMoves:8",
       "membership/membership_moves.ts": "TransitionMoves.askedFor:4,5",
-      "neighbours/keys/resource.ts": "resource.isEncrypted:1",
+      "neighbours/keys.ts": "resource.isEncrypted:1",
       "segment/segment_moves.ts": "damageBlock.plan:1,3 isDamaged:2",
     }),
   },
@@ -182,7 +182,7 @@ export const ALLOWED: readonly Allowance[] = [
       "cluster/cluster_moves.ts": "lose:15",
       "membership/membership.ts": "membership.isLatest:1,3",
       "membership/membership_state.ts": "proposalOf:2,3,4",
-      "neighbours/mysql/applier.ts": "applier.isDrained:1",
+      "neighbours/mysql.ts": "applier.isDrained:1",
       "recovery/recovery.ts": "recovery.hasBegun:1,3,4",
       "recovery/recovery_moves.ts": "recoveryMoves:6",
       "segment/messages.ts": "withLatestOffers.isCollected:3",
@@ -220,8 +220,8 @@ export const ALLOWED: readonly Allowance[] = [
       "lifecycle/lifecycle.ts": "lifecycle.isOtherProtection:1,3,6",
       "membership/membership_moves.ts": "replacementRequests.to:1",
       "neighbours/journal.ts": "acceptor.isNews:1,3",
-      "neighbours/mysql/primary.ts": "primary.hasWaiting:1,3",
-      "neighbours/postgres/server.ts": "server.hasUnflushed:1,3 server.hasChanged:1,3",
+      "neighbours/mysql.ts": "primary.hasWaiting:1,3",
+      "neighbours/postgres.ts": "server.hasUnflushed:1,3 server.hasChanged:1,3",
       "recovery/recovery.ts": "recovery.isUnanswered:1,3,6",
     }),
   },
@@ -242,8 +242,8 @@ export const ALLOWED: readonly Allowance[] = [
     pattern: inModel({
       "backtrack/copy.ts": "collectedUpto.records:1,3 collectedUpto:1 mergedWithPeer:2",
       "membership/membership_state.ts": "isReadable.isHydrated:5",
-      "neighbours/logical/publisher.ts": "restartPoint.isCommitted:1,3",
-      "neighbours/postgres/heap.ts": "heap.isDead:8,9",
+      "neighbours/logical.ts": "restartPoint.isCommitted:1,3",
+      "neighbours/postgres.ts": "heap.isDead:8,9",
       "recovery/recovery_state.ts": "recordsHeldBySegment:3,6,9 recoverFrom.records:7,8",
       "writer/writer.ts": "writer.groupEnds:1 writer.sendStart:1",
       "writer/writer_state.ts": "knownAfterAck:9,12,14",
@@ -254,7 +254,7 @@ export const ALLOWED: readonly Allowance[] = [
     pattern: inModel({
       "backtrack/client.ts": "transactionName:1",
       "cluster/failover_candidates.ts": "candidates:1 customEndpointTargets:7",
-      "neighbours/writers/global_order.ts": "writerOf:1,2",
+      "neighbours/writers.ts": "writerOf:1,2",
       "quorum/volume.ts": "layoutOf:15",
       "replica/replica_moves.ts": "replicaMoves.views:1",
     }),
@@ -281,7 +281,7 @@ export const ALLOWED: readonly Allowance[] = [
       "A real fault of a neighbour: a client that commits during a flush is never answered. " +
       "No liveness is asked of the neighbours.",
     pattern: inModel({
-      "neighbours/postgres/server.ts": "server.waiting:2",
+      "neighbours/postgres.ts": "server.waiting:2",
     }),
   },
 ];

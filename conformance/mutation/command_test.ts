@@ -106,7 +106,7 @@ describe("a scope is skipped", () => {
     assertEquals(others.filter(usesThem), [
       "model/mod.ts",
       "spec/neighbours/mutants.ts",
-      "spec/neighbours/refinement.ts",
+      "spec/neighbours/scopes.ts",
     ]);
   });
 });

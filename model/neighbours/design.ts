@@ -4,25 +4,9 @@
  *
  * @module
  */
-import type { Delivery, Machine, Move } from "../../checker/mod.ts";
-import { type Scopes, to, type Words } from "../bounded_system.ts";
+import { type AnyEventObject, emit, type EventObject, type MachineContext } from "xstate";
+import type { Delivery, Event, GlobalState, Machine, Move } from "../../checker/mod.ts";
 import type { Lsn, PageId, TxnId } from "../terms.ts";
-
-/** A line of a trace. Where its kind has a `node` and it names none, that is the actor. */
-export interface Shown {
-  readonly kind: string;
-  readonly [field: string]: unknown;
-}
-
-/** What a machine emits to put lines into the trace. */
-export function show(...lines: readonly Shown[]): { type: "show"; lines: readonly Shown[] } {
-  return { type: "show", lines };
-}
-
-/** Events named in a text such as `"stop start"`. Each has those of the fields that its rules read. */
-export type Events<Names extends string, Fields> = {
-  [Type in Words<Names>]: { readonly type: Type } & Readonly<Fields>;
-}[Words<Names>];
 
 /** A transaction of a workload: it changes one row of one page. */
 export interface Update {
@@ -35,54 +19,69 @@ export interface Logged extends Update {
   readonly lsn: Lsn;
 }
 
-/** Transactions T1, T2, ... that change these pages, one each: `updates("x x y")`. */
-export function updates(pages: string): Update[] {
-  return pages.split(" ").map((page, nth) => ({ txn: `T${nth + 1}`, page }));
+/** Transactions T1, T2, ... that change the pages of a text such as `"x x y"`, one each. */
+export function workloadOf(text: string) {
+  const updates = text.split(" ").map((page, nth): Update => ({ txn: `T${nth + 1}`, page }));
+  const inWords = updates.map(({ txn, page }) => `${txn} changes ${page}`).join(", ");
+  return { updates, pages: [...new Set(text.split(" "))], inWords };
 }
 
-/** The pages that a workload changes, each once. */
-export function pagesOf(workload: readonly Update[]): PageId[] {
-  return [...new Set(workload.map(({ page }) => page))];
-}
-
-/** `T1 changes x, T2 changes y`. */
-export function describeUpdates(workload: readonly Update[]): string {
-  return workload.map(({ txn, page }) => `${txn} changes ${page}`).join(", ");
-}
+export type Workload = ReturnType<typeof workloadOf>;
 
 /** The LSN of the last record of a log in which LSNs count the records. */
-export function endOf(log: readonly unknown[]): Lsn {
-  return BigInt(log.length);
+export const endOf = (log: readonly unknown[]): Lsn => BigInt(log.length);
+
+// Machines.
+
+/** The `types` of a machine. An event has those of the fields that its rules read. */
+export function typed<Context, Fields = unknown>() {
+  type Message = Readonly<Logged & { type: string; from: string } & Fields>;
+  return {} as { context: Readonly<Context>; events: Message };
 }
 
+/** The `meta` of a machine: the rule behind each guard, with its source. */
+export const guardsSay = (guards: Readonly<Record<string, string>>) => ({ guards });
+
+/** A line of a trace. Where its kind has a `node` and it names none, that is the actor. */
+export interface Shown {
+  readonly kind: string;
+  readonly [field: string]: unknown;
+}
+
+/** An action that puts a line into the trace, or one for each of a list of fields. */
+export function show<Context extends MachineContext, Taken extends EventObject>(
+  kind: string,
+  fields: Record<string, unknown> | ((args: { context: Context; event: Taken }) => object) = {},
+) {
+  return emit<Context, Taken, undefined, Taken, AnyEventObject>((args) => {
+    const lines = [typeof fields === "function" ? fields(args) : fields].flat();
+    return { type: "show", lines: lines.map((line) => ({ kind, ...line })) };
+  });
+}
+
+// Systems.
+
 /** The machines of a design, composed within bounds. */
-export interface Composition {
+export interface Design {
   /** The bounds, in one line. */
   readonly size: string;
   /** The lines that its traces begin with. */
-  readonly header: readonly Shown[];
+  readonly header?: readonly Shown[];
   /** The kinds of all other lines, with spaces between. */
   readonly shows: string;
   readonly actors: Readonly<Record<string, Machine>>;
   readonly moves: readonly Move[];
 }
 
-/** A design, and the sizes in which it is explored. */
-export interface Design<Bounds, Machines> {
-  readonly scopes: Scopes<Bounds>;
-  /** Its correct machines. A mutant replaces a rule in one of them. */
-  machinesFor(bounds: Bounds): Machines;
-  compose(bounds: Bounds, machines: Machines): Composition;
+/** A move that gives one event to one actor; `routes` say who receives what follows from it. */
+export function step(name: string, to: string, sent: string | Event, routes?: Delivery["routes"]) {
+  const event = typeof sent === "string" ? { type: sent } : sent;
+  return { name, plan: (): Delivery[] => [{ to, event, ...routes && { routes } }] };
 }
 
-/** A move that gives one event to one actor; `routes` say who receives what follows from it. */
-export function step(
-  name: string,
-  actor: string,
-  event: Delivery["event"],
-  routes?: Delivery["routes"],
-): Move {
-  return { name, plan: () => [to(actor, event.type, event, routes)] };
+/** The same move, where a condition on the whole system allows it. */
+export function onlyIf(isAllowed: (state: GlobalState) => boolean, move: Move): Move {
+  return { ...move, plan: (state) => isAllowed(state) ? move.plan(state) : undefined };
 }
 
 /** One machine for each of these actors. */

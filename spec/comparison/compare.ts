@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Update, updates } from "../../model/mod.ts";
+import { type Workload, workloadOf } from "../../model/mod.ts";
 import { invariants } from "../invariants.ts";
 import { type PathVerdict, verifyPath } from "../verify.ts";
 import { type Contender, contenders, ONE_ROW } from "./contenders.ts";
@@ -56,7 +56,7 @@ export interface Figures extends Pick<Contender, "name" | "summary" | "scope" | 
 /** Plays a path through XState, and judges it: figures of a run that breaks an invariant are void. */
 function play(
   design: Contender,
-  workload: readonly Update[],
+  workload: Workload,
   path: readonly string[],
 ): PathVerdict {
   const verdict = verifyPath(design.system(workload), path, invariants);
@@ -73,16 +73,16 @@ function play(
 /** A run with so many clients, and with so many transactions between the checkpoint and the crash. */
 export function measure(design: Contender, clients: number, afterCheckpoint = 0) {
   const { start = [], checkpoint, crash = [] } = design;
-  const workload = updates(
+  const workload = workloadOf(
     Array.from({ length: INTERVAL + afterCheckpoint }, (_, nth) => PAGES[nth % CLIENTS]).join(" "),
   );
   const commits = (from: number, upto: number): string[] =>
     from >= upto ? [] : [
-      ...design.commit(workload.slice(from, Math.min(upto, from + clients)), from),
+      ...design.commit(workload.updates.slice(from, Math.min(upto, from + clients)), from),
       ...commits(from + clients, upto),
     ];
   const interval = [...start, ...commits(0, INTERVAL), ...checkpoint?.(PAGES) ?? []];
-  const rest = afterCheckpoint > 0 ? [...commits(INTERVAL, workload.length), ...crash] : [];
+  const rest = afterCheckpoint > 0 ? [...commits(INTERVAL, workload.updates.length), ...crash] : [];
   const { steps, replay } = play(design, workload, [...interval, ...rest]);
   const [steady, whole] = [interval.length, steps.length].map((length) => {
     const meter = new Meter(design);

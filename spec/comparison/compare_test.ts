@@ -1,7 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { postgres, type Update } from "../../model/mod.ts";
-import { withMutant } from "../mutant.ts";
+import { postgres, type Workload } from "../../model/mod.ts";
 import { mutants } from "../mutants.ts";
 import { observed } from "../neighbours/refinement.ts";
 import { compare, measure } from "./compare.ts";
@@ -62,13 +61,7 @@ describe("the comparison, counted by hand", () => {
 
 it("a run that breaks an invariant, or cannot happen, gives no figures", () => {
   const mutant = mutants.find(({ name }) => name === "page-before-its-wal")!;
-  const system = (workload: readonly Update[]) => {
-    const bounds = { workload, isSynchronous: true };
-    return observed(
-      "hasty",
-      postgres.compose(bounds, withMutant(postgres.machinesFor(bounds), bounds, mutant)),
-    );
-  };
+  const system = (workload: Workload) => observed("hasty", postgres(workload, "on"), mutant);
   const commit: typeof classicPostgres.commit = (batch, done) =>
     classicPostgres.commit(batch, done)
       .toSpliced(1, 0, `server.writes.page.${batch[0]!.page}`, "disk.finishes.the.page");

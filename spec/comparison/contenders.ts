@@ -11,13 +11,15 @@ import { observableStorage } from "../refinement.ts";
 
 type Updates = readonly model.Update[];
 
+const systemOf = (design: model.Design) => observed("comparison", design);
+
 /** A design in the comparison. Its steps are given by the names of their moves. */
 export interface Contender {
   readonly name: string;
   readonly summary: string;
   /** A scope in which it is explored. */
   readonly scope: string;
-  system(workload: Updates): ObservableSystem;
+  system(workload: model.Workload): ObservableSystem;
   readonly start?: readonly string[];
   /** Commits transactions that change different pages at the same time; `done` came before them. */
   commit(batch: Updates, done: number): string[];
@@ -39,10 +41,6 @@ export interface Contender {
   readonly colocated?: readonly RegExp[];
 }
 
-function systemOf<Bounds, Machines>(design: model.Design<Bounds, Machines>, bounds: Bounds) {
-  return observed("comparison", design.compose(bounds, design.machinesFor(bounds)));
-}
-
 const each = (batch: Updates, ...moves: string[]) =>
   moves.flatMap((move) =>
     batch.map(({ txn, page }) => move.replace("TXN", txn).replace("PAGE", page))
@@ -57,7 +55,7 @@ const aurora: Contender = {
   system: (workload) =>
     observableStorage(model.storageSystem("comparison", {
       ...model.storageScopes["one-commit"]!.bounds,
-      workload: workload.map(({ txn, page }) => [{ pg: "p1", page, commits: txn }]),
+      workload: workload.updates.map(({ txn, page }) => [{ pg: "p1", page, commits: txn }]),
       faults: { azs: 0, copies: 0 },
       replicas: { count: 1, pages: [], views: 0, crash: false },
       cluster: {
@@ -103,7 +101,7 @@ export const classicPostgres: Contender = {
   name: "PostgreSQL",
   summary: "WAL and pages go to one disk; commits that wait together share a flush.",
   scope: "postgres",
-  system: (workload) => systemOf(model.postgres, { workload, isSynchronous: true }),
+  system: (workload) => systemOf(model.postgres(workload, "on")),
   commit: (batch) => [
     ...each(batch, "TXN.changes.PAGE", "TXN.commits"),
     "server.begins.a.flush",
@@ -118,15 +116,15 @@ export const classicPostgres: Contender = {
   disks: /^disk$/,
 };
 
-function classicMysql(isMirrored: boolean): Omit<Contender, "name" | "summary" | "scope"> {
-  const chain = model.chainOf(isMirrored);
+function classicMysql(setUp: "mirrored" | "binlog"): Omit<Contender, "name" | "summary" | "scope"> {
+  const [chain, isMirrored] = [model.CHAINS[setUp], setUp === "mirrored"];
   const through = (link: string): string[] => [
-    ...chain[link]!.flatMap((next) => [`${next}.gets.the.write`, ...through(next)]),
+    ...(chain[link] ?? []).flatMap((next) => [`${next}.gets.the.write`, ...through(next)]),
     `${link}.is.done`,
   ];
   const twoWrites = [...through("host"), ...through("host")];
   return {
-    system: (workload) => systemOf(model.mysql, { workload, isMirrored }),
+    system: (workload) => systemOf(model.mysql(workload, setUp)),
     commit: (batch) => [
       ...each(batch, "TXN.commits"),
       "primary.flushes.its.logs",
@@ -178,14 +176,10 @@ const votesAndDecision = (txn: string) => [
   ...onShards(`SHARD.hears.of.${txn}`),
 ];
 
-const [T1, T2, T3] = ["T1", "T2", "T3"].map((txn) => ({ txn, page: "x" })) as [
-  model.Update,
-  model.Update,
-  model.Update,
-];
-
 /** The workload of a `conflict`. */
-export const ONE_ROW: Updates = [T1, T2, T3];
+export const ONE_ROW = model.workloadOf("x x x");
+
+const [T1, T2, T3] = ONE_ROW.updates as [model.Update, model.Update, model.Update];
 
 /** The designs, in the order of the table. */
 export const contenders = (): readonly Contender[] => [
@@ -195,14 +189,14 @@ export const contenders = (): readonly Contender[] => [
     name: "MySQL, mirrored",
     summary: "Every write goes through a chain of four disks in two AZs.",
     scope: "mysql-mirrored",
-    ...classicMysql(true),
+    ...classicMysql("mirrored"),
   },
   {
     name: "MySQL, binlog",
     summary:
       "One disk; a replica in another AZ fetches the binlog, and executes each commit again.",
     scope: "mysql-binlog",
-    ...classicMysql(false),
+    ...classicMysql("binlog"),
     reader: "replica",
   },
   {
@@ -210,7 +204,7 @@ export const contenders = (): readonly Contender[] => [
     summary:
       "Logical replication: a subscriber gets each transaction at its commit. Storage is not in this model.",
     scope: "logical",
-    system: (workload) => systemOf(model.logical, { workload }),
+    system: (workload) => systemOf(model.logical(workload)),
     commit: (batch) =>
       each(
         batch,
@@ -226,7 +220,7 @@ export const contenders = (): readonly Contender[] => [
     summary:
       "Global Database: another Region follows the log. Within a Region, storage is that of Aurora.",
     scope: "global",
-    system: (workload) => systemOf(model.globalDatabase, { workload, secondaries: ["eu"] }),
+    system: (workload) => systemOf(model.globalDatabase(workload, ["eu"])),
     start: ["us.becomes.the.primary"],
     commit: (batch) => each(batch, "us.commits.TXN", "eu.follows.us"),
     reader: "eu",
@@ -236,7 +230,7 @@ export const contenders = (): readonly Contender[] => [
     summary:
       "Another engine: an adjudicator checks for conflicts, then two of three copies of a journal store the commit.",
     scope: "dsql-journal",
-    system: (workload) => systemOf(model.dsql, { workload, copies: 3 }),
+    system: (workload) => systemOf(model.dsql(workload, { copies: 3 })),
     commit: (
       batch,
     ) => [...dsqlAsks(batch), ...dsqlEnds(batch), "journal-c.stores"],
@@ -248,7 +242,7 @@ export const contenders = (): readonly Contender[] => [
     name: "Lock manager",
     summary: "Several writers take locks from one manager, and commit to a shared journal.",
     scope: "writers-locks",
-    system: (workload) => systemOf(model.locks, { workload, copies: 3 }),
+    system: (workload) => systemOf(model.locks(workload, { copies: 3 })),
     commit: (
       batch,
     ) => [...each(batch, "TXN.asks.for.the.lock"), ...lockedCommit(batch), "journal-c.stores"],
@@ -265,7 +259,7 @@ export const contenders = (): readonly Contender[] => [
     summary:
       "Two shards store their votes in journals of three copies, then the coordinator its decision.",
     scope: "writers-two-phase",
-    system: (workload) => systemOf(model.twoPhase, { workload, copies: 3 }),
+    system: (workload) => systemOf(model.twoPhase(workload, { copies: 3 })),
     commit: (batch) =>
       batch.flatMap(({ txn }) => [
         ...prepare(txn),
@@ -289,7 +283,7 @@ export const contenders = (): readonly Contender[] => [
     summary:
       "A journal on a node of its own orders all transactions; then two writers execute them.",
     scope: "writers-order",
-    system: (workload) => systemOf(model.globalOrder, { workload, copies: 3 }),
+    system: (workload) => systemOf(model.globalOrder(workload, { copies: 3 })),
     commit: (batch, done) => [
       ...each(batch, "TXN.is.submitted"),
       ...majority("journal"),

@@ -1,22 +1,37 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import fc from "fast-check";
 import type { AnyStateMachine } from "xstate";
-import { randomWalk } from "../../checker/mod.ts";
-import { deadParts } from "../../model/testing/machines.ts";
+import { randomWalk, replay, type System } from "../../checker/mod.ts";
+import { machineLaws } from "../../model/testing/machines.ts";
 import { parseLine, print } from "../../traces/mod.ts";
-import { neighbourScopes } from "./refinement.ts";
+import { neighbourScopes } from "./scopes.ts";
 
-const machines = new Map(
-  Object.values(neighbourScopes).flatMap((scope) => Object.values(scope.machines()))
-    .map((machine) => [machine.id, machine as AnyStateMachine]),
-);
+/** What the actors are offered or sent on a random walk, with the id of their machine. */
+function eventsOnWalk(system: System, seed: number) {
+  const walk = randomWalk(system, fc.sample(fc.nat(), { seed, numRuns: 40 }));
+  const { transitions } = replay(system, walk.map(({ move }) => move.name));
+  const offered = system.moves.flatMap((move) => move.plan(walk[0]!.before) ?? []);
+  return [...offered, ...transitions.flatMap(({ deliveries }) => deliveries)]
+    .map(({ to, event }) => ({ id: system.actors[to]!.id, event }));
+}
+
+// Faults end most walks early, so some go without.
+const taken = Object.values(neighbourScopes).flatMap((scope) => {
+  const system = scope.system();
+  const faultless = { ...system, moves: system.moves.filter(({ fault }) => !fault) };
+  const walked = [system, faultless, faultless, faultless, system, faultless, faultless, faultless];
+  return walked.flatMap(eventsOnWalk);
+});
+
+const machines = Object.values(neighbourScopes).flatMap((scope) => Object.values(scope.machines()));
 
 // That some scope takes each of their transitions is asked in `spec/exhaustive/scopes.ts`.
-describe("a machine of a neighbour", () => {
-  for (const [id, machine] of machines) {
-    it(`takes every event in some state, and does something then: ${id}`, () => {
-      assertEquals(deadParts(machine), { events: [], actions: [] });
-    });
+describe("a machine of a neighbour, given the events of those walks in any order,", () => {
+  for (const [id, machine] of new Map(machines.map((one) => [one.id, one as AnyStateMachine]))) {
+    const events = taken.filter((one) => one.id === id).map(({ event }) => event);
+    const byType = [...Map.groupBy(events, ({ type }) => type).values()];
+    machineLaws(id, machine, ...byType.map((same) => fc.constantFrom(...same)));
   }
 });
 

@@ -7,11 +7,12 @@
  */
 import { assign, setup } from "xstate";
 import { type Delivery, emittedBy, type GlobalState, routed } from "../../checker/mod.ts";
-import * as model from "../../model/mod.ts";
+import type { Design, Shown } from "../../model/mod.ts";
 import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../traces/mod.ts";
 import { applyEvent } from "../apply.ts";
 import { type FaultFacts, NO_FAULTS } from "../faults/view.ts";
-import { type ObservableSystem, type Scope, scopesOf } from "../observable_system.ts";
+import { type Mutant, withMutant } from "../mutant.ts";
+import type { ObservableSystem } from "../observable_system.ts";
 import { View } from "../view.ts";
 import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
 import type { CommitFacts } from "../writer/view.ts";
@@ -57,7 +58,7 @@ function seenAfter(seen: Seen, events: readonly TraceEvent[]): Seen {
 }
 
 /** A line as the trace has it: with the node that shows it, and without what is absent or false. */
-function eventOf(line: model.Shown, node: string): TraceEvent {
+function eventOf(line: Shown, node: string): TraceEvent {
   const [, fields] = NEIGHBOUR_EVENTS[line.kind as keyof typeof NEIGHBOUR_EVENTS] ?? ["", {}];
   const whole = "node" in fields || line.kind === "crash" ? { node, ...line } : line;
   const given = Object.entries(whole).filter(([, value]) => value !== undefined && value !== false);
@@ -66,10 +67,7 @@ function eventOf(line: model.Shown, node: string): TraceEvent {
 
 const observer = (header: readonly TraceEvent[]) =>
   setup({
-    types: {
-      context: {} as Seen,
-      events: {} as ReturnType<typeof model.show> & { readonly from: string },
-    },
+    types: {} as { context: Seen; events: { type: "show"; lines: Shown[]; from: string } },
     actions: {
       see: assign(({ context, event }) =>
         seenAfter(context, event.lines.map((line) => eventOf(line, event.from)))
@@ -93,22 +91,28 @@ function* shownBy(delivery: Delivery, before: GlobalState): Generator<TraceEvent
   for (const sent of emittedBy(before.local(delivery.to), delivery.event)) {
     if (sent.type !== "show") {
       for (const next of routed(delivery, sent)) yield* shownBy(next, before);
-    } else yield* (sent["lines"] as model.Shown[]).map((line) => eventOf(line, delivery.to));
+    } else yield* (sent["lines"] as Shown[]).map((line) => eventOf(line, delivery.to));
   }
 }
 
-/** A composition of a design, with its observer. */
-export function observed(name: string, composition: model.Composition): ObservableSystem {
-  const { size, shows, actors, moves } = composition;
-  const header = composition.header.map((line) => eventOf(line, name));
-  const eventKinds = [...new Set([...header.map(({ kind }) => kind), ...shows.split(" ")])];
+/** The machines of a design by their ids, which the rule of a mutant names. */
+export function machinesOf({ actors }: Design) {
+  return Object.fromEntries(Object.values(actors).map((machine) => [machine.id, machine]));
+}
+
+/** A design with its observer: of the correct machines, or of a mutant. */
+export function observed(name: string, design: Design, mutant?: Mutant): ObservableSystem {
+  const machines = mutant ? withMutant(machinesOf(design), {}, mutant) : machinesOf(design);
+  const actors = Object.entries(design.actors).map(([actor, { id }]) => [actor, machines[id]]);
+  const header = (design.header ?? []).map((line) => eventOf(line, name));
+  const kinds = new Set([...header.map(({ kind }) => kind), ...design.shows.split(" ")]);
   return {
     name,
-    size,
+    size: design.size,
     header,
-    eventKinds: eventKinds as EventKind[],
-    actors: { ...actors, [OBSERVER]: observer(header) },
-    moves: moves.map((move) => ({
+    eventKinds: [...kinds] as EventKind[],
+    actors: { ...Object.fromEntries(actors), [OBSERVER]: observer(header) },
+    moves: design.moves.map((move) => ({
       ...move,
       plan: (state) =>
         move.plan(state)?.map((one) => ({ ...one, routes: { ...one.routes, show: OBSERVER } })),
@@ -117,29 +121,3 @@ export function observed(name: string, composition: model.Composition): Observab
     viewSource: (state) => sourceOf(state.local(OBSERVER).context),
   };
 }
-
-function scopesOfDesign<Bounds, Machines extends object>(
-  name: string,
-  design: model.Design<Bounds, Machines>,
-): Record<string, Scope> {
-  return scopesOf(design.scopes, {
-    kind: `neighbour ${name}`,
-    machinesFor: design.machinesFor,
-    system: (scope, bounds, machines) => observed(scope, design.compose(bounds, machines)),
-  });
-}
-
-/** The scopes of all neighbours. A new design gets a line here. */
-export const neighbourScopes: Readonly<Record<string, Scope>> = {
-  ...scopesOfDesign("postgres", model.postgres),
-  ...scopesOfDesign("vacuum", model.vacuum),
-  ...scopesOfDesign("mysql", model.mysql),
-  ...scopesOfDesign("logical", model.logical),
-  ...scopesOfDesign("globalDatabase", model.globalDatabase),
-  ...scopesOfDesign("serverless", model.serverless),
-  ...scopesOfDesign("keys", model.keys),
-  ...scopesOfDesign("dsql", model.dsql),
-  ...scopesOfDesign("locks", model.locks),
-  ...scopesOfDesign("twoPhase", model.twoPhase),
-  ...scopesOfDesign("globalOrder", model.globalOrder),
-};

@@ -1,0 +1,127 @@
+/**
+ * Logical replication: a publisher, and a subscriber that applies each transaction once. Source:
+ * PostgreSQL documentation (Logical Decoding; Replication Progress Tracking); User Guide (Logical
+ * replication).
+ *
+ * @module
+ */
+import { assign, emit, setup } from "xstate";
+import { lossy, to } from "../bounded_system.ts";
+import { type Lsn, maxLsn, minLsn, NO_LSN, type TxnId } from "../terms.ts";
+import { type Design, endOf, guardsSay, show, step, typed, type Workload } from "./design.ts";
+
+interface Publisher {
+  /** Changes and, without `page`, commits. Those up to `recycled` cannot be read any more. */
+  readonly wal: readonly { readonly txn: TxnId; readonly page?: string }[];
+  readonly recycled: Lsn;
+  readonly decoded: Lsn;
+  /** The reorder buffer: the transaction of each change that was decoded and is not sent yet. */
+  readonly buffer: readonly TxnId[];
+  /** The slot: decoding begins again above this LSN. */
+  readonly restart: Lsn;
+}
+
+const recordsOf = ({ wal }: Publisher, of: TxnId) => wal.filter(({ txn }) => txn === of);
+const nextRecord = ({ wal, decoded }: Publisher) => wal[Number(decoded)];
+
+/** The LSN below the first change of any transaction that has not committed up to `confirmed`. */
+function restartPoint({ wal }: Publisher, confirmed: Lsn): Lsn {
+  const sent = wal.slice(0, Number(confirmed));
+  const isCommitted = (txn: TxnId) => sent.some((one) => one.txn === txn && !one.page);
+  return minLsn(confirmed, ...sent.flatMap(({ txn }, nth) => isCommitted(txn) ? [] : BigInt(nth)));
+}
+
+/** It decodes its WAL, holds changes back until their commit, and keeps the WAL that its slot needs. */
+export const publisher = setup({
+  types: typed<Publisher>(),
+  guards: {
+    isNew: ({ context, event }) => recordsOf(context, event.txn).length === 0,
+    isOpen: ({ context, event }) => recordsOf(context, event.txn).length === 1,
+    isAtChange: ({ context }) => nextRecord(context)?.page !== undefined,
+    isAtCommit: ({ context }) => nextRecord(context) !== undefined,
+  },
+  actions: {
+    log: assign(({ context, event: { txn, page } }) => ({ wal: [...context.wal, { txn, page }] })),
+    showRecord: show("log-append", ({ context, event: { type, txn, page } }) => {
+      return { lsn: endOf(context.wal), txn, page, commit: type === "commit" };
+    }),
+    holdBack: assign(({ context }) => ({
+      buffer: [...context.buffer, nextRecord(context)!.txn],
+      decoded: context.decoded + 1n,
+    })),
+    sendTransaction: emit(({ context }) => {
+      const { txn } = nextRecord(context)!;
+      const changes = context.buffer.filter((held) => held === txn).length;
+      return { type: "transaction", txn, changes, lsn: context.decoded + 1n };
+    }),
+    dropSent: assign(({ context }) => ({
+      buffer: context.buffer.filter((held) => held !== nextRecord(context)!.txn),
+      decoded: context.decoded + 1n,
+    })),
+    advanceSlot: assign(({ context, event }) => ({ restart: restartPoint(context, event.lsn) })),
+    beginAgain: assign(({ context: { restart, recycled } }) => ({
+      decoded: maxLsn(restart, recycled),
+      buffer: [],
+    })),
+    recycleWal: assign(({ context }) => ({ recycled: context.restart })),
+  },
+}).createMachine({
+  id: "publisher",
+  meta: guardsSay({
+    isNew: "A transaction changes one row, once (a choice of the model).",
+    isOpen: "A transaction commits once, after its change (a choice of the model).",
+    isAtChange: "A change is held back until its commit (PostgreSQL: Logical Decoding).",
+    isAtCommit: "A transaction is sent at its commit record (PostgreSQL: Logical Decoding).",
+  }),
+  context: { wal: [], recycled: NO_LSN, decoded: NO_LSN, buffer: [], restart: NO_LSN },
+  on: {
+    change: { guard: "isNew", actions: ["log", "showRecord"] },
+    commit: { guard: "isOpen", actions: ["log", "showRecord"] },
+    decode: [
+      { guard: "isAtChange", actions: "holdBack" },
+      { guard: "isAtCommit", actions: ["sendTransaction", "dropSent"] },
+    ],
+    confirm: { actions: "advanceSlot" },
+    reconnect: { actions: "beginAgain" },
+    recycle: { actions: "recycleWal" },
+  },
+});
+
+export const subscriber = setup({
+  types: typed<{ applied: Lsn }, { changes: number }>(),
+  guards: { isUnapplied: ({ context, event }) => event.lsn > context.applied },
+  actions: {
+    showApplied: show("txn-replay", ({ event: { txn, changes } }) => ({ txn, changes })),
+    noteProgress: assign(({ event }) => ({ applied: event.lsn })),
+    sendProgress: emit(({ context }) => ({ type: "confirm", lsn: context.applied })),
+  },
+}).createMachine({
+  id: "subscriber",
+  meta: guardsSay({
+    isUnapplied: "What a slot sends again is not applied again (PostgreSQL: Logical Decoding).",
+  }),
+  context: { applied: NO_LSN },
+  on: {
+    transaction: { guard: "isUnapplied", actions: ["showApplied", "noteProgress"] },
+    tellProgress: { actions: "sendProgress" },
+  },
+});
+
+export const logical = ({ updates, inWords }: Workload): Design => ({
+  size: `${inWords}; one slot; the connection breaks again and again`,
+  shows: "log-append txn-replay",
+  actors: { publisher, subscriber },
+  moves: [
+    ...updates.flatMap(({ txn, page }) => [
+      step(`${txn}.changes.${page}`, "publisher", { type: "change", txn, page }),
+      step(`${txn}.commits`, "publisher", { type: "commit", txn }),
+    ]),
+    {
+      name: "publisher.decodes.a.record",
+      plan: () => [lossy(to("publisher", "decode", {}, { transaction: "subscriber" }))],
+    },
+    step("subscriber.confirms", "subscriber", "tellProgress", { confirm: "publisher" }),
+    step("publisher.recycles.its.WAL", "publisher", "recycle"),
+    { ...step("subscriber.reconnects", "publisher", "reconnect"), fault: true },
+  ],
+});
