@@ -4,26 +4,15 @@
  *
  * @module
  */
+import type { Judgement } from "./claims/verdict.ts";
+import recorded from "./claims/verdicts.json" with { type: "json" };
 
-export { recordedJudgements } from "./claims/ledger.ts";
 export { allClaims, trial } from "./claims/trial.ts";
-export {
-  basisOf,
-  type ClaimVerdict,
-  EVIDENCE,
-  type Finding,
-  headingOf,
-  isChoice,
-  type Judgement,
-} from "./claims/verdict.ts";
-export {
-  CLIENTS,
-  compare,
-  type Comparison,
-  type Figures,
-  INTERVAL,
-  measure,
-} from "./comparison/compare.ts";
+export * from "./claims/verdict.ts";
+export * from "./comparison/columns.ts";
+export * from "./comparison/compare.ts";
 export { classicPostgres } from "./comparison/contenders.ts";
 export { BYTES } from "./comparison/meter.ts";
-export { type Column, COLUMNS, PUBLISHED_HEAD, publishedRows } from "./comparison/columns.ts";
+
+/** The last trial, for pages that cannot wait for one: `claims --ledger spec/claims/verdicts.json`. */
+export const recordedJudgements = recorded as readonly Judgement[];

@@ -71,20 +71,19 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   return EXIT.holds;
 }
 
-function claimsNamed(ids: readonly string[]): ReturnType<typeof allClaims> {
-  const all = allClaims();
+function claimsNamed(ids: readonly string[]) {
   return [...new Set(ids.map((id) => id.toLowerCase()))].map((id) => {
-    const found = all.find((claim) => claim.id === id);
+    const found = allClaims.find((claim) => claim.id === id);
     if (found !== undefined) return found;
-    const ranges = [...Map.groupBy(all, ({ id }) => id[0]).values()]
+    const ranges = [...Map.groupBy(allClaims, ({ id }) => id[0]).values()]
       .map((same) => `${same[0]!.id} to ${same.at(-1)!.id}`);
     throw new UsageError(`there is no claim ${id}; the claims are\n    ${ranges.join(", ")}`);
   });
 }
 
 /** The claims that have all of these words, in what they say or in a reading. */
-function claimsAbout(words: readonly string[]): ReturnType<typeof allClaims> {
-  const found = allClaims().filter(({ says, readings }) => {
+function claimsAbout(words: readonly string[]) {
+  const found = allClaims.filter(({ says, readings }) => {
     const text = [says, ...readings.map((reading) => reading.says)].join(" ").toLowerCase();
     return words.every((word) => text.includes(word.toLowerCase()));
   });

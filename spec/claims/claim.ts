@@ -16,26 +16,21 @@ export type Situation = string | Pick<Witness, "on" | "seen">;
 /** A condition on a state: a refuted claim by its id, or a function that says what is wrong. */
 export type Condition = string | ((view: View) => Violation | undefined);
 
-/** What was counted, and whether that bears the reading out. */
-export type Count = readonly [isTrue: boolean, found: string];
+/** What was found, and whether that bears the reading out; null where nothing can tell. */
+export type Count = readonly [isTrue: boolean | null, found: string];
 
 /** The figures of the comparison for the design with a name. */
 export type Measured = (design: string) => Required<Figures>;
 
-export type Evidence =
-  | {
-    readonly kind: "holds" | "breaks";
-    readonly scope: string;
-    readonly code: string;
-    readonly mutant?: string;
-  }
-  | { readonly kind: "sometimes" | "never"; readonly scope: string; readonly situation: Situation }
-  | { readonly kind: "always"; readonly scope: string; readonly condition: Condition }
-  | { readonly kind: "enumeration" | "measurement"; readonly count: (measured: Measured) => Count }
-  | { readonly kind: "source"; readonly isTrue: boolean | undefined; readonly found: string };
-
-/** One statement that is true or false. */
-export type Reading = Evidence & { readonly says: string };
+/** One statement that is true or false, and the evidence that decides it. */
+export type Reading =
+  & { readonly says: string }
+  & Readonly<
+    | { kind: "holds" | "breaks"; scope: string; code: string; mutant: string | undefined }
+    | { kind: "sometimes" | "never"; scope: string; situation: Situation }
+    | { kind: "always"; scope: string; condition: Condition }
+    | { kind: "enumeration" | "measurement" | "source"; count: (measured: Measured) => Count }
+  >;
 
 /** What somebody has said, or a point on which the sources disagree or are silent. */
 export interface Claim {
@@ -51,44 +46,54 @@ export interface Claim {
   readonly instead?: string;
 }
 
-/** A claim as it is written down. */
-export type Entry = readonly [says: string, readings: readonly Reading[], instead?: string];
-
-/** The claims of one document, numbered from 1. */
-export function claimsOf(number: string, source: string, entries: readonly Entry[]): Claim[] {
-  return entries.map(([says, readings, instead], nth) => ({
-    id: `${number}-${nth + 1}`,
-    says,
-    source,
-    readings,
-    ...instead && { instead },
-  }));
+/** The id and the words of a head such as `1-7 Writes go on.` */
+export function headOf(head: string): Pick<Claim, "id" | "says"> {
+  const [id, ...words] = head.split(" ");
+  return { id: id!, says: words.join(" ") };
 }
 
-/** An invariant holds in every state of a scope: of the model, or of a mutant that does as it says. */
-export function holds(says: string, code: string, scope: string, mutant?: string): Reading {
-  return { kind: "holds", says, code, scope, ...mutant && { mutant } };
+/** The claims of one document, by their heads. A text after the readings is what is true instead. */
+export function claimsOf(source: string, claims: Record<string, (Reading | string)[]>): Claim[] {
+  return Object.entries(claims).map(([head, parts]) => {
+    const readings = parts.filter((part) => typeof part !== "string");
+    const instead = parts.find((part) => typeof part === "string");
+    return { ...headOf(head), source, readings, ...instead && { instead } };
+  });
 }
 
-/** A mutant violates an invariant: the rule that it replaces is needed. */
-export function breaks(says: string, code: string, scope: string, mutant: string): Reading {
-  return { kind: "breaks", says, code, scope, mutant };
-}
-
-/** A situation comes about in a scope. */
-export function sometimes(says: string, scope: string, situation: Situation): Reading {
-  return { kind: "sometimes", says, scope, situation };
-}
-
-/** A situation never comes about in a scope. */
-export function never(says: string, scope: string, situation: Situation): Reading {
-  return { kind: "never", says, scope, situation };
-}
-
-/** A condition is true in every state of a scope. */
-export function always(says: string, scope: string, condition: Condition): Reading {
-  return { kind: "always", says, scope, condition };
-}
+/** A statement, and the ways to decide it. */
+export const that = (says: string) => ({
+  /** An invariant holds in all of a scope: of the model, or of a mutant that does as it says. */
+  holds(code: string, scope: string, mutant?: string): Reading {
+    return { kind: "holds", says, code, scope, mutant };
+  },
+  /** A mutant violates an invariant: the rule that it replaces is needed. */
+  breaks(code: string, scope: string, mutant: string): Reading {
+    return { kind: "breaks", says, code, scope, mutant };
+  },
+  sometimes(scope: string, situation: Situation): Reading {
+    return { kind: "sometimes", says, scope, situation };
+  },
+  never(scope: string, situation: Situation): Reading {
+    return { kind: "never", says, scope, situation };
+  },
+  always(scope: string, condition: Condition): Reading {
+    return { kind: "always", says, scope, condition };
+  },
+  /** All cases are listed, or figures are worked out. */
+  counted: (count: () => Count): Reading => ({ kind: "enumeration", says, count }),
+  /** The comparison of the designs decides. */
+  measured: (count: (of: Measured) => Count): Reading => ({ kind: "measurement", says, count }),
+  /** There, a figure of one design is below that of another. */
+  less(one: string, other: string, figure: (of: Required<Figures>) => number): Reading {
+    return this.measured((of) => {
+      const [ours, theirs] = [figure(of(one)), figure(of(other))];
+      return [ours < theirs, `${ours} for ${one}, ${theirs} for ${other}`];
+    });
+  },
+  /** Nothing can be run: a source confirms it, contradicts it or, for null, none can tell. */
+  bySource: (...found: Count): Reading => ({ kind: "source", says, count: () => found }),
+});
 
 /** An event of a kind; `view` is all that was seen before it. */
 export function on<Kind extends EventKind>(
@@ -96,19 +101,4 @@ export function on<Kind extends EventKind>(
   seen: (view: View, event: EventOf<Kind>) => boolean = () => true,
 ): Situation {
   return { on: kind, seen: seen as Witness["seen"] };
-}
-
-/** All cases are listed, or figures are worked out. */
-export function counted(says: string, count: () => Count): Reading {
-  return { kind: "enumeration", says, count };
-}
-
-/** The comparison of the designs decides. */
-export function measured(says: string, count: (measured: Measured) => Count): Reading {
-  return { kind: "measurement", says, count };
-}
-
-/** Nothing can be run: a source confirms it, contradicts it or, for undefined, none can tell. */
-export function bySource(says: string, isTrue: boolean | undefined, found: string): Reading {
-  return { kind: "source", says, isTrue, found };
 }

@@ -4,13 +4,8 @@
  *
  * @module
  */
-import {
-  encodeTrail,
-  type Exploration,
-  type Properties,
-  startSearch,
-  walkPath,
-} from "../../checker/mod.ts";
+import type { Exploration, Properties } from "../../checker/mod.ts";
+import { encodeTrail, startSearch, walkPath } from "../../checker/mod.ts";
 import { type Figures, figuresOf } from "../comparison/compare.ts";
 import { contenders } from "../comparison/contenders.ts";
 import { invariants } from "../invariants.ts";
@@ -24,23 +19,10 @@ import type { Witness } from "../witness.ts";
 import { refutedClaims, witnesses } from "../witnesses.ts";
 import { designChoices } from "./choices.ts";
 import type { Claim, Condition, Measured, Reading } from "./claim.ts";
-import { onTheService, onTheUserGuide } from "./guides.ts";
-import { onRedoOnlyWrites, onTheLogAsDatabase } from "./notes.ts";
-import { onTwoTalks } from "./talks.ts";
+import { claimsOfDocuments } from "./documents.ts";
 import { type Finding, type Judgement, verdictOf } from "./verdict.ts";
 
-/** The claims of five documents, then the design choices. */
-export function allClaims(): Claim[] {
-  return [
-    onRedoOnlyWrites,
-    onTheLogAsDatabase,
-    onTwoTalks,
-    onTheService,
-    onTheUserGuide,
-    designChoices,
-  ]
-    .flatMap((claims) => claims());
-}
+export const allClaims: readonly Claim[] = [...claimsOfDocuments, ...designChoices];
 
 /** No search of a trial may have more states. */
 export const MAX_STATES = 200_000;
@@ -129,47 +111,35 @@ function argumentAt(system: ObservableSystem, question: Question, path: readonly
   return question.condition(new View(system.viewSource(walkPath(system, path).at(-1)!.after)));
 }
 
-/** Answers questions about one scope, or one mutant of it. */
-function answer(questions: readonly Question[]): Finding[] {
-  const [first] = questions as [Question];
-  const { scope } = first;
-  const variant = "mutant" in first ? first.mutant : undefined;
-  const system = systemOfScope(
-    scope,
-    variant === undefined ? undefined : named(mutants, "name", variant),
-  );
-  const { witnesses: paths, violations, complete, states, checks } = search(system, questions);
-  return questions.map((question, nth): Finding => {
-    const { says, kind } = question;
-    const isSought = kind === "sometimes" || kind === "breaks";
-    const code = "code" in question ? question.code : undefined;
-    const path = code ? violations.find(({ property }) => property === code)?.path : paths[nth];
-    if (path !== undefined) {
-      const trail = encodeTrail({ system: scope, ...variant && { variant }, path });
-      const found = `${path.length} step${path.length === 1 ? "" : "s"} in scope ${scope}` +
-        (variant ? `, where mutant ${variant} violates ${code}` : "");
-      if (isSought) return { says, isTrue: true, evidence: "witness", found, trail };
-      const argument = argumentAt(system, question, path);
-      return {
-        says,
-        isTrue: false,
-        evidence: "counterexample",
-        found,
-        trail,
-        ...argument && { argument },
-      };
-    }
-    const isVacuous = code ? checks[code] === 0 : kind === "never" && !paths[`${nth} asked`];
-    if (!complete || isVacuous) throw new Error(`scope ${scope} does not decide: ${says}`);
-    const what = code
-      ? `${code} holds in all`
-      : kind === "always"
-      ? "true in all"
-      : "in none of the";
-    const found = `${what} ${states.toLocaleString("en")} states of scope ${scope}`;
-    return { says, isTrue: !isSought, evidence: "invariant", found };
-  });
+/** What the search of its scope says to the n-th question. */
+function findingOf(
+  system: ObservableSystem,
+  question: Question,
+  nth: number,
+  run: Exploration,
+): Finding {
+  const { witnesses: paths, violations, complete, states, checks } = run;
+  const { says, kind, scope } = question;
+  const { code, mutant: variant } = "code" in question ? question : {};
+  const isSought = kind === "sometimes" || kind === "breaks";
+  const path = code ? violations.find(({ property }) => property === code)?.path : paths[nth];
+  if (path !== undefined) {
+    const trail = encodeTrail({ system: scope, ...variant && { variant }, path });
+    const found = `${path.length} step${path.length === 1 ? "" : "s"} in scope ${scope}` +
+      (variant ? `, where mutant ${variant} violates ${code}` : "");
+    const evidence = isSought ? "witness" : "counterexample";
+    const argument = isSought ? undefined : argumentAt(system, question, path);
+    return { says, isTrue: isSought, evidence, found, trail, ...argument && { argument } };
+  }
+  const isVacuous = code ? checks[code] === 0 : kind === "never" && !paths[`${nth} asked`];
+  if (!complete || isVacuous) throw new Error(`scope ${scope} does not decide: ${says}`);
+  const what = code ? `${code} holds in all` : kind === "always" ? "true in all" : "in none of the";
+  const where = `${states.toLocaleString("en")} states of scope ${scope}`;
+  return { says, isTrue: !isSought, evidence: "invariant", found: `${what} ${where}` };
 }
+
+const mutantOf = (question: Question) =>
+  "code" in question && question.mutant ? named(mutants, "name", question.mutant) : undefined;
 
 /**
  * Decides every reading of these claims.
@@ -180,31 +150,22 @@ export function trial(claims: readonly Claim[], onProgress?: (doing: string) => 
   const readings = [...new Set(claims.flatMap((claim) => claim.readings))];
   const findings = new Map<Reading, Finding>();
   const questions = readings.filter((reading) => "scope" in reading);
-  const searches = Map.groupBy(
-    questions,
-    (one) => `${one.scope} ${"mutant" in one ? one.mutant : ""}`,
-  );
+  const searches = Map.groupBy(questions, (one) => `${one.scope} ${mutantOf(one)?.name}`);
   for (const [nth, same] of [...searches.values()].entries()) {
     onProgress?.(`search ${nth + 1} of ${searches.size}: ${same[0]!.scope}`);
-    answer(same).forEach((finding, at) => findings.set(same[at]!, finding));
+    const system = systemOfScope(same[0]!.scope, mutantOf(same[0]!));
+    const run = search(system, same);
+    same.forEach((question, at) => findings.set(question, findingOf(system, question, at, run)));
   }
   const figures = new Map<string, Figures>();
   const measured: Measured = (name) => {
     onProgress?.(`measuring ${name}`);
-    if (!figures.has(name)) figures.set(name, figuresOf(named(contenders(), "name", name)));
+    if (!figures.has(name)) figures.set(name, figuresOf(named(contenders, "name", name)));
     return figures.get(name) as Required<Figures>;
   };
-  for (const reading of readings) {
-    if ("scope" in reading) continue;
-    const [isTrue, found] = "count" in reading
-      ? reading.count(measured)
-      : [reading.isTrue, reading.found];
-    findings.set(reading, {
-      says: reading.says,
-      isTrue: isTrue ?? null,
-      evidence: reading.kind,
-      found,
-    });
+  for (const reading of readings.filter((reading) => "count" in reading)) {
+    const [isTrue, found] = reading.count(measured);
+    findings.set(reading, { says: reading.says, isTrue, evidence: reading.kind, found });
   }
   return claims.map(({ readings, ...claim }) => {
     const found = readings.map((reading) => findings.get(reading)!);

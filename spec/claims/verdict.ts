@@ -11,13 +11,7 @@ export interface Finding {
   readonly says: string;
   /** Null where nothing can tell. */
   readonly isTrue: boolean | null;
-  readonly evidence:
-    | "invariant"
-    | "witness"
-    | "counterexample"
-    | "enumeration"
-    | "measurement"
-    | "source";
+  readonly evidence: keyof typeof EVIDENCE;
   /** What was found, in a few words. */
   readonly found: string;
   /** Of a witness or a counterexample: a shortest path, as `verify --replay` takes it. */
@@ -27,7 +21,7 @@ export interface Finding {
 }
 
 /** How a reading was decided, in words that follow "true" or "false". */
-export const EVIDENCE: Readonly<Record<Finding["evidence"], string>> = {
+export const EVIDENCE = {
   invariant: "by a search to the end",
   witness: "by a shortest witness",
   counterexample: "by a shortest counterexample",

@@ -227,7 +227,7 @@ function publishedBeside(designs: readonly Figures[]): Published[] {
 
 /** Takes the workload through every design: some seconds. */
 export function compare(onProgress?: (design: string) => void): Comparison {
-  const designs = contenders().map((design) => {
+  const designs = contenders.map((design) => {
     onProgress?.(design.name);
     return figuresOf(design);
   });

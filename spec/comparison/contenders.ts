@@ -182,7 +182,7 @@ export const ONE_ROW = model.workloadOf("x x x");
 const [T1, T2, T3] = ONE_ROW.updates as [model.Update, model.Update, model.Update];
 
 /** The designs, in the order of the table. */
-export const contenders = (): readonly Contender[] => [
+export const contenders: readonly Contender[] = [
   aurora,
   classicPostgres,
   {
