@@ -1,5 +1,5 @@
 /**
- * The comparison of the designs as a self-contained SVG image: a small bar chart for each figure.
+ * The comparison of the designs as tables, and as an SVG image with a bar chart for each figure.
  *
  * @module
  */
@@ -37,34 +37,41 @@ export function figureText(figure: number | undefined): string {
   return Number.isInteger(figure) ? formatCount(figure) : figure.toFixed(2);
 }
 
+/** The columns of each group, and a row of cells for each design that has any of their figures. */
+export function tablesOf({ designs }: Comparison) {
+  return [...Map.groupBy(COLUMNS, ({ group }) => group)].map(([title, columns]) => {
+    const rows = designs.filter((design) => columns.some(({ of }) => of(design) !== undefined))
+      .map((design) => [design.name, ...columns.map(({ of }) => figureText(of(design)))]);
+    return { title, columns, rows };
+  });
+}
+
 /** The image, with so many charts side by side. Its description has every figure in words. */
 export function comparisonSvg(comparison: Comparison, abreast = 5): string {
   const inner = abreast * PANEL.width;
   const intro = wrap(`${comparison.workload} ${LEGEND}`, inner / LETTER);
   const shapes = [text("title", 0, 16, TITLE), ...notes(intro, 36)];
   let y = 24 + intro.length * LINE;
-  for (const [group, columns] of Map.groupBy(COLUMNS, ({ group }) => group)) {
-    shapes.push(text("group", 0, y += 30, group), `<path d="M0 ${y + 6.5}h${inner}"/>`);
+  for (const { title, columns } of tablesOf(comparison)) {
+    shapes.push(text("group", 0, y += 30, title), `<path d="M0 ${y + 6.5}h${inner}"/>`);
     for (let first = 0; first < columns.length; first += abreast) {
       const row = columns.slice(first, first + abreast);
       // Bars begin at one height, however long the notes above them are.
       const top = 34 + LINE * Math.max(...row.map((column) => meaningOf(column).length));
-      shapes.push(
-        ...row.map((column, nth) =>
-          `<g transform="translate(${nth * PANEL.width} ${y})">${
-            panel(comparison, column, top)
-          }</g>`
-        ),
-      );
+      for (const [nth, column] of row.entries()) {
+        const place = `translate(${nth * PANEL.width} ${y})`;
+        shapes.push(`<g transform="${place}">${panel(comparison, column, top)}</g>`);
+      }
       y += top + ROW * Math.max(...row.map((column) => barsOf(comparison, column).length));
     }
   }
   const [width, height] = [inner + 2 * MARGIN, y + 2 * MARGIN];
-  const inWords = COLUMNS.map((column) =>
-    `${column.title}: ${
-      barsOf(comparison, column).map(({ name, value }) => `${name} ${figureText(value)}`).join("; ")
-    }.`
-  );
+  const inWords = COLUMNS.map((column) => {
+    const bars = barsOf(comparison, column).map(({ name, value }) =>
+      `${name} ${figureText(value)}`
+    );
+    return `${column.title}: ${bars.join("; ")}.`;
+  });
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" class="comparison" role="img" width="${width}" ` +
     `height="${height}" viewBox="${-MARGIN} ${-MARGIN} ${width} ${height}">`,

@@ -22,7 +22,6 @@ import {
 } from "../spec/verification.ts";
 import {
   basisOf,
-  COLUMNS,
   compare,
   headingOf,
   isChoice,
@@ -39,7 +38,7 @@ import { commandHelp, overviewHelp } from "./command.ts";
 import { modelMachines } from "./commands/chart.ts";
 import { mutantNamed } from "./commands/scopes.ts";
 import { playPath } from "./commands/replay.ts";
-import { comparisonSvg, figureText } from "./comparison_chart.ts";
+import { comparisonSvg, tablesOf } from "./comparison_chart.ts";
 import { exportText } from "./export_formats.ts";
 import { ALLOWED } from "./mutation/allowed.ts";
 import { modelFiles, specFiles } from "./mutation/instrument.ts";
@@ -307,13 +306,9 @@ function comparisonPage(): string {
         { name, summary, wait, scope },
       ) => [name, summary, wait?.chain.join(" → ") ?? "-", scope]),
     ),
-    ...[...Map.groupBy(COLUMNS, ({ group }) => group)].flatMap(([title, columns]) => [
+    ...tablesOf(comparison).flatMap(({ title, columns, rows }) => [
       `## ${title}`,
-      table(
-        ["Design", ...columns.map(({ title }) => title)],
-        designs.filter((design) => columns.some(({ of }) => of(design) !== undefined))
-          .map((design) => [design.name, ...columns.map(({ of }) => figureText(of(design)))]),
-      ),
+      table(["Design", ...columns.map(({ title }) => title)], rows),
       columns.map(({ title, meaning }) => `- **${title}**: ${meaning}`).join("\n"),
     ]),
     "## Beside the published figures",

@@ -4,39 +4,14 @@
  * @module
  */
 import { decodeTrail, replay } from "../../checker/mod.ts";
-import {
-  allClaims,
-  basisOf,
-  type ClaimVerdict,
-  EVIDENCE,
-  type Finding,
-  headingOf,
-  isChoice,
-  type Judgement,
-  trial,
-} from "../../spec/trial.ts";
+import type { ClaimVerdict, Finding, Judgement } from "../../spec/trial.ts";
+import { allClaims, basisOf, EVIDENCE, headingOf, isChoice, trial } from "../../spec/trial.ts";
 import { systemOfScope } from "../../spec/verification.ts";
 import { print } from "../../traces/mod.ts";
-import {
-  EXIT,
-  type ExitCode,
-  type Options,
-  readArguments,
-  resultsAsJson,
-  UsageError,
-} from "../command.ts";
+import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../command.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { redoubt } from "../installation.ts";
-import {
-  countOf,
-  type Io,
-  labelled,
-  type Page,
-  pageFor,
-  statusLine,
-  type Style,
-  wrap,
-} from "../terminal.ts";
+import { countOf, type Io, labelled, type Page, pageFor, statusLine, wrap } from "../terminal.ts";
 
 export const options = {
   ledger: { type: "string", value: "FILE", summary: "Records the verdicts of all claims" },
@@ -47,7 +22,7 @@ export const options = {
  * Holds the trial. A claim that is false is no violation: the exit code is 0. Throws a
  * {@link UsageError} for a claim that there is not.
  */
-export async function run(args: string[], terminal: Io): Promise<ExitCode> {
+export async function run(args: string[], terminal: Io): Promise<number> {
   const { values: { json, ledger }, positionals: ids } = readArguments(args, options);
   const io = reportingBeside([ledger], terminal);
   const areIds = ids.length > 0 && ids.every((id) => /^\w-\d+$/.test(id));
@@ -91,7 +66,7 @@ function claimsAbout(words: readonly string[]) {
   throw new UsageError(`no claim speaks of ${words.join(" and ")}; give words, or ids such as 1-7`);
 }
 
-const LOOKS: Readonly<Record<ClaimVerdict, keyof Style>> = {
+const LOOKS: Readonly<Record<ClaimVerdict, keyof Page["style"]>> = {
   "true": "good",
   "settled": "good",
   "partly true": "unsure",
@@ -99,35 +74,30 @@ const LOOKS: Readonly<Record<ClaimVerdict, keyof Style>> = {
   "open": "faint",
 };
 
+const isSourced = (one: Judgement) => basisOf(one) === "by source alone";
+
+/** How many claims, or design choices, have each verdict. */
+function sumOf(noun: string, same: readonly Judgement[]): string {
+  const groups = Object.groupBy(same, ({ verdict }) => verdict);
+  const counts = (Object.keys(LOOKS) as ClaimVerdict[]).filter((word) => word in groups)
+    .map((word) => `${groups[word]!.length} ${word}`);
+  const sourced = same.filter(isSourced).length;
+  return `${countOf(same.length, noun)}: ${counts.join(", ")}; ${sourced} by source alone.`;
+}
+
 /** A block for each document, one for the design choices, and the sum. */
 function listed(judgements: readonly Judgement[], { style, width }: Page): string[][] {
   const row = (one: Judgement) => {
-    const isSourced = basisOf(one) === "by source alone";
-    return wrap(`${one.says}${isSourced ? " (by source alone)" : ""}`, width - 21).map((line, at) =>
-      at > 0
-        ? " ".repeat(21) + line
-        : `  ${one.id.padEnd(6)}${style[LOOKS[one.verdict]](one.verdict.padEnd(13))}${line}`
-    );
+    const head = `  ${one.id.padEnd(6)}${style[LOOKS[one.verdict]](one.verdict.padEnd(13))}`;
+    return wrap(`${one.says}${isSourced(one) ? " (by source alone)" : ""}`, width - 21)
+      .map((line, at) => (at === 0 ? head : " ".repeat(21)) + line);
   };
+  const blocks = [...Map.groupBy(judgements, headingOf)]
+    .map(([title, same]) => [style.strong(title), ...same.flatMap(row)]);
   const sums = [...Map.groupBy(judgements, ({ id }) => isChoice(id) ? "design choice" : "claim")]
-    .flatMap(([noun, same]) => {
-      const counts = Object.keys(LOOKS).map((word) =>
-        [same.filter(({ verdict }) => verdict === word).length, word] as const
-      )
-        .filter(([count]) => count > 0).map((pair) => pair.join(" "));
-      const sourced = same.filter((one) => basisOf(one) === "by source alone").length;
-      return wrap(
-        `${countOf(same.length, noun)}: ${counts.join(", ")}; ${sourced} by source alone.`,
-        width,
-      );
-    });
+    .flatMap(([noun, same]) => wrap(sumOf(noun, same), width));
   const next = judgements.find(({ verdict }) => verdict === "false") ?? judgements[0]!;
-  return [
-    ...[...Map.groupBy(judgements, headingOf)].map((
-      [title, same],
-    ) => [style.strong(title), ...same.flatMap(row)]),
-    [...sums, `${style.strong("Next")}  ${redoubt("claims")} ${next.id}`],
-  ];
+  return [...blocks, [...sums, `${style.strong("Next")}  ${redoubt("claims")} ${next.id}`]];
 }
 
 /** A claim as an argument: each reading with its evidence, then what is true instead. */
@@ -139,13 +109,8 @@ function argued(judgement: Judgement, page: Page): string[] {
     `${style[LOOKS[verdict]](verdict.toUpperCase())}  ${style.strong(id)}  ${basisOf(judgement)}`,
     ...wrap(says, width - 2).map((line) => `  ${line}`),
     ...wrap(`Source: ${source}`, width - 2).map((line) => `  ${style.faint(line)}`),
-    ...findings.flatMap((
-      finding,
-      nth,
-    ) => ["", ...findingLines(labels[nth] ?? "Reading", finding, page)]),
-    ...instead === undefined
-      ? []
-      : ["", ...labelled(verdict === "true" ? "Note" : "Instead", instead, page)],
+    ...findings.flatMap((one, nth) => ["", ...findingLines(labels[nth] ?? "Reading", one, page)]),
+    ...instead ? ["", ...labelled(verdict === "true" ? "Note" : "Instead", instead, page)] : [],
     ...findings.some(({ trail }) => trail)
       ? ["", `  ${style.strong("See it")}    ${redoubt("explore")} ${id}`]
       : [],
@@ -154,14 +119,11 @@ function argued(judgement: Judgement, page: Page): string[] {
 
 function findingLines(label: string, finding: Finding, page: Page): string[] {
   const { says, isTrue, evidence, found, trail, argument } = finding;
-  const [answer, look] = isTrue === null
-    ? ["Open", "faint"] as const
-    : isTrue
-    ? ["True", "good"] as const
-    : ["False", "bad"] as const;
+  const word = isTrue === null ? "open" : `${isTrue}` as const;
+  const answer = word[0]!.toUpperCase() + word.slice(1);
   return [
     ...labelled(label, says, page),
-    ...labelled(answer, `${EVIDENCE[evidence]}: ${found}`, page, look),
+    ...labelled(answer, `${EVIDENCE[evidence]}: ${found}`, page, LOOKS[word]),
     ...evidence === "counterexample" ? pathLines(trail!, argument === undefined, page) : [],
     ...argument === undefined ? [] : [
       ...labelled("There", argument.why, page),
@@ -169,9 +131,7 @@ function findingLines(label: string, finding: Finding, page: Page): string[] {
       ...labelled("Then", argument.so, page),
     ],
     // Commands are never broken into lines: they are there to be copied.
-    ...trail === undefined
-      ? []
-      : [`  ${page.style.strong("Again")}     ${redoubt("verify")} --replay ${trail}`],
+    ...trail ? [`  ${page.style.strong("Again")}     ${redoubt("verify")} --replay ${trail}`] : [],
   ];
 }
 

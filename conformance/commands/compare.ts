@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { type Column, COLUMNS, compare, type Comparison, publishedRows } from "../../spec/trial.ts";
+import { type Column, compare, type Comparison, publishedRows } from "../../spec/trial.ts";
 import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../command.ts";
-import { comparisonSvg, figureText } from "../comparison_chart.ts";
+import { comparisonSvg, tablesOf } from "../comparison_chart.ts";
 import { reportingBeside, reportWritten, writeOutput } from "../files.ts";
 import { redoubt } from "../installation.ts";
 import { type Io, labelled, type Page, pageFor, statusLine, wrap } from "../terminal.ts";
@@ -19,14 +19,10 @@ export const options = {
 
 /** Compares the designs. Throws a {@link UsageError} for wrong arguments. */
 export async function run(args: string[], terminal: Io): Promise<number> {
-  const { values: { all = false, json = false, postgres, out }, positionals } = readArguments(
-    args,
-    options,
-  );
+  const { values, positionals: [stray] } = readArguments(args, options);
+  const { all = false, json = false, postgres, out } = values;
   const io = reportingBeside([out], terminal);
-  if (positionals.length > 0) {
-    throw new UsageError(`compare takes all designs, and no ${positionals[0]}`);
-  }
+  if (stray !== undefined) throw new UsageError(`compare takes all designs, and no ${stray}`);
   if (postgres && out !== undefined) throw new UsageError("--out draws the models, not --postgres");
   if (postgres) return (await import("../postgres/measurement.ts")).compareWithServer(json, io);
   const status = statusLine(io);
@@ -42,34 +38,27 @@ export async function run(args: string[], terminal: Io): Promise<number> {
 
 function comparisonText(comparison: Comparison, all: boolean, page: Page): string {
   const { style, width } = page;
+  const note = (text: string) => all ? hanging(text, page).map(style.faint) : [];
   const next = all ? redoubt("claims") : `${redoubt("compare")} --all`;
   return [
     ...wrap(`${comparison.workload} A dash: not in the model of that design.`, width),
     "",
     ...comparison.designs.flatMap(({ name, summary, wait }) => [
       ...hanging(`${name}: ${summary}`, page),
-      ...all && wait ? hanging(`Its rounds: ${wait.chain.join(" > ")}`, page).map(style.faint) : [],
+      ...wait ? note(`Its rounds: ${wait.chain.join(" > ")}`) : [],
     ]),
-    ...[...Map.groupBy(COLUMNS, ({ group }) => group)].flatMap(([title, columns]) => [
+    ...tablesOf(comparison).flatMap(({ title, columns, rows }) => [
       "",
       style.strong(title),
-      ...tableLines(comparison, columns, page),
-      ...all
-        ? columns.flatMap(({ title, meaning }) =>
-          hanging(`${title}: ${meaning}`, page).map(style.faint)
-        )
-        : [],
+      ...tableLines(columns, rows, page),
+      ...columns.flatMap(({ title, meaning }) => note(`${title}: ${meaning}`)),
     ]),
     "",
     style.strong("Is what was published reproduced, in direction or structure?"),
-    ...publishedRows(comparison).flatMap(([answer, what, published, model]) =>
-      labelled(
-        answer!,
-        [`${what}.`, `Published: ${published}. The models: ${model}.`],
-        page,
-        answer === "yes" ? "good" : "unsure",
-      )
-    ),
+    ...publishedRows(comparison).flatMap(([answer, what, published, model]) => {
+      const says = [`${what}.`, `Published: ${published}. The models: ${model}.`];
+      return labelled(answer!, says, page, answer === "yes" ? "good" : "unsure");
+    }),
     "",
     `${style.strong("Next")}  ${next}`,
     "",
@@ -80,25 +69,16 @@ function hanging(text: string, { width }: Page): string[] {
   return wrap(text, width - 4).map((line, row) => `${row === 0 ? "  " : "    "}${line}`);
 }
 
-/** A row for each design that has any of these figures. Titles take as many lines as they need. */
-function tableLines(
-  { designs }: Comparison,
-  columns: readonly Column[],
-  { style, width }: Page,
-): string[] {
+/** Titles take as many lines as they need. */
+function tableLines(columns: Column[], rows: string[][], { style, width }: Page): string[] {
   const room = Math.max(9, Math.min(13, Math.floor((width - 17) / columns.length)));
   const heads = columns.map(({ title }) =>
     title.split(/(?<=,) /).flatMap((part) => wrap(part, room - 1))
   );
   const height = Math.max(...heads.map(({ length }) => length));
-  const line = (name: string, cells: readonly string[]) =>
-    `  ${name.padEnd(15)}${cells.map((cell) => cell.padStart(room)).join("")}`.trimEnd();
-  return [
-    ...Array.from(
-      { length: height },
-      (_, row) => style.faint(line("", heads.map((head) => head.at(row - height) ?? ""))),
-    ),
-    ...designs.filter((design) => columns.some(({ of }) => of(design) !== undefined))
-      .map((design) => line(design.name, columns.map(({ of }) => figureText(of(design))))),
-  ];
+  const headRow = (row: number) => ["", ...heads.map((head) => head.at(row - height) ?? "")];
+  const line = ([name, ...cells]: string[]) =>
+    `  ${name!.padEnd(15)}${cells.map((cell) => cell.padStart(room)).join("")}`.trimEnd();
+  const head = Array.from({ length: height }, (_, row) => style.faint(line(headRow(row))));
+  return [...head, ...rows.map(line)];
 }

@@ -217,7 +217,7 @@ function walLines(records: readonly WalContents[], file: string): Line[] {
     const [from, upto] = [round * CLIENTS, (round + 1) * CLIENTS];
     const [before, after] = [modelAfter(from), modelAfter(upto)];
     return (["images", "bytes"] as const).map((figure) => {
-      const model = (after[figure] - before[figure]) / CLIENTS;
+      const model = (after.cost[figure] - before.cost[figure]) / CLIENTS;
       const server = own.slice(ends[from], ends[upto])
         .reduce((sum, record) => sum + record[figure], 0) / CLIENTS;
       const agrees = figure === "images"

@@ -16,81 +16,59 @@ export interface Column {
   readonly of: (figures: Figures) => number | undefined;
 }
 
-const group = (group: string, columns: readonly [string, string, Column["of"]][]): Column[] =>
-  columns.map(([title, meaning, of]) => ({ group, title, meaning, of }));
+const group = (group: string, columns: Record<string, [string, Column["of"]]>): Column[] =>
+  Object.entries(columns).map(([title, [meaning, of]]) => ({ group, title, meaning, of }));
 
 export const COLUMNS: readonly Column[] = [
-  ...group("What is written for a transaction", [
-    [
-      "writes, 1 client",
+  ...group("What is written for a transaction", {
+    "writes, 1 client": [
       "writes to its disks or copies, without mirrors",
-      ({ alone }) => alone?.writes,
+      (one) => one.alone?.writes,
     ],
-    [
-      `writes, ${CLIENTS} clients`,
+    [`writes, ${CLIENTS} clients`]: [
       "the same at best: all share one flush, or one batch to each copy",
-      ({ together }) => together?.writes,
+      (one) => one.together?.writes,
     ],
-    [
-      "writes, all disks",
+    "writes, all disks": [
       "with one client, those of mirrors and replicas included",
-      ({ alone }) => alone?.diskWrites,
+      (one) => one.alone?.diskWrites,
     ],
-    [
-      "bytes",
-      "to its own disks or copies; of a journal, only the log",
-      ({ alone }) => alone?.bytes,
-    ],
-    [
-      "page writes",
+    "bytes": ["to its own disks or copies; of a journal, only the log", (one) => one.alone?.bytes],
+    "page writes": [
       "whole pages among them, in place or to a double-write buffer",
-      ({ alone, isLogOnly }) => isLogOnly ? undefined : alone?.pageWrites,
+      (one) => one.isLogOnly ? undefined : one.alone?.pageWrites,
     ],
-  ]),
-  ...group("What a transaction waits for", [
-    [
-      "rounds",
+  }),
+  ...group("What a transaction waits for", {
+    "rounds": [
       "messages in a row, one way each: a round trip is two, and so is a write to a disk",
-      ({ wait }) => wait?.rounds,
+      (one) => one.wait?.rounds,
     ],
-    [
-      "messages",
+    "messages": [
       "all that lead up to its acknowledgement; the leader of a journal has one of its copies",
-      ({ wait }) => wait?.messages,
+      (one) => one.wait?.messages,
     ],
-    [
-      "rounds in conflict",
+    "rounds in conflict": [
       "the later of two writers of one row, a second try included",
-      ({ waitInConflict }) => waitInConflict?.rounds,
+      (one) => one.waitInConflict?.rounds,
     ],
-    [
-      "messages in conflict",
-      "all that lead up to that one",
-      ({ waitInConflict }) => waitInConflict?.messages,
-    ],
-  ]),
-  ...group("Faults and readers", [
-    [
-      "records redone",
-      "by the instance after the crash, before it opens",
-      ({ replayed }) => replayed,
-    ],
-    [
-      "lost with an AZ",
+    "messages in conflict": ["all that lead up to that one", (one) => one.waitInConflict?.messages],
+  }),
+  ...group("Faults and readers", {
+    "records redone": ["by the instance after the crash, before it opens", (one) => one.replayed],
+    "lost with an AZ": [
       "acknowledged commits that no other AZ has: none, the last batch, or all so far",
-      ({ lostWithAz }) => lostWithAz,
+      (one) => one.lostWithAz,
     ],
-    [
-      "seen late",
+    "seen late": [
       "acknowledged commits that a reader on another node misses: none, or some of the last batch",
-      ({ late }) => late,
+      (one) => one.late,
     ],
-    [
-      "writes of a reader",
+    "writes of a reader": [
       "what a replica writes itself for each transaction",
-      ({ readerWrites }) => readerWrites,
+      (one) => one.readerWrites,
     ],
-  ]),
+  }),
 ];
 
 export const PUBLISHED_HEAD: readonly string[] = ["Reproduced", "What", "Published", "The models"];

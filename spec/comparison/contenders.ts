@@ -11,8 +11,6 @@ import { observableStorage } from "../refinement.ts";
 
 type Updates = readonly model.Update[];
 
-const systemOf = (design: model.Design) => observed("comparison", design);
-
 /** A design in the comparison. Its steps are given by the names of their moves. */
 export interface Contender {
   readonly name: string;
@@ -41,8 +39,11 @@ export interface Contender {
   readonly colocated?: readonly RegExp[];
 }
 
-const each = (batch: Updates, ...moves: string[]) =>
-  moves.flatMap((move) =>
+const systemOf = (design: model.Design) => observed("comparison", design);
+
+/** Each of these moves for every transaction of a batch. */
+const each = (batch: Updates, moves: string) =>
+  moves.split(" ").flatMap((move) =>
     batch.map(({ txn, page }) => move.replace("TXN", txn).replace("PAGE", page))
   );
 
@@ -103,7 +104,7 @@ export const classicPostgres: Contender = {
   scope: "postgres",
   system: (workload) => systemOf(model.postgres(workload, "on")),
   commit: (batch) => [
-    ...each(batch, "TXN.changes.PAGE", "TXN.commits"),
+    ...each(batch, "TXN.changes.PAGE TXN.commits"),
     "server.begins.a.flush",
     "disk.flushes.the.WAL",
   ],
@@ -116,31 +117,28 @@ export const classicPostgres: Contender = {
   disks: /^disk$/,
 };
 
-function classicMysql(setUp: "mirrored" | "binlog"): Omit<Contender, "name" | "summary" | "scope"> {
-  const [chain, isMirrored] = [model.CHAINS[setUp], setUp === "mirrored"];
-  const through = (link: string): string[] => [
-    ...(chain[link] ?? []).flatMap((next) => [`${next}.gets.the.write`, ...through(next)]),
-    `${link}.is.done`,
-  ];
+function classicMysql(setUp: "mirrored" | "binlog"): Omit<Contender, "name" | "summary"> {
+  const through = (link: string): string[] => {
+    const behind = model.CHAINS[setUp][link] ?? [];
+    return [
+      ...behind.flatMap((one) => [`${one}.gets.the.write`, ...through(one)]),
+      `${link}.is.done`,
+    ];
+  };
   const twoWrites = [...through("host"), ...through("host")];
+  const onReplica = (...moves: string[]) => setUp === "binlog" ? moves : [];
   return {
+    scope: `mysql-${setUp}`,
     system: (workload) => systemOf(model.mysql(workload, setUp)),
     commit: (batch) => [
       ...each(batch, "TXN.commits"),
       "primary.flushes.its.logs",
       ...twoWrites,
-      ...isMirrored
-        ? []
-        : ["replica.fetches.the.binlog", ...each(batch, "replica.executes.a.commit")],
+      ...onReplica("replica.fetches.the.binlog", ...each(batch, "replica.executes.a.commit")),
     ],
     checkpoint: (pages) =>
-      pages.flatMap((
-        page,
-      ) => [
-        `primary.writes.page.${page}`,
-        ...twoWrites,
-        ...isMirrored ? [] : [`replica.writes.page.${page}`],
-      ]),
+      pages.map((page) => `writes.page.${page}`)
+        .flatMap((does) => [`primary.${does}`, ...twoWrites, ...onReplica(`replica.${does}`)]),
     crash: ["primary.crashes"],
     disks: /^ebs1$/,
     away: /^(ebs2|mirror2|replica)$/,
@@ -148,27 +146,38 @@ function classicMysql(setUp: "mirrored" | "binlog"): Omit<Contender, "name" | "s
   };
 }
 
-/** The copies of a journal that an entry waits for, and the one that it does not. */
-const majority = (journal: string) => [`${journal}-a.stores`, `${journal}-b.stores`];
-const JOURNAL = { disks: /-[abc]$/, away: /^(journal|decisions)-[bc]$/, isLogOnly: true } as const;
 const LEADER = /^journal(-a)?$/;
 
+/** What the designs share that stand on journals of three copies. */
+const onJournals = (design: typeof model.dsql) => ({
+  system: (workload: model.Workload) => systemOf(design(workload, { copies: 3 })),
+  disks: /-[abc]$/,
+  away: /^(journal|decisions)-[bc]$/,
+  isLogOnly: true as const,
+  colocated: [LEADER],
+});
+
+/** The copies of a journal that an entry waits for. */
+const majority = (journal: string) => [`${journal}-a.stores`, `${journal}-b.stores`];
+
+const stored = (batch: Updates) => [
+  ...majority("journal"),
+  ...each(batch, "TXN.hears.of.its.commit"),
+];
 const dsqlAsks = (batch: Updates) =>
-  each(batch, "TXN.begins", "TXN.asks.to.commit", "adjudicator.decides.TXN");
-const dsqlEnds = (batch: Updates) => [
-  ...majority("journal"),
-  ...each(batch, "TXN.hears.of.its.commit"),
-  "storage.follows.the.journal",
+  each(batch, "TXN.begins TXN.asks.to.commit adjudicator.decides.TXN");
+const dsqlEnds = (batch: Updates) => [...stored(batch), "storage.follows.the.journal"];
+const asksForLock = (batch: Updates) => each(batch, "TXN.asks.for.the.lock");
+const locked = (batch: Updates) => [
+  ...each(batch, "TXN.gets.the.lock TXN.writes"),
+  ...stored(batch),
 ];
-const lockedCommit = (batch: Updates) => [
-  ...each(batch, "TXN.gets.the.lock", "TXN.writes"),
-  ...majority("journal"),
-  ...each(batch, "TXN.hears.of.its.commit"),
-];
+const ordered = (batch: Updates) => [...each(batch, "TXN.is.submitted"), ...majority("journal")];
 const onShards = (...moves: string[]) =>
   moves.flatMap((move) => model.SHARDS.map((shard) => move.replace("SHARD", shard)));
+const THIRD_COPIES = [...onShards("SHARD-log-c.stores"), "decisions-c.stores"];
 const prepare = (txn: string) => onShards(`${txn}.prepares.SHARD`);
-const votesAndDecision = (txn: string) => [
+const decided = (txn: string) => [
   ...onShards(...majority("SHARD-log"), "SHARD.is.prepared", `SHARD.votes.for.${txn}`),
   `${txn}.decides`,
   ...majority("decisions"),
@@ -188,14 +197,12 @@ export const contenders: readonly Contender[] = [
   {
     name: "MySQL, mirrored",
     summary: "Every write goes through a chain of four disks in two AZs.",
-    scope: "mysql-mirrored",
     ...classicMysql("mirrored"),
   },
   {
     name: "MySQL, binlog",
     summary:
       "One disk; a replica in another AZ fetches the binlog, and executes each commit again.",
-    scope: "mysql-binlog",
     ...classicMysql("binlog"),
     reader: "replica",
   },
@@ -208,10 +215,7 @@ export const contenders: readonly Contender[] = [
     commit: (batch) =>
       each(
         batch,
-        "TXN.changes.PAGE",
-        "TXN.commits",
-        "publisher.decodes.a.record",
-        "publisher.decodes.a.record",
+        "TXN.changes.PAGE TXN.commits publisher.decodes.a.record publisher.decodes.a.record",
       ),
     reader: "subscriber",
   },
@@ -222,7 +226,7 @@ export const contenders: readonly Contender[] = [
     scope: "global",
     system: (workload) => systemOf(model.globalDatabase(workload, ["eu"])),
     start: ["us.becomes.the.primary"],
-    commit: (batch) => each(batch, "us.commits.TXN", "eu.follows.us"),
+    commit: (batch) => each(batch, "us.commits.TXN eu.follows.us"),
     reader: "eu",
   },
   {
@@ -230,52 +234,29 @@ export const contenders: readonly Contender[] = [
     summary:
       "Another engine: an adjudicator checks for conflicts, then two of three copies of a journal store the commit.",
     scope: "dsql-journal",
-    system: (workload) => systemOf(model.dsql(workload, { copies: 3 })),
-    commit: (
-      batch,
-    ) => [...dsqlAsks(batch), ...dsqlEnds(batch), "journal-c.stores"],
+    ...onJournals(model.dsql),
+    commit: (batch) => [...dsqlAsks(batch), ...dsqlEnds(batch), "journal-c.stores"],
     conflict: [...dsqlAsks([T1, T2]), ...dsqlAsks([T3]), ...dsqlEnds([T1, T3])],
-    ...JOURNAL,
     colocated: [LEADER, /^T[23]$/],
   },
   {
     name: "Lock manager",
     summary: "Several writers take locks from one manager, and commit to a shared journal.",
     scope: "writers-locks",
-    system: (workload) => systemOf(model.locks(workload, { copies: 3 })),
-    commit: (
-      batch,
-    ) => [...each(batch, "TXN.asks.for.the.lock"), ...lockedCommit(batch), "journal-c.stores"],
-    conflict: [
-      ...each([T1, T2], "TXN.asks.for.the.lock"),
-      ...lockedCommit([T1]),
-      ...lockedCommit([T2]),
-    ],
-    ...JOURNAL,
-    colocated: [LEADER],
+    ...onJournals(model.locks),
+    commit: (batch) => [...asksForLock(batch), ...locked(batch), "journal-c.stores"],
+    conflict: [...asksForLock([T1, T2]), ...locked([T1]), ...locked([T2])],
   },
   {
     name: "Two-phase",
     summary:
       "Two shards store their votes in journals of three copies, then the coordinator its decision.",
     scope: "writers-two-phase",
-    system: (workload) => systemOf(model.twoPhase(workload, { copies: 3 })),
+    ...onJournals(model.twoPhase),
     commit: (batch) =>
-      batch.flatMap(({ txn }) => [
-        ...prepare(txn),
-        ...votesAndDecision(txn),
-        ...onShards("SHARD-log-c.stores"),
-        "decisions-c.stores",
-      ]),
+      batch.flatMap(({ txn }) => [...prepare(txn), ...decided(txn), ...THIRD_COPIES]),
     takesTurns: true,
-    conflict: [
-      prepare("T1"),
-      "T2.prepares.s1",
-      votesAndDecision("T1"),
-      prepare("T3"),
-      votesAndDecision("T3"),
-    ].flat(),
-    ...JOURNAL,
+    conflict: [prepare("T1"), "T2.prepares.s1", decided("T1"), prepare("T3"), decided("T3")].flat(),
     colocated: [/^(T\d+|decisions(-a)?)$/, /^s1(-log(-a)?)?$/, /^s2(-log(-a)?)?$/],
   },
   {
@@ -283,21 +264,13 @@ export const contenders: readonly Contender[] = [
     summary:
       "A journal on a node of its own orders all transactions; then two writers execute them.",
     scope: "writers-order",
-    system: (workload) => systemOf(model.globalOrder(workload, { copies: 3 })),
+    ...onJournals(model.globalOrder),
     commit: (batch, done) => [
-      ...each(batch, "TXN.is.submitted"),
-      ...majority("journal"),
+      ...ordered(batch),
       ...[done, done + 1].map((nth) => `${model.writerOf(nth)}.executes`),
       "journal-c.stores",
     ],
-    conflict: [
-      ...each([T1, T2], "TXN.is.submitted"),
-      ...majority("journal"),
-      "w1.executes",
-      "w2.executes",
-    ],
-    ...JOURNAL,
+    conflict: [...ordered([T1, T2]), "w1.executes", "w2.executes"],
     reader: "w2",
-    colocated: [LEADER],
   },
 ];

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ReplayedTransition } from "../../checker/mod.ts";
-import { type Lsn, NO_LSN } from "../../model/basics.ts";
+import type { Lsn } from "../../model/basics.ts";
 import type { Shown } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { OBSERVER } from "../neighbours/refinement.ts";
@@ -14,12 +14,7 @@ import type { Contender } from "./contenders.ts";
 /** Sizes that are assumed, the same for every design. Unit: bytes. */
 export const BYTES = { change: 80, commit: 40, page: 8192 } as const;
 
-/** What a record of a log holds. */
-interface Contents {
-  readonly page?: string | undefined;
-  readonly commit?: boolean | undefined;
-  readonly image?: boolean | undefined;
-}
+type Contents = { readonly page?: string; readonly commit?: boolean; readonly image?: boolean };
 
 /** The journals of two-phase commit show no records: each entry stands for one transaction. */
 const ENTRY: Contents = { page: "", commit: true };
@@ -29,17 +24,21 @@ function sizeOf({ page, commit, image }: Contents): number {
     (image ? BYTES.page : 0);
 }
 
-/** Follows the trace of a run. */
+export interface Cost {
+  /** Writes that the writer sends, as S17 §3.2 counts them: without those to mirrors. */
+  writes: number;
+  bytes: number;
+  /** Those of them that are whole pages, and the log records that hold one. */
+  pageWrites: number;
+  images: number;
+  /** Writes on all disks. */
+  diskWrites: number;
+}
+
+/** The counts of the trace of a run. */
 export class Meter {
-  /** Writes that the writer sends itself, their bytes, and those of them that are whole pages. */
-  writes = 0;
-  bytes = 0;
-  pageWrites = 0;
-  /** Writes on all disks, mirrors included; and those that the reader makes. */
-  diskWrites = 0;
+  readonly cost: Cost = { writes: 0, bytes: 0, pageWrites: 0, images: 0, diskWrites: 0 };
   readerWrites = 0;
-  /** Log records that hold a whole page. */
-  images = 0;
   /** Records that the instance redoes before it opens; undefined without a crash. */
   replayed: number | undefined;
   /** The most commits at any time that no node outside the AZ of the writer had. */
@@ -48,25 +47,26 @@ export class Meter {
   late: number | undefined;
 
   readonly #design: Contender;
-  readonly #records = new Map<Lsn, Contents>();
-  readonly #ends = new Map<string, Lsn>();
+  readonly #records: Contents[] = [];
+  readonly #ends = new Map<string, number>();
   #lastCopy: string | undefined;
   #acked = 0;
   #away = 0;
   #seen = 0;
 
-  constructor(design: Contender) {
+  constructor(design: Contender, events: readonly TraceEvent[]) {
     this.#design = design;
+    for (const event of events) this.#take(event);
   }
 
-  take(event: TraceEvent): void {
+  #take(event: TraceEvent): void {
     const { reader, disks } = this.#design;
     switch (event.kind) {
       case "write":
       case "log-append":
-        this.#records.set(event.lsn, event);
+        this.#records[Number(event.lsn) - 1] = event;
         this.#lastCopy = undefined;
-        if ("image" in event) this.images++;
+        if ("image" in event) this.cost.images++;
         // These models have no disks, and so a commit is done with its record.
         if (disks === undefined && event.commit) this.#acked++;
         break;
@@ -104,29 +104,23 @@ export class Meter {
   }
 
   #countWrite(node: string): void {
-    this.diskWrites++;
-    if (this.#design.disks!.test(node)) this.writes++;
+    this.cost.diskWrites++;
+    if (this.#design.disks!.test(node)) this.cost.writes++;
     if (node === this.#design.reader) this.readerWrites++;
   }
 
   #countPage(): void {
-    this.pageWrites++;
-    this.bytes += BYTES.page;
+    this.cost.pageWrites++;
+    this.cost.bytes += BYTES.page;
   }
 
   /** A log on a disk grows up to an LSN. */
   #countLog(node: string, what: string, upto: Lsn): void {
-    const records = Array.from(
-      { length: Number(upto) },
-      (_, nth) => this.#records.get(BigInt(nth + 1)) ?? ENTRY,
-    );
-    const added = records.slice(Number(this.#ends.get(`${what} ${node}`) ?? NO_LSN));
-    this.#ends.set(`${what} ${node}`, upto);
-    if (this.#design.disks!.test(node)) {
-      for (const record of added) {
-        this.bytes += sizeOf(record);
-      }
-    }
+    const [log, { disks }] = [`${what} ${node}`, this.#design];
+    const records = Array.from({ length: Number(upto) }, (_, nth) => this.#records[nth] ?? ENTRY);
+    const added = disks!.test(node) ? records.slice(this.#ends.get(log)) : [];
+    for (const record of added) this.cost.bytes += sizeOf(record);
+    this.#ends.set(log, records.length);
     if (!this.#design.away?.test(node)) return;
     this.#away = Math.max(this.#away, records.filter(({ commit }) => commit).length);
   }
