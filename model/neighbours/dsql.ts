@@ -38,10 +38,10 @@ const processor = setup({
   states: {
     idle: { on: { begin: { target: "open", actions: ["takeSnapshot", "showSnapshot"] } } },
     open: {
-      on: { askForRow: { actions: "sendRead" }, row: { actions: "showRow" }, finish: "ending" },
+      on: { askForRow: { actions: "sendRead" }, row: { actions: "showRow" }, finish: "committing" },
     },
     // A conflict comes in the step that asks, and so both states must show it.
-    ending: {
+    committing: {
       initial: "asking",
       states: {
         asking: { on: { tellWrite: { target: "asked", actions: "sendWrite" } } },

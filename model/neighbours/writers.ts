@@ -70,9 +70,11 @@ const locker = setup({
     },
     holding: { on: { write: { target: "committing", actions: "sendCommit" } } },
     committing: {
-      on: { durable: { guard: "isDurable", target: "done", actions: ["showAck", "sendUnlock"] } },
+      on: {
+        durable: { guard: "isDurable", target: "committed", actions: ["showAck", "sendUnlock"] },
+      },
     },
-    done: {},
+    committed: {},
   },
 });
 
@@ -192,8 +194,10 @@ export const shard = setup({
         timeOut: { guard: "mayAbortAlone", target: "free", actions: ["showDecision", "unlockRow"] },
       },
       states: {
-        logging: { on: { durable: { guard: "isDurable", target: "ready", actions: "showVote" } } },
-        ready: { on: { tellVote: { guard: "isHolder", actions: "sendVote" } } },
+        logging: {
+          on: { durable: { guard: "isDurable", target: "prepared", actions: "showVote" } },
+        },
+        prepared: { on: { tellVote: { guard: "isHolder", actions: "sendVote" } } },
       },
     },
   },
