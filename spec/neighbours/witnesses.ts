@@ -58,6 +58,10 @@ export const neighbourWitnesses: readonly Witness[] = [
     summary: "Redo leaves out the records up to a checkpoint, and replays those above it.",
     seen: (_, { from, to }) => from > 0n && to > from,
   }),
+  witness("acknowledged-before-its-flush", "commit-acked", ["postgres-async"], {
+    summary: "A client is told of a commit whose record is on no disk.",
+    seen: ({ neighbours }, { scn }) => disksWith(neighbours, "redo", scn!).length === 0,
+  }),
   witness("asynchronous-commit-lost", "crash-redo", ["postgres-async"], {
     summary: "A crash loses a commit of which its client was told.",
     seen: ({ neighbours: { commits } }, { to }) => commits.some(({ scn }) => scn > to),
