@@ -223,7 +223,16 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   }
 
   growth(): string | undefined {
-    return this.#states.growth();
+    const what = this.#states.growth();
+    const [, child] = /^context of (.+)/.exec(what ?? "") ?? [];
+    if (child === undefined) return what;
+    // The context of a child is kept as one text: its fields are told apart in some of the states.
+    const contexts = Array.from({ length: 200 }, (_, i) => Math.floor(i * this.size / 200))
+      .flatMap((at) => this.describe(at).filter(({ actor }) => actor === child))
+      .map(({ context }) => context);
+    const count = (field: string) => new Set(contexts.map((context) => context[field])).size;
+    const [field] = Object.keys(contexts.at(-1) ?? {}).sort((a, b) => count(b) - count(a));
+    return field === undefined ? what : `context.${field} of ${child}`;
   }
 
   actionOf(move: number): string {

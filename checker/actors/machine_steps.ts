@@ -322,14 +322,14 @@ export class MachineSteps {
       record.delivered.shift();
     }
     const name = guesses.length === 0 ? move.name : `${move.name} [${guesses.join(", ")}]`;
-    return this.#resultOf(name, record, from);
+    return this.#resultOf(name, record, from, first);
   }
 
   #countTexts(all: readonly { readonly text: string }[]): void {
     for (const { text } of all) this.work += WORK.character * text.length;
   }
 
-  #resultOf(name: string, record: StepRecord, from?: Configuration): Result {
+  #resultOf(name: string, record: StepRecord, from?: Configuration, cause?: string): Result {
     const key = new StateKey(this.system, record, from?.objects);
     this.#countTexts([key, ...key.objects]);
     const { context } = this.system.root.getSnapshot();
@@ -338,7 +338,8 @@ export class MachineSteps {
     const to = this.states.configurationOf(key, { ...context });
     const sources = this.states.scalarSources(to.control, context, from?.control, tracked);
     sources.push(...this.#regionSources(key, tracked?.reads, from?.control));
-    for (const type of record.delivered) this.sentTypes.add(type);
+    // An event that is only passed on does come from outside.
+    for (const type of record.delivered) if (type !== cause) this.sentTypes.add(type);
     const answers = [...record.guesses.values()];
     return { name, move: -1, to, sources, answers, echoes: record.delivered };
   }

@@ -4,7 +4,7 @@
  * @module
  */
 import { ModelError } from "../model_error.ts";
-import type { Machine, System } from "../system.ts";
+import type { Event, Machine, System } from "../system.ts";
 import type { Environment } from "./specification.ts";
 import {
   type ActorDescription,
@@ -29,14 +29,18 @@ export interface HiddenMove {
 export interface RefusedEvent {
   /** Its index in the log. */
   readonly index: number;
-  /** The states that the machine can be in by then, the one with the fewest hidden moves first. */
+  /** The first few states that the machine can be in by then, by the number of hidden moves. */
   readonly states: readonly (readonly ActorDescription[])[];
+  /** How many more there are. */
+  readonly moreStates: number;
   /** The moves that are possible in any of them. */
   readonly possible: readonly string[];
   /** What stands in its way, such as a guard. */
   readonly obstacle?: string;
   /** The fewest moves after which it would be allowed, if a short search finds any. */
   readonly missing?: readonly string[];
+  /** The state from which these moves begin. */
+  readonly missingFrom?: readonly ActorDescription[];
 }
 
 /** What {@link replayLog} found. */
@@ -64,15 +68,16 @@ export interface LogReport {
  */
 export function replayLog(
   machine: Machine | System,
-  log: readonly LoggedEvent[],
+  entries: readonly (Event | LoggedEvent)[],
   { name, ...environment }: Environment & { readonly name?: string } = {},
 ): LogReport {
+  const log = entries.map((one) => "type" in Object(one) ? { event: one } : one) as LoggedEvent[];
   const wrong = log.findIndex((line) =>
     typeof line?.event?.type !== "string" || !isStateValue(line.state ?? "")
   );
   if (wrong >= 0) {
     throw new ModelError(
-      `Entry ${wrong} of the log must look like { event: { type: "go" }, state: "busy" }`,
+      `Entry ${wrong} of the log must look like { type: "go" } or { event: { type: "go" }, state: "busy" }`,
     );
   }
   if (!log.some(isMove)) throw new ModelError("The log has no events");
@@ -245,23 +250,25 @@ function refusalOf(
   line: LoggedEvent,
 ): Omit<RefusedEvent, "index"> {
   const possible = new Set<string>();
-  const paths = new Map<number, readonly string[]>(states.map((at) => [at, []]));
+  const paths = new Map(states.map((at) => [at, { from: at, path: [] as readonly string[] }]));
   const obstacle = states.values().map((at) => space.obstacle(at, line)).find(Boolean);
-  let missing: readonly string[] | undefined;
+  let nearest: Pick<RefusedEvent, "missing" | "missingFrom"> = {};
   const { time, memory } = space.used;
-  for (const [at, path] of paths) {
+  for (const [at, { from, path }] of paths) {
     if (path.length > 0 && space.used.time + space.used.memory > time + memory + NEAR_BUDGET) break;
     try {
       if (
         path.length > 0 && followed(space, { at, echoes: [], hidden: undefined }, line).length > 0
       ) {
-        missing = path;
+        nearest = { missing: path, missingFrom: space.describe(from) };
         break;
       }
       space.expand(at, (move, to) => {
         const name = space.moves[move]!;
         if (path.length === 0) possible.add(name);
-        if (!paths.has(to) && paths.size < NEAR_STATES) paths.set(to, [...path, name]);
+        if (!paths.has(to) && paths.size < NEAR_STATES) {
+          paths.set(to, { from, path: [...path, name] });
+        }
       });
     } catch (error) {
       // A rule that the log never came to must not hide the finding.
@@ -273,8 +280,9 @@ function refusalOf(
   const shown = new Map(described.map((one) => [displayed(one), one]));
   return {
     states: [...shown.values()],
+    moreStates: states.length - described.length,
     possible: [...possible],
     ...obstacle && { obstacle },
-    ...missing && { missing },
+    ...nearest,
   };
 }

@@ -43,6 +43,22 @@ describe("a log", () => {
     assertEquals([index, possible, missing], [2, ["pay"], ["pay", "charge.done [isPaid]"]]);
   });
 
+  it("may be a list of the events themselves", () => {
+    assertEquals(replayLog(shop, [{ type: "pay" }, { event: { type: "ship" } }]).verdict, "holds");
+    assertEquals(replayLog(shop, [{ type: "ship" }]).verdict, "violated");
+  });
+
+  it("is told from which of many states the nearest miss begins", () => {
+    const next = (i: number) => i < 7 ? { after: { 1: `s${i + 1}` } } : { on: { open: "opened" } };
+    const waits = Array.from({ length: 8 }, (_, i) => [`s${i}`, next(i)]);
+    const states = { ...Object.fromEntries(waits), opened: { on: { enter: "s0" } } };
+    const refused = replayLog(machineOf({ states }), logOf("enter")).refused!;
+    assertEquals(
+      [refused.states.length, refused.moreStates, refused.missing, refused.missingFrom![0]!.state],
+      [5, 3, ["open"], "s7"],
+    );
+  });
+
   it("is told what stands in the way: a guard, another state, the end, another actor", () => {
     const obstacles = [
       replayLog(counter(1), logOf("up", "up")),

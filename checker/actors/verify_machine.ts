@@ -23,9 +23,9 @@ import type { Machine, System } from "../system.ts";
 import { listening, unwatched } from "./impurity.ts";
 import { plainChart } from "./plain_chart.ts";
 import type { Environment, Specification } from "./specification.ts";
-import { type ActorDescription, chartStates, type SearchSpace } from "./state_space.ts";
+import { about, type ActorDescription, chartStates, type SearchSpace } from "./state_space.ts";
 import { type StateOf, withStateSpace } from "./subject.ts";
-import { unknownUses } from "./unknown.ts";
+import { isPlain, unknownUses } from "./unknown.ts";
 
 /** A {@link Specification}, and how the search is run. */
 export interface VerifyMachineOptions<State> extends Specification<State> {
@@ -260,6 +260,10 @@ class Search {
             !space.moves.some((_, move) => space.isOptional?.(move))
           ? ["no move that stays possible is put off for ever, not even an event from outside"]
           : [],
+        ...about(
+          this.#absentFields(),
+          "these fields of the context are spelled right, though no state has them: %",
+        ),
         ...space.assumptions(),
       ],
     };
@@ -330,6 +334,34 @@ class Search {
     } catch (error) {
       throw this.#withPath(error, at);
     }
+  }
+
+  /** The fields that conditions read in the first states, and that no state has. */
+  #absentFields(): string[] {
+    const { space, specification: { always, sometimes, eventually } } = this;
+    const conditions = [always, sometimes, eventually].flatMap((all) => Object.values(all ?? {}));
+    const viewOf = (at: number) => space.view(at) as { context?: unknown };
+    const absent = new Set<string>();
+    const get = (context: object, field: string | symbol) => {
+      if (typeof field === "string" && !(field in context)) absent.add(field);
+      return Reflect.get(context, field);
+    };
+    for (let at = 0; conditions.length > 0 && at < Math.min(space.size, GUARDED_STATES); at++) {
+      const state = viewOf(at);
+      if (!isPlain(state.context)) return [];
+      const watched = { ...state, context: new Proxy(state.context, { get }) };
+      for (const condition of conditions) {
+        try {
+          condition(watched);
+        } catch {
+          // A verdict may have been found before this state, and it stands.
+        }
+      }
+    }
+    for (let at = 0; absent.size > 0 && at < space.size; at++) {
+      for (const field of Object.keys(Object(viewOf(at).context))) absent.delete(field);
+    }
+    return [...absent];
   }
 
   /** Nothing is assumed of the values that a move brings, nor of guesses: only that it happens. */

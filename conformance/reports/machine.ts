@@ -38,24 +38,19 @@ export function hasFindings(
 
 /** The counts, the verdicts and the findings of one machine, then each counterexample. */
 export function machineText(report: MachineReport, page: ListingPage): string {
-  const { machine, states, transitions, depth, complete, growing, properties, charts } = report;
+  const { machine, states, transitions, depth, complete, properties, charts } = report;
   const named = ({ kind, name }: PropertyVerdict) => `${kind} "${name}"`;
   const having = (verdict: string) => properties.filter((one) => one.verdict === verdict);
   const unused = (parts: "unreached" | "never") =>
     charts.flatMap((chart) =>
       chart[parts].map((part) => charts.length > 1 ? `${chart.machine}: ${part}` : part)
     );
-  const stopped =
-    `before the end${growing ? `: ${growing} grows` : ""}. Bound the search, such as ` +
-    (page.isTest
-      ? "with within: ({ context }) => ..., or raise maxStates"
-      : "with export const within = ({ context }) => ..., or raise --max-states");
   const isAllUsed = unused("unreached").length + unused("never").length === 0;
   return [
     `${page.style.strong(printable(machine))}  ${countOf(states, "state")}, ${
       countOf(transitions, "transition")
     }, depth ${formatCount(depth)}`,
-    ...listed("stopped", complete ? [] : [stopped], page, "unsure"),
+    ...listed("stopped", complete ? [] : [stoppedText(report, page)], page, "unsure"),
     ...listed(
       "holds",
       having("holds").map((one) =>
@@ -106,6 +101,22 @@ export function machineText(report: MachineReport, page: ListingPage): string {
     ]),
     "",
   ].join("\n");
+}
+
+/** What grows, and what would end the search. */
+function stoppedText({ growing, assumptions }: MachineReport, { isTest }: ListingPage): string {
+  const bound = /^context.* of /.test(growing ?? "")
+    ? "({ children }) => children.ID?.getSnapshot()..."
+    : "({ context }) => ...";
+  const ways = isTest
+    ? `within: ${bound}, or raise maxStates`
+    : `export const within = ${bound}, or raise --max-states`;
+  const guess = assumptions.some((one) => one.startsWith("guards that read"))
+    ? ". A guard on the unknown value may loop for ever: offer values"
+    : "";
+  return `before the end${
+    growing ? `: ${growing} grows` : ""
+  }. Bound the search, such as with ${ways}${guess}`;
 }
 
 function listed(
@@ -228,15 +239,16 @@ export function logText(
       "",
     ].join("\n");
   }
-  const { index, states, possible, obstacle, missing } = refused;
+  const { index, states, moreStates, possible, obstacle, missing, missingFrom } = refused;
   const { line, event: { type } } = lines[index]!;
   const types = possible.map((move) => move.replace(/(\(\{| \[).*/, ""));
   const similar = obstacle || missing
     ? undefined
     : types.find((one) => one.toLowerCase() === type.toLowerCase()) ?? nearest(type, types);
+  const origin = missingFrom && states.length > 1 ? `, from ${stateText(missingFrom)}` : "";
   const misses = [
     obstacle,
-    missing && `it would be allowed ${pathText(missing, page)}`,
+    missing && `it would be allowed ${pathText(missing, page)}${origin}`,
     similar && `did you mean ${similar}?`,
   ].filter((one) => one !== undefined);
   return [
@@ -253,7 +265,10 @@ export function logText(
       ).slice(0, page.width)
     ),
     "",
-    ...listed("State", states.map((one, i) => `${i > 0 ? "or " : ""}${stateText(one)}`), page),
+    ...listed("State", [
+      ...states.map((one, i) => `${i > 0 ? "or " : ""}${stateText(one)}`),
+      ...moreStates > 0 ? [`or one of ${formatCount(moreStates)} more`] : [],
+    ], page),
     ...listed("Filled in", moves, page),
     ...listed("Possible", [possible.join(", ") || "nothing"], page),
     ...listed("Nearest", misses.length > 0 ? misses : ["no state nearby allows it"], page),
