@@ -61,7 +61,7 @@ export function placeOf(address: string): Place {
   if (address === "compare") return { compare: true };
   if (address === "claims") return { claim: "" };
   const [, kind, name = "", rest] = /^(story|trace|claim)=([^&]*)&?(.*)$/.exec(address) ?? [];
-  if (kind === undefined) return { trail: decodeTrail(address) };
+  if (kind === undefined) return { trail: decodeTrail(address.replace(/^[\w-]+$/, "$&/")) };
   if (kind === "trace") {
     return { trace: decodeURIComponent(name), .../^\d+$/.test(rest!) && { at: Number(rest) } };
   }
@@ -74,6 +74,7 @@ export function placeOf(address: string): Place {
   if (story === undefined) throw new URIError(`there is no story ${name}`);
   const [, weakened, step] = /^(weakened&)?(\d+)$/.exec(rest || "1") ?? [];
   if (step) return storyPlace(story, Number(step), !!weakened);
+  if (!rest!.includes("/")) throw new URIError(`the story ${story.id} has no step ${rest}`);
   const trail = decodeTrail(rest!);
   // An address may be older than the story's scope: its path still leads somewhere.
   return trail.system === story.scope ? { story, trail } : { trail };

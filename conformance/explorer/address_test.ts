@@ -1,4 +1,4 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { addressOf, placeOf, storyPlace } from "./address.ts";
 import { stories, tellingOf } from "./stories.ts";
 
@@ -17,4 +17,12 @@ Deno.test("each step of a story has a short address that leads back to it", () =
 Deno.test("off the steps of a story, the address has the path", () => {
   const address = "story=quorum&small/volume.creates,a1.crashes";
   assertEquals(addressOf(placeOf(address)), address);
+});
+
+Deno.test("the name of a scope is an address", () => {
+  assertEquals(placeOf("postgres-async"), placeOf("postgres-async/"));
+});
+
+Deno.test("a wrong step of a story is called so", () => {
+  assertThrows(() => placeOf("story=quorum&last"), URIError, "story quorum has no step last");
 });
