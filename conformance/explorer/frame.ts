@@ -37,6 +37,8 @@ export interface Frame {
   readonly movers?: readonly Mover[];
   readonly actors: readonly ActorFrame[];
   readonly lamps: readonly Lamp[];
+  /** The code of the lamp to explain first, if not the first. */
+  readonly featured?: string | undefined;
   /** A condition that could be searched for. */
   readonly example: string;
 }

@@ -70,6 +70,14 @@ export class Engine {
     return this.#subject(trail).frame(trail.path);
   }
 
+  /** The longest beginning of a path that can happen. */
+  possiblePart({ path, ...variant }: Trail): readonly string[] {
+    const end = path.findIndex((name, i) =>
+      !this.frame({ ...variant, path: path.slice(0, i) }).choices.some(({ move }) => move === name)
+    );
+    return end < 0 ? path : path.slice(0, end);
+  }
+
   chart(variant: Variant, key: string): Chart {
     return this.#subject(variant).chart(key);
   }

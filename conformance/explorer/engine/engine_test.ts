@@ -1,8 +1,10 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { decodeTrail } from "../../../checker/mod.ts";
 import { recordedJudgements } from "../../../spec/trial.ts";
-import { OBSERVER, scopes } from "../../../spec/verification.ts";
+import { mutants, OBSERVER, scopes } from "../../../spec/verification.ts";
 import { addressOf, evidencePlace, placeOf, type WalkPlace } from "../address.ts";
 import { Engine } from "./engine.ts";
+import { changesBy } from "./words.ts";
 
 Deno.test("the address of every counterexample and witness of a claim opens", () => {
   const engine = new Engine();
@@ -40,4 +42,38 @@ Deno.test("the trace of a neighbour has no cluster, and no lane of a writer", as
     "crash node=server\npage-torn page=x\n";
   const { scenes, lanes } = await new Engine().openTrace([{ name: "torn.trace", text }]);
   assertEquals([scenes, lanes], [[], ["server", "database"]]);
+});
+
+Deno.test("a neighbour explains an invariant of its own first", () => {
+  const engine = new Engine();
+  for (const [system, { kind }] of Object.entries(scopes)) {
+    if (!kind.startsWith("neighbour")) continue;
+    const { lamps, featured } = engine.frame({ system, path: [] });
+    assert(featured !== "C3" && lamps.some(({ code }) => code === featured), system);
+  }
+});
+
+Deno.test("what a step changed is no echo of the step, and says nothing twice", () => {
+  const changes = (trail: string) => new Engine().frame(decodeTrail(trail)).changes;
+  assertEquals(changes("dsql/T2.begins,T2.asks.to.commit"), ["T2 is in state asking"]);
+  assertEquals(changes("clone/v1.is.created,v1.is.deleted")[0], "v1 is in state deleted");
+  assertEquals(
+    changes("hydration/volume.creates,membership.suspects.c1.at.epoch.1")[0],
+    "a1, b1, c1, c2, the group and writer are in membership 2",
+  );
+  assertEquals(changes("reads/volume.creates,reader.opens.a.view"), [
+    "the context of reader changes in view",
+  ]);
+  assertEquals(changesBy([{ kind: "decide", node: "T2", txn: "T2", abort: true }]), ["T2 aborts"]);
+});
+
+Deno.test("of the path of a mutant, the model can take the steps before the weakened one", () => {
+  const engine = new Engine();
+  const { scope: system, name: variant } = mutants.find(({ name }) =>
+    name === "promoted-without-recovery"
+  )!;
+  const path = engine.counterexample({ system, variant })!;
+  const kept = engine.possiblePart({ system, path });
+  assertEquals(engine.frame({ system, path: kept }).steps.length, kept.length);
+  assertThrows(() => engine.frame({ system, path: path.slice(0, kept.length + 1) }));
 });

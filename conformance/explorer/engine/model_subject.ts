@@ -20,7 +20,9 @@ import {
   checkableInvariants,
   headerOf,
   modelProperties,
+  mutants,
   OBSERVER,
+  scopes,
   systemOfScope,
   witnessesOf,
 } from "../../../spec/verification.ts";
@@ -38,7 +40,7 @@ import {
   type SubjectSearch,
   type Term,
 } from "./subject.ts";
-import { changesBy, sentenceOf, wordsOf } from "./words.ts";
+import { changeIn, changesBy, sentenceOf, wordsOf } from "./words.ts";
 
 /** A judge that has followed a path, and the events of each step. */
 interface Judged {
@@ -82,15 +84,17 @@ export class ModelSubject implements Subject {
     const delivered = transitions.flatMap(({ deliveries }) => deliveries);
     const { segments } = follower.checker.view.config;
     const deleted = events.flat().flatMap((one) => one.kind === "delete-volume" ? [one.name] : []);
+    const actors = actorsOf(system, played, refusals);
     return {
       // A design that has an observer has no volume to picture.
-      ...!(OBSERVER in system.actors) &&
-        { scene: places.filled(follower.scene(insightOf(delivered, refusals)), deleted) },
+      ...OBSERVER in system.actors
+        ? { featured: ownInvariantOf(system.name) }
+        : { scene: places.filled(follower.scene(insightOf(delivered, refusals)), deleted) },
       movers: places.movers,
       steps: path.map(sentenceOf),
-      changes: path.slice(-1).flatMap((move) => changesBy(move, events.at(-1)!)),
+      changes: transitions.slice(-1).flatMap((step) => changesOf(step, events.at(-1)!, actors)),
       choices: [...steps, ...reads].map((step) => choiceOf(step, system.eventsOf(step), segments)),
-      actors: actorsOf(system, played, refusals),
+      actors,
       // A lamp that waits for an event of this scope has its place from the start.
       lamps: follower.checker.finish().filter(({ lacks = [] }) =>
         lacks.every((kinds) =>
@@ -169,6 +173,23 @@ export class ModelSubject implements Subject {
     if (violation || complete) return violation?.path;
     throw new Error("No such state is among the first million; there may be one further on");
   }
+}
+
+/** The first lamp of another design is one that it shares with Aurora: its mutants break its own. */
+function ownInvariantOf(scope: string): string | undefined {
+  const related = mutants.filter((one) => scopes[one.scope]!.kind === scopes[scope]!.kind);
+  return (related.find((one) => one.scope === scope) ?? related[0])?.caughtBy;
+}
+
+/** More than the name of the move has said already. */
+function changesOf(
+  { move, before }: ReplayedTransition,
+  events: readonly TraceEvent[],
+  actors: readonly ActorFrame[],
+): string[] {
+  const told = changesBy(events).filter((phrase) => phrase !== sentenceOf(move.name));
+  if (told.length > 0) return told;
+  return actors.flatMap((one) => changeIn(one, contextOf(before.local(one.name).context)));
 }
 
 /** The observer is a history variable, and no part of a design. */

@@ -4,7 +4,7 @@
  * @module
  */
 import type { EventKind, EventOf, TraceEvent } from "../../../traces/mod.ts";
-import type { Choice } from "../frame.ts";
+import type { ActorFrame, Choice } from "../frame.ts";
 
 /** The names of moves are sentences with dots; a few need more words. */
 const WORDINGS: readonly (readonly [RegExp, string])[] = [
@@ -80,7 +80,8 @@ const PHRASES: { readonly [K in EventKind]?: (event: EventOf<K>) => string } = {
   "row-read": ({ txn, page, lsn }) => `${txn} finds ${lsn ? `version ${lsn}` : "none"} of ${page}`,
   vacuum: ({ page, lsn }) => `version ${lsn} of ${page} is gone`,
   vote: ({ node, txn }) => `${node} is prepared to commit ${txn}`,
-  decide: ({ node, txn, abort }) => `${node} ${abort ? "aborts" : "commits"} ${txn}`,
+  decide: ({ node, txn, abort }) =>
+    `${node} ${abort ? "aborts" : "commits"}${node === txn ? "" : ` ${txn}`}`,
   "txn-replay": ({ node, txn }) => `${node} has applied ${txn}`,
   takeover: ({ node }) => `${node} is the primary`,
   rebuild: ({ node }) => `${node} has dropped all that it had`,
@@ -94,10 +95,32 @@ const PHRASES: { readonly [K in EventKind]?: (event: EventOf<K>) => string } = {
   decrypt: ({ key }) => `data are decrypted with ${key}`,
 };
 
-/** What a step changed: by its events, or by its name where those have no phrase. */
-export function changesBy(move: string, events: readonly TraceEvent[]): string[] {
+const LIST = new Intl.ListFormat("en-GB");
+
+/** The news of an epoch reaches many in one step. */
+const EPOCH = / is (in (?:epoch|membership) \d+)$/;
+
+/** What the events of a step tell; nothing where they have no phrase. */
+export function changesBy(events: readonly TraceEvent[]): string[] {
   const phrases = events.flatMap((event) =>
     PHRASES[event.kind as EventKind]?.(event as never) ?? []
   );
-  return phrases.length > 0 ? [...new Set(phrases)] : [sentenceOf(move)];
+  return [...Map.groupBy(new Set(phrases), (one) => EPOCH.exec(one)?.[1] ?? one)].map((
+    [news, all],
+  ) =>
+    all.length === 1
+      ? all[0]!
+      : `${LIST.format(all.map((one) => one.replace(EPOCH, "")))} are ${news}`
+  );
+}
+
+/** What a step changed in an actor, for a step of which a trace tells nothing. */
+export function changeIn(
+  { name, active, before, context }: ActorFrame,
+  earlier: ActorFrame["context"],
+): string[] {
+  const state = active.findLast((id) => !before.includes(id));
+  if (state) return [`${name} is in state ${state.split(".").at(-1)}`];
+  const fields = Object.keys(context).filter((field) => context[field] !== earlier[field]);
+  return fields.length > 0 ? [`the context of ${name} changes in ${LIST.format(fields)}`] : [];
 }
