@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import type { Choice, Mover } from "../frame.ts";
 import { Panel } from "./parts.tsx";
 
@@ -29,14 +29,6 @@ function byName(one: Mover, other: Mover): number {
 const NAMES = new Intl.Collator("en", { numeric: true });
 
 export function Choices({ choices, movers = [], take }: ChoicesProps) {
-  const list = useRef<HTMLDListElement>(null);
-  // The button that was pressed is gone after its step: the keyboard must not lose its place.
-  const hadFocus = list.current?.contains(document.activeElement);
-  useLayoutEffect(() => {
-    if (hadFocus && document.activeElement === document.body) {
-      list.current!.querySelector("button")?.focus({ preventScroll: true });
-    }
-  });
   const { current: actors } = useRef(new Map<string, boolean>());
   if (actors.size === 0) {
     for (const { who, isBrief } of movers.toSorted(byName)) actors.set(who, isBrief);
@@ -49,7 +41,7 @@ export function Choices({ choices, movers = [], take }: ChoicesProps) {
       title="What can happen next"
       tools={choices.length === 0 && <small>Nothing more</small>}
     >
-      <dl ref={list}>
+      <dl>
         {[...actors].map(([who, isBrief]) => {
           const { usual = [], gossip = [], faults = [] } = Object.groupBy(
             byActor.get(who) ?? [],

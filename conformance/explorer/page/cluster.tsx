@@ -19,6 +19,8 @@ import { Button, explained, Panel, WORDS } from "./parts.tsx";
 interface Wires {
   readonly choices: readonly Choice[];
   readonly take: (move: string) => void;
+  /** A story has its copies counted, so it shows gossip only where that fills a hole. */
+  readonly isStory: boolean;
 }
 
 export function Cluster({ scene, wires }: { scene: Scene; wires?: Wires }) {
@@ -64,7 +66,7 @@ function Volume({ volume, wires }: { volume: VolumeScene; wires: Wires | undefin
           {commits.map(({ txn, state }, i) => (
             <span key={`${i} ${state}`} class={`chip ${state}`} data-tip={`${txn} ${state}`}>
               {COMMIT_SIGNS[state]} {txn}{" "}
-              {state === "lost" && wires ? "committed, and lost" : state}
+              <span>{state === "lost" && wires ? "committed, and lost" : state}</span>
             </span>
           ))}
         </p>
@@ -229,25 +231,12 @@ function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
         const { lsn } = records[column]!;
         const [text, words] = CELL_WORDS[cell];
         const tip = `${copy.name} ${words.replace("#", lsn)}`;
-        // Gossip is nearly always possible: it is drawn only where it fills a hole.
-        const gossip = cell === "hole" &&
+        const gossip = (cell === "hole" || cell === "missing" && !wires?.isStory) &&
           arriving.find(({ message }) => message!.peer && message!.label === lsn);
         return (
           <span key={column} class="slot">
             {gossip
-              ? (
-                <Button
-                  look="cell hole"
-                  label={`hole: ask ${
-                    gossip.message!.peer
-                  }. By gossip, ${gossip.who} ${gossip.what}`}
-                  action={() => wires!.take(gossip.move)}
-                >
-                  <span>
-                    hole<span class="wide">: ask {gossip.message!.peer}</span>
-                  </span>
-                </Button>
-              )
+              ? <Gossip cell={cell} choice={gossip} take={wires!.take} />
               : (
                 <span class={`cell ${cell}`} role="img" aria-label={tip} data-tip={tip}>
                   <span key={cell}>
@@ -274,6 +263,26 @@ function Copy({ copy, records, wires }: StripProps & { copy: CopyScene }) {
   );
 }
 
+/** A record on its way from a peer, drawn in the cell that it will fill. */
+function Gossip(
+  { cell, choice: { move, who, what, message }, take }:
+    & { cell: Cell; choice: Choice }
+    & Pick<Wires, "take">,
+) {
+  const [text] = CELL_WORDS[cell];
+  return (
+    <Button
+      look={`cell ${cell}`}
+      label={`${text} ${message!.peer}: by gossip, ${who} ${what}`.trim()}
+      action={() => take(move)}
+    >
+      <span>
+        {text} <span class={`gossip ${text && "wide"}`}>{message!.peer}▸</span>
+      </span>
+    </Button>
+  );
+}
+
 /** A pip for each copy: one that has the record, one that is still needed, or one to spare. */
 function Quorum(
   { group: { pg, copies, needed = 0 }, record, column }: {
@@ -287,7 +296,7 @@ function Quorum(
     return (
       <span class="slot">
         <span class="pips" />
-        {record.state}
+        <span data-short="–">{record.state}</span>
       </span>
     );
   }
@@ -303,11 +312,13 @@ function Quorum(
       data-tip={`Record ${record.lsn} is on ${holders.length} copies, ${left} of them up`}
     >
       <span class="pips">{pips.map((pip, i) => <i key={i} class={pip} />)}</span>
-      {left < holders.length
-        ? `${left || "none"} left`
-        : isDurable
-        ? "durable"
-        : `${left} ${left === 1 ? "copy" : "copies"}`}
+      <span data-short={left}>
+        {left < holders.length
+          ? `${left || "none"} left`
+          : isDurable
+          ? "durable"
+          : `${left} ${left === 1 ? "copy" : "copies"}`}
+      </span>
     </span>
   );
 }

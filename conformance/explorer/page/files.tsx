@@ -4,27 +4,33 @@
  * @module
  */
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { addressOf } from "../address.ts";
 import type { Run } from "../engine/open_trace.ts";
 import type { TextFile } from "../frame.ts";
-import { engine, go, opening } from "./hooks.ts";
-import { Button, count, Problem } from "./parts.tsx";
+import { go, judge, opening } from "./hooks.ts";
+import { Button, Problem } from "./parts.tsx";
 
 export function useTraces() {
   const [traces, setTraces] = useState<readonly Run[]>(opening.traces);
   const [notice, setNotice] = useState<ComponentChildren>();
-  const add = async (files: readonly TextFile[], isOneRun?: boolean) => {
-    setNotice(<p class="panel" role="status">Reading {count(files.length, "file")}…</p>);
+  const latest = useRef<unknown>(null);
+  /** Says that files are read, and gives the test of whether no others were chosen since. */
+  const begin = () => {
+    const notice = latest.current = <p class="tip reading-files" role="status">Reading…</p>;
+    setNotice(notice);
+    return () => latest.current === notice;
+  };
+  const add = async (files: readonly TextFile[], isLatest: () => boolean, isOneRun?: boolean) => {
     const runs = opening.isOwn
       ? files.map((log) => ({ name: log.name, files: [log] }))
-      : await engine.runsAmong(files, isOneRun);
+      : await judge.runsAmong(files, isOneRun);
     setNotice(
       !runs && (
         <p class="panel question" role="alert">
           Some of these traces look like logs of single nodes, but not all like those of one run.
-          <Button action={() => add(files, true)}>Judge them as one run</Button>
-          <Button action={() => add(files, false)}>Judge each on its own</Button>
+          <Button action={() => add(files, begin(), true)}>Judge them as one run</Button>
+          <Button action={() => add(files, begin(), false)}>Judge each on its own</Button>
         </p>
       ),
     );
@@ -37,14 +43,15 @@ export function useTraces() {
       named.set(name, { ...run, name });
     }
     setTraces((known) => [...named.values(), ...known.filter(({ name }) => !named.has(name))]);
-    go(addressOf({ trace: runs[0]!.name }));
+    if (isLatest()) go(addressOf({ trace: runs[0]!.name }));
   };
   const open = async (chosen: readonly (File | DataTransferItem)[]) => {
     if (chosen.length === 0) return;
+    const isLatest = begin();
     try {
       const files = (await Promise.all(chosen.map(tracesOf))).flat();
       if (files.length === 0) throw new Error("there is no .trace or .jsonl file in it");
-      await add(files.sort((one, other) => one.name < other.name ? -1 : 1));
+      await add(files.sort((one, other) => one.name < other.name ? -1 : 1), isLatest);
     } catch (error) {
       setNotice(
         <Problem>

@@ -42,8 +42,8 @@ export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
   const listed = lamps.filter(({ verdict }) => !isFolded || verdict !== "unjudged");
   const summary = (
     <small>
-      {violated.length > 0 && <em>{violated.length} violated,</em>}
-      {holding} {holding === 1 ? "holds" : "hold"}, {folds
+      {violated.length > 0 && <em>{violated.length} violated,</em>} {holding}{" "}
+      {holding === 1 ? "holds" : "hold"}, {folds
         ? (
           <button
             type="button"

@@ -107,11 +107,13 @@ export const WORDS: Readonly<Record<string, string>> = {
   S18: "Verbitski et al., Amazon Aurora: On Avoiding Distributed Consensus…, SIGMOD 2018",
 };
 
-/** A text whose acronyms explain themselves where one points. */
+/** A text whose acronyms explain themselves where one points, with code between backticks. */
 export function explained(text: string): ComponentChildren {
-  return text.split(/\b([A-Z][A-Z\d]+)\b/).map((part, i) =>
-    i % 2 && WORDS[part] ? <abbr key={i} data-tip={WORDS[part]}>{part}</abbr> : part
-  );
+  return text.split(/(`[^`]+`|\b[A-Z][A-Z\d]+\b)/).map((part, i) => {
+    if (i % 2 === 0) return part;
+    if (part.startsWith("`")) return <code key={i}>{part.slice(1, -1)}</code>;
+    return WORDS[part] ? <abbr key={i} data-tip={WORDS[part]}>{part}</abbr> : part;
+  });
 }
 
 /** Shows the `data-tip` of whatever is pointed at, touched or focused. */
@@ -127,7 +129,9 @@ export function showTips(): void {
     tip.style.left = `${Math.max(8, Math.min(left, innerWidth - tip.offsetWidth - 8))}px`;
     tip.style.top = `${top > tip.offsetHeight + 8 ? top - tip.offsetHeight - 6 : bottom + 6}px`;
   };
-  for (const type of ["pointerover", "focusin"]) addEventListener(type, show);
+  addEventListener("pointerover", show);
+  // After a click the focus may be handed to a button at which nobody points.
+  addEventListener("focusin", (event) => document.querySelector(":focus-visible") && show(event));
   for (const type of ["scroll", "keydown", "hashchange"]) {
     addEventListener(type, () => tip.hidden = true, true);
   }

@@ -9,7 +9,8 @@ import type { Run } from "../engine/open_trace.ts";
 import type { TraceOverview } from "../frame.ts";
 import { Charts } from "./charts.tsx";
 import { Cluster } from "./cluster.tsx";
-import { addressNow, engine, go, useAnswer, useStepKeys } from "./hooks.ts";
+import { useKeptFocus } from "./continuity.ts";
+import { addressNow, go, judge, useAnswer, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
 import { Button, count, Panel, Problem } from "./parts.tsx";
 import { rankIn, SpaceTime } from "./space_time.tsx";
@@ -28,7 +29,7 @@ export function TraceView({ place, traces, open, machine }: TraceProps) {
     chosen,
     async () =>
       chosen &&
-      await (machine ? engine.openLog(machine, chosen.files[0]!) : engine.openTrace(chosen.files)),
+      await (machine ? judge.openLog(machine, chosen.files[0]!) : judge.openTrace(chosen.files)),
   );
   const chooser = (
     <div class="choosers sources">
@@ -113,6 +114,7 @@ function usePosition(
     return () => clearTimeout(timer);
   }, [at, isPlaying, place.at]);
   useStepKeys(back, on);
+  useKeptFocus();
   return {
     at,
     back,
@@ -140,7 +142,7 @@ function ClusterAfter({ trace: { scenes, stride }, at }: { trace: TraceOverview;
     const timer = setTimeout(() => rest(at), REST);
     return () => clearTimeout(timer);
   }, [at]);
-  const { key, value } = useAnswer(rested, () => engine.sceneAfter(rested));
+  const { key, value } = useAnswer(rested, () => judge.sceneAfter(rested));
   const scene = Math.abs(at - Number(key)) < stride && value || scenes[Math.floor(at / stride)]!;
   // Laying out the cluster takes most of a frame, so a drag does it only now and then.
   return useMemo(() => <Cluster scene={scene} />, [
@@ -149,7 +151,7 @@ function ClusterAfter({ trace: { scenes, stride }, at }: { trace: TraceOverview;
 }
 
 function ChartsAfter({ machine, at }: { machine: string; at: number }) {
-  const { value } = useAnswer(at, () => engine.actorsAfter(at));
+  const { value } = useAnswer(at, () => judge.actorsAfter(at));
   return value ? <Charts variant={{ system: machine }} actors={value} leads /> : null;
 }
 

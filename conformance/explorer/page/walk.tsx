@@ -13,6 +13,7 @@ import { stepAt, stories, type Story, storyPath, tellingOf } from "../stories.ts
 import { Charts } from "./charts.tsx";
 import { Choices } from "./choices.tsx";
 import { Cluster } from "./cluster.tsx";
+import { useGlide, useKeptFocus } from "./continuity.ts";
 import { addressNow, engine, go, opening, searcher, useAnswer, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
 import { Button, count, explained, Panel, Problem, Room } from "./parts.tsx";
@@ -61,6 +62,12 @@ function useWalk(place: WalkPlace) {
       furthest.current = { ...weakened, path };
       go(addressOf({ ...place, trail: { ...weakened, path: path.slice(0, 1) } }));
     },
+    /** Takes the same steps with no rule weakened, as far as they can happen. */
+    async restore() {
+      const address = addressNow();
+      const kept = await engine.possiblePart({ system, path });
+      if (addressNow() === address) go(addressOf({ trail: { system, path: kept } }));
+    },
   };
 }
 
@@ -87,12 +94,15 @@ function useShown(walker: Walker) {
   });
 }
 
+const subjectOf = ({ trail, story }: WalkPlace) => `${trail.system}/${trail.variant}/${story?.id}`;
+
 export function Walk(
   { place, catalogue }: { place: WalkPlace; catalogue: readonly CatalogueEntry[] },
 ) {
   const walker = useWalk(place);
   const { value, error } = useShown(walker);
   useStepKeys(walker.back, walker.on);
+  useKeptFocus();
   // A step changes the address first: the old frame is not drawn once more for that.
   const panels = useMemo(() => value && <Panels {...value} />, [value]);
   if (error) {
@@ -102,23 +112,26 @@ export function Walk(
       </Problem>
     );
   }
+  // The old panels stay until the new ones are there, but a click on them would lead back.
+  const isStale = value !== undefined && subjectOf(value) !== subjectOf(place);
   return (
     <>
-      <Narration walker={walker} frame={value?.frame} catalogue={catalogue} />
-      {panels ?? <p class="panel quiet">Starting…</p>}
+      <Narration walker={walker} frame={isStale ? undefined : value?.frame} catalogue={catalogue} />
+      <div inert={isStale}>{panels ?? <p class="panel quiet">Starting…</p>}</div>
     </>
   );
 }
 
 function Panels({ frame, planned, trail, story, told, show }: Shown) {
   const take = (move: string) => show([...trail.path, move]);
+  useGlide();
   const cluster = frame.scene && (
-    <Cluster scene={frame.scene} wires={{ choices: frame.choices, take }} />
+    <Cluster scene={frame.scene} wires={{ choices: frame.choices, take, isStory: told > 0 }} />
   );
   const lamps = frame.lamps.length > 0 && (
     <Lamps
       lamps={frame.lamps}
-      featured={story?.weakening.violates}
+      featured={story?.weakening.violates ?? frame.featured}
       goTo={(at) => show(trail.path.slice(0, at))}
     />
   );
@@ -182,8 +195,7 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
         ? <Ending story={story} walker={walker} />
         : (
           <p key={changes} class="changes" data-tip={changes || undefined}>
-            {violated.length > 0 && <em>Violated: {violated.join(", ")}.</em>}
-            {explained(changes)}
+            {violated.length > 0 && <em>Violated: {violated.join(", ")}.</em>} {explained(changes)}
           </p>
         )}
     </div>
@@ -212,10 +224,10 @@ function Narration({ walker, frame, catalogue }: NarrationProps) {
       </Room>
       <div class="controls">
         <Button action={back}>
-          {story ? "Back" : "Undo"} <kbd aria-hidden>←</kbd>
+          Back <kbd aria-hidden>←</kbd>
         </Button>
         <Button action={on} look="primary">
-          {story || variant ? "Next" : "Redo"} <kbd aria-hidden>→</kbd>
+          {story || variant ? "Next" : "Forward"} <kbd aria-hidden>→</kbd>
         </Button>
       </div>
     </section>
@@ -279,7 +291,8 @@ function SystemChooser({ walker, catalogue }: Omit<NarrationProps, "frame">) {
         <select
           aria-label="Weaken a rule"
           value={variant}
-          onChange={({ currentTarget: { value } }) => value ? walker.weaken(value) : start(system)}
+          onChange={({ currentTarget: { value } }) =>
+            value ? walker.weaken(value) : walker.restore()}
         >
           <option value="">No rule weakened</option>
           {mutants.map((name) => <option key={name}>{name}</option>)}

@@ -8,7 +8,7 @@ import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import axe from "axe-core";
 import type { Page } from "playwright-core";
 import { printJson, readTrace } from "../../../traces/mod.ts";
-import { addressOf } from "../address.ts";
+import { addressOf, storyPlace } from "../address.ts";
 import { stories, storyPath } from "../stories.ts";
 import {
   addressIn,
@@ -27,6 +27,8 @@ import {
   textOf,
   visit,
 } from "./chromium.ts";
+import { IMPATIENT } from "./impatience.ts";
+import { LEGIBLE } from "./legibility.ts";
 import { find, SEARCHES } from "./searches.ts";
 import { STEADY } from "./steadiness.ts";
 import { TRIAL } from "./trial.ts";
@@ -108,9 +110,9 @@ const WALKS: Tests = {
     await click(page, "a1 stores LSN 1");
     const after = await textOf(page, ".cluster");
     assertNotEquals(after, before);
-    await click(page, "Undo");
+    await click(page, "Back");
     assertEquals(await textOf(page, ".cluster"), before);
-    await click(page, "Redo");
+    await click(page, "Forward");
     assertEquals(await textOf(page, ".cluster"), after);
     await using other = await open(await addressIn(page));
     assertEquals(await textOf(other, ".cluster"), after);
@@ -130,6 +132,27 @@ const WALKS: Tests = {
     await tabTo(page, "[type=range]");
     await press(page, "j", "ArrowRight");
     await sees(page, LIT, /^569 /);
+  },
+  async "the focus stays near a button that goes with its step"(page) {
+    const presses = [
+      ["small/volume.creates,writer.allocates", "b1 stores LSN 1", "b1 acknowledges LSN 1"],
+      ["small/volume.creates,writer.allocates", "1: b1 stores LSN 1", "1: b1 acknowledges LSN 1"],
+      ["story=quorum&10", stories[0]!.weakening.label, "Next"],
+    ] as const;
+    for (const [address, pressed, focused] of presses) {
+      await visit(page, address);
+      await button(page, pressed).focus();
+      await press(page, "Enter");
+      assertEquals(await button(page, focused).and(page.locator(":focus")).count(), 1, pressed);
+    }
+  },
+  async "a rule that is restored keeps the steps that are still possible"(page) {
+    await visit(page, addressOf(storyPlace(stories[0]!, Infinity, true)));
+    const trail = (await textOf(page, ".steps code")).split(" ").at(-1)!;
+    await visit(page, trail);
+    await page.getByLabel("Weaken a rule").selectOption("");
+    await sees(page, ".cluster", "T1 waits");
+    assertEquals(await addressIn(page), trail.replace(`${stories[0]!.weakening.mutant}/`, ""));
   },
   async "a rule that is still being weakened does not call the reader back"(page) {
     await visit(page, "small/");
@@ -197,12 +220,20 @@ const WALKS: Tests = {
     await visit(page, "story=crash&10");
     await sees(page, ".refusing", "isCurrent");
   },
+  async "gossip is a dot where its record is missing, unless a story is told"(page) {
+    await visit(page, "story=quorum&3");
+    assertEquals(await page.locator(".gossip").count(), 0);
+    await visit(page, "tiny/volume.creates,writer.allocates,a1.stores.1");
+    assertEquals(await page.locator(".gossip").allTextContents(), ["a1▸", "a1▸"]);
+    await page.locator(".gossip").last().click();
+    await sees(page, ".copy:has(.fetched)", "c1");
+  },
   async "a click fills a hole"(page) {
     await visit(
       page,
       "small/volume.creates,writer.allocates,writer.allocates,a1.stores.1,c2.stores.2",
     );
-    await click(page, /^hole: ask a1/);
+    await click(page, /^hole a1/);
     await sees(page, ".copy:has(.fetched)", "c2");
   },
   async "a step of the path leads back to it, where its arrow is lit, and any chart can be chosen"(
@@ -446,6 +477,8 @@ const TRACES: Tests = {
 /** For a command that writes a page: a part of that page, and what stands there. */
 const WRITTEN = {
   "explore 1-7 --out": [".at-stake", "This is the end of the counterexample"],
+  "explore compare --out": [".figures", "MySQL, mirrored"],
+  "explore claims --out": [".claims", "Writes go on when an AZ"],
   "explore --out": [".narration", stories[0]!.steps[0]![1]],
   [`check ${POSTGRESQL} --html`]: [LIT, "✕ 567"],
   "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
@@ -498,7 +531,7 @@ const LOOKS: Tests = Object.fromEntries(
       found.push(...await findingsOf(page, ["color-contrast", "scrollable-region-focusable"]));
       assertEquals(found, []);
       const { excess, ground } = await page.locator("html").evaluate((html) => ({
-        excess: html.scrollWidth - html.clientWidth,
+        excess: html.scrollWidth - html.getBoundingClientRect().width,
         ground: getComputedStyle(document.body).backgroundColor,
       }));
       assert(excess <= 0, `it scrolls sideways by ${excess} pixels`);
@@ -521,6 +554,8 @@ Deno.test("the explorer, which throws nothing and requests nothing", async (test
       ...WALKS,
       ...STORIES,
       ...STEADY,
+      ...IMPATIENT,
+      ...LEGIBLE,
       ...TRACES,
       ...SEARCHES,
       ...TRIAL,

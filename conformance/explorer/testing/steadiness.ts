@@ -20,7 +20,7 @@ import {
 
 /** Where a move is itself the news. */
 const NEWS = [
-  // What is taken leaves its line of choices or its wire, and the rest closes up.
+  // What is taken leaves its line of choices or its wire, and the rest glides into the gap.
   ".moves, .wire",
   // VDL goes on to the next record, and a volume points to another page.
   ".points, .pages p",
@@ -168,6 +168,26 @@ export const STEADY: Tests = {
       const question = (await page.locator(".question").boundingBox())!;
       assert(copy.y + copy.height <= question.y, `${copy.y + copy.height} > ${question.y}`);
     }
+  },
+  async "choices and messages glide to their new places"(_, { open }) {
+    const address = "small/volume.creates,writer.allocates,writer.allocates";
+    await using page = await open(address, { reducedMotion: "no-preference" });
+    const lefts = (time: "start" | "end") =>
+      page.locator("[aria-label$='a1 stores LSN 2']").evaluateAll((all, time) =>
+        all.map((one) => {
+          for (const animation of one.getAnimations()) {
+            if (time === "end") animation.finish();
+            else animation.currentTime = 0;
+          }
+          return Math.round(one.getBoundingClientRect().left);
+        }), time);
+    const before = await lefts("end");
+    const session = await page.context().newCDPSession(page);
+    await session.send("Animation.setPlaybackRate", { playbackRate: 0 });
+    await page.getByLabel("1: a1 stores LSN 1").dispatchEvent("click");
+    await settled(page);
+    assertEquals(await lefts("start"), before);
+    assertEquals((await lefts("end")).map((left, i) => left === before[i]), [false, false]);
   },
   async "another width keeps the zoom of a trace"(page) {
     await visit(page, addressOf({ trace: ETCD, at: 100 }));

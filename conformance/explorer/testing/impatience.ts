@@ -1,0 +1,95 @@
+/**
+ * The tests of a reader who does not wait for the page, which `browser.ts` runs.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import type { Page } from "playwright-core";
+import { addressOf } from "../address.ts";
+import { addressIn, drop, POSTGRESQL, sees, settled, type Tests, visit } from "./chromium.ts";
+
+/** Keeps the calls of an engine's method from its worker, until `release` is called. */
+const holdBack = (page: Page, method: string) =>
+  page.evaluateHandle((method) => {
+    const post: (this: Worker, call: unknown[]) => void = Worker.prototype.postMessage;
+    const held: [Worker, unknown[]][] = [];
+    Worker.prototype.postMessage = function (call: unknown[]) {
+      // A worker answers in order.
+      if (call[0] === method || held.some(([worker]) => worker === this)) held.push([this, call]);
+      else post.call(this, call);
+    };
+    return {
+      held,
+      release() {
+        Worker.prototype.postMessage = post;
+        for (const [worker, call] of held) post.call(worker, call);
+      },
+    };
+  }, method);
+
+/** Does something while a call that `ask` causes is not answered. */
+async function meanwhile(
+  page: Page,
+  method: string,
+  ask: () => Promise<unknown>,
+  act: () => Promise<unknown>,
+): Promise<void> {
+  const calls = await holdBack(page, method);
+  try {
+    await ask();
+    await page.waitForFunction(({ held }) => held.length > 0, calls);
+    await act();
+  } finally {
+    await calls.evaluate(({ release }) => release());
+  }
+  await settled(page);
+}
+
+const leaveFor = (page: Page, address: string) => () =>
+  page.evaluate((address) => location.hash = address, address);
+
+const HEADER = "trace version=1 clock=order\n";
+
+export const IMPATIENT: Tests = {
+  async "while another scope opens, the old one is neither told of nor clicked"(page) {
+    await visit(page, "small/three-copies-in-one-az/volume.creates");
+    await sees(page, ".told", "Violated");
+    const choice = (await page.locator(".choices button").first().boundingBox())!;
+    await meanwhile(page, "frame", leaveFor(page, "dsql/"), async () => {
+      assertEquals(await page.locator(".told em").allTextContents(), []);
+      assertEquals(await page.locator("[inert] .choices").count(), 1);
+      await page.mouse.click(choice.x + 5, choice.y + 5);
+    });
+    assertEquals(await addressIn(page), "dsql/");
+  },
+  async "the model does not wait for a trace that is being judged"(page) {
+    await meanwhile(page, "openTrace", leaveFor(page, "trace="), async () => {
+      await leaveFor(page, "tiny/")();
+      await sees(page, ".choices", "is created");
+    });
+  },
+  async "a file that is being read moves nothing"(page, { folderOf }) {
+    await visit(page, addressOf({ trace: POSTGRESQL }));
+    const place = () => page.locator(".sources").boundingBox();
+    const before = await place();
+    const file = `${folderOf({ "x.trace": HEADER })}/x.trace`;
+    await meanwhile(page, "runsAmong", () => drop(page, [file], "Reading"), async () => {
+      assertEquals(await place(), before);
+    });
+  },
+  async "of two files, the one that was dropped last is shown"(page, { folderOf }) {
+    const folder = folderOf({ "slow.trace": HEADER, "quick.trace": HEADER });
+    const slow = await page.evaluateHandle(() => {
+      const read = Promise.withResolvers<string>();
+      File.prototype.text = () => (Reflect.deleteProperty(File.prototype, "text"), read.promise);
+      return read;
+    });
+    await drop(page, [`${folder}/slow.trace`], "");
+    await page.waitForFunction(() => !Object.hasOwn(File.prototype, "text"));
+    await drop(page, [`${folder}/quick.trace`], "quick.trace");
+    await slow.evaluate(({ resolve }, text) => resolve(text), HEADER);
+    await sees(page, "option", "slow.trace");
+    const address = await addressIn(page);
+    assert(address.includes("quick"), address);
+  },
+};
