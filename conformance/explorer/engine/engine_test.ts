@@ -62,7 +62,7 @@ Deno.test("what a step changed is no echo of the step, and says nothing twice", 
     "a1, b1, c1, c2, the group and writer are in membership 2",
   );
   assertEquals(changes("reads/volume.creates,reader.opens.a.view"), [
-    "the context of reader changes in view",
+    "reader updates its view",
   ]);
   assertEquals(changesBy([{ kind: "decide", node: "T2", txn: "T2", abort: true }]), ["T2 aborts"]);
 });

@@ -122,5 +122,5 @@ export function changeIn(
   const state = active.findLast((id) => !before.includes(id));
   if (state) return [`${name} is in state ${state.split(".").at(-1)}`];
   const fields = Object.keys(context).filter((field) => context[field] !== earlier[field]);
-  return fields.length > 0 ? [`the context of ${name} changes in ${LIST.format(fields)}`] : [];
+  return fields.length > 0 ? [`${name} updates its ${LIST.format(fields)}`] : [];
 }

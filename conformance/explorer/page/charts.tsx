@@ -1,5 +1,5 @@
 /**
- * The chart of one machine, as `chart` draws it, with the present state and the last step lit.
+ * The charts of the machines, as `chart` draws them, with the present state and the last step lit.
  *
  * @module
  */
@@ -93,45 +93,56 @@ interface ChartsProps {
   readonly leads: boolean;
 }
 
+/** The choice of every chart at once. No actor is named so. */
+const ALL = "*";
+
 export function Charts({ variant, actors, story, leads }: ChartsProps) {
   const [pinned, pin] = useState("");
   const chosen = actors.find(({ name }) => name === pinned);
   const actor = chosen ?? moved(actors);
   const isAbridged = story !== undefined && !chosen;
   const refusing = worthTelling(actor, isAbridged);
-  const wanted = drawingOf(variant, actor, isAbridged ? story : undefined);
-  const drawing = useAnswer(wanted, () => wanted);
-  const sheet = useRef<HTMLDivElement>(null);
-  useAnswer(story, () => drawAhead(sheet.current!, variant, story));
-  useLayoutEffect(() => {
-    if (!drawing.value || drawing.key !== wanted) return;
-    // The text of a chart is slow to lay out: those that were seen stay, hidden.
-    if (drawing.value.parentNode !== sheet.current) sheet.current!.append(drawing.value);
-    const isAnother = drawing.value.classList.contains("away");
-    for (const one of sheet.current!.children) one.classList.toggle("away", one !== drawing.value);
-    light(drawing.value, { ...actor, refusing });
-    underlayTaken(drawing.value);
-    if (isAnother) sheet.current!.scrollTo(0, 0);
-    scrollToStep(sheet.current!, drawing.value);
-  }, [drawing, wanted, actor]);
+  const kinds = [...Map.groupBy(actors, ({ chart }) => chart)];
+  const showsAll = pinned === ALL && kinds.length > 1;
   const chooser = (
     <select
       aria-label="Whose chart"
-      value={chosen?.name ?? ""}
+      value={showsAll ? ALL : chosen?.name ?? ""}
       onChange={({ currentTarget }) => pin(currentTarget.value)}
     >
       <option value="">Follow the step</option>
+      {kinds.length > 1 && <option value={ALL}>Every machine</option>}
       {actors.map(({ name }) => <option key={name} value={name}>All of {name}</option>)}
     </select>
   );
+  const title = showsAll ? "The state charts" : `The state chart of ${actor.name}`;
   return (
     <Panel
       name="charts"
-      title={`The state chart of ${actor.name}${isAbridged ? ", abridged" : ""}`}
+      title={`${title}${isAbridged ? ", abridged" : ""}`}
       tools={actors.length > 1 && chooser}
     >
-      {drawing.error && <Problem>{drawing.error}</Problem>}
-      <div class="sheet" tabIndex={0} ref={sheet} aria-busy={drawing.key !== wanted} />
+      {showsAll
+        ? kinds.map(([chart, same]) => (
+          <figure key={chart}>
+            <figcaption>
+              {same.map(({ name }) =>
+                name === moved(same).name
+                  ? <b key={name}>{name}</b>
+                  : <span key={name}>{name}</span>
+              )}
+            </figcaption>
+            <Sheet variant={variant} actor={moved(same)} story={story} />
+          </figure>
+        ))
+        : (
+          <Sheet
+            variant={variant}
+            actor={actor}
+            story={isAbridged ? story : undefined}
+            ahead={story}
+          />
+        )}
       <ul class="refusing" tabIndex={0} aria-label="Guards that refuse">
         {refusing.map((
           { guard, rule = "", moves },
@@ -152,6 +163,37 @@ export function Charts({ variant, actors, story, leads }: ChartsProps) {
         </dl>
       </details>
     </Panel>
+  );
+}
+
+interface SheetProps extends Pick<ChartsProps, "variant" | "story"> {
+  readonly actor: ActorFrame;
+  /** The story whose charts this sheet is going to show. */
+  readonly ahead?: readonly Frame[] | undefined;
+}
+
+/** The chart of an actor, abridged where a story is given. */
+function Sheet({ variant, actor, story, ahead }: SheetProps) {
+  const wanted = drawingOf(variant, actor, story);
+  const drawing = useAnswer(wanted, () => wanted);
+  const sheet = useRef<HTMLDivElement>(null);
+  useAnswer(ahead, () => drawAhead(sheet.current!, variant, ahead));
+  useLayoutEffect(() => {
+    if (!drawing.value || drawing.key !== wanted) return;
+    // The text of a chart is slow to lay out: those that were seen stay, hidden.
+    if (drawing.value.parentNode !== sheet.current) sheet.current!.append(drawing.value);
+    const isAnother = drawing.value.classList.contains("away");
+    for (const one of sheet.current!.children) one.classList.toggle("away", one !== drawing.value);
+    light(drawing.value, { ...actor, refusing: worthTelling(actor, story !== undefined) });
+    underlayTaken(drawing.value);
+    if (isAnother) sheet.current!.scrollTo(0, 0);
+    scrollToStep(sheet.current!, drawing.value);
+  }, [drawing, wanted, actor]);
+  return (
+    <>
+      {drawing.error && <Problem>{drawing.error}</Problem>}
+      <div class="sheet" tabIndex={0} ref={sheet} aria-busy={drawing.key !== wanted} />
+    </>
   );
 }
 

@@ -245,6 +245,13 @@ const WALKS: Tests = {
     await page.getByLabel("Whose chart").selectOption("writer");
     await sees(page, ".sheet > :not(.away)", "deposed");
   },
+  async "every machine has its chart at once, and each is lit"(page) {
+    await visit(page, "small/volume.creates");
+    await page.getByLabel("Whose chart").selectOption("Every machine");
+    await click(page, "b1 crashes");
+    await sees(page, ".charts figure:has(.active[data-state$=crashed]) b", "b1");
+    await sees(page, ".charts figure:has([data-state=writer].active) b", "writer");
+  },
   async "the command of a path is copied"(page) {
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
     await visit(page, "tiny/volume.creates");
