@@ -468,6 +468,16 @@ describe("import of unusual input", () => {
     assertStringIncludes(out, "vdl lsn=1 t=2000000 x-ok=true\n");
   });
 
+  it("keeps names of a CSV apart that would be one number, and leaves fractions numbers", async () => {
+    const mapping = `${HEADER}-- commit-acked\nSELECT row, txn, part * 2 AS scn FROM log`;
+    for (const names of [["1.10", "1.1"], ["12345678901234567890123", "5"]]) {
+      const { out } = await imported(mapping, {
+        "a.csv": `txn,part\n${names[0]},0.5\n${names[1]},1.5\n`,
+      });
+      assertEquals(out.match(/(?<=txn=).*/g), [`${names[0]} scn=1`, `${names[1]} scn=3`]);
+    }
+  });
+
   it("takes times that are text", async () => {
     const times = ["1970-01-01T02:00:01+02:00", "1970-01-01 00:00:02,5", "00:00:03", "4"];
     const log = times.map((t) => `${JSON.stringify({ lsn: 1, t })}\n`).join("");

@@ -62,7 +62,10 @@ export async function openLogs(files: readonly string[]): Promise<LogDatabase> {
 
 async function loadOrRefuse(connection: DuckDBConnection, logs: readonly Log[]): Promise<void> {
   try {
-    for (const log of logs) if (log.format === "csv") await rejectUnevenRows(connection, log);
+    for (const log of logs.filter(({ format }) => format === "csv")) {
+      await rejectUnevenRows(connection, log);
+      log.texts = await namesLikeNumbers(connection, log);
+    }
     await load(connection, logs);
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError(unreadableLog(error, logs));
@@ -100,6 +103,8 @@ interface Log {
   /** What DuckDB reads: the file, or a copy of it. */
   readonly path: string;
   readonly format: "parquet" | "json" | "csv" | "text";
+  /** The columns of a CSV that are read as text, whatever they look like. */
+  texts?: readonly string[];
 }
 
 async function screened(file: string, copy: string): Promise<Log> {
@@ -138,7 +143,7 @@ export function identifier(name: string): string {
 }
 
 /** How DuckDB reads a log, so that no row and no field is left out. */
-function reader({ path, format }: Log, sample = 20_480): string {
+function reader({ path, format, texts = [] }: Log, sample = 20_480): string {
   // Else `a[1].csv` is a pattern for `a1.csv`, and a folder `node=a` sets the column `node`.
   const name = `${quoted(path.replace(/[*?[]/g, "[$&]"))}, hive_partitioning=false`;
   switch (format) {
@@ -147,8 +152,12 @@ function reader({ path, format }: Log, sample = 20_480): string {
     case "json":
       // What lies deeper stays JSON: a type of a thousand levels takes all the memory there is.
       return `read_json(${name}, sample_size=-1, maximum_depth=32)`;
-    case "csv":
-      return `read_csv(${name}, sample_size=${sample}, skip=0, comment='')`;
+    case "csv": {
+      const types = texts.map((column) => `${quoted(column)}: 'VARCHAR'`).join();
+      return `read_csv(${name}, sample_size=${sample}, skip=0, comment=''${
+        types && `, types={${types}}`
+      })`;
+    }
     case "text":
       return `read_csv(${name}, columns={'text': 'VARCHAR'}, auto_detect=false, header=false, ` +
         `delim='', quote='', escape='', strict_mode=false)`;
@@ -169,6 +178,19 @@ async function rejectUnevenRows(connection: DuckDBConnection, log: Log): Promise
   );
   const place = rows[0] === undefined ? log.file : `${log.file}, row ${rows[0][0]}`;
   throw new UsageError(`${place}: expected ${count} columns, as the first line has`);
+}
+
+/** The columns that DuckDB takes for fractions, and in which two names would then become one. */
+async function namesLikeNumbers(connection: DuckDBConnection, log: Log): Promise<string[]> {
+  const { rows: described } = await rowsOf(connection, `DESCRIBE FROM ${reader(log)}`);
+  const texts = described.flatMap(([name, type]) => type === "DOUBLE" ? `${name}` : []);
+  if (texts.length === 0) return [];
+  const tests = texts.map(identifier).map((column) =>
+    `count(DISTINCT ${column}) > count(DISTINCT try_cast(${column} AS DOUBLE)) OR ` +
+    `bool_or(regexp_full_match(${column}, '\\d{16,}'))`
+  );
+  const { rows } = await rowsOf(connection, `SELECT ${tests} FROM ${reader({ ...log, texts })}`);
+  return texts.filter((_, i) => rows[0]![i]);
 }
 
 /** What a query gives. */
