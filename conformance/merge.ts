@@ -313,6 +313,8 @@ class Descriptions {
 interface Beginning {
   /** Does it say `clock=wall`? */
   readonly isWall: boolean;
+  /** Does it say `terms`? */
+  readonly hasTerms: boolean;
   /** The nodes that recorded it. */
   readonly nodes: Set<string>;
   /** The copies of which it shows what they hold. */
@@ -348,7 +350,11 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
  * nodes.
  */
 function fitTogether(all: readonly Beginning[]): boolean {
-  if (all.length < 2 || !areDistinct(all.flatMap(({ shows }) => [...shows]))) return false;
+  // Two leaders may each write a record with one LSN.
+  const facts = all.flatMap(({ shows, hasTerms }) =>
+    [...shows].filter((key) => !hasTerms || !key.startsWith("record "))
+  );
+  if (all.length < 2 || !areDistinct(facts)) return false;
   // Lines without `by` do not tell one writer from the next.
   const nodes = all.flatMap(({ nodes }) => [...nodes]).filter((node) => node !== "writer");
   if (all.every(({ isWall }) => isWall) && nodes.length > 0 && areDistinct(nodes)) return true;
@@ -391,9 +397,10 @@ function beginningOf(events: readonly TraceEvent[]): Beginning {
       mentions.add(`record ${event.lsn}`);
     }
   }
-  const isWall = events[0]?.kind === "trace" && events[0].clock === "wall";
+  const header = events[0]?.kind === "trace" ? events[0] : undefined;
+  const [isWall, hasTerms] = [header?.clock === "wall", header?.terms === true];
   const nodes = new Set(
     events.filter(({ kind }) => kind !== "end" && !HEADER_KINDS.has(kind)).map(recorderOf),
   );
-  return { isWall, nodes, copies, shows, mentions };
+  return { isWall, hasTerms, nodes, copies, shows, mentions };
 }

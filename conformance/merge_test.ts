@@ -173,6 +173,12 @@ describe("check --merge", () => {
     assertEquals([twoRuns.code, twoRuns.out], [3, ""]);
   });
 
+  it("is not needed where two leaders of a log with terms write one LSN", async () => {
+    const withTerms = Object.entries({ ...logs, next: logs.w })
+      .map(([node, [first, ...lines]]) => [node, [`${first} terms`, ...lines]]);
+    assertStringIncludes((await check(Object.fromEntries(withTerms))).out, "merged logs  ");
+  });
+
   it("says in the summary that not every order of the logs was tried", async () => {
     const log = (seg: string, length: number) => [
       "trace version=1 clock=wall",
