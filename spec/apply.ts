@@ -32,14 +32,15 @@ import {
   cutOf,
   nameRecords,
   noteEpoch,
+  noteLateElection,
   noteTerms,
   replaceLeader,
 } from "./recovery/elections.ts";
 import { noteRecovery, noteTruncation } from "./recovery/old_commits.ts";
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
+import { applyAck, applyStore } from "./segment/apply.ts";
 import {
-  countUnwritten,
   failoverChoice,
   forgetOldRecords,
   isFailingOver,
@@ -119,16 +120,9 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     // Only a `store` takes a record out of the queue, and only a `store` is judged by it.
     if (view.config.declares("store") !== false) view.segment(seg).receive(lsn);
   },
-  store: storeRecord,
-  gossip: storeRecord,
-  ack(view, { seg, lsn, scl }) {
-    const acked = view.acks.of(seg);
-    acked.raise(scl);
-    acked.add(lsn);
-    view.reportedScls.report(seg, scl, lsn);
-    if (view.hasForgotten) view.trustReportedScl(seg, scl);
-    if (view.writes === 0) countUnwritten(view);
-  },
+  store: applyStore,
+  gossip: applyStore,
+  ack: applyAck,
   baseline(view, { seg, upto }) {
     view.segment(seg).hydrate(upto);
     view.reportedScls.report(seg, upto);
@@ -382,7 +376,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
       if (terms?.areUsed) terms.setAside(absentRecord(event));
       break;
     case "recovery":
-      if (event.vepoch === terms?.inferredEpoch) terms.inferredEpoch = undefined;
+      noteLateElection(view, event);
       break;
     case "store":
     case "gossip":
@@ -501,16 +495,6 @@ function leaveEpoch(view: View, seg: SegmentId, epoch: number): void {
   const { epochHistory } = view.segment(seg);
   if (view.isVisible("store")) epochHistory.leave(epoch);
   else epochHistory.leaveWith(epoch, view.held(seg));
-}
-
-function storeRecord(view: View, { kind, seg, lsn }: EventOf<"store"> | EventOf<"gossip">): void {
-  view.terms?.replace(seg, lsn);
-  const copy = view.segment(seg);
-  const isFromNowhere = copy.beganEmpty && kind === "store" && view.isVisible("receive") &&
-    !copy.incoming.has(lsn);
-  copy.store(lsn, !isFromNowhere);
-  view.reportedScls.add(seg, lsn);
-  if (view.writes === 0) countUnwritten(view);
 }
 
 // Clones.

@@ -39,6 +39,8 @@ export interface Verdict {
   readonly found?: FirstViolation;
   /** Why it is unjudged. */
   readonly unjudged?: string;
+  /** Is it unjudged because it may be violated, by something that the trace does not tell? */
+  readonly inDoubt?: true;
   /** What the verdict takes for granted, because the trace does not show it. */
   readonly leansOn?: readonly string[];
   /** The kinds of events that it needs and the trace does not show; absent where it shows all. */
@@ -284,13 +286,14 @@ export class TraceChecker {
     }
     const leansOn = assumptionsOf(invariant, this.#allViews());
     if (found !== undefined) return { invariant, ...counts, verdict: "violated", found, leansOn };
+    const inDoubt = { invariant, ...counts, verdict: "unjudged", inDoubt: true } as const;
     if (invariant.assumesNewLsns && this.#isInDoubt) {
-      return { invariant, ...counts, verdict: "unjudged", unjudged: TERMS_NOT_TOLD };
+      return { ...inDoubt, unjudged: TERMS_NOT_TOLD };
     }
     for (const view of this.#allViews()) {
       const unjudged = (view.reading && whyAmbiguous(invariant, view)) ??
         invariant.whyInDoubt?.(view);
-      if (unjudged !== undefined) return { invariant, ...counts, verdict: "unjudged", unjudged };
+      if (unjudged !== undefined) return { ...inDoubt, unjudged };
     }
     if (counts.checks > 0) return { invariant, ...counts, verdict: "holds", leansOn };
     const unjudged = this.#whyNeverChecked(invariant);
@@ -361,7 +364,7 @@ const HEADER_KINDS: ReadonlySet<string> = new Set<EventKind>(["trace", "declares
 
 /** Events that concern every volume unless they name one: a node or an AZ may serve several. */
 const KINDS_ABOUT_ALL_VOLUMES: ReadonlySet<string> = new Set<EventKind>([
-  ...["crash", "restart", "freeze", "thaw"] as const,
+  ...["crash", "restart", "freeze", "thaw", "disk-loss"] as const,
   ...["az-down", "az-up", "partition", "heal", "end"] as const,
 ]);
 

@@ -8,7 +8,14 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PageId, type PgId, type SegmentId } from "../model/basics.ts";
+import {
+  type Lsn,
+  maxLsn,
+  NO_LSN,
+  type PageId,
+  type PgId,
+  type SegmentId,
+} from "../model/basics.ts";
 import type { BacktrackOutcome } from "./backtrack/view.ts";
 import type { CloneFamilies } from "./clones/view.ts";
 import type { FailoverChoice } from "./cluster/view.ts";
@@ -97,9 +104,10 @@ export class View extends ViewParts {
     return this.#durability ??= new Durability(this);
   }
 
-  /** The highest LSN that was given or, where no record was seen, reported. */
+  /** The highest LSN that was given or, where no record was seen, reported or asked for. */
   get highestLsn(): Lsn {
-    return this.log.isStarted ? this.log.highest : this.reportedScls.highest;
+    if (this.log.isStarted) return this.log.highest;
+    return maxLsn(this.reportedScls.highest, this.commits.highestRequested);
   }
 
   /** The log of the group that a segment is a member of. */

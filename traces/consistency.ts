@@ -102,6 +102,8 @@ export class Declared {
       case "fence":
         return this.#use("copy", "seg", event.seg, located);
       case "disk-loss":
+        // A disk may hold copies of several volumes, and need not name one.
+        if (event.volume === undefined && this.#isCopyOfAny(event.node)) return;
         return this.#use("copy", "node", event.node, located);
       case "recovery":
         return event.responders.forEach((name) => this.#use("copy", "responders", name, located));
@@ -174,6 +176,10 @@ export class Declared {
     }
     const { line, text } = located;
     this.#waiting.set(key, { what, name, volume, field, place: { file: this.#file, line, text } });
+  }
+
+  #isCopyOfAny(name: string): boolean {
+    return this.#known.values().some(({ copy }) => copy.has(name));
   }
 
   /** An AZ counts as declared if any volume has copies in it. */

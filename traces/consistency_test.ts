@@ -27,6 +27,12 @@ function refusal(text: string): string {
   return `${error.line}:${error.column} ${error.message.split("\n").at(-1)}`;
 }
 
+Deno.test("a lost disk need not name the volumes that have a copy on it", () => {
+  const group = "group pg=p members=z write=1/all read=1/all volume=v";
+  follow(lines(group, "disk-loss node=z"));
+  assertThrows(() => follow(lines(group, "disk-loss node=y")), TraceError);
+});
+
 /** Names that nothing declares, disks that make no quorum, and how they are refused. */
 const REFUSED: readonly (readonly [why: string, line: string, says: string])[] = [
   ["a disk that is named twice", "disks nodes=d,d quorum=2", "4:13 Expected each disk once only"],

@@ -255,6 +255,10 @@ export function truncatedReadQuorum(view: View, lsn: Lsn): readonly SegmentId[] 
 export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | undefined {
   const { config, log } = view;
   if (upto === undefined) return undefined;
+  if (view.terms?.takenBackOn !== undefined) {
+    return `${view.terms.takenBackOn} took back an SCL that covered what clients rely on, and may ` +
+      "have other records in its place";
+  }
   for (const group of config.groups) {
     const { pg } = group;
     const segments = readSegments(group);
@@ -320,7 +324,9 @@ export function electableWithout(
 /** Excludes reports of a segment that began empty, and an SCL that it has since lowered. */
 function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const copy = view.segment(segment);
-  const reportsLess = !view.isVisible("store") && (copy.scl !== NO_LSN || copy.hasLoweredScl) &&
-    copy.scl < lsn && copy.holds(lsn) && copy.collected < lsn;
+  const announcesLess = (copy.scl !== NO_LSN || copy.hasLoweredScl) && copy.scl < lsn &&
+    copy.holds(lsn);
+  const reportsLess = !view.isVisible("store") && copy.collected < lsn &&
+    (announcesLess || (copy.sclAckedSinceRestart ?? lsn) < lsn);
   return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !reportsLess;
 }

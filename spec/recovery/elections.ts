@@ -58,6 +58,12 @@ export function noteTerms(view: View, event: TraceEvent): void {
   } else if (kind === "recovery") noteRecovery(view, event);
   else if (view.terms?.use === "undeclared" && kind === "scl") {
     noteScl(view, view.terms, event);
+  } else if (view.terms?.leader === "replaced" && kind === "scl" && !view.isVisible("write")) {
+    const { scl, mayReportLess } = view.segment(event.seg);
+    const promised = plainLsn(highestPromised(view));
+    if (!mayReportLess && event.lsn < promised && promised <= plainLsn(scl)) {
+      view.terms.takenBackOn ??= event.seg;
+    }
   }
 }
 
@@ -127,11 +133,48 @@ function noteLeader(view: View, event: EventOf<"write">): void {
   terms.areInLsns ||= hasOtherTermInLsn(view, event);
   // An LSN that holds its term is given once.
   if (terms.leader === "elected" && terms.absentAt(event.lsn).length > 0) terms.areInLsns = false;
+  const own = ownEpochOf(view, terms, event);
+  if (own !== undefined) return noteOwnEpoch(view, terms, event, own);
   terms.election = electionBefore(view, terms, event);
   const { end = event.prev } = view.log.chain(event.pg) ?? {};
   if (event.by === undefined || terms.nameOf(event.prev) !== end) return;
   const isFormer = isFromFormerWriter(view, event);
   if (terms.formerEpochOf(event.by, isFormer) === undefined) terms.lead(event.by);
+}
+
+/**
+ * The term of a record, where no election is recorded and its writer is a segment that tells which
+ * volume epoch it is in. One that names the epoch of another leader has not told its own.
+ */
+function ownEpochOf(view: View, terms: Terms, { by }: EventOf<"write">): number | undefined {
+  if (by === undefined || terms.areInLsns || view.isVisible("recovery")) return undefined;
+  const vepoch = view.points.epoch(`volume on ${by}`);
+  const isOwn = vepoch > 0 && view.config.wasSegment(by) && !terms.wasLedByAnother(by, vepoch);
+  return isOwn ? vepoch : undefined;
+}
+
+/** A record of a later term shows an election; one of an earlier term a leader that is deposed. */
+function noteOwnEpoch(view: View, terms: Terms, event: EventOf<"write">, vepoch: number): void {
+  const { by = "", prev } = event;
+  terms.election = undefined;
+  if (vepoch < terms.vepoch) return terms.leadLate(by, vepoch, prev);
+  if (vepoch > terms.vepoch && view.log.isStarted) {
+    terms.election = electionOf(view, event, vepoch, predecessorOf(view, terms, event));
+    return;
+  }
+  if (vepoch > terms.vepoch) terms.begin(vepoch, prev);
+  terms.lead(by);
+}
+
+/** An election that nobody recorded, of the writer of a record. */
+function electionOf(
+  { log }: View,
+  { by }: EventOf<"write">,
+  vepoch: number,
+  from: Lsn,
+): EventOf<"recovery"> {
+  const points = { vcl: from, vdl: from, from, to: log.highest };
+  return { kind: "recovery", vepoch, responders: [], ...points, ...by && { by } };
 }
 
 /**
@@ -158,18 +201,31 @@ function electionBefore(
   const here = terms.nameOf(prev);
   // The first record of one of several groups follows no record of the others.
   const end = log.chain(event.pg)?.end ?? (view.config.size > 1 ? here : undefined);
-  if (here === end && terms.leader !== "replaced" || !log.isStarted) return undefined;
-  const isNew = terms.areInLsns ? termIn(lsn) > presentTerm(view) : terms.leader === "replaced" ||
-    isInLog(view, here) && !KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));
+  if (!log.isStarted) return undefined;
+  const isTold = KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));
+  const isNew = terms.areInLsns
+    ? (here !== end || terms.leader === "replaced") && termIn(lsn) > presentTerm(view)
+    : terms.leader === "replaced" ||
+      !isTold && (here !== end && isInLog(view, here) || isElectedAgain(view, terms, event));
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
   const from = predecessorOf(view, terms, event);
   if (from === end) return undefined;
   const vepoch = Math.max(
     recoveries.vepoch + 1,
-    terms.areInLsns ? Number(termIn(lsn)) : view.highestEpoch,
+    // The first leader had epoch 1 at least.
+    terms.areInLsns ? Number(termIn(lsn)) : isTold ? view.highestEpoch : 2,
   );
-  const points = { vcl: from, vdl: from, from, to: log.highest };
-  return { kind: "recovery", vepoch, responders: [], ...points, ...event.by && { by: event.by } };
+  return electionOf(view, event, vepoch, from);
+}
+
+/**
+ * Where nothing tells of leaders, a former one that writes again may not know that it is deposed, or
+ * may have been elected once more. Each is a reading of the trace.
+ */
+function isElectedAgain(view: View, terms: Terms, { lsn, by }: EventOf<"write">): boolean {
+  if (by === undefined || terms.formerEpochOf(by, false) === undefined) return false;
+  const [deposed, elected] = [0n, 1n];
+  return chooseRecord(view, `${by} writes ${lsn} ${terms.vepoch}`, deposed, [elected]) === elected;
 }
 
 /** The record from which a new leader goes on: its own with that LSN, or else that of any member. */
@@ -354,6 +410,8 @@ function recordOn(
   }
   // A segment whose truncations are recorded still has every record that it did not truncate.
   if (own !== undefined && terms.tellTruncations) return own;
+  // Where stores are recorded, one of them would have replaced the record.
+  if (own !== undefined && event.kind === "scl" && view.isVisible("store")) return own;
   const installed = view.points.epoch(`volume on ${segment}`);
   if (installed > 0 && installed < terms.vepoch) return terms.nameIn(installed, lsn);
   return own !== undefined && installed === 0 && view.isVisible("volume-epoch")
@@ -383,6 +441,13 @@ export function noteEpoch(view: View, vepoch: number): void {
     view.terms ??= new Terms("undeclared");
   }
   if (view.terms !== undefined && vepoch > view.recoveries.vepoch) view.terms.replaceLeader();
+}
+
+/** An election is recorded after the first records of its leader, or after a later election. */
+export function noteLateElection({ terms }: View, { vepoch, from, by }: EventOf<"recovery">): void {
+  if (!terms?.areUsed) return;
+  if (vepoch === terms.inferredEpoch) terms.inferredEpoch = undefined;
+  else if (by !== undefined && !terms.areInLsns) terms.leadLate(by, vepoch, from);
 }
 
 /** The LSNs that are not in the log any more after a recovery: above the first, up to the second. */

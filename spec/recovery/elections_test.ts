@@ -193,6 +193,121 @@ describe("a leader that nobody follows any more", () => {
   });
 });
 
+describe("with indexes for LSNs, no invariant is violated by a leader that", () => {
+  const RUNS = {
+    "writes on after the votes of the next, which gives that index again": `
+      declares kinds=volume-epoch,write,store
+      group pg=p members=a,b,c write=2/all read=2/all
+      volume-epoch vepoch=1 seg=a by=a
+      volume-epoch vepoch=1 seg=b by=b
+      write lsn=1 pg=p prev=0 cpl by=a
+      store seg=a lsn=1 vepoch=1 by=a
+      store seg=b lsn=1 vepoch=1 by=b
+      store seg=c lsn=1 vepoch=1 by=c
+      volume-epoch vepoch=2 seg=b by=b
+      volume-epoch vepoch=2 seg=c by=c
+      write lsn=2 pg=p prev=1 cpl by=a
+      store seg=a lsn=2 vepoch=1 by=a
+      write lsn=2 pg=p prev=1 cpl by=b
+      store seg=b lsn=2 vepoch=2 by=b
+      store seg=c lsn=2 vepoch=2 by=c`,
+    "is elected after the next one has written": `
+      declares kinds=volume-epoch,recovery,write,store
+      group pg=p members=a,b,c write=2/all read=2/all
+      volume-epoch vepoch=1 seg=a by=a
+      volume-epoch vepoch=1 seg=b by=b
+      volume-epoch vepoch=2 seg=b by=b
+      volume-epoch vepoch=2 seg=c by=c
+      recovery vepoch=2 responders=b,c vcl=0 vdl=0 from=0 to=0 by=b
+      write lsn=1 pg=p prev=0 cpl by=b
+      store seg=b lsn=1 vepoch=2 by=b
+      store seg=c lsn=1 vepoch=2 by=c
+      recovery vepoch=1 responders=a,b vcl=0 vdl=0 from=0 to=0 by=a
+      write lsn=1 pg=p prev=0 cpl by=a
+      store seg=a lsn=1 vepoch=1 by=a`,
+    "is elected late, and reports its own record": `
+      declares kinds=ack,commit-acked,commit-requested,crash,recovery,restart,scl,store,vdl,write
+      group pg=p members=m1,m2,m3 write=2/all read=2/all
+      recovery vepoch=2 responders=m2,m3 vcl=0 vdl=0 from=0 to=0 by=m2
+      write lsn=1 pg=p prev=0 cpl by=m2
+      store seg=m2 lsn=1 vepoch=2 by=m2
+      scl seg=m2 lsn=1 by=m2
+      ack seg=m2 lsn=1 scl=1 vepoch=2 by=m2
+      recovery vepoch=1 responders=m1,m2 vcl=0 vdl=0 from=0 to=0 by=m1
+      write lsn=1 pg=p prev=0 cpl by=m1
+      store seg=m1 lsn=1 vepoch=1 by=m1
+      scl seg=m1 lsn=1 by=m1`,
+    "acknowledges the record that took the place of its own, and is elected again": `
+      declares kinds=volume-epoch,write,ack,commit-acked
+      group pg=p members=a,b,c write=2/all read=2/all
+      volume-epoch vepoch=1 seg=a by=a
+      volume-epoch vepoch=1 seg=b by=b
+      write lsn=1 pg=p prev=0 cpl by=b
+      volume-epoch vepoch=2 seg=a by=a
+      volume-epoch vepoch=2 seg=c by=c
+      volume-epoch vepoch=2 seg=b by=b
+      write lsn=1 pg=p prev=0 txn=t cpl commit by=a
+      ack seg=a lsn=1 scl=1 vepoch=2 by=a
+      ack seg=b lsn=1 scl=1 vepoch=2 by=a
+      ack seg=c lsn=1 scl=1 vepoch=2 by=a
+      commit-acked txn=t scn=1 by=a
+      volume-epoch vepoch=3 seg=b by=b
+      volume-epoch vepoch=3 seg=c by=c
+      write lsn=2 pg=p prev=1 cpl by=b
+      ack seg=b lsn=2 scl=2 vepoch=3 by=b
+      ack seg=c lsn=2 scl=2 vepoch=3 by=b
+      write lsn=3 pg=p prev=2 cpl by=b`,
+    "writes its first record when the next election is under way": `
+      declares kinds=ack,commit-acked,crash,volume-epoch,write
+      group pg=p members=m1,m2,m3 write=2/all read=2/all
+      volume-epoch vepoch=1 seg=m3 by=m3
+      volume-epoch vepoch=1 seg=m2 by=m2
+      volume-epoch vepoch=1 seg=m1 by=m1
+      volume-epoch vepoch=2 seg=m1 by=m1
+      volume-epoch vepoch=2 seg=m2 by=m2
+      write lsn=1 pg=p prev=0 cpl by=m3
+      ack seg=m3 lsn=1 scl=1 vepoch=1 by=m3
+      write lsn=1 pg=p prev=0 cpl by=m1`,
+    "is elected again, and nothing tells of leaders": `
+      declares kinds=commit-acked,commit-requested,store,write
+      group pg=p members=m1,m2,m3 write=2/all read=2/all
+      write lsn=1 pg=p prev=0 cpl by=m1
+      store seg=m1 lsn=1 vepoch=1 by=m1
+      write lsn=1 pg=p prev=0 cpl by=m2
+      store seg=m2 lsn=1 vepoch=2 by=m2
+      write lsn=2 pg=p prev=1 cpl by=m1
+      store seg=m1 lsn=2 vepoch=3 by=m1
+      store seg=m2 lsn=1 vepoch=3 by=m2
+      store seg=m2 lsn=2 vepoch=3 by=m2
+      store seg=m3 lsn=1 vepoch=3 by=m3
+      store seg=m3 lsn=2 vepoch=3 by=m3
+      commit-requested txn=t1 by=cl
+      write lsn=3 pg=p prev=2 txn=t1 cpl commit by=m1
+      store seg=m1 lsn=3 vepoch=3 by=m1
+      store seg=m3 lsn=3 vepoch=3 by=m3
+      store seg=m2 lsn=3 vepoch=3 by=m2
+      commit-acked txn=t1 scn=3 by=cl`,
+    "writes on, and only stores tell of terms": `
+      declares kinds=ack,crash,scl,store,write
+      group pg=p members=m1,m2,m3 write=2/all read=2/all
+      write lsn=1 pg=p prev=0 cpl by=m1
+      store seg=m1 lsn=1 vepoch=1 by=m1
+      scl seg=m1 lsn=1 by=m1
+      ack seg=m1 lsn=1 scl=1 vepoch=1 by=m1
+      write lsn=1 pg=p prev=0 cpl by=m2
+      store seg=m2 lsn=1 vepoch=2 by=m2
+      scl seg=m2 lsn=1 by=m2
+      ack seg=m2 lsn=1 scl=1 vepoch=2 by=m2
+      write lsn=2 pg=p prev=1 txn=t1 cpl commit by=m1
+      store seg=m1 lsn=2 vepoch=1 by=m1
+      scl seg=m1 lsn=2 by=m1
+      ack seg=m1 lsn=2 scl=2 vepoch=1 by=m1`,
+  };
+  for (const [what, run] of Object.entries(RUNS)) {
+    it(what, () => assertEquals(violatedBy("terms", lines(run)), ""));
+  }
+});
+
 describe("an unrecorded election", () => {
   const KINDS = "write,scl,promote,commit-acked";
   const log = (one: string, two: string) =>

@@ -110,6 +110,8 @@ export class Terms {
   inferredEpoch: number | undefined = undefined;
   /** Are truncations recorded? Where LSNs hold their term: has one been seen? */
   tellTruncations = false;
+  /** A segment that dropped a promised record for a new leader, where no `write` shows which it has. */
+  takenBackOn: SegmentId | undefined = undefined;
   /** The points that each node has announced under the present leader. */
   readonly announced = new AnnouncedPoints();
   #leaderName: string | undefined = undefined;
@@ -118,7 +120,7 @@ export class Terms {
   /** The parts of the present log, lowest first. */
   readonly #parts: LogPart[] = [];
   /** The last part of the log with which each of the last leaders began. */
-  #beginnings: { readonly vepoch: number; readonly part: LogPart }[] = [];
+  #beginnings: { readonly vepoch: number; readonly part: LogPart; leader?: string }[] = [];
   readonly #absent = new Map<Lsn, AbsentRecord>();
   readonly #names = new Map<Lsn, Lsn[]>();
   /** Segments that hold absent records, and did not replace them yet. */
@@ -182,6 +184,26 @@ export class Terms {
   lead(writer: string, vepoch = this.vepoch): void {
     if (vepoch === this.vepoch) this.#leaderName = writer;
     this.#epochs.set(writer, vepoch);
+    const beginning = this.#beginnings.findLast((each) => each.vepoch === vepoch);
+    if (beginning !== undefined) beginning.leader ??= writer;
+  }
+
+  /** Is another writer known to have led in this volume epoch? */
+  wasLedByAnother(writer: string, vepoch: number): boolean {
+    return this.#beginnings.some((each) =>
+      each.vepoch === vepoch && (each.leader ?? writer) !== writer
+    );
+  }
+
+  /** A writer leads in a term that is over already, and does not know. Its log ends at `end`. */
+  leadLate(writer: string, vepoch: number, end: Lsn): void {
+    const count = countWhile(this.#beginnings, (each) => each.vepoch <= vepoch);
+    const before = this.#beginnings[count - 1];
+    if (before?.vepoch !== vepoch) {
+      const part = { from: plainLsn(end), term: termBits(vepoch), below: before?.part };
+      this.#beginnings.splice(count, 0, { vepoch, part });
+    }
+    this.lead(writer, vepoch);
   }
 
   /** The names of the absent records with an LSN, in the order in which they became absent. */

@@ -107,7 +107,14 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
       return isSure ? verdict : { ...verdict, leansOn: [...leansOn, ORDERS_NOT_TRIED] };
     }
     // It was put to the test at that line, if at no other.
-    return { invariant, verdict: "unjudged", checks: checks + 1, violations: 0, unjudged };
+    return {
+      invariant,
+      verdict: "unjudged",
+      checks: checks + 1,
+      violations: 0,
+      unjudged,
+      inDoubt: true,
+    };
   }
 
   #movable(line: L): MovableLine<L> {

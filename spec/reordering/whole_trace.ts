@@ -16,6 +16,7 @@ import {
   type MovableLine,
   type OrderJudge,
 } from "./order_judge.ts";
+import { COMMITS_SURVIVE, rivalCommits } from "./rival_commits.ts";
 
 /** Budget of lines for trying every order. */
 const LINES_FOR_ALL_ORDERS = 5000;
@@ -72,7 +73,7 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
     const parts = partsOf(this.#lines);
     const orders = new OrderSearch(parts, this.#error);
     this.isExhaustive = orders.all !== undefined;
-    this.#found = orders.judge(this.#asked);
+    this.#found = this.#withRivalCommits(orders.judge(this.#asked), orders.asWritten);
     const doubtful = this.#asked.filter(({ code }) => this.#found.get(code)?.isAgreed === false);
     this.#settlement = new Settlement(parts, doubtful);
     // If the file order blames lines that are valid elsewhere, it would misexplain the real
@@ -84,6 +85,19 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
       this.#judged = of.line;
       this.#release(of);
     }
+  }
+
+  /** Two commits that no log can hold both settle what the orders leave open. */
+  #withRivalCommits(found: ReadonlyMap<string, Disagreement>, asWritten: Order) {
+    const known = found.get(COMMITS_SURVIVE);
+    if (known?.isAgreed !== false) return found;
+    const rivals = rivalCommits(asWritten.map(({ event }) => event));
+    if (rivals.length === 0) return found;
+    // Other answers may merely seem early.
+    const suspects = asWritten
+      .filter(({ event }) => event.kind !== "commit-acked" || rivals.includes(event));
+    const always = new Set(suspects.map(({ of }) => of.line));
+    return new Map(found).set(COMMITS_SURVIVE, { ...known, isAgreed: true, always });
   }
 
   /** A violation counts if every order has one, at this line if there is any such line. */

@@ -161,6 +161,8 @@ export class SegmentView {
   mayReportLess = false;
   /** Did it ever announce a lower SCL than before? Traces only. */
   hasLoweredScl = false;
+  /** The highest SCL in its acks since it started again, if it has sent one. Traces only. */
+  sclAckedSinceRestart: Lsn | undefined = undefined;
   /** Records that a crash took from its memory, and that it did not receive again. Traces only. */
   lost: Set<Lsn> | undefined = undefined;
 
@@ -323,7 +325,7 @@ export class SegmentView {
 
   /** It crashed, and lost its memory. */
   crash(): void {
-    this.mayReportLess = true;
+    this.restart();
     this.lost = new Set([...this.lost ?? [], ...this.incoming]);
     this.incoming.clear();
   }
@@ -331,12 +333,19 @@ export class SegmentView {
   /** It is lost with its AZ, and what it had in memory. */
   loseMemory(): void {
     this.incoming.clear();
-    this.mayReportLess = true;
+    this.restart();
   }
 
   /** It is up again, with what it had on disk. */
   restart(): void {
     this.mayReportLess = true;
+    this.sclAckedSinceRestart = undefined;
+  }
+
+  /** An ack of it has brought an SCL. */
+  acknowledge(scl: Lsn): void {
+    if (!this.mayReportLess) return;
+    this.sclAckedSinceRestart = maxLsn(scl, this.sclAckedSinceRestart ?? NO_LSN);
   }
 
   /** It announced that it is complete up to a point. */
@@ -344,6 +353,7 @@ export class SegmentView {
     this.hasLoweredScl ||= scl < this.scl;
     this.#scl = scl;
     this.mayReportLess = false;
+    this.sclAckedSinceRestart = undefined;
     this.held.raise(scl);
   }
 

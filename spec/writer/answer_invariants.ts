@@ -84,12 +84,7 @@ export const durableCommitIsAcknowledged = defineInvariant({
     ["commit-requested"],
     ["commit-acked"],
   ],
-  whyUnjudged: (view) =>
-    canTellWhoWaits(view)
-      ? undefined
-      : `a client that waits looks like one that is gone: declare ${
-        KINDS_ENDING_A_WAIT.join(" or ")
-      }`,
+  whyUnjudged: whyWaitsAreUnknown,
   example: `
     declares kinds=write,store,commit-requested,commit-acked,crash
     ${THREE_COPIES}
@@ -105,7 +100,7 @@ export const durableCommitIsAcknowledged = defineInvariant({
   `,
 }, {
   end(view) {
-    if (!canTellWhoWaits(view)) return 0;
+    if (whyWaitsAreUnknown(view) !== undefined) return 0;
     const point = view.durability.volumePoint();
     const known = isWriterGone(view) ? NO_LSN : knowablePoint(view);
     for (const [txn, { scn, client, requested, abandoned }] of view.commits.open) {
@@ -139,9 +134,16 @@ function mayStayUnanswered(view: View, scn: Lsn): boolean {
 
 const KINDS_ENDING_A_WAIT = ["crash", "freeze", "partition", "commit-unknown"] as const;
 
-/** Without fault events, a waiting client cannot be distinguished from a crashed one. */
-function canTellWhoWaits(view: View): boolean {
-  return KINDS_ENDING_A_WAIT.some((kind) => view.isVisible(kind));
+/** Why a client that waits cannot be told from one that is gone, or that nobody has to answer. */
+function whyWaitsAreUnknown(view: View): string | undefined {
+  if (!KINDS_ENDING_A_WAIT.some((kind) => view.isVisible(kind))) {
+    return `a client that waits looks like one that is gone: declare ${
+      KINDS_ENDING_A_WAIT.join(" or ")
+    }`;
+  }
+  return view.terms?.areUsed && !view.isVisible("volume-epoch") && !view.isVisible("commit-unknown")
+    ? "a candidate may have deposed the leader unseen: declare volume-epoch or commit-unknown"
+    : undefined;
 }
 
 /** How far the writer can know what is durable: to the end, if enough segments are reachable. */

@@ -292,6 +292,8 @@ export class Commits {
   readonly #async = new RecentNames();
   /** Those that are durable and were asked for by clients that wait no longer. */
   readonly #givenUp = new RecentNames();
+  /** The highest SCN that a request has named. */
+  highestRequested: Lsn = NO_LSN;
   /** Nodes that began transactions or asked for commits: clients, unless they are known to write. */
   readonly clients: Set<string> = new Set();
   /** The one with the highest SCN of those that were acknowledged and must still be there. */
@@ -393,6 +395,7 @@ export class Commits {
     const commit = scn === undefined ? { requested: true } : { requested: true, scn };
     this.#open.set(txn, client === undefined ? commit : { ...commit, client });
     if (client !== undefined) this.clients.add(client);
+    if (scn !== undefined && scn > this.highestRequested) this.highestRequested = scn;
   }
 
   /** The writer that was asked for them is gone, or one client: nobody is left to answer or to hear. */
