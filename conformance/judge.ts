@@ -230,9 +230,10 @@ async function* checkDeclarations(
 }
 
 function invariantReport(
-  { invariant, verdict, checks, violations, found, unjudged, leansOn = [], lacks, unread }: Verdict,
+  { invariant, verdict, checks, violations, found, ...why }: Verdict,
   contexts: ViolationContexts,
 ): InvariantReport {
+  const { unjudged, inDoubt, leansOn = [], lacks, unread } = why;
   const { id, code, statement, source } = invariant;
   return {
     ...{ id, code, statement, source, verdict, checks, violations },
@@ -245,6 +246,7 @@ function invariantReport(
         },
       },
     ...unjudged !== undefined && { unjudged },
+    ...inDoubt && { inDoubt },
     ...leansOn.length > 0 && { leansOn },
     ...lacks !== undefined && { lacks },
     ...unread !== undefined && { unread },

@@ -5,6 +5,7 @@ import { run } from "./cli.ts";
 import { OpenTrace } from "./explorer/engine/open_trace.ts";
 import { checkTrace } from "./judge.ts";
 import { capturedIo } from "./terminal.ts";
+import { inTempFolder, runCli } from "./testing/commands.ts";
 import { conforms, invariantSteps } from "./test_trace.ts";
 
 const header = (kinds: string) => [
@@ -80,6 +81,19 @@ describe("an invariant that the clocks leave in doubt", () => {
     );
     assertStringIncludes(out, "\nNo violation is proved, but C1, C2, D1 may be violated.\n");
     assertEquals(code, 0);
+  });
+
+  it("is named with its trace among several, though it holds in another", () =>
+    inTempFolder(async (folder) => {
+      await Deno.writeTextFile(`${folder}/lost.trace`, LOST);
+      await Deno.writeTextFile(`${folder}/right.trace`, SAMPLED);
+      const { out } = await runCli("check", folder, "--separate");
+      assertMatch(out, /in doubt +C1, C2, D1 in\s+\S+lost.trace\n/);
+    }));
+
+  it("is a note of the explorer", async () => {
+    const { warnings } = await OpenTrace.of([{ name: "lost", text: LOST }]);
+    assertStringIncludes(warnings.join(), "C1, C2, D1 may be violated");
   });
 
   it("is named in a test, by a warning or a step", async () => {

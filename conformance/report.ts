@@ -70,6 +70,8 @@ export interface InvariantReport {
   readonly violations: number;
   /** Why it is unjudged. */
   readonly unjudged?: string;
+  /** Is it unjudged because it may be violated, by something that the trace does not tell? */
+  readonly inDoubt?: true;
   /** What the verdict takes for granted, because the trace does not show it; absent if nothing. */
   readonly leansOn?: readonly string[];
   /** Kinds of events it needs, one of each inner list, of which the trace shows none. */

@@ -39,7 +39,6 @@ import {
   fileRow,
   fileText,
   invariantListText,
-  isInDoubt,
   isSummedUp,
   nothingJudgedText,
   runText,
@@ -259,7 +258,7 @@ function printSummary(
 
 /** A doubt may hide a lost commit, so it is not passed over in green. */
 function lastWord(files: readonly FileReport[], { style }: Page): string {
-  const doubtful = files.flatMap(({ invariants }) => invariants.filter(isInDoubt));
+  const doubtful = files.flatMap(({ invariants }) => invariants.filter(({ inDoubt }) => inDoubt));
   const codes = [...new Set(doubtful.map(({ code }) => code))];
   if (codes.length === 0) return style.good("No invariant is violated.");
   const named = codes.length > 5 ? countOf(codes.length, "invariant") : codes.join(", ");

@@ -88,15 +88,26 @@ export function runText({ files, totals }: Report, page: Page, options: TextOpti
     const [worst = same[0]!] = [...of("violated"), ...of("holds")];
     const checks = same.reduce((sum, { checks }) => sum + checks, 0);
     const where = `violated in ${countOf(of("violated").length, "trace")}`;
-    return { ...worst, checks, where, leansOn: assumptionsOf(of(worst.verdict)) };
+    const { inDoubt: _, ...row } = worst; // doubts are told trace by trace
+    return { ...row, checks, where, leansOn: assumptionsOf(of(worst.verdict)) };
   });
   const unread = `${countOf(totals.unreadable, "trace")} could not be read`;
   return joinLines(
     `${countOf(totals.files, "trace")}, ${countOf(totals.events, "event")}`,
     ...verdictLines(rows, page, options),
+    ...doubtfulFiles(files).flatMap((text) => labelled("in doubt", text, page, "unsure")),
     ...unpromisedLines(files, page),
     ...totals.unreadable > 0 ? [`  ${page.style.bad(unread)}`] : [],
   );
+}
+
+/** The first traces with invariants in doubt, each with their codes. */
+function doubtfulFiles(files: readonly FileReport[]): string[] {
+  const all = files.flatMap(({ file, invariants }) => {
+    const codes = invariants.filter(({ inDoubt }) => inDoubt).map(({ code }) => code);
+    return codes.length === 0 ? [] : `${codes.join(", ")} in ${printable(file)}`;
+  });
+  return all.length > 3 ? [...all.slice(0, 2), `others in ${all.length - 2} more traces`] : all;
 }
 
 /** Commits that no invariant could judge: `1 commit without a known outcome, 2 that waited for nobody`. */
@@ -118,7 +129,7 @@ function unpromisedLines(files: readonly FileReport[], page: Page): string[] {
 /** What is said of one invariant. */
 export type InvariantRow =
   & Pick<InvariantReport, "code" | "id" | "verdict" | "checks" | "unjudged" | "lacks" | "violation">
-  & Pick<InvariantReport, "leansOn" | "unread">
+  & Pick<InvariantReport, "inDoubt" | "leansOn" | "unread">
   & { readonly where?: string };
 
 /** Up to this many invariants are always listed. */
@@ -228,21 +239,16 @@ function violatedCodes(rows: readonly InvariantRow[]): string {
     .map(([line, same]) => `${codes(same)} ${firstLineText({ line })}`).join("; ");
 }
 
-/** Was it put to the test, and depends on something that the trace does not tell? */
-export function isInDoubt({ verdict, lacks, checks }: InvariantRow): boolean {
-  return verdict === "unjudged" && lacks === undefined && checks > 0;
-}
-
 /** A sentence for each reason to doubt, with its invariants. */
 export function doubtsOf(rows: readonly InvariantRow[]): string[] {
-  return [...Map.groupBy(rows.filter(isInDoubt), ({ unjudged }) => unjudged)]
+  return [...Map.groupBy(rows.filter(({ inDoubt }) => inDoubt), ({ unjudged }) => unjudged)]
     .map(([why, same]) => `${same.map(({ code }) => code).join(", ")}: ${why}`);
 }
 
 /** Why so many could not be judged, with the kinds of events to record next. */
 function whyUnjudged(rows: readonly InvariantRow[]): string {
   const blind = rows.flatMap(({ lacks }) => lacks === undefined ? [] : [lacks]);
-  const unsure = rows.filter(isInDoubt).length;
+  const unsure = rows.filter(({ inDoubt }) => inDoubt).length;
   const idle = rows.length - blind.length - unsure;
   const next = kindsToRecordNext(blind).join(", ");
   return [

@@ -101,6 +101,10 @@ export class OpenTrace {
     if (report.invariants.some(({ leansOn }) => leansOn?.includes(ORDERS_NOT_TRIED))) {
       warnings.push(`the verdicts stand provided ${ORDERS_NOT_TRIED}`);
     }
+    const doubtful = report.invariants.filter(({ inDoubt }) => inDoubt).map(({ code }) => code);
+    if (doubtful.length > 0) {
+      warnings.push(`${doubtful.join(", ")} may be violated: the lamps say why`);
+    }
     return new OpenTrace(lines, report, isMerged, warnings);
   }
 

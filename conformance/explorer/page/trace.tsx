@@ -177,7 +177,7 @@ function Player(
     [lamps, featured],
   );
   const verdict = lamps.some(({ verdict }) => verdict === "holds")
-    ? "No invariant is violated."
+    ? "No violation was found."
     : "Nothing could be judged.";
   return (
     <>
