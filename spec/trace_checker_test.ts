@@ -342,6 +342,10 @@ describe("a verdict says what it leans on that the trace does not show", () => {
     const earlier = "what was written before the trace begins is on every copy";
     const byScls = exampleTrace("write,scl,commit-acked", THREE_COPIES, ...commit(5, "scl"));
     assertEquals(leansOn(byScls, "D1"), [reports, earlier]);
+    const reported = ["scl seg=a1 lsn=1", "scl seg=b1 lsn=1", "commit-acked txn=t scn=1"];
+    const elected = exampleTrace("scl,commit-acked", THREE_COPIES, ...reported)
+      .replace("clock=order", "clock=order terms");
+    assertEquals(leansOn(elected, "D1"), [reports, "a new leader writes over no commit"]);
     assertEquals(leansOn(byScls, "C1"), [
       reports,
       "VDL is the last CPL that the copies have proved durable",
