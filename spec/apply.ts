@@ -385,7 +385,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
     case "ack": {
       const { seg, lsn, scl } = event;
       const upto = invalidRangeAt(view, scl)?.from ?? scl;
-      view.reportedScls.report(seg, upto, invalidRangeAt(view, lsn) === undefined ? lsn : upto);
+      view.reportedScls.reportLate(seg, upto, invalidRangeAt(view, lsn) === undefined ? lsn : upto);
       if (isFromOldMembership(view, event)) view.acks.ignore(seg, lsn);
       break;
     }

@@ -29,7 +29,7 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
     case "vcl":
     case "vdl":
     case "rolled-back":
-      return isFromFormerWriter(view, event) ||
+      return isFromFormerWriter(view, event) && !isCommitIndex(view, event) ||
         event.by !== undefined && view.cluster.replicas.has(event.by) ||
         event.kind !== "rolled-back" && lagsBehind(view, event) ||
         invalidRangeOf(view, event) !== undefined;
@@ -49,6 +49,11 @@ export function isLateEvent(view: View, event: TraceEvent): boolean {
       return event.vepoch < view.recoveries.vepoch || event.vepoch === view.terms?.inferredEpoch;
   }
   return false;
+}
+
+/** In a log with terms, a deposed leader may still learn that records of the next one's log are durable. */
+function isCommitIndex({ terms }: View, { kind }: TraceEvent): boolean {
+  return terms?.areUsed === true && (kind === "vcl" || kind === "vdl");
 }
 
 /** In a log with terms, a follower or a new leader may not know yet how far the log is durable. */

@@ -137,6 +137,12 @@ export class ReportedScls {
     if (scl > report.scl) report.scl = scl;
   }
 
+  /** The same for an ack that the present writer does not count: nothing else keeps it. */
+  reportLate(segment: SegmentId, scl: Lsn, lsn: Lsn): void {
+    if (!this.#view.isVisible("store")) this.#of(segment);
+    this.report(segment, scl, lsn);
+  }
+
   /** A segment loses its disk: its reports of before count no more. */
   loseDisk(segment: SegmentId): void {
     if (this.#view.isVisible("store")) return;

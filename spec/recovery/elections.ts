@@ -17,7 +17,7 @@ import { allFieldsOf, type EventOf, KINDS, type TraceEvent } from "../../traces/
 import { highestExposedVdl, isFromFormerWriter } from "../history.ts";
 import type { View } from "../view.ts";
 import { LogRecord } from "../writer/log.ts";
-import { chooseRecord } from "./readings.ts";
+import { abandonReadings, chooseRecord } from "./readings.ts";
 import { type AbsentRecord, LSN_BITS, plainLsn, termBits, Terms } from "./terms.ts";
 
 /** The fields of each kind that hold an LSN. */
@@ -137,20 +137,22 @@ function noteLeader(view: View, event: EventOf<"write">): void {
   if (own !== undefined) return noteOwnEpoch(view, terms, event, own);
   terms.election = electionBefore(view, terms, event);
   const { end = event.prev } = view.log.chain(event.pg) ?? {};
+  if (isUntoldRival(view, terms, event, end)) abandonReadings(view);
   if (event.by === undefined || terms.nameOf(event.prev) !== end) return;
   const isFormer = isFromFormerWriter(view, event);
   if (terms.formerEpochOf(event.by, isFormer) === undefined) terms.lead(event.by);
 }
 
 /**
- * The term of a record, where no election is recorded and its writer is a segment that tells which
- * volume epoch it is in. One that names the epoch of another leader has not told its own.
+ * The term of a record, where no election is recorded: the volume epoch with which its writer opened
+ * the volume, or that it has entered as a segment. One that names the epoch of another leader has not
+ * told its own.
  */
 function ownEpochOf(view: View, terms: Terms, { by }: EventOf<"write">): number | undefined {
   if (by === undefined || terms.areInLsns || view.isVisible("recovery")) return undefined;
-  const vepoch = view.points.epoch(`volume on ${by}`);
-  const isOwn = vepoch > 0 && view.config.wasSegment(by) && !terms.wasLedByAnother(by, vepoch);
-  return isOwn ? vepoch : undefined;
+  const opened = view.instances.vepoch > 0 ? terms.epochOf(by) ?? 0 : 0;
+  const entered = view.config.wasSegment(by) ? view.points.epoch(`volume on ${by}`) : 0;
+  return Math.max(opened, terms.wasLedByAnother(by, entered) ? 0 : entered) || undefined;
 }
 
 /** A record of a later term shows an election; one of an earlier term a leader that is deposed. */
@@ -164,6 +166,22 @@ function noteOwnEpoch(view: View, terms: Terms, event: EventOf<"write">, vepoch:
   }
   if (vepoch > terms.vepoch) terms.begin(vepoch, prev);
   terms.lead(by);
+}
+
+/**
+ * Do two writers take turns, though no line tells which has the later term? The earlier one may write
+ * on for a while, unaware, or may have been elected again.
+ */
+function isUntoldRival(view: View, terms: Terms, event: EventOf<"write">, end: Lsn): boolean {
+  const { by, prev } = event;
+  const other = view.lastWriteBy;
+  if (by === undefined || other === undefined || by === other) return false;
+  if (terms.areInLsns || view.instances.vepoch > 0) return false;
+  const hasLed = terms.epochOf(by) !== undefined;
+  const isNumbered = view.isVisible("recovery") || view.isVisible("volume-epoch");
+  if (hasLed && !isNumbered && by !== view.instances.writer) return true;
+  return terms.nameOf(prev) !== end && terms.election === undefined &&
+    !terms.isAbsent(nameRecords(view, event).lsn);
 }
 
 /** An election that nobody recorded, of the writer of a record. */
@@ -206,26 +224,16 @@ function electionBefore(
   const isNew = terms.areInLsns
     ? (here !== end || terms.leader === "replaced") && termIn(lsn) > presentTerm(view)
     : terms.leader === "replaced" ||
-      !isTold && (here !== end && isInLog(view, here) || isElectedAgain(view, terms, event));
+      !isTold && here !== end && isInLog(view, here);
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
   const from = predecessorOf(view, terms, event);
   if (from === end) return undefined;
   const vepoch = Math.max(
     recoveries.vepoch + 1,
     // The first leader had epoch 1 at least.
-    terms.areInLsns ? Number(termIn(lsn)) : isTold ? view.highestEpoch : 2,
+    terms.areInLsns ? Number(termIn(lsn)) : view.isVisible("volume-epoch") ? view.highestEpoch : 2,
   );
   return electionOf(view, event, vepoch, from);
-}
-
-/**
- * Where nothing tells of leaders, a former one that writes again may not know that it is deposed, or
- * may have been elected once more. Each is a reading of the trace.
- */
-function isElectedAgain(view: View, terms: Terms, { lsn, by }: EventOf<"write">): boolean {
-  if (by === undefined || terms.formerEpochOf(by, false) === undefined) return false;
-  const [deposed, elected] = [0n, 1n];
-  return chooseRecord(view, `${by} writes ${lsn} ${terms.vepoch}`, deposed, [elected]) === elected;
 }
 
 /** The record from which a new leader goes on: its own with that LSN, or else that of any member. */
@@ -413,6 +421,9 @@ function recordOn(
   // Where stores are recorded, one of them would have replaced the record.
   if (own !== undefined && event.kind === "scl" && view.isVisible("store")) return own;
   const installed = view.points.epoch(`volume on ${segment}`);
+  const isBehind = terms.tellTruncations || installed === 0 && view.isVisible("volume-epoch");
+  const next = isBehind && names.length > 0 ? terms.continuing(segment, lsn) : undefined;
+  if (next) return next;
   if (installed > 0 && installed < terms.vepoch) return terms.nameIn(installed, lsn);
   return own !== undefined && installed === 0 && view.isVisible("volume-epoch")
     ? own
@@ -454,7 +465,10 @@ export function noteLateElection({ terms }: View, { vepoch, from, by }: EventOf<
 export function takenBack(view: View, event: EventOf<"recovery">): Annulment {
   const { terms } = view;
   const { from, to } = event;
-  return terms?.areUsed ? { from: terms.forkOf(from), to: view.highestLsn } : { from, to };
+  if (!terms?.areUsed) return { from, to };
+  // Without `write` lines, an answer may be all that tells of a record.
+  const last = maxLsn(view.highestLsn, view.commits.lastAcked?.scn ?? NO_LSN);
+  return { from: terms.forkOf(from), to: last };
 }
 
 /**

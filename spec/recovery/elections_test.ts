@@ -302,6 +302,132 @@ describe("with indexes for LSNs, no invariant is violated by a leader that", () 
       store seg=m1 lsn=2 vepoch=1 by=m1
       scl seg=m1 lsn=2 by=m1
       ack seg=m1 lsn=2 scl=2 vepoch=1 by=m1`,
+    "is deposed, learns that a kept record is durable, and answers": `
+      declares kinds=open,write,store,volume-epoch,recovery,vdl,commit-acked
+      group pg=g members=a,b,c write=2/all read=2/all
+      open instance=a role=writer vepoch=1 by=a
+      write lsn=1 pg=g prev=0 txn=t1 cpl commit by=a
+      store seg=a lsn=1 vepoch=1 by=a
+      store seg=b lsn=1 vepoch=1 by=b
+      store seg=c lsn=1 vepoch=1 by=c
+      volume-epoch vepoch=2 seg=b by=b
+      volume-epoch vepoch=2 seg=c by=c
+      recovery vepoch=2 responders=b,c vcl=1 vdl=1 from=1 to=1 by=b
+      open instance=b role=writer vepoch=2 by=b
+      vdl lsn=1 by=a
+      commit-acked txn=t1 scn=1 by=a`,
+    "is deposed, and gets the last ack of a quorum": `
+      declares kinds=open,write,ack,commit-acked
+      group pg=g members=a,b,c write=2/all read=2/all
+      open instance=p role=writer vepoch=1 by=p
+      write lsn=16 pg=g prev=0 txn=t1 cpl commit by=p
+      ack seg=b lsn=16 scl=16 vepoch=1 by=p
+      open instance=b role=writer vepoch=2 by=b
+      ack seg=c lsn=16 scl=16 vepoch=1 by=p
+      commit-acked txn=t1 scn=16 by=p`,
+    "opens the volume again after the one before it wrote on": `
+      declares kinds=open,write,store,commit-acked
+      group pg=g members=a,b,c write=2/all read=2/all
+      open instance=a role=writer vepoch=1 by=a
+      write lsn=1 pg=g prev=0 cpl by=a
+      store seg=a lsn=1 vepoch=1 by=a
+      store seg=b lsn=1 vepoch=1 by=b
+      store seg=c lsn=1 vepoch=1 by=c
+      open instance=b role=writer vepoch=2 by=b
+      write lsn=2 pg=g prev=1 txn=t1 cpl commit by=b
+      write lsn=2 pg=g prev=1 cpl by=a
+      store seg=b lsn=2 vepoch=2 by=b
+      store seg=c lsn=2 vepoch=2 by=c
+      write lsn=3 pg=g prev=2 cpl by=a
+      store seg=a lsn=2 vepoch=2 by=a
+      commit-acked txn=t1 scn=2 by=b
+      write lsn=3 pg=g prev=2 cpl by=b
+      open instance=b role=writer vepoch=3 by=b
+      write lsn=3 pg=g prev=2 cpl by=b`,
+    "is deposed, and followed by a standby that has not heard of that": `
+      declares kinds=open,write,scl,volume-epoch,recovery,truncate
+      group pg=g members=a,b,c write=2/all read=2/all
+      open instance=p role=writer vepoch=1 by=p
+      write lsn=8 pg=g prev=0 cpl by=p
+      scl seg=a lsn=8 by=a
+      volume-epoch vepoch=2 seg=b by=b
+      volume-epoch vepoch=2 seg=c by=c
+      recovery vepoch=2 responders=b,c vcl=0 vdl=0 from=0 to=8 by=b
+      open instance=b role=writer vepoch=2 by=b
+      write lsn=16 pg=g prev=0 cpl by=b
+      write lsn=16 pg=g prev=8 cpl by=p
+      scl seg=a lsn=16 by=a`,
+    "is two terms behind, and stores its own record": `
+      declares kinds=open,write,store,recovery,scl
+      group pg=g members=a,b,c,d,e write=3/all read=3/all
+      open instance=a role=writer vepoch=1 by=a
+      write lsn=1 pg=g prev=0 cpl by=a
+      store seg=a lsn=1 vepoch=1 by=a
+      store seg=b lsn=1 vepoch=1 by=b
+      store seg=c lsn=1 vepoch=1 by=c
+      recovery vepoch=2 responders=b,c,d vcl=1 vdl=1 from=1 to=1 by=b
+      open instance=b role=writer vepoch=2 by=b
+      write lsn=2 pg=g prev=1 cpl by=b
+      recovery vepoch=3 responders=c,d,e vcl=1 vdl=1 from=1 to=2 by=c
+      open instance=c role=writer vepoch=3 by=c
+      write lsn=2 pg=g prev=1 cpl by=c
+      write lsn=2 pg=g prev=1 cpl by=a
+      store seg=a lsn=2 vepoch=1 by=a
+      scl seg=a lsn=2 by=a`,
+    "writes its first records after the next one has opened the volume": `
+      declares kinds=open,write,store
+      group pg=g members=a,b,c write=2/all read=2/all
+      open instance=a role=writer vepoch=1 by=a
+      open instance=b role=writer vepoch=2 by=b
+      write lsn=1 pg=g prev=0 cpl by=a
+      write lsn=1 pg=g prev=0 cpl by=b
+      write lsn=2 pg=g prev=1 cpl by=a
+      store seg=a lsn=1 vepoch=1 by=a
+      store seg=a lsn=2 vepoch=1 by=a`,
+    "writes on beside one that was promoted, with no epoch told": `
+      declares kinds=write,store,promote
+      group pg=g members=a,b,c write=2/all read=2/all
+      write lsn=8 pg=g prev=0 cpl by=p
+      store seg=a lsn=8 vepoch=1 by=a
+      store seg=b lsn=8 vepoch=1 by=b
+      write lsn=16 pg=g prev=8 cpl by=p
+      promote instance=b by=b
+      write lsn=32 pg=g prev=8 cpl by=b
+      write lsn=24 pg=g prev=16 cpl by=p
+      store seg=a lsn=16 vepoch=1 by=a
+      store seg=a lsn=24 vepoch=1 by=a`,
+    "gives an LSN that a standby has reported on another timeline": `
+      declares kinds=open,write,scl
+      group pg=g members=a,b,c write=2/all read=2/all
+      open instance=p role=writer vepoch=1 by=p
+      open instance=a role=writer vepoch=2 by=a
+      write lsn=16 pg=g prev=0 cpl by=a
+      scl seg=a lsn=16 by=a
+      scl seg=b lsn=16 by=b
+      write lsn=24 pg=g prev=0 cpl by=p
+      scl seg=c lsn=24 by=c
+      open instance=b role=writer vepoch=3 by=b
+      write lsn=24 pg=g prev=16 cpl by=b`,
+    "writes on, and may be taken for a new one": `
+      declares kinds=write,store,commit-acked
+      group pg=g members=a,b,c write=2/all read=2/all
+      write lsn=8 pg=g prev=0 cpl by=p
+      store seg=b lsn=8 vepoch=1 by=b
+      store seg=c lsn=8 vepoch=1 by=c
+      write lsn=16 pg=g prev=8 txn=t1 cpl commit by=b
+      store seg=b lsn=16 vepoch=2 by=b
+      store seg=c lsn=16 vepoch=2 by=c
+      commit-acked txn=t1 scn=16 by=b
+      write lsn=24 pg=g prev=8 txn=t2 cpl commit by=p`,
+    "is first seen after the election of the next": `
+      declares kinds=recovery,write,scl,commit-acked
+      group pg=g members=a,b,c write=2/all read=2/all
+      recovery vepoch=2 responders=b,c vcl=8 vdl=8 from=8 to=8 by=b
+      write lsn=32 pg=g prev=8 txn=t1 cpl commit by=p
+      write lsn=16 pg=g prev=8 txn=t2 cpl commit by=b
+      scl seg=b lsn=16 by=b
+      scl seg=c lsn=16 by=c
+      commit-acked txn=t2 scn=16 by=b`,
   };
   for (const [what, run] of Object.entries(RUNS)) {
     it(what, () => assertEquals(violatedBy("terms", lines(run)), ""));

@@ -33,6 +33,11 @@ export function chooseRecord(
   return names[choices.get(question)!] ?? likeliest;
 }
 
+/** No reading can be followed: from here on, nothing about records is judged. */
+export function abandonReadings(view: View): void {
+  (view.reading ??= readingWith(new Map(), [])).isAbandoned = true;
+}
+
 /** Checks an event in each reading; a violation counts once every reading has had one. */
 export function checkReadings<V extends object>(
   view: View,

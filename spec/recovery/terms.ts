@@ -188,6 +188,18 @@ export class Terms {
     if (beginning !== undefined) beginning.leader ??= writer;
   }
 
+  /** The volume epoch in which a writer was elected last, unless it has followed another since. */
+  epochOf(writer: string): number | undefined {
+    return this.#epochs.get(writer);
+  }
+
+  /** The absent record with an LSN that continues the one which a segment holds. */
+  continuing(segment: SegmentId, lsn: Lsn): Lsn | undefined {
+    const held = this.#diverged.get(segment);
+    return held && this.absentAt(lsn)
+      .findLast((name) => this.#pathTo(name).some(({ record }) => record.lsn === held));
+  }
+
   /** Is another writer known to have led in this volume epoch? */
   wasLedByAnother(writer: string, vepoch: number): boolean {
     return this.#beginnings.some((each) =>
@@ -295,7 +307,8 @@ export class Terms {
    * A segment reports a record of the current leader: its absent records from that LSN on are gone.
    */
   replace(segment: SegmentId, name: Lsn): void {
-    if (segment !== this.#leaderName) this.#epochs.delete(segment);
+    const led = segment === this.#leaderName ? undefined : this.#epochs.get(segment);
+    if (led !== undefined && BigInt(led) < name >> LSN_BITS) this.#epochs.delete(segment);
     const diverged = this.#diverged.get(segment);
     if (diverged !== undefined && plainLsn(name) <= plainLsn(diverged)) this.follow(segment);
   }

@@ -362,10 +362,11 @@ export const pointsNeverGoBack = defineInvariant({
   scl(view, { seg, lsn }) {
     const { scl, mayReportLess } = view.segment(seg);
     // A new leader may have made the segment truncate records that were never promised.
-    if (
-      lsn < scl && view.terms?.leader === "replaced" && !view.isVisible("truncate") &&
-      lsn >= highestExposedVdl(view)
-    ) return 0;
+    const { leader, areUsed } = view.terms ?? {};
+    const isLeaderNew = leader === "replaced" || leader === "elected" && areUsed;
+    if (lsn < scl && isLeaderNew && !view.isVisible("truncate") && lsn >= highestExposedVdl(view)) {
+      return 0;
+    }
     return mayReportLess && lsn < scl ? 1 : checkNotBelow(scl, lsn, `the SCL of ${seg}`);
   },
   pgcl: ({ points }, { pg, lsn }) => checkNotBelow(points.pgcl(pg), lsn, `the PGCL of group ${pg}`),
