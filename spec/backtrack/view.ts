@@ -7,7 +7,8 @@
  */
 import type { Lsn, TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import { countWhile, LogRecord, type RecordFacts } from "../writer/log.ts";
+import { countWhile } from "../sorted.ts";
+import { LogRecord, type RecordFacts } from "../writer/log.ts";
 
 /** A range of LSNs that are not on the current branch. */
 export interface LsnRange {
@@ -197,7 +198,8 @@ export class Branches {
   }
 
   putSettled(points: readonly Lsn[]): void {
-    this.#settled.push(...points);
+    // Spreading them into one call would overflow the stack.
+    for (const point of points) this.#settled.push(point);
   }
 
   facts(): BranchFacts {

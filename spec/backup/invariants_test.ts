@@ -286,6 +286,25 @@ describe("what is kept for restores", () => {
     assertEquals(backups.commitsAround(50n).last?.lsn, 12n);
   });
 
+  it("does not count the time of a commit that is too old for those behind it", () => {
+    const backups = written(1);
+    const next = { kind: "write", lsn: 2n, prev: 1n, pg: "p0", cpl: true, commit: true } as const;
+    backups.write({ ...next, time: 50n }, false);
+    backups.write({ ...next, lsn: 3n, time: 40n }, false);
+    backups.announce({ earliest: 50n });
+    assertEquals(backups.commitsAround(45n).last?.lsn, 3n);
+  });
+
+  it("loses what a recovery annuls, be it older than the earliest time", () => {
+    const backups = written(20);
+    backups.announce({ earliest: 10n });
+    backups.annul(12n);
+    assertEquals(backups.facts().blocks, { odd: [9n, 11n], even: [8n, 10n, 12n] });
+    backups.annul(9n);
+    backups.annul(8n);
+    assertEquals(backups.facts().blocks, { odd: [], even: [8n] });
+  });
+
   it("tells of each group what is not staged", () => {
     const backups = written(4);
     backups.awaitStage("p1", 5n);

@@ -6,7 +6,7 @@
  */
 import { type Lsn, NO_LSN, type PageId, type PgId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import { countWhile } from "../writer/log.ts";
+import { countWhile } from "../sorted.ts";
 
 /** A CPL or a commit record. */
 export interface RestorePoint {
@@ -89,10 +89,12 @@ export class Backups {
   /** The highest LSN when a volume was last restored from this one. */
   restoredAt: Lsn;
   readonly #most: number;
-  #points: RestorePoint[];
+  readonly #points: RestorePoint[] = [];
   /** For each point, the latest time of a commit up to it: it never falls. */
-  #latest: bigint[] = [];
+  readonly #latest: bigint[] = [];
   readonly #blocks: Map<PageId, Lsn[]>;
+  /** The records of blocks above `start`, in order: a cut visits only the blocks that it changes. */
+  readonly #changes: { readonly lsn: Lsn; readonly page: PageId }[];
   #isWhole: boolean;
   readonly #unstaged: Map<PgId, Lsn[]>;
   /** The commits around earlier times have been forgotten. */
@@ -106,12 +108,15 @@ export class Backups {
     this.earliest = facts.window?.earliest;
     this.snapshots = new Map(Object.entries(facts.snapshots));
     this.restoredAt = facts.restoredAt;
-    this.#points = [...facts.points];
+    for (const point of facts.points) this.#point(point);
     this.#blocks = new Map(Object.entries(facts.blocks).map(([page, lsns]) => [page, [...lsns]]));
+    this.#changes = Object.entries(facts.blocks)
+      .flatMap(([page, lsns]) => lsns.map((lsn) => ({ lsn, page })))
+      .sort((one, other) => one.lsn < other.lsn ? -1 : 1);
+    this.#size += this.#changes.length;
     this.#isWhole = facts.isWhole;
     this.#unstaged = new Map(Object.entries(facts.unstaged).map(([pg, lsns]) => [pg, [...lsns]]));
     this.#most = this.#limit = most;
-    this.#measure();
   }
 
   /** A record was written. `isFirst`: it is the first of the volume. */
@@ -202,10 +207,15 @@ export class Backups {
   /** A recovery took back what lies above a point. */
   annul(from: Lsn): void {
     const isKept = (lsn: Lsn) => lsn <= from;
-    this.#points = this.#points.filter(({ lsn }) => isKept(lsn));
+    const points = countWhile(this.#points, ({ lsn }) => isKept(lsn));
+    this.#size -= this.#points.splice(points).length;
+    this.#latest.length = points;
     for (const lsns of this.#unstaged.values()) lsns.splice(countWhile(lsns, isKept));
-    for (const lsns of this.#blocks.values()) lsns.splice(countWhile(lsns, isKept));
-    this.#measure();
+    const annulled = this.#changes.splice(countWhile(this.#changes, ({ lsn }) => isKept(lsn)));
+    for (const page of from < this.start ? this.#blocks.keys() : annulled.map(({ page }) => page)) {
+      const lsns = this.#blocks.get(page)!;
+      this.#size -= lsns.splice(countWhile(lsns, isKept)).length;
+    }
   }
 
   /**
@@ -213,11 +223,14 @@ export class Backups {
    */
   forget(highest: Lsn): void {
     this.start = highest;
-    this.#points = [];
+    this.#points.length =
+      this.#latest.length =
+      this.#changes.length =
+      this.#size =
+        0;
     this.#blocks.clear();
     this.#isWhole = false;
     this.restoredAt = NO_LSN;
-    this.#measure();
   }
 
   facts(): BackupFacts {
@@ -238,6 +251,7 @@ export class Backups {
     const lsns = this.#blocks.get(page);
     if (lsns === undefined) this.#blocks.set(page, [lsn]);
     else lsns.push(lsn);
+    this.#changes.push({ lsn, page });
     this.#size++;
   }
 
@@ -250,11 +264,12 @@ export class Backups {
   #cut(start: Lsn): void {
     if (start <= this.start) return;
     this.start = start;
-    this.#points.splice(0, countWhile(this.#points, ({ lsn }) => lsn <= start));
-    for (const lsns of this.#blocks.values()) {
-      lsns.splice(0, Math.max(0, countWhile(lsns, (lsn) => lsn <= start) - 1));
+    const isOld = ({ lsn }: { readonly lsn: Lsn }) => lsn <= start;
+    this.#dropPoints(countWhile(this.#points, isOld));
+    for (const { page } of this.#changes.splice(0, countWhile(this.#changes, isOld))) {
+      const lsns = this.#blocks.get(page)!;
+      this.#size -= lsns.splice(0, countWhile(lsns, (lsn) => lsn <= start) - 1).length;
     }
-    this.#measure();
   }
 
   /** Keeps the younger half; the last record of each block stays in any case. */
@@ -265,11 +280,15 @@ export class Backups {
     this.#limit = Math.max(this.#most, 2 * this.#size);
   }
 
-  #measure(): void {
-    this.#latest = [];
-    for (const { time } of this.#points) this.#latest.push(laterTime(this.#latest.at(-1), time));
-    this.#size = this.#points.length;
-    for (const { length } of this.#blocks.values()) this.#size += length;
+  /** Drops the first points. Their times do not count for those that follow any more. */
+  #dropPoints(count: number): void {
+    this.#size -= this.#points.splice(0, count).length;
+    this.#latest.splice(0, count);
+    for (const [at, { time }] of this.#points.entries()) {
+      const latest = laterTime(this.#latest[at - 1], time);
+      if (latest === this.#latest[at]) break;
+      this.#latest[at] = latest;
+    }
   }
 }
 

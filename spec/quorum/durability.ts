@@ -182,7 +182,7 @@ export class Durability {
   /** Remembers by which members a record is durable, until the writer knows. */
   #rememberHolders(record: LogRecord): boolean {
     if (areMemberEpochsVisible(this.#view, record.pg)) return true;
-    if (this.isAcked(record) || record.heldBy !== undefined) return true;
+    if (record.heldBy !== undefined || this.isAcked(record)) return true;
     record.heldBy = this.#view.config.group(record.pg);
     return record.heldBy !== undefined;
   }

@@ -10,7 +10,8 @@
  */
 import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
-import { countWhile, type LogRecord } from "../writer/log.ts";
+import { countWhile } from "../sorted.ts";
+import type { LogRecord } from "../writer/log.ts";
 
 /** The lower bits of a name hold the LSN, the upper ones the term. */
 export const LSN_BITS = 64n;

@@ -5,7 +5,7 @@
  */
 import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import { countWhile } from "../writer/log.ts";
+import { countWhile } from "../sorted.ts";
 
 /** LSNs that a recovery annulled. */
 export interface AnnulledRange {

@@ -5,6 +5,7 @@
  */
 import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import { Names } from "../../traces/mod.ts";
+import { LsnIndex } from "../sorted.ts";
 import type { Log, LogRecord } from "../writer/log.ts";
 
 export interface ReplicaFacts {
@@ -37,6 +38,7 @@ export class Replica {
   isKnown: boolean;
   readonly #singles: Set<Lsn>;
   readonly #pages: Map<string, Lsn>;
+  readonly #pageIndex = new LsnIndex(() => this.#pages);
   /** Pages that came amid a mini-transaction: nobody reads them before they have its records, too. */
   readonly #fresh = new Set<string>();
 
@@ -57,6 +59,7 @@ export class Replica {
   /** A page is in its cache with all its records up to here. */
   keep(page: string, upto: Lsn): void {
     this.#pages.set(page, upto);
+    this.#pageIndex.note(page, upto);
   }
 
   /** A page came from storage with all its records up to here. */
@@ -80,7 +83,7 @@ export class Replica {
   /** It applied a record. */
   apply({ lsn, page }: { readonly lsn: Lsn; readonly page?: string | undefined }): void {
     if (page !== undefined) {
-      this.#pages.set(page, lsn);
+      this.keep(page, lsn);
       this.#fresh.delete(page);
     }
     if (lsn > this.applied) this.applied = lsn;
@@ -139,8 +142,8 @@ export class Replica {
 
   /** History was cut here: what lies above it is in doubt. */
   cut(from: Lsn): void {
-    for (const [page, upto] of this.#pages) {
-      if (upto <= from) continue;
+    for (const page of this.#pageIndex.takeAbove(from)) {
+      if ((this.#pages.get(page) ?? NO_LSN) <= from) continue;
       this.#pages.delete(page);
       this.isKnown = false;
     }

@@ -7,6 +7,7 @@ import { systemOfScope } from "../scopes.ts";
 import { testPartialTraces } from "../testing/partial_traces.ts";
 import { viewAfter } from "../testing/verdicts.ts";
 import { View } from "../view.ts";
+import { Replica } from "./view.ts";
 
 const KINDS = "write,store,vdl,open,replica-vdl,apply,commit-noted,read,cache,recovery,crash";
 
@@ -86,4 +87,14 @@ describe("a trace of a replica", () => {
     often: [4, "apply", "commit-noted", "read-view", "read", "cache", "replica-vdl"],
     seed: 4915,
   });
+});
+
+it("each cut takes from a cache the pages that are above it then", () => {
+  const replica = new Replica();
+  replica.keep("lowered", 3n);
+  replica.cut(3n);
+  replica.keep("lowered", 1n);
+  replica.apply({ lsn: 5n, page: "new" });
+  replica.cut(2n);
+  assertEquals(replica.facts().pages, { lowered: 1n });
 });

@@ -5,14 +5,8 @@
  * @module
  */
 import { type Lsn, maxLsn, minLsn, NO_LSN } from "../../model/basics.ts";
-import {
-  countWhile,
-  type GroupLog,
-  lastUpto,
-  type Log,
-  type LogRecord,
-  unpacked,
-} from "../writer/log.ts";
+import { countWhile } from "../sorted.ts";
+import { type GroupLog, lastUpto, type Log, type LogRecord, unpacked } from "../writer/log.ts";
 
 /** The records of a group above one LSN and up to another. */
 interface RecordRange {

@@ -5,7 +5,7 @@
  * @module
  */
 import { type Lsn, maxLsn, minLsn, type SegmentId, type TxnId } from "../../model/basics.ts";
-import { countWhile } from "./log.ts";
+import { countWhile } from "../sorted.ts";
 
 /** A commit whose client was told that it is durable. */
 export interface AckedCommit {

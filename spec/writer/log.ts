@@ -6,17 +6,7 @@
  */
 import { type Lsn, NO_LSN, type PgId, type RedoRecord, type TxnId } from "../../model/basics.ts";
 import type { GroupConfig } from "../quorum/view.ts";
-
-/** The length of the prefix that meets a condition, which no later element may meet. */
-export function countWhile<T>(list: readonly T[], meets: (element: T) => boolean): number {
-  let [low, high] = [0, list.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (meets(list[middle]!)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
+import { countWhile, LsnIndex } from "../sorted.ts";
 
 export interface RecordFacts extends Omit<RedoRecord, "txn" | "commits"> {
   readonly txn?: TxnId | undefined;
@@ -324,6 +314,8 @@ export class Log {
   /** No record up to here is packed again. */
   #packedUpto: Lsn = NO_LSN;
   readonly #blocks = new Map<string, Lsn>();
+  /** Undefined until forgotten records are taken back. */
+  #blockIndex: LsnIndex<string> | undefined;
   /** Recently forgotten records, in order, whose predecessors in their groups are not the LSN below. */
   readonly #oldLinks: { readonly lsn: Lsn; readonly before: Lsn }[] = [];
   /** LSN of the first record that was seen. */
@@ -406,7 +398,7 @@ export class Log {
     const before = page === undefined ? facts.pprev : this.#blocks.get(page) ?? NO_LSN;
     const first = this.last === undefined || this.last.cpl ? facts.lsn : this.last.first;
     const record = new LogRecord(facts, page, before, first);
-    if (page !== undefined) this.#blocks.set(page, record.lsn);
+    if (page !== undefined) this.#endBlockAt(page, record.lsn);
     this.#link(record);
     this.highest = record.lsn;
     if (record.cpl) this.knowsCpls = true;
@@ -487,7 +479,10 @@ export class Log {
   /** After a cut below all kept records, the last remaining record is unknown. */
   #annulForgotten(from: Lsn): void {
     for (const [pg, { floor }] of this.#chains) if (floor > from) this.#chains.delete(pg);
-    for (const [page, last] of this.#blocks) if (last > from) this.#blocks.delete(page);
+    this.#blockIndex ??= new LsnIndex(() => this.#blocks);
+    for (const page of this.#blockIndex.takeAbove(from)) {
+      if ((this.#blocks.get(page) ?? NO_LSN) > from) this.#blocks.delete(page);
+    }
     this.#oldLinks.length = countWhile(this.#oldLinks, ({ lsn }) => lsn <= from);
     this.floor = this.start = from;
   }
@@ -497,7 +492,7 @@ export class Log {
     for (const record of records) {
       this.#link(record);
       if (record.lsn > this.highest) this.highest = record.lsn;
-      if (record.page !== undefined) this.#blocks.set(record.page, record.lsn);
+      if (record.page !== undefined) this.#endBlockAt(record.page, record.lsn);
     }
   }
 
@@ -526,6 +521,7 @@ export class Log {
   #endBlockAt(page: string, last: Lsn = NO_LSN): void {
     if (last === NO_LSN) this.#blocks.delete(page);
     else this.#blocks.set(page, last);
+    this.#blockIndex?.note(page, last);
   }
 
   #link(record: LogRecord): void {

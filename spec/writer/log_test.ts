@@ -225,3 +225,15 @@ describe("a RecordSet", () => {
     assertEquals(raised.facts(chain), { upto: 2n, singles: [5n] });
   });
 });
+
+it("each cut below the kept records forgets the blocks that changed above it, and no others", () => {
+  const log = new Log();
+  const cutAfter = (from: Lsn, ...pages: string[]) => {
+    for (const page of pages) log.append(record(log.highest + 1n, "p0", log.highest), page);
+    while (log.first !== undefined) log.forgetFirst();
+    log.annul(from, log.highest);
+    return Object.fromEntries(log.blocks);
+  };
+  assertEquals(cutAfter(2n, "a", "b", "c"), { a: 1n, b: 2n });
+  assertEquals(cutAfter(4n, "d", "a", "e"), { b: 2n, d: 4n });
+});

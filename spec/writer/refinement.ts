@@ -32,7 +32,8 @@ import { currentWriter, lastRecovery, writerLog } from "../recovery/refinement.t
 import { replicaReadPoints } from "../replica/refinement.ts";
 import type { RecordSetFacts } from "../segment/record_set.ts";
 import type { TransactionFacts } from "./transactions.ts";
-import type { CommitFacts, OpenCommit, PointFacts } from "./view.ts";
+import type { OpenCommit } from "./open_commits.ts";
+import type { CommitFacts, PointFacts } from "./view.ts";
 
 /** A writer, for functions that read one part of its state. */
 type WriterPart = { readonly context: WriterContext };

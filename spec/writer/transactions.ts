@@ -3,8 +3,9 @@
  *
  * @module
  */
-import type { Lsn, PageId, TxnId } from "../../model/basics.ts";
+import { type Lsn, maxLsn, NO_LSN, type PageId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
+import { LsnIndex } from "../sorted.ts";
 
 /** A transaction with changes in the log, as far as its end is not sure yet. */
 export interface TransactionFacts {
@@ -49,6 +50,13 @@ export class Transaction {
   /** Is nothing left of it in the log? */
   get isEmpty(): boolean {
     return this.#changes.size === 0;
+  }
+
+  /** The highest LSN that is known of it. */
+  get highest(): Lsn {
+    let highest = maxLsn(this.commit ?? NO_LSN, this.over ?? NO_LSN);
+    for (const [lsn, { undone = NO_LSN }] of this.#changes) highest = maxLsn(highest, lsn, undone);
+    return highest;
   }
 
   change(lsn: Lsn): Omit<TransactionChange, "lsn"> | undefined {
@@ -119,6 +127,10 @@ export class Transaction {
 
 export class Transactions {
   readonly #known: Map<TxnId, Transaction>;
+  /** Those that the last recovery or backtrack left to be rolled back. */
+  #unfinished: TxnId[];
+  /** From the first cut on: all by their LSNs, and those whose end the next cut must look for. */
+  #sinceCut: { readonly index: LsnIndex<TxnId>; readonly changed: Set<TxnId> } | undefined;
   /** Does any compensation record name the record that it undoes? Traces only. */
   tellsUndo: boolean;
   /** Does any of their records say which page it changes? */
@@ -127,6 +139,7 @@ export class Transactions {
   constructor(facts: Readonly<Record<TxnId, TransactionFacts>> = {}) {
     const known = Object.entries(facts);
     this.#known = new Map(known.map(([txn, facts]) => [txn, new Transaction(facts)]));
+    this.#unfinished = Object.keys(facts);
     this.tellsUndo = known.some(([, { changes }]) =>
       changes.some(({ undone }) => undone !== undefined)
     );
@@ -154,6 +167,7 @@ export class Transactions {
     { lsn, page, undoes, commit }: Omit<EventOf<"write">, "kind" | "pg" | "prev">,
   ): void {
     const known = this.#known.get(txn);
+    if (known !== undefined || undoes === undefined && !commit) this.#noteChange(txn, lsn);
     if (page !== undefined) this.tellsPages = true;
     if (undoes !== undefined) {
       this.tellsUndo = true;
@@ -171,40 +185,64 @@ export class Transactions {
   rolledBack(txn: TxnId, upto: Lsn): void {
     const known = this.#known.get(txn);
     if (known === undefined) return;
+    this.#noteChange(txn, upto);
     known.over = upto;
     known.needsRollback = false;
   }
 
   /** Takes back what lies above a point. What a recovery leaves without an end is to be undone. */
   cut(above: Lsn, left?: "toRollBack"): void {
-    for (const [txn, one] of this.#known) {
-      one.cut(above);
-      if (one.isEmpty) this.#known.delete(txn);
-      else if (left === "toRollBack") {
-        const isEnded = one.commit !== undefined || one.over !== undefined;
-        one.needsRollback = !isEnded && one.firstLeft(this.tellsPages) !== undefined;
+    const { index, changed } = this.#sinceCut ??= {
+      index: new LsnIndex(() => this.#known.entries().map(([txn, one]) => [txn, one.highest])),
+      changed: new Set(this.#known.keys()),
+    };
+    const affected = new Set([...index.takeAbove(above), ...changed, ...this.#unfinished]);
+    changed.clear();
+    this.#unfinished = [];
+    for (const txn of affected) {
+      const one = this.#known.get(txn);
+      one?.cut(above);
+      if (one === undefined || one.isEmpty) {
+        this.#known.delete(txn);
+        continue;
       }
+      index.note(txn, one.highest);
+      const isEnded = one.commit !== undefined || one.over !== undefined;
+      const isUnfinished = !isEnded && one.firstLeft(this.tellsPages) !== undefined;
+      if (isUnfinished) this.#unfinished.push(txn);
+      if (left === "toRollBack") one.needsRollback = isUnfinished;
     }
   }
 
   clear(): void {
     this.#known.clear();
+    this.#sinceCut = undefined;
   }
 
   /** The writer is gone: the next recovery finds what is left to do. */
   abandon(): void {
-    for (const one of this.#known.values()) one.needsRollback = false;
+    for (const txn of this.#unfinished) {
+      const one = this.#known.get(txn);
+      if (one !== undefined) one.needsRollback = false;
+    }
   }
 
   /** Forgets those that end at or below a point; where no rollback is recorded, those that begin there. */
   forget(upto: Lsn, areRollbacksVisible: boolean): void {
     for (const [txn, one] of this.#known) {
       const end = areRollbacksVisible ? one.commit ?? one.over : one.first(false);
-      if (end !== undefined && end <= upto) this.#known.delete(txn);
+      if (end === undefined || end > upto) continue;
+      this.#known.delete(txn);
+      this.#sinceCut?.changed.delete(txn);
     }
   }
 
   facts(): Readonly<Record<TxnId, TransactionFacts>> {
     return Object.fromEntries([...this.#known].map(([txn, one]) => [txn, one.facts()]));
+  }
+
+  #noteChange(txn: TxnId, lsn: Lsn): void {
+    this.#sinceCut?.index.note(txn, lsn);
+    this.#sinceCut?.changed.add(txn);
   }
 }

@@ -16,6 +16,7 @@ import { type EventOf, Names } from "../../traces/mod.ts";
 import { NO_RECORDS, RecordSet, type RecordSetFacts } from "../segment/record_set.ts";
 import { AckedCommits } from "./acked_commits.ts";
 import type { Log } from "./log.ts";
+import { type OpenCommit, OpenCommitIndex } from "./open_commits.ts";
 
 /** The points that were announced: `NO_LSN`, or no entry, where none was. */
 export interface PointFacts {
@@ -231,18 +232,6 @@ export class RecentNames {
   }
 }
 
-/** A commit that was neither acknowledged nor refused yet. */
-export interface OpenCommit {
-  /** LSN of its commit record, if known. */
-  readonly scn?: Lsn;
-  /** Did a client ask for it? False where only its commit record was seen. */
-  readonly requested: boolean;
-  /** The client that asked for it, if the request names one. */
-  readonly client?: string;
-  /** True if nobody is left to answer or to hear: the writer that was asked is gone, or the client. */
-  readonly abandoned?: true;
-}
-
 export interface CommitFacts {
   /** Those without an answer, by transaction. */
   readonly open: Readonly<Record<TxnId, OpenCommit>>;
@@ -279,13 +268,15 @@ export interface PastScn {
  */
 const MIN_PAST_SCNS = 4096;
 
-/** Each recovery visits the open commits: beyond so many, it drops those that came to nothing. */
+/** Beyond so many open commits, they are indexed, and a recovery drops those that came to nothing. */
 const FEW_OPEN = 64;
 
 const NO_COMMITS: CommitFacts = { open: {}, acked: [], failed: [] };
 
 export class Commits {
   readonly #open: Map<TxnId, OpenCommit>;
+  /** Undefined until a pass meets many open commits. */
+  #index: OpenCommitIndex | undefined;
   readonly #acked: RecentNames;
   readonly #failed: RecentNames;
   /** Those that were acknowledged and by design waited for no copy. */
@@ -382,6 +373,7 @@ export class Commits {
     // Spreading is slow, and most commits have nothing else to keep.
     const isPlain = open?.client === undefined && !open?.abandoned;
     this.#open.set(txn, isPlain ? { requested: open?.requested ?? false, scn } : { ...open, scn });
+    this.#index?.update(txn);
     if (this.isFailed(txn)) this.#noteEarlyFailure(txn, scn);
   }
 
@@ -394,6 +386,7 @@ export class Commits {
   requested(txn: TxnId, scn: Lsn | undefined = this.scnOf(txn), client?: string): void {
     const commit = scn === undefined ? { requested: true } : { requested: true, scn };
     this.#open.set(txn, client === undefined ? commit : { ...commit, client });
+    this.#index?.update(txn);
     if (client !== undefined) this.clients.add(client);
     if (scn !== undefined && scn > this.highestRequested) this.highestRequested = scn;
   }
@@ -401,26 +394,33 @@ export class Commits {
   /** The writer that was asked for them is gone, or one client: nobody is left to answer or to hear. */
   abandon(client?: string): void {
     if (client === undefined) this.#requiredAcks = 0;
-    for (const [txn, commit] of this.#open) {
-      if (!commit.abandoned && (client === undefined || commit.client === client)) this.giveUp(txn);
+    const index = this.#indexIfMany();
+    const awaited = client === undefined ? index?.awaited() : index?.awaitedBy(client);
+    for (const txn of awaited ?? this.#open.keys()) {
+      if (client === undefined || this.#open.get(txn)!.client === client) this.giveUp(txn);
     }
   }
 
   /** A client crashed: any request that names no client may have been its own. */
   abandonNameless(): void {
-    for (const [txn, { client }] of this.#open) if (client === undefined) this.giveUp(txn);
+    for (const txn of this.#indexIfMany()?.awaitedBy(undefined) ?? this.#open.keys()) {
+      if (this.#open.get(txn)!.client === undefined) this.giveUp(txn);
+    }
   }
 
   /** Its client waits no longer. An answer may come all the same. */
   giveUp(txn: TxnId): void {
     const commit = this.#open.get(txn);
-    if (commit?.requested) this.#open.set(txn, { ...commit, abandoned: true });
+    if (!commit?.requested || commit.abandoned) return;
+    this.#open.set(txn, { ...commit, abandoned: true });
+    this.#index?.update(txn);
   }
 
   /** Its client was told that it is durable. */
   acked(txn: TxnId, scn: Lsn | undefined = this.scnOf(txn)): void {
     if (scn !== undefined && this.isRequested(txn)) this.#requiredAcks++;
     this.#open.delete(txn);
+    this.#index?.update(txn);
     this.#acked.add(txn);
     if (scn === undefined) return;
     this.recent.add({ txn, scn });
@@ -430,6 +430,7 @@ export class Commits {
   /** Its client was told that it is done, whether it is durable or not. */
   ackedAsync(txn: TxnId): void {
     this.#open.delete(txn);
+    this.#index?.update(txn);
     this.#async.add(txn);
   }
 
@@ -438,6 +439,7 @@ export class Commits {
     const scn = this.scnOf(txn);
     if (scn !== undefined) this.#noteEarlyFailure(txn, scn);
     this.#open.delete(txn);
+    this.#index?.update(txn);
     this.#failed.add(txn);
   }
 
@@ -447,18 +449,22 @@ export class Commits {
     this.recent.cut(above);
     for (const [txn, scn] of this.#failedEarly) if (scn > above) this.#failedEarly.delete(txn);
     if (this.#open.size > FEW_OPEN) this.forget(NO_LSN);
-    for (const [txn, open] of this.#open) {
-      if (open.scn === undefined || open.scn <= above) continue;
-      const { scn, ...commit } = open;
+    const index = this.#indexIfMany();
+    const affected = index && [...index.unawaitedAbove(above), ...index.awaited()];
+    for (const txn of affected ?? this.#open.keys()) {
+      const { scn, ...commit } = this.#open.get(txn)!;
+      if (scn === undefined || scn <= above) continue;
       this.#notePastScn(txn, { scn, isTakenBack: true });
       if (commit.requested) this.#open.set(txn, commit);
       else this.#open.delete(txn);
+      index?.update(txn);
     }
   }
 
   /** Forgets the commits for which nobody waits, unless they have a record above a point. */
   forget(upto: Lsn): void {
-    for (const [txn, { scn, requested, abandoned }] of this.#open) {
+    for (const txn of this.#indexIfMany()?.takeUnawaitedUpto(upto) ?? this.#open.keys()) {
+      const { scn, requested, abandoned } = this.#open.get(txn)!;
       if ((scn ?? NO_LSN) > upto || requested && !abandoned) continue;
       if (scn !== undefined) this.#notePastScn(txn, { scn, isTakenBack: false });
       this.#open.delete(txn);
@@ -472,6 +478,12 @@ export class Commits {
       acked: [...this.#acked],
       failed: [...this.#failed],
     };
+  }
+
+  #indexIfMany(): OpenCommitIndex | undefined {
+    if (this.#open.size < FEW_OPEN / 2) this.#index = undefined;
+    else if (this.#open.size > FEW_OPEN) this.#index ??= new OpenCommitIndex(this.#open);
+    return this.#index;
   }
 
   #notePastScn(txn: TxnId, scn: PastScn): void {
