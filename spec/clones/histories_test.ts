@@ -18,6 +18,7 @@ import { checkLines } from "../testing/verdicts.ts";
 import { TraceChecker } from "../trace_checker.ts";
 import { traceOfPath } from "../verify.ts";
 import { observableClones } from "./refinement.ts";
+import { CloneFamilies } from "./view.ts";
 
 /** What may go wrong in a family. */
 type CloneBug =
@@ -404,4 +405,20 @@ describe("four pages, a clone, a write on each side, and the source is deleted",
     );
     assertEquals(asked.map(({ invariant }) => invariant.code), ["K1", "K2", "K3", "K4"]);
   });
+});
+
+it("those who point at a physical page are named in the order in which they began to", () => {
+  const families = new CloneFamilies();
+  const clone = (of: VolumeId, as: VolumeId) => families.clone({ kind: "clone", of, as, at: 0n });
+  clone("v1", "early");
+  families.point("v1", "7", { physical: "A" });
+  clone("v1", "late");
+  families.point("early", "8", { physical: "A" });
+  families.point("v1", "7", { physical: "A" });
+  clone("late", "last");
+  assertEquals(families.referrers("A"), ["v1", "late", "early", "last"]);
+  for (const volume of ["v1", "late", "early"]) families.delete(volume);
+  assertEquals([families.referrers("A"), families.garbage.size], [["last"], 0]);
+  families.delete("last");
+  assertEquals([...families.garbage.keys()], ["A"]);
 });

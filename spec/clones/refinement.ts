@@ -25,12 +25,8 @@ import { NO_BACKUPS } from "../backup/view.ts";
 import { type ObservableSystem, pageAnswerOf, withPagePredecessors } from "../observable_system.ts";
 import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
 import { NO_POINTS } from "../writer/view.ts";
-import {
-  type ClonedVolumeFacts,
-  type CloneFamilyFacts,
-  type PagePointer,
-  PageVersions,
-} from "./view.ts";
+import { PageVersions } from "./page_versions.ts";
+import type { ClonedVolumeFacts, CloneFamilyFacts, PagePointer } from "./view.ts";
 
 /** The group of every page: the model of clones has one group only. */
 const ONLY_GROUP = "p0";
@@ -145,11 +141,10 @@ function pageVersions({ log, vdl, rewound }: BranchContext): ClonedVolumeFacts["
   const all = rewound?.log ?? log;
   const pages = [...new Set(all.map(({ page }) => page))];
   return Object.fromEntries(pages.map((page) => {
-    const versions = new PageVersions();
-    for (const record of all) if (record.page === page) versions.add(record.lsn, NO_LSN);
-    const facts = versions.facts(rewound?.vdl ?? vdl);
-    if (rewound !== undefined) versions.cut(rewound.to);
-    return [page, rewound === undefined ? facts : versions.facts(vdl)];
+    const lsns = all.filter((record) => record.page === page).map(({ lsn }) => lsn);
+    const versions = new PageVersions(lsns);
+    const left = rewound === undefined ? versions : versions.pruned(rewound.vdl).cut(rewound.to);
+    return [page, left.facts(vdl)];
   }));
 }
 

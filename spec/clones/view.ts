@@ -12,6 +12,9 @@ import {
 } from "../../model/basics.ts";
 import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { LsnRange } from "../backtrack/view.ts";
+import { countWhile } from "../sorted.ts";
+import { PageMap } from "./page_map.ts";
+import { type VolumePageFacts, VolumePages } from "./page_versions.ts";
 
 /** Where a clone began. */
 export interface CloneOrigin {
@@ -23,14 +26,6 @@ export interface CloneOrigin {
   readonly full: boolean;
 }
 
-/** The records of one page in one volume. */
-export interface PageVersionFacts {
-  /** Their LSNs, rising: the last one at or below VDL, if there is one, and all above it. */
-  readonly kept: readonly Lsn[];
-  /** Were there older ones? */
-  readonly older: boolean;
-}
-
 /** What a page of a volume points at. */
 export interface PagePointer {
   readonly physical: PhysicalId;
@@ -38,8 +33,14 @@ export interface PagePointer {
   readonly lsn?: Lsn;
 }
 
+/** A pointer as a view keeps it. */
+interface KeptPointer extends PagePointer {
+  /** When the volume that set it began to point at that physical page; see `CloneFamilies.#now`. */
+  readonly since: number;
+}
+
 /** One volume of several. */
-export interface ClonedVolumeFacts {
+export interface ClonedVolumeFacts extends VolumePageFacts {
   /** Where it began, if it was cloned. */
   readonly fork?: CloneOrigin;
   /** Its own records lie above this; absent where none was seen. */
@@ -48,10 +49,6 @@ export interface ClonedVolumeFacts {
   readonly isWhole: boolean;
   /** Its VDL, if one is known. */
   readonly vdl: Lsn;
-  /** Its own records, page by page. */
-  readonly written: Readonly<Record<PageId, PageVersionFacts>>;
-  /** The last record of each page at its fork, as far as known; `NO_LSN` and absent: none. */
-  readonly inherited: Readonly<Record<PageId, Lsn | undefined>>;
   /** What its pages point at, as far as known. */
   readonly pointers: Readonly<Record<PageId, PagePointer>>;
   readonly isDeleted: boolean;
@@ -69,52 +66,6 @@ export interface CloneFamilyFacts {
 
 export const NO_CLONES: CloneFamilyFacts = { volumes: {}, garbage: {} };
 
-/** The records of one page in one volume. */
-export class PageVersions {
-  #kept: Lsn[];
-  #older: boolean;
-
-  constructor({ kept, older }: PageVersionFacts = { kept: [], older: false }) {
-    this.#kept = [...kept];
-    this.#older = older;
-  }
-
-  /** Adds a record. Of those at or below VDL only the last is kept. */
-  add(lsn: Lsn, vdl: Lsn): void {
-    this.#kept.push(lsn);
-    this.#prune(vdl);
-  }
-
-  /** Takes back what lies above a point. */
-  cut(above: Lsn): void {
-    this.#kept = this.#kept.filter((lsn) => lsn <= above);
-  }
-
-  /** Is this one of them? Undefined where that cannot be determined any more. */
-  has(lsn: Lsn): boolean | undefined {
-    if (this.#kept.includes(lsn)) return true;
-    const [first] = this.#kept;
-    return this.#older && (first === undefined || lsn < first) ? undefined : false;
-  }
-
-  /** The last one at or below a point: `none`, or `forgotten` where it cannot be determined any more. */
-  lastAt(at: Lsn): Lsn | "none" | "forgotten" {
-    return this.#kept.findLast((lsn) => lsn <= at) ?? (this.#older ? "forgotten" : "none");
-  }
-
-  facts(vdl: Lsn): PageVersionFacts {
-    this.#prune(vdl);
-    return { kept: [...this.#kept], older: this.#older };
-  }
-
-  #prune(vdl: Lsn): void {
-    while (this.#kept.length > 1 && this.#kept[1]! <= vdl) {
-      this.#kept.shift();
-      this.#older = true;
-    }
-  }
-}
-
 /** What is known of a volume of which nothing was seen. */
 const UNSEEN_VOLUME: ClonedVolumeFacts = {
   isWhole: false,
@@ -128,14 +79,25 @@ const UNSEEN_VOLUME: ClonedVolumeFacts = {
 /** Minimum number of recent records kept for a volume. */
 const MIN_LAST_RECORDS = 1024;
 
+/** A physical page of a family. Besides `setters`, only clones made after `since` can point at it. */
+interface PhysicalPage {
+  readonly since: number;
+  /** The volumes that were told to point at it; they may have left it. */
+  readonly setters: Set<VolumeId>;
+  /** The pages that point at it, each with the number of its pointers; a shared one counts once. */
+  readonly pages: Map<PageId, number>;
+}
+
 /** Volumes that share physical pages: a first one, and its clones that are no full copies. */
 export class PageFamily {
   /** The name of the first volume. */
   readonly first: VolumeId;
   /** Is all known that was ever written to the first volume? */
   readonly isWhole: () => boolean;
-  /** How many pages of these volumes point at each physical page. */
-  readonly pointers = new Map<PhysicalId, number>();
+  /** The physical pages that these volumes point at. */
+  readonly pointers = new Map<PhysicalId, PhysicalPage>();
+  /** The clones that still have the pointers of their sources, oldest first. */
+  readonly heirs: { readonly name: VolumeId; readonly since: number }[] = [];
   /** The volumes that were not deleted. */
   readonly volumes = new Set<VolumeId>();
   /** Volumes that were deleted. */
@@ -163,8 +125,7 @@ export class ClonedVolume {
   /** The volume that it was cloned from, and how many clones lie between it and the first one. */
   source: ClonedVolume | undefined;
   depth = 0;
-  readonly #written: Map<PageId, PageVersions>;
-  readonly #inherited: Map<PageId, Lsn | undefined>;
+  #pages: VolumePages;
   #above: Lsn | undefined;
   #isWhole: boolean;
   /** A record was written that does not say which page it changes. */
@@ -173,25 +134,23 @@ export class ClonedVolume {
   #last: { readonly lsn: Lsn; readonly cpl: boolean }[] = [];
   /** The ranges that backtracks undid; empty in a view of the model. */
   readonly #undone: LsnRange[] = [];
-  /** What its pages point at. */
-  readonly pointers: Map<PageId, PagePointer>;
+  /** What its pages point at; {@link CloneFamilies} sets it. */
+  pointers = new PageMap<KeptPointer>();
+  /** When it got the pointers of its source; 0 if it got none. */
+  heirSince = 0;
   /** Its VDL: `NO_LSN` where none is known. */
   vdl: Lsn;
   isDeleted: boolean;
   isRewound: boolean;
 
-  constructor(facts: ClonedVolumeFacts = UNSEEN_VOLUME) {
+  constructor(facts: Omit<ClonedVolumeFacts, "pointers"> = UNSEEN_VOLUME) {
     this.fork = facts.fork;
     this.#above = facts.above;
     this.#isWhole = facts.isWhole;
     this.vdl = facts.vdl;
     this.isDeleted = facts.isDeleted;
     this.isRewound = facts.isRewound ?? false;
-    this.#inherited = new Map(Object.entries(facts.inherited));
-    this.pointers = new Map(Object.entries(facts.pointers));
-    this.#written = new Map(
-      Object.entries(facts.written).map(([page, versions]) => [page, new PageVersions(versions)]),
-    );
+    this.#pages = new VolumePages(facts);
   }
 
   /** Is all known that was ever written to it, or to the volumes that it comes from? */
@@ -206,20 +165,15 @@ export class ClonedVolume {
       this.#above = prev;
       this.#isWhole = prev === NO_LSN;
     }
-    if (page === undefined) {
-      this.#isBlind = true;
-      return;
-    }
-    const versions = this.#written.get(page) ?? new PageVersions();
-    versions.add(lsn, this.vdl);
-    this.#written.set(page, versions);
+    if (page === undefined) this.#isBlind = true;
+    else this.#pages.write(page, lsn, this.vdl);
   }
 
   /** Takes back what lies above a point. */
   cut(above: Lsn, vdl: Lsn): void {
-    for (const versions of this.#written.values()) versions.cut(above);
-    for (const [page, { physical, lsn }] of this.pointers) {
-      if (lsn !== undefined && lsn > above) this.pointers.set(page, { physical });
+    this.#pages.cut(above);
+    for (const [page, { physical, since }] of this.pointers.above(above)) {
+      this.pointers.set(page, { physical, since });
     }
     while ((this.#last.at(-1)?.lsn ?? NO_LSN) > above) this.#last.pop();
     this.vdl = vdl;
@@ -234,29 +188,19 @@ export class ClonedVolume {
     this.cut(to, to);
   }
 
-  /** A clone of it, at a point. */
+  /** A clone of it at a point, without pointers. */
   forked(fork: CloneOrigin): ClonedVolume {
     const { at } = fork;
     const isKnown = this.#above !== undefined && at >= this.#above && !this.#isBlind;
-    const pages = isKnown ? [...this.#written.keys(), ...this.#inherited.keys()] : [];
-    const pointers = fork.full
-      ? []
-      : [...this.pointers].filter(([, { lsn }]) => lsn === undefined || lsn <= at);
-    return new ClonedVolume({
-      fork,
-      above: at,
-      isWhole: isKnown && this.#isWhole,
-      vdl: at,
-      written: {},
-      inherited: Object.fromEntries(pages.map((page) => [page, this.lastAt(page, at)])),
-      pointers: Object.fromEntries(pointers),
-      isDeleted: false,
-    });
+    const isWhole = isKnown && this.#isWhole;
+    const clone = new ClonedVolume({ ...UNSEEN_VOLUME, fork, above: at, isWhole, vdl: at });
+    if (isKnown) clone.#pages = this.#pages.forked(at);
+    return clone;
   }
 
   /** Did it write this record to this page itself? */
   wrote(page: PageId, lsn: Lsn): boolean {
-    return this.#written.get(page)?.has(lsn) === true;
+    return this.#pages.written(page)?.has(lsn) === true;
   }
 
   /** Is this a record of this page as the volume has it? Undefined where that cannot be determined. */
@@ -264,7 +208,7 @@ export class ClonedVolume {
     if (lsn === NO_LSN) return undefined;
     if (this.#above === undefined || this.#isBlind) return undefined;
     if (lsn > this.#above) {
-      const own = this.#written.get(page);
+      const own = this.#pages.written(page);
       return own === undefined ? false : own.has(lsn);
     }
     const inherited = this.inheritedOf(page);
@@ -275,20 +219,21 @@ export class ClonedVolume {
   /** The last record of a page at or below a point: `NO_LSN` for none, undefined where unknown. */
   lastAt(page: PageId, at: Lsn): Lsn | undefined {
     if (this.#above === undefined || this.#isBlind || at < this.#above) return undefined;
-    const own = this.#written.get(page)?.lastAt(at) ?? "none";
+    const own = this.#pages.written(page)?.lastAt(at) ?? "none";
     if (own === "forgotten") return undefined;
     return own === "none" ? this.inheritedOf(page) : own;
   }
 
   /** Did it write anything to a page itself, up to a point, as far as known? */
   hasWritten(page: PageId, upto: Lsn): boolean {
-    const last = this.#written.get(page)?.lastAt(upto) ?? "none";
+    const last = this.#pages.written(page)?.lastAt(upto) ?? "none";
     return last !== "none";
   }
 
   /** The last record of a page at the fork: `NO_LSN` for none, undefined where unknown. */
   inheritedOf(page: PageId): Lsn | undefined {
-    if (this.#inherited.has(page)) return this.#inherited.get(page);
+    const last = this.#pages.inherited(page);
+    if (last !== "none") return last === "forgotten" ? undefined : last;
     return this.#isWhole ? NO_LSN : undefined;
   }
 
@@ -303,17 +248,16 @@ export class ClonedVolume {
 
   facts(): ClonedVolumeFacts {
     const { fork, vdl, isDeleted, isRewound } = this;
-    const written = [...this.#written].map(([page, versions]) =>
-      [page, versions.facts(vdl)] as const
+    const pointers = this.pointers.entries().map(([page, { since: _, ...pointer }]) =>
+      [page, pointer] as const
     );
     return {
       ...fork && { fork },
       ...this.#above !== undefined && { above: this.#above },
       isWhole: this.#isWhole,
       vdl,
-      written: Object.fromEntries(written),
-      inherited: Object.fromEntries(this.#inherited),
-      pointers: Object.fromEntries(this.pointers),
+      ...this.#pages.facts(vdl),
+      pointers: Object.fromEntries(pointers),
       isDeleted,
       ...isRewound && { isRewound },
     };
@@ -324,18 +268,20 @@ export class ClonedVolume {
 const MAX_DELETED_VOLUMES = 1024;
 
 /**
- * All named volumes, shared by the views of one trace. The cost of an event is independent of their
- * number.
+ * All named volumes, shared by the views of one trace. A clone and its deletion cost as much as the
+ * pages in which it differs from its source.
  */
 export class CloneFamilies {
   readonly #volumes = new Map<VolumeId, ClonedVolume>();
   readonly #families = new Map<VolumeId, PageFamily>();
   readonly #relatives = new Map<VolumeId, Relatives>();
-  /** Which volumes point at a physical page, and with how many of their pages. */
-  readonly #referrers = new Map<PhysicalId, Map<VolumeId, number>>();
+  /** The families that point at each physical page: one, unless the trace is wrong. */
+  readonly #owners = new Map<PhysicalId, readonly PageFamily[]>();
   /** Physical pages that no volume points at and that are not free yet, with their family. */
   readonly #garbage = new Map<PhysicalId, PageFamily>();
   readonly #deleted = new Set<VolumeId>();
+  /** Counts clones and pointers, so that messages name the volume that pointed at a page first. */
+  #now = 1;
   /** How many clones of a family may share its pages. */
   limit: number | undefined;
 
@@ -345,6 +291,9 @@ export class CloneFamilies {
       this.#volumes.set(volume, new ClonedVolume(facts));
     }
     for (const volume of this.#volumes.keys()) this.#enter(volume);
+    for (const [volume, { pointers }] of Object.entries(volumes)) {
+      for (const [page, pointer] of Object.entries(pointers)) this.point(volume, page, pointer);
+    }
     for (const [physical, first] of Object.entries(garbage)) {
       this.#discard(physical, this.familyOf(first));
     }
@@ -367,19 +316,24 @@ export class CloneFamilies {
   clone({ of, as, at, full = false }: EventOf<"clone">): void {
     // No volume is a clone of itself: a line that says so changes nothing.
     if (of === as) return;
-    const clone = this.named(of).forked({ of, at, full });
+    const source = this.named(of);
+    const clone = source.forked({ of, at, full });
     // The name of a volume that is gone may be given again.
     if (this.#volumes.has(as)) this.#forget(as);
     this.#add(as, clone);
+    if (full) return;
+    clone.pointers = source.pointers.copy();
+    for (const [page] of clone.pointers.above(at)) clone.pointers.set(page, undefined);
+    clone.heirSince = this.#now++;
+    this.familyOf(as).heirs.push({ name: as, since: clone.heirSince });
   }
 
   /** A page of a volume points at a physical page. */
   point(volume: VolumeId, page: PageId, pointer: PagePointer): void {
     const { pointers } = this.named(volume);
-    const old = pointers.get(page);
-    pointers.set(page, pointer);
-    this.#refer(volume, pointer.physical);
-    if (old !== undefined) this.#leave(volume, old.physical);
+    const since = this.#pointsSince(volume, pointer.physical) ?? this.#now++;
+    pointers.set(page, { since, ...pointer });
+    this.familyOf(volume).pointers.get(pointer.physical)!.setters.add(volume);
   }
 
   free(physical: PhysicalId): void {
@@ -400,18 +354,26 @@ export class CloneFamilies {
   }
 
   delete(volume: VolumeId): void {
-    const gone = this.named(volume);
-    gone.isDeleted = true;
-    for (const { physical } of gone.pointers.values()) this.#leave(volume, physical);
-    gone.pointers.clear();
+    this.named(volume).isDeleted = true;
+    this.#dropPointers(volume);
     this.#noteDeleted(volume);
     const [oldest] = this.#deleted;
     if (this.#deleted.size > MAX_DELETED_VOLUMES) this.#forget(oldest!);
   }
 
-  /** The volumes that point at a physical page. */
+  /** The volumes that point at a physical page, in the order in which they began to. */
   referrers(physical: PhysicalId): VolumeId[] {
-    return [...this.#referrers.get(physical)?.keys() ?? []];
+    const found = new Map<VolumeId, number>();
+    for (const { pointers, heirs } of this.#owners.get(physical) ?? []) {
+      const { since: first, setters } = pointers.get(physical)!;
+      const later = heirs.slice(countWhile(heirs, ({ since }) => since < first));
+      for (const volume of [...setters, ...later.map(({ name }) => name)]) {
+        const since = this.#pointsSince(volume, physical);
+        if (since === undefined) setters.delete(volume);
+        else found.set(volume, since);
+      }
+    }
+    return [...found.keys()].sort((one, other) => found.get(one)! - found.get(other)!);
   }
 
   /** The volumes that a volume shares pages with, itself included. */
@@ -500,7 +462,9 @@ export class CloneFamilies {
     relatives.all.add(name);
     if (isRewound) relatives.rewound.add(name);
     if (isDeleted) this.#noteDeleted(name);
-    for (const { physical } of volume.pointers.values()) this.#refer(name, physical);
+    volume.pointers = new PageMap((page, { physical }, change) =>
+      change > 0 ? this.#refer(family, page, physical) : this.#leave(family, page, physical)
+    );
   }
 
   #noteDeleted(name: VolumeId): void {
@@ -514,9 +478,7 @@ export class CloneFamilies {
   #forget(name: VolumeId): void {
     const relatives = this.#relatives.get(name)!;
     const family = this.#families.get(name)!;
-    for (const { physical } of this.#volumes.get(name)!.pointers.values()) {
-      this.#leave(name, physical);
-    }
+    this.#dropPointers(name);
     family.volumes.delete(name);
     if (family.deleted.size > 1) family.deleted.delete(name);
     relatives.all.delete(name);
@@ -527,22 +489,40 @@ export class CloneFamilies {
     this.#volumes.delete(name);
   }
 
-  #refer(volume: VolumeId, physical: PhysicalId): void {
-    addTo(this.#families.get(volume)!.pointers, physical, 1);
-    const by = this.#referrers.get(physical) ?? new Map<VolumeId, number>();
-    addTo(by, volume, 1);
-    this.#referrers.set(physical, by);
+  #dropPointers(volume: VolumeId): void {
+    const [{ pointers, heirSince }, { heirs }] = [this.of(volume), this.familyOf(volume)];
+    pointers.clear();
+    const at = countWhile(heirs, ({ since }) => since < heirSince);
+    if (heirs[at]?.name === volume) heirs.splice(at, 1);
+  }
+
+  /** Since when a volume points at a physical page; undefined if it does not. */
+  #pointsSince(volume: VolumeId, physical: PhysicalId): number | undefined {
+    const { pointers, heirSince } = this.of(volume);
+    for (const page of this.familyOf(volume).pointers.get(physical)?.pages.keys() ?? []) {
+      const pointer = pointers.get(page);
+      if (pointer?.physical === physical) return Math.max(pointer.since, heirSince);
+    }
+    return undefined;
+  }
+
+  #refer(family: PageFamily, page: PageId, physical: PhysicalId): void {
+    if (!family.pointers.has(physical)) {
+      family.pointers.set(physical, { since: this.#now, setters: new Set(), pages: new Map() });
+      this.#owners.set(physical, [...this.#owners.get(physical) ?? [], family]);
+    }
+    addTo(family.pointers.get(physical)!.pages, page, 1);
     this.free(physical);
   }
 
-  #leave(volume: VolumeId, physical: PhysicalId): void {
-    const family = this.#families.get(volume)!;
-    addTo(family.pointers, physical, -1);
-    const by = this.#referrers.get(physical);
-    if (by === undefined) return;
-    addTo(by, volume, -1);
-    if (by.size > 0) return;
-    this.#referrers.delete(physical);
+  #leave(family: PageFamily, page: PageId, physical: PhysicalId): void {
+    const { pages } = family.pointers.get(physical)!;
+    addTo(pages, page, -1);
+    if (pages.size > 0) return;
+    family.pointers.delete(physical);
+    const others = this.#owners.get(physical)!.filter((owner) => owner !== family);
+    if (others.length > 0) return void this.#owners.set(physical, others);
+    this.#owners.delete(physical);
     this.#discard(physical, family);
   }
 

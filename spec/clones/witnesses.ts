@@ -119,7 +119,7 @@ export const cloneWitnesses: readonly Witness[] = [
     summary: "A family is charged for more pages than its first volume has.",
     scopes: ["clone-of-clone"],
     on: "usage",
-    seen: (families, { of, pages }) => pages > families.of(of).pointers.size,
+    seen: (families, { of, pages }) => pages > families.of(of).pointers.entries().length,
   }),
 ];
 
@@ -154,7 +154,7 @@ export const refutedAboutClones: readonly RefutedClaim[] = [
 function doSourceUpdatesAppear(families: CloneFamilies): boolean {
   return [...families.volumes.values()].every(({ fork, pointers }) =>
     fork === undefined || fork.full ||
-    [...pointers].every(([page, { lsn = NO_LSN }]) => {
+    pointers.entries().every(([page, { lsn = NO_LSN }]) => {
       const now = families.of(fork.of).pointers.get(page)?.lsn;
       return now === undefined || lsn > fork.at || lsn === now;
     })

@@ -126,7 +126,7 @@ export class SceneFollower {
     for (
       const [name, { pointers }] of [...this.checker.view.clones?.volumes ?? []].slice(-SHOWN.pages)
     ) {
-      for (const [page, { physical, lsn }] of pointers.entries().take(SHOWN.pages)) {
+      for (const [page, { physical, lsn }] of pointers.entries(SHOWN.pages)) {
         pages[page] = { ...pages[page], [name]: { physical, lsn: lsn?.toString() } };
       }
     }
