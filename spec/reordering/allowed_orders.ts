@@ -40,6 +40,9 @@ export class AllowedOrders<L extends TimedLine> {
   readonly #to: Float64Array;
   readonly #byEnd: readonly number[];
   readonly #causes: Causes;
+  /** What {@link around} keeps between calls: it is asked about one line in order after order. */
+  #places: ReadonlyMap<L, number> | undefined;
+  #asked: { readonly line: L; readonly isEarlier: Uint8Array } | undefined;
 
   /** `error`: by how many microseconds the clocks of two nodes may differ. */
   constructor(lines: readonly L[], error: number) {
@@ -112,22 +115,29 @@ export class AllowedOrders<L extends TimedLine> {
 
   /** The lines of an order that must come before this one, and those that may come on either side. */
   around(line: L, order: readonly L[]): { before: L[]; concurrent: L[] } {
-    const places = new Map(this.#lines.map((line, at) => [line, at]));
+    const places = this.#places ??= new Map(this.#lines.map((line, at) => [line, at]));
     const own = places.get(line)!;
-    const earlier = new Set(this.#arrange([own]));
-    const later = new Set([own]);
+    if (this.#asked?.line !== line) {
+      this.#asked = { line, isEarlier: new Uint8Array(places.size) };
+      for (const other of this.#arrange([own])) this.#asked.isEarlier[places.get(other)!] = 1;
+    }
+    const { isEarlier } = this.#asked;
+    const isLater = new Uint8Array(places.size).fill(1, own, own + 1);
+    const [before, concurrent]: [L[], L[]] = [[], []];
     let end = this.#to[own]!;
-    const sides = Object.groupBy(order.filter((other) => other !== line), (other) => {
-      if (earlier.has(other)) return "before";
+    for (const other of order) {
       const at = places.get(other)!;
-      const follows = later.has(this.#previous[at]!) || end + this.#error < this.#from[at]! ||
-        this.#causes.of(at).some((cause) => later.has(cause));
-      if (!follows) return "concurrent";
-      later.add(at);
-      end = Math.min(end, this.#to[at]!);
-      return "after";
-    });
-    return { before: [], concurrent: [], ...sides };
+      if (at === own) continue;
+      if (isEarlier[at] === 1) before.push(other);
+      else if (
+        isLater[this.#previous[at]!] === 1 || end + this.#error < this.#from[at]! ||
+        this.#causes.of(at).some((cause) => isLater[cause] === 1)
+      ) {
+        isLater[at] = 1;
+        end = Math.min(end, this.#to[at]!);
+      } else concurrent.push(other);
+    }
+    return { before, concurrent };
   }
 
   /** Every order, or undefined if they are too many: about `most`. */

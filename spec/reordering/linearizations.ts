@@ -8,9 +8,10 @@
 import { HEADER_KINDS, recorderOf, type TraceEvent } from "../../traces/mod.ts";
 import type { Invariant } from "../invariant.ts";
 import type { Verdict } from "../trace_checker.ts";
+import { RecentLines } from "./excerpts.ts";
 import { LongTrace } from "./long_trace.ts";
 import type { Line, LineSink, MovableLine, OrderJudge } from "./order_judge.ts";
-import { WholeTrace } from "./whole_trace.ts";
+import { type NearHint, WholeTrace } from "./whole_trace.ts";
 
 /** How many lines stay in memory. */
 export interface LineLimits {
@@ -77,7 +78,7 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
     this.#asked = asked;
     this.#error = error === undefined ? Infinity : Number(error);
     this.#release = release;
-    this.#judge = new WholeTrace(asked, this.#error, release);
+    this.#judge = new WholeTrace(asked, this.#error, release, this.#nearHint);
     this.invariants = asked.map((invariant) => ({
       ...invariant,
       check: (view, event) => this.#judge.compare(invariant.code, invariant.check(view, event)),
@@ -116,6 +117,14 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
       inDoubt: true,
     };
   }
+
+  readonly #nearHint: NearHint = (lines, line, code, isBroken) => {
+    const all = new RecentLines();
+    for (const each of lines) all.push(each, Infinity);
+    const suspect = lines.find(({ of }) => of.line === line)!;
+    const invariant = this.#asked.find((each) => each.code === code)!;
+    return all.around(suspect, invariant).hint(isBroken, this.#error);
+  };
 
   #movable(line: L): MovableLine<L> {
     const { event } = line;

@@ -7,6 +7,7 @@ import { invariants } from "../invariants.ts";
 import { CLOCKS, mergedTrace, verdictsOn, verdictText } from "../testing/clock_verdicts.ts";
 import { examples } from "../testing/runs.ts";
 import { ORDERS_NOT_TRIED } from "./linearizations.ts";
+import { MOST_LINES_FOR_HINTS } from "./whole_trace.ts";
 
 /** The verdict of one invariant on a trace that counts as long. */
 function verdictAsLong(code: string, trace: string, window?: number) {
@@ -200,6 +201,16 @@ describe("a trace that is too long to be kept", () => {
     it("that is right", () => {
       assertMatch(judged(commits(200)), /that line is right if they differ by less than 100 us/);
       assertEquals(judged(commits(200), 99), "holds");
+    });
+
+    it("as a trace does that is kept, but too long to be judged again for each error", () => {
+      const asked = invariants.filter(({ code }) => code === "C2");
+      const kept = (count: number, late?: number) =>
+        verdictText(verdictsOn(mergedTrace(commits(count, late)), asked)[0]!);
+      const count = MOST_LINES_FOR_HINTS / 4;
+      assertMatch(kept(100), /; it holds if they differ by less than 100 us/);
+      assertMatch(kept(count), /that line is right if they differ by less than 100 us/);
+      assertMatch(kept(count, 100), /^line 402 .* that line breaks it if they differ by less/);
     });
 
     it("that is wrong, rather than an earlier one that is right", () => {

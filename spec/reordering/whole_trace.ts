@@ -33,6 +33,20 @@ export const MOST_SUSPECTS = 8;
 /** Explaining a violation is slow: the approximate limit for one invariant in one pass. */
 const MOST_ARGUED = 256;
 
+/**
+ * The search for a hint judges the whole trace again for several errors. Beyond so many lines, the
+ * hint is taken from those around the line in doubt.
+ */
+export const MOST_LINES_FOR_HINTS = 5000;
+
+/** Which error would decide one line, by those around it. `isBroken`: is it wrong as it is written? */
+export type NearHint = (
+  lines: readonly MovableLine[],
+  line: number,
+  code: string,
+  isBroken: boolean,
+) => string;
+
 type Order<L = MovableLine> = readonly L[];
 
 /** What the orders say of an invariant that one of them breaks. */
@@ -51,6 +65,9 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   readonly #asked: readonly Invariant[];
   readonly #error: number;
   readonly #release: LineSink<L>;
+  readonly #nearHint: NearHint;
+  /** The invariants whose line in doubt breaks them in the order that is released. */
+  readonly #brokenAsReleased = new Set<string>();
   readonly #lines: MovableLine<L>[] = [];
   #found: ReadonlyMap<string, Disagreement> = new Map();
   #settlement: Settlement | undefined;
@@ -58,7 +75,13 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   #judged = 0;
 
   /** Asks these invariants. `error`: by how many microseconds the clocks of two nodes may differ. */
-  constructor(asked: readonly Invariant[], error: number, release: LineSink<L>) {
+  constructor(
+    asked: readonly Invariant[],
+    error: number,
+    release: LineSink<L>,
+    nearHint: NearHint,
+  ) {
+    this.#nearHint = nearHint;
     this.#asked = asked;
     this.#error = error;
     this.#release = release;
@@ -104,6 +127,7 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   compare(code: string, finding: Finding): Finding {
     if (typeof finding === "number") return finding;
     const found = this.#found.get(code);
+    if (found?.line === this.#judged) this.#brokenAsReleased.add(code);
     return found?.isAgreed && (found.always.size === 0 || found.always.has(this.#judged))
       ? finding
       : 0;
@@ -113,8 +137,13 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   doubt({ invariant: { code }, verdict }: Verdict): string | undefined {
     const found = this.#found.get(code);
     if (found === undefined || verdict === "violated") return undefined;
-    return disagreementAt(found.line) +
-      (found.isAgreed ? "" : this.#settlement!.hint(code, found.line));
+    return disagreementAt(found.line) + (found.isAgreed ? "" : this.#hint(code, found.line));
+  }
+
+  #hint(code: string, line: number): string {
+    return this.#lines.length > MOST_LINES_FOR_HINTS
+      ? this.#nearHint(this.#lines, line, code, this.#brokenAsReleased.has(code))
+      : this.#settlement!.hint(code, line);
   }
 }
 
