@@ -32,7 +32,7 @@ class Volume {
   }
 
   /** Writes and acknowledges a transaction of one record; `epoch` stands on the lines of copies. */
-  commit({ epoch = "", page = "", time = "" } = {}): void {
+  commit({ epoch = "", page = "", time = "", answer = "acked" } = {}): void {
     const [txn, lsn, prev] = [`t${++this.#transactions}`, ++this.highest, this.last];
     this.last = lsn;
     this.#emit(`commit-requested txn=${txn}`);
@@ -40,7 +40,17 @@ class Volume {
     for (const copy of this.#copies) this.#emit(`store seg=${copy} lsn=${lsn}${epoch}`);
     for (const copy of this.#copies) this.#emit(`ack seg=${copy} lsn=${lsn} scl=${lsn}${epoch}`);
     for (const point of ["pgcl pg=p0", "vcl", "vdl"]) this.#emit(`${point} lsn=${lsn}`);
-    this.#emit(`commit-acked txn=${txn} scn=${lsn}`);
+    if (answer === "acked") this.#emit(`commit-acked txn=${txn} scn=${lsn}`);
+    else if (answer === "unknown") this.#emit(`commit-unknown txn=${txn}`);
+  }
+
+  /** Writes a record of the next transaction, to a new page. */
+  change(epoch: string): void {
+    const [txn, lsn, prev] = [`t${this.#transactions + 1}`, ++this.highest, this.last];
+    this.last = lsn;
+    this.#emit(`write lsn=${lsn} pg=p0 prev=${prev} page=${lsn} txn=${txn} cpl`);
+    for (const copy of this.#copies) this.#emit(`store seg=${copy} lsn=${lsn}${epoch}`);
+    for (const copy of this.#copies) this.#emit(`ack seg=${copy} lsn=${lsn} scl=${lsn}${epoch}`);
   }
 }
 
@@ -55,18 +65,24 @@ type History = (emit: Emit) => { readonly kinds: string; begin(): void; round(nt
 // Only `copies` get the records, `commits` of them between two faults. The judge must keep what the
 // others lack, so a fault that costs a pass over the log shows only while a copy lags.
 
-function recoveries(copies: readonly string[], commits: number): History {
+/** `more`: further kinds to declare, for which the judge keeps more. */
+function recoveries(
+  copies: readonly string[],
+  commits: number,
+  commit = (volume: Volume, epoch: string) => volume.commit({ epoch }),
+  more = "",
+): History {
   return (emit) => {
     const volume = new Volume(emit, copies);
     return {
-      kinds: `${COMMITS},crash,volume-epoch,recovery,open`,
+      kinds: `${COMMITS},crash,volume-epoch,recovery,open${more}`,
       begin() {
         for (const line of [GROUP, "lal records=10", "open instance=w1 role=writer vepoch=1"]) {
           emit(line);
         }
       },
       round(nth) {
-        for (let i = 0; i < commits; i++) volume.commit({ epoch: ` vepoch=${nth}` });
+        for (let i = 0; i < commits; i++) commit(volume, ` vepoch=${nth}`);
         const [vdl, next] = [volume.last, nth + 1];
         emit(`crash node=w${nth}`);
         for (const copy of copies) {
@@ -119,6 +135,31 @@ function backtracks(copies: readonly string[], commits: number): History {
   };
 }
 
+/** The source writes four records between two clones, to one of so many pages each. */
+function clonesOfMany(pages: number): History {
+  return (emit) => {
+    let last = 0;
+    const write = () => {
+      const page = ++last % pages;
+      emit(`write lsn=${last} pg=p0 prev=${last - 1} page=${page} cpl volume=v0`);
+      emit(`vdl lsn=${last} volume=v0`);
+      emit(`page page=${page} physical=x${last} lsn=${last} volume=v0`);
+    };
+    return {
+      kinds: "write,vdl,read,clone,page,delete-volume",
+      begin: write,
+      round(nth) {
+        for (let i = 0; i < 4; i++) write();
+        emit(`clone of=v0 as=v${nth} at=${last}`);
+        emit(`read page=${last % pages} at=${last} lsn=${last} volume=v${nth}`);
+        emit(`delete-volume name=v${nth}`);
+      },
+    };
+  };
+}
+
+const LAGGING = COPIES.slice(0, 4);
+
 const histories: Readonly<Record<string, History>> = {
   "commits alone"(emit) {
     const volume = new Volume(emit, COPIES);
@@ -126,12 +167,45 @@ const histories: Readonly<Record<string, History>> = {
   },
 
   "a recovery every 117 events": recoveries(COPIES, 6),
-  "a recovery every 133, an AZ lags": recoveries(COPIES.slice(0, 4), 9),
+  "a recovery every 133, an AZ lags": recoveries(LAGGING, 9),
+  "recoveries, no commit is answered": recoveries(
+    LAGGING,
+    4,
+    (volume, epoch) => volume.commit({ epoch, answer: "none" }),
+  ),
+  "recoveries, outcomes are unknown": recoveries(
+    LAGGING,
+    4,
+    (volume, epoch) => volume.commit({ epoch, answer: "unknown" }),
+    ",commit-unknown",
+  ),
+  "recoveries, with undo and backups": recoveries(LAGGING, 2, (volume, epoch) => {
+    volume.change(epoch);
+    volume.commit({ epoch });
+  }, ",rolled-back,snapshot"),
   "a lost disk every 130 events": lostDisks(COPIES, 7),
   "a lost disk every 132, a copy lags": lostDisks(COPIES.slice(0, 5), 16, STORES),
   "a backtrack every 128 events": backtracks(COPIES, 7),
-  "a backtrack every 128, an AZ lags": backtracks(COPIES.slice(0, 4), 9),
+  "a backtrack every 128, an AZ lags": backtracks(LAGGING, 9),
 
+  "far backtracks, ever more pages"(emit) {
+    let [last, highest] = [0, 0];
+    return {
+      kinds: "write,backtrack",
+      begin: () => emit("backtrack-window keeps=259200000000"),
+      round() {
+        for (let i = 0; i < 130; i++, last = highest) {
+          emit(`write lsn=${++highest} pg=p0 prev=${last} page=${highest} cpl`);
+        }
+        // Further back than the judge keeps records.
+        last -= 66;
+        emit(`backtrack target=${last} actual=${last}`);
+      },
+    };
+  },
+
+  "clones of 1,000 pages": clonesOfMany(1000),
+  "clones of ever more pages": clonesOfMany(Infinity),
   "a clone every 13 events"(emit) {
     let last = 0;
     const write = (volume: string, page: number, physical: string) => {
