@@ -317,6 +317,10 @@ interface Beginning {
   readonly hasTerms: boolean;
   /** The nodes that recorded it. */
   readonly nodes: Set<string>;
+  /** Does each event say `by`? */
+  readonly namesNodes: boolean;
+  /** The members of the groups that it describes. */
+  readonly members: Set<string>;
   /** The copies of which it shows what they hold. */
   readonly copies: Set<string>;
   /** Keys of facts that only one log of a run can record: a stored record, a write, an answer. */
@@ -328,7 +332,8 @@ interface Beginning {
 /**
  * Are these the logs of one run?
  *
- * @throws {UsageError} if they are not, and yet those of one folder are, or many are of a single copy.
+ * @throws {UsageError} if they are not, and yet those of one folder are, many are of a single copy,
+ * or each is of other nodes of one cluster.
  */
 export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<boolean> {
   const all: Beginning[] = [];
@@ -338,7 +343,8 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
   const alone = all.flatMap(({ copies, shows }) => shows.size === 1 ? [...copies] : []);
   const areMany = new Set(alone).size > 1 &&
     alone.length > all.filter(({ copies }) => copies.size > 1).length;
-  if (!areMany && !folders.values().some(fitTogether)) return false;
+  const mayFit = (some: readonly Beginning[]) => fitTogether(some) || areOfOneCluster(some);
+  if (!areMany && ![all, ...folders.values()].some(mayFit)) return false;
   throw new UsageError(
     "some of these traces look like logs of single nodes, but not all like those of one run\n" +
       "  --merge judges them as one run, --separate each on its own",
@@ -365,6 +371,15 @@ function fitTogether(all: readonly Beginning[]): boolean {
     logs.every((one) => logs.some((other) => refers(one, other) || refers(other, one)));
 }
 
+/** Each log is recorded by other nodes, and those that describe groups have a member in common. */
+function areOfOneCluster(all: readonly Beginning[]): boolean {
+  const logs = all.filter(({ nodes }) => nodes.size > 0);
+  const [first, ...others] = logs.map(({ members }) => members).filter(({ size }) => size > 0);
+  return logs.length > 1 && logs.every(({ namesNodes }) => namesNodes) &&
+    areDistinct(logs.flatMap(({ nodes }) => [...nodes])) &&
+    others.every((members) => !members.isDisjointFrom(first!));
+}
+
 const areDistinct = (names: readonly string[]) => new Set(names).size === names.length;
 
 /** Empty for a pipe, which can be read only once, and for an unreadable trace. */
@@ -382,12 +397,19 @@ async function firstEvents({ name, size, open }: InputTrace): Promise<TraceEvent
 
 function beginningOf(events: readonly TraceEvent[]): Beginning {
   const [copies, shows, mentions] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const members = new Set<string>();
   for (const event of events) {
     if (event.kind === "group") {
-      for (const { segment } of event.members) mentions.add(`copy ${segment}`);
+      for (const { segment } of event.members) {
+        members.add(segment);
+        mentions.add(`copy ${segment}`);
+      }
     } else if (event.kind === "write") {
+      if (!shows.has(`record ${event.prev}`)) mentions.add(`record ${event.prev}`);
       shows.add(`record ${event.lsn}`);
       if (event.txn !== undefined) mentions.add(`answer ${event.txn}`);
+    } else if (event.kind === "recovery") {
+      if (!shows.has(`record ${event.from}`)) mentions.add(`record ${event.from}`);
     } else if (event.kind === "commit-acked") {
       shows.add(`answer ${event.txn}`);
       mentions.add(`record ${event.scn}`);
@@ -399,8 +421,8 @@ function beginningOf(events: readonly TraceEvent[]): Beginning {
   }
   const header = events[0]?.kind === "trace" ? events[0] : undefined;
   const [isWall, hasTerms] = [header?.clock === "wall", header?.terms === true];
-  const nodes = new Set(
-    events.filter(({ kind }) => kind !== "end" && !HEADER_KINDS.has(kind)).map(recorderOf),
-  );
-  return { isWall, hasTerms, nodes, copies, shows, mentions };
+  const recorded = events.filter(({ kind }) => kind !== "end" && !HEADER_KINDS.has(kind));
+  const nodes = new Set(recorded.map(recorderOf));
+  const namesNodes = recorded.every(({ by }) => by !== undefined);
+  return { isWall, hasTerms, nodes, namesNodes, members, copies, shows, mentions };
 }

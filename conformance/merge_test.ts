@@ -179,6 +179,31 @@ describe("check --merge", () => {
     assertStringIncludes((await check(Object.fromEntries(withTerms))).out, "merged logs  ");
   });
 
+  it("is not needed where a leader goes on from a record of another, and else asked for", async () => {
+    const leader = (...lines: string[]) => [
+      "trace version=1 clock=order terms",
+      "declares kinds=write,recovery",
+      GROUP,
+      ...lines,
+    ];
+    const a = leader("write lsn=1/1 pg=p0 prev=0 cpl by=a");
+    for (
+      const line of [
+        "write lsn=2/1 pg=p0 prev=1/1 cpl by=c",
+        "recovery vepoch=2 responders=b,c vcl=1/1 vdl=1/1 from=1/1 to=2/0 by=c",
+      ]
+    ) {
+      const c = leader(line, "write lsn=2/2 pg=p0 prev=2/1 cpl by=c");
+      assertStringIncludes((await check({ a, c })).out, "merged logs  ");
+    }
+    const c = leader("write lsn=2/1 pg=p0 prev=0 cpl by=c");
+    assertStringIncludes((await check({ a, c })).err, "--merge judges them as one run");
+    const elsewhere = c.map((line) => line.replace("a,b,c", "c2,d,e"));
+    for (const other of [a, elsewhere]) {
+      assertStringIncludes((await check({ a, other })).out, "2 traces");
+    }
+  });
+
   it("says in the summary that not every order of the logs was tried", async () => {
     const log = (seg: string, length: number) => [
       "trace version=1 clock=wall",

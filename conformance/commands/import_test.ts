@@ -187,6 +187,22 @@ describe("import writes", () => {
       );
     }
   });
+
+  it("an answer without a time after its request, and after what has a time", async () => {
+    const mapping = `${HEADER}-- commit-unknown\nSELECT row, done AS t, txn FROM log;
+      -- commit-requested\nSELECT row, sent AS t, txn FROM log;`;
+    const { out } = await imported(mapping, { "a.csv": "sent,done,txn\n1,2,a\n3,,b\n4,5,c\n" });
+    assertEquals(
+      out.match(/(?<=^commit-)\w+ txn=[bc]/gm)!.join(),
+      "requested txn=b,requested txn=c,unknown txn=b,unknown txn=c",
+    );
+  });
+
+  it("a log of answers by their times, though its rows are in the order of requests", async () => {
+    const mapping = `${HEADER}-- commit-acked\nSELECT row, done AS t, txn FROM log;`;
+    const { out } = await imported(mapping, { "a.csv": "sent,done,txn\n1,9,a\n2,3,b\n" });
+    assertEquals(out.match(/(?<=txn=)\w/g), ["b", "a"]);
+  });
 });
 
 describe("import refuses", () => {

@@ -364,21 +364,36 @@ function microsOf(column: Column): string {
   return `coalesce(CASE WHEN contains(${value}, ':') THEN ${parsed} END, ${value})`;
 }
 
+/** The kinds that tell a client what became of its commit, as a list of SQL. */
+const ANSWERS = "('commit-acked', 'commit-failed', 'commit-unknown')";
+
 /**
  * All lines in the order of the trace. Lines of one log keep its order; several logs are merged by `t`,
  * where a clock that goes back does not hold back the lines after it. A log whose rows have a start and
- * an end, as that of a client, is not in the order of its events: these are sorted by `t`.
+ * an end, or are all requests of a client, is not in the order of its events: these are sorted by `t`.
+ * There, an answer without a time may have come at any time after its request, so it is put last.
  */
 function linesInOrder(files: readonly string[]): string {
   return `
-    WITH spans AS (SELECT file FROM trace_lines GROUP BY file, row HAVING row > 0 AND min(t) < max(t))
+    WITH lines AS NOT MATERIALIZED (
+      SELECT *, rowid AS id, split_part(line, ' ', 1) AS kind FROM trace_lines
+    ), spans AS (
+      SELECT file FROM lines GROUP BY file, row HAVING row > 0 AND min(t) < max(t)
+      UNION SELECT file FROM lines WHERE row > 0 GROUP BY file
+      HAVING bool_or(kind IN ${ANSWERS})
+        AND bool_and(kind IN ${ANSWERS} OR kind IN ('begin', 'commit-requested', 'read'))
+    )
     SELECT query, file, row, line FROM (
-      SELECT *, rowid AS id, split_part(line, ' ', 1) AS kind,
+      SELECT *,
         coalesce(
-          CASE WHEN file IN (FROM spans) THEN t END,
-          max(t) OVER (PARTITION BY file ORDER BY row, rowid)
+          CASE WHEN file IN (FROM spans) THEN coalesce(
+            t,
+            CASE WHEN kind IN ${ANSWERS} THEN max(t) OVER (PARTITION BY file) END,
+            min(t) OVER (PARTITION BY file, row)
+          ) END,
+          max(t) OVER (PARTITION BY file ORDER BY row)
         ) AS reached
-      FROM trace_lines
+      FROM lines
     ) ORDER BY kind <> 'trace', kind = 'end', row IS NOT NULL, reached NULLS FIRST,
       list_position([${files.map(quoted).join()}], file) NULLS FIRST, row,
       kind <> 'begin', kind <> 'commit-requested', id`;
