@@ -16,11 +16,13 @@ import {
   highestExposedVdl,
   invalidRangeAt,
   invalidRangeOf,
+  isDroppedSince,
   isFormerWriter,
   isFromOldMembership,
   isLateEvent,
   lastValidLsn,
   loseDisk,
+  noteTakeover,
   truncateSegment,
 } from "./history.ts";
 import { applyToNeighbours } from "./neighbours/view.ts";
@@ -39,7 +41,7 @@ import {
 import { noteRecovery, noteTruncation } from "./recovery/old_commits.ts";
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
-import { applyAck, applyStore } from "./segment/apply.ts";
+import { applyAck, applyReceive, applyScl, applyStore } from "./segment/apply.ts";
 import {
   failoverChoice,
   forgetOldRecords,
@@ -48,6 +50,7 @@ import {
   packOldRecords,
   type View,
 } from "./view.ts";
+import { noteAckWithoutRecord } from "./writer/unproved_acks.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
 export function applyEvent(view: View, recorded: TraceEvent): void {
@@ -111,15 +114,15 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (owner !== undefined && (view.followsUndo || view.isVisible("rolled-back"))) {
       view.transactions.written(owner, event);
     }
-    if (event.by !== undefined) view.lastWriteBy = event.by;
+    if (event.by !== undefined) {
+      view.lastWriteBy = event.by;
+      view.takeover?.writers.add(event.by);
+    }
     if (view.isVisible("backtrack") && view.branches.write(event)) discardUndone(view);
     if (--view.writesUntilForgetting <= 0) forgetOldRecords(view);
     if (++view.writes % view.limits.run === 0) packOldRecords(view);
   },
-  receive(view, { seg, lsn }) {
-    // Only a `store` takes a record out of the queue, and only a `store` is judged by it.
-    if (view.config.declares("store") !== false) view.segment(seg).receive(lsn);
-  },
+  receive: applyReceive,
   store: applyStore,
   gossip: applyStore,
   ack: applyAck,
@@ -148,11 +151,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   },
 
   // Points that are announced.
-  scl(view, { seg, lsn }) {
-    view.terms?.replace(seg, lsn);
-    view.segment(seg).announce(lsn);
-    view.reportedScls.report(seg, lsn);
-  },
+  scl: applyScl,
   pgcl: ({ points }, { pg, lsn }) => points.setPgcl(pg, lsn),
   vcl({ points }, { lsn }) {
     points.vcl = lsn;
@@ -186,6 +185,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
       if ((scn ?? old) === undefined && !view.commits.isAcked(txn)) {
         view.commits.ackedWithoutScn ??= txn;
       }
+      if (scn !== undefined && !view.isVisible("write")) noteAckWithoutRecord(view, { txn, scn });
       view.commits.acked(txn, old === undefined || invalidRangeAt(view, old) ? scn : old);
     }
     if (view.mayHaveBranched) view.branches.end(txn);
@@ -261,8 +261,10 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     noteTruncation(view, event);
   },
   recovery(view, event) {
+    noteTakeover(view, event);
     recover(view, event);
     view.instances.recover(event.vepoch);
+    if (!areRestartsVisible(view) && !view.isVisible("open")) view.readViews.clear();
     closeFormerReadViews(view);
   },
   backtrack: applyBacktrack,
@@ -296,6 +298,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
       cluster.replicas.add(instance);
       view.replicas.open(instance, view.isVisible("cache"));
     } else if (cluster.replicas.has(instance)) forgetReadPoints(view, instance);
+    if (!areRestartsVisible(view)) view.readViews.lose(instance);
     points.open(instance);
     // An instance that opens the volume is up, even if no event shows its restart.
     faults.crashed.delete(instance);
@@ -366,7 +369,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
 function applyLateEvent(view: View, event: TraceEvent): void {
   const { terms } = view;
   if (terms !== undefined && "seg" in event && "lsn" in event) {
-    const isNews = terms.hold(event.seg!, event.lsn!);
+    const isNews = !isDroppedSince(view, event) && terms.hold(event.seg!, event.lsn!);
     // The segment has already reported an SCL up to where the logs diverge.
     if (terms.areUsed && !isNews && (event.kind === "scl" || event.kind === "ack")) return;
   }
@@ -436,6 +439,11 @@ function loseMemory(view: View, node: string): void {
   forgetReadPoints(view, node);
 }
 
+/** If not, an instance may have lost its read views when it opens the volume, or in a failover. */
+function areRestartsVisible(view: View): boolean {
+  return view.isVisible("crash") || view.isVisible("restart");
+}
+
 /** Is a node known as neither a segment nor an instance? */
 function mayBeClient(view: View, node: string): boolean {
   const { cluster, instances } = view;
@@ -448,6 +456,7 @@ function recover(view: View, event: EventOf<"recovery">): void {
   const cut = cutOf(view, event);
   const { vdl, from, to } = cut;
   noteRecovery(view, cut);
+  view.durability.noteRecovery(cut.vepoch);
   view.recoveries.take(cut, exposed);
   forgetWriterAcks(view);
   if (view.mayHaveBranched) {

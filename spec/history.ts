@@ -11,7 +11,7 @@ import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
 import { floorOfHeld } from "./quorum/durability.ts";
 import { plainLsn, type PointEvent } from "./recovery/terms.ts";
-import type { AnnulledRange } from "./recovery/view.ts";
+import type { AnnulledRange, Takeover } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/record_set.ts";
 import type { View } from "./view.ts";
 
@@ -68,9 +68,36 @@ function lagsBehind(view: View, event: PointEvent): boolean {
  * a recovery or a new record shows where the new leader's log ends.
  */
 export function isFromFormerWriter(view: View, event: TraceEvent): boolean {
-  if (event.by === undefined || !view.instances.isFormer(event.by)) return false;
+  if (event.by === undefined) return false;
+  if (!view.instances.isFormer(event.by)) {
+    return view.takeover !== undefined && isLeftBehind(view, view.takeover, event);
+  }
   return event.kind !== "write" || view.terms?.leader !== "replaced" ||
     plainLsn(event.prev) !== plainLsn(view.log.chain(event.pg)?.end ?? NO_LSN);
+}
+
+/**
+ * Does a node stay among the LSNs from before another node's recovery? That other node may be a mere
+ * recorder, so one that goes on above them, or gives an LSN again, is the present writer.
+ */
+function isLeftBehind(view: View, { writers, given }: Takeover, event: TraceEvent): boolean {
+  const { recoveries, terms, instances } = view;
+  if (terms?.areUsed || writers.has(event.by!) || event.by === instances.writer) return false;
+  const lsn = lsnOf(event)!;
+  if (event.kind === "write") {
+    return recoveries.annulling(lsn) !== undefined && (lsn <= given.from || lsn > given.to);
+  }
+  if (event.kind === "ack" && (event.vepoch !== undefined || event.by === event.seg)) return false;
+  return event.kind !== "rolled-back" && lsn <= recoveries.end;
+}
+
+/** Must run before the recovery cuts the log. One that may be an election tells nothing here. */
+export function noteTakeover(view: View, { by }: EventOf<"recovery">): void {
+  const { terms, log, recoveries } = view;
+  const isOwn = by === view.lastWriteBy && view.takeover === undefined;
+  view.takeover = by === undefined || isOwn || terms?.annulMore === false
+    ? undefined
+    : { writers: new Set([by]), given: { from: recoveries.end, to: log.last?.lsn ?? NO_LSN } };
 }
 
 /** Was the page read by a replaced writer, which may not know it yet? */
@@ -89,6 +116,13 @@ export function isFormerWriter({ instances, cluster }: View, instance: string): 
 export function isLateAck(view: View, event: EventOf<"ack">): boolean {
   const { vepoch } = event;
   return vepoch !== undefined && vepoch < view.recoveries.vepoch || isFromFormerWriter(view, event);
+}
+
+/** Is it an ack of an annulled record, which its segment has truncated since it sent the ack? */
+export function isDroppedSince(view: View, event: TraceEvent): boolean {
+  if (event.kind !== "ack") return false;
+  const { vepoch = Infinity } = view.recoveries.annulling(event.lsn) ?? {};
+  return (view.segment(event.seg).knownAnnulments?.vepoch ?? 0) >= vepoch;
 }
 
 /** Was the ack sent in a membership epoch that the writer has left? */

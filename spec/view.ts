@@ -21,6 +21,7 @@ import type { CloneFamilies } from "./clones/view.ts";
 import type { FailoverChoice } from "./cluster/view.ts";
 import { Durability, pgclByScls } from "./quorum/durability.ts";
 import type { AnsweredPage, SeenRecord } from "./reads/view.ts";
+import type { Takeover } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/record_set.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
@@ -72,6 +73,8 @@ export class View extends ViewParts {
   followsUndo = false;
   /** The node that recorded the last `write`, if that is recorded. */
   lastWriteBy: string | undefined;
+  /** Undefined unless the last recovery names a node that may have replaced the writer. */
+  takeover: Takeover | undefined;
   /** The highest volume epoch that was raised, installed or told with a truncation. */
   highestEpoch = 1;
   /** Undefined until a line fits several records. */

@@ -407,10 +407,11 @@ export class ViewParts {
 
   /**
    * As `everHeld`, but ignores the report of a segment that began empty after the record was
-   * written.
+   * written, and what it merely received.
    */
   provablyHeld(segment: SegmentId, lsn: Lsn): boolean {
     const copy = this.segment(segment);
+    if (copy.isBehindHole(lsn)) return false;
     if (!copy.merelyReports(lsn)) return this.everHeld(segment, lsn);
     return this.isVisible("store")
       ? copy.lostRecords?.has(lsn) ?? false

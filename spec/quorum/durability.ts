@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, minLsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
 import type { SegmentView } from "../segment/view.ts";
 import type { ViewParts } from "../view_parts.ts";
 import { type GroupLog, lastInVolumeUpto, lastUpto, LogRecord, unpacked } from "../writer/log.ts";
@@ -37,8 +37,12 @@ export class Durability {
   #cpl: Lsn | undefined;
   /** Every record up to here is durable without relying on reports of segments that began empty. */
   #proved: LogRecord | undefined;
-  /** Did a segment begin empty while the volume was in use? */
+  /** Did a segment begin empty while the volume was in use, or receive a record behind a hole? */
   mayRestOnReports = false;
+  /** The first record that counted as durable only with segments that received it behind a hole. */
+  #firstBehindHole: Lsn | undefined;
+  /** How far the volume was durable when the recovery of each volume epoch cut it. Traces only. */
+  readonly pointAtRecovery = new Map<number, Lsn>();
 
   constructor(view: ViewParts) {
     this.#view = view;
@@ -55,7 +59,30 @@ export class Durability {
       group!.segments.some((segment) =>
         this.#view.everHeld(segment, record.lsn) && !this.#view.provablyHeld(segment, record.lsn)
       );
+    if (record.restsOnReports) this.#noteHoles(record, group!);
     return record.wasDurable;
+  }
+
+  #noteHoles({ lsn }: LogRecord, { segments }: GroupConfig): void {
+    if (!segments.some((segment) => this.#view.segment(segment).isBehindHole(lsn))) return;
+    this.#firstBehindHole = minLsn(lsn, this.#firstBehindHole ?? lsn);
+  }
+
+  /** Why the records up to a point, which `was` acknowledged or announced, may not have been durable. */
+  whyUnproved(upto: Lsn, was: string): string | undefined {
+    const isOnReports = this.firstOnReports(upto) !== undefined;
+    if (this.#firstBehindHole !== undefined && this.#firstBehindHole <= upto) {
+      return `what was ${was} had reached a segment behind a hole, where no SCL shows whether it ` +
+        "was stored: record `store` or `ack`";
+    }
+    return isOnReports
+      ? `what was ${was} is reported by segments that came back empty, and nothing shows how they got it`
+      : undefined;
+  }
+
+  /** Must run before the recovery of a volume epoch cuts the log. */
+  noteRecovery(vepoch: number): void {
+    if (this.#view.isVisible("write")) this.pointAtRecovery.set(vepoch, this.volumePoint());
   }
 
   /**
@@ -203,6 +230,7 @@ export class Durability {
     let cpl = this.#volume;
     while (cpl !== undefined && !cpl.cpl) cpl = cpl.vbefore;
     this.#cpl = cpl?.lsn;
+    if ((this.#firstBehindHole ?? above) > above) this.#firstBehindHole = undefined;
     if (this.#unknownFrom !== undefined && this.#unknownFrom > above) this.#unknownFrom = undefined;
   }
 

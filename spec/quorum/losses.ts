@@ -328,5 +328,6 @@ function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
     copy.holds(lsn);
   const reportsLess = !view.isVisible("store") && copy.collected < lsn &&
     (announcesLess || (copy.sclAckedSinceRestart ?? lsn) < lsn);
-  return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !reportsLess;
+  return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !copy.isBehindHole(lsn) &&
+    !reportsLess;
 }

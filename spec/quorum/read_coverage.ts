@@ -80,7 +80,9 @@ export function firstUnreadable(
   const chain = view.log.chain(pg);
   const names = members.map(({ segment }) => segment);
   const missed = (record: LogRecord) => {
-    const lacking = names.filter((copy) => !view.holds(copy, record.lsn));
+    const lacking = names.filter((copy) =>
+      !view.holds(copy, record.lsn) && !droppedIn(view, before, copy, record.lsn)
+    );
     if (!meets(rule, lacking, members) || isAnnulledOnSome(view, names, record, before)) {
       return undefined;
     }
@@ -103,6 +105,17 @@ export function firstUnreadable(
     if (at === first) break;
   }
   return missed(first);
+}
+
+/**
+ * Did a segment have a record until the recovery of this epoch annulled it, with reason? A durable
+ * record goes if a lower one of the volume, or the end of its mini-transaction, is not durable.
+ */
+function droppedIn(view: View, vepoch: number, segment: SegmentId, lsn: Lsn): boolean {
+  const copy = view.segment(segment);
+  return copy.knownAnnulments?.vepoch === vepoch && copy.knowsAnnulled(lsn) &&
+    copy.everHeld(lsn) && !copy.merelyReports(lsn) &&
+    lsn > (view.durableCpl() ?? view.durability.volumePoint());
 }
 
 /** Has an announced point passed a record, so that somebody relies on it? */

@@ -556,9 +556,8 @@ function keptDivergedRecord(
 ): Violation | undefined {
   const { seg, lsn } = event;
   const kept = terms?.tellTruncations ? terms.divergedAt(seg) : undefined;
-  if (kept === undefined || terms!.isAbsent(lsn) || plainLsn(lsn) <= plainLsn(kept)) {
-    return undefined;
-  }
+  if (kept === undefined || plainLsn(lsn) <= plainLsn(kept)) return undefined;
+  if (terms!.isAbsent(lsn) || recoveries.annulling(lsn)) return undefined;
   return violation("lsn")`
     ${seg} reports SCL ${lsn}, but never dropped LSN ${kept} of an earlier term
     given: ${seg} has LSN ${kept}, which the leader of volume epoch ${recoveries.vepoch} does not have

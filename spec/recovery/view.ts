@@ -17,6 +17,14 @@ export interface AnnulledRange {
   readonly vepoch: number;
 }
 
+/** What the `by` of the last recovery tells of writers, where no `open` need name them. */
+export interface Takeover {
+  /** The node that recorded it, and those that have gone on above the annulled LSNs since. */
+  readonly writers: Set<string>;
+  /** The LSNs that the writer before it had given: above `from`, up to `to`. */
+  readonly given: Pick<AnnulledRange, "from" | "to">;
+}
+
 /** What recoveries did. */
 export interface RecoveryFacts {
   /** The LSNs that they annulled, lowest first; no LSN is in two ranges. */

@@ -1,10 +1,52 @@
 /**
- * What a view learns when a segment stores or acknowledges a record.
+ * What a view learns when a segment receives, stores, acknowledges or reports a record.
  *
  * @module
  */
+import type { Lsn, SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { countUnwritten, type View } from "../view.ts";
+import { noteFirstScl } from "../writer/unproved_acks.ts";
+
+/** A record is in the memory of a segment. Only a `store` or an SCL takes it out of that queue. */
+export function applyReceive(view: View, { seg, lsn }: EventOf<"receive">): void {
+  const copy = view.segment(seg);
+  if (view.config.declares("store") !== false) return copy.receive(lsn);
+  if (!showsSclsOnly(view)) return;
+  copy.receive(lsn);
+  const { prev, pg } = view.log.record(lsn) ?? {};
+  if (prev === undefined || prev <= view.log.chain(pg!)!.start) return;
+  if (!copy.holds(prev) && !copy.incoming.has(prev)) takeBehindHole(view, seg, lsn);
+}
+
+/** A segment announces its SCL. Without `write` lines, one that stands still shows a hole. */
+export function applyScl(view: View, event: EventOf<"scl">): void {
+  const { seg, lsn } = event;
+  const copy = view.segment(seg);
+  view.terms?.replace(seg, lsn);
+  if (view.commits.unreported !== undefined) noteFirstScl(view, event);
+  if (copy.incoming.size > 0 && showsSclsOnly(view)) {
+    const isStuck = lsn === copy.scl && !view.isVisible("write");
+    for (const received of copy.incoming) {
+      if (received <= lsn) copy.incoming.delete(received);
+      else if (isStuck) takeBehindHole(view, seg, received);
+    }
+  }
+  copy.announce(lsn);
+  view.reportedScls.report(seg, lsn);
+}
+
+function showsSclsOnly({ config }: View): boolean {
+  return config.declares("scl") === true && !config.declares("store") && !config.declares("ack");
+}
+
+/** No SCL can show that a record behind a hole is stored: it counts, and proves nothing. */
+function takeBehindHole(view: View, seg: SegmentId, lsn: Lsn): void {
+  view.segment(seg).receiveBehindHole(lsn);
+  view.held(seg).add(lsn);
+  view.durability.mayRestOnReports = true;
+  if (view.writes === 0) countUnwritten(view);
+}
 
 /** A record is on the disk of a segment, from the writer or from a peer. */
 export function applyStore(view: View, { kind, seg, lsn }: EventOf<"store" | "gossip">): void {

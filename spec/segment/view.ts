@@ -157,6 +157,8 @@ export class SegmentView {
   #epochHistory: EpochHistory | undefined;
   /** Known if it began empty while the volume was in use. Traces only. */
   #refill: Refill | undefined;
+  /** What it received while it lacked an earlier record, where only SCLs are shown. Traces only. */
+  #behindHoles: RecordSet | undefined;
   /** It started again and has reported no SCL since: it may begin with less than it had confirmed. */
   mayReportLess = false;
   /** Did it ever announce a lower SCL than before? Traces only. */
@@ -271,6 +273,11 @@ export class SegmentView {
     return refill !== undefined && lsn <= refill.from && !refill.records.has(lsn);
   }
 
+  /** Did it receive a record behind a hole, and has no SCL covered that record since? */
+  isBehindHole(lsn: Lsn): boolean {
+    return this.#behindHoles !== undefined && this.#behindHoles.has(lsn) && !this.everHeld(lsn);
+  }
+
   /** Is an LSN among those that it was last told to annul? */
   knowsAnnulled(lsn: Lsn): boolean {
     return this.knownAnnulments?.ranges.some(({ from, to }) => lsn > from && lsn <= to) ?? false;
@@ -302,6 +309,12 @@ export class SegmentView {
   receive(lsn: Lsn): void {
     if (!this.held.has(lsn)) this.incoming.add(lsn);
     this.lost?.delete(lsn);
+  }
+
+  /** It lacks an earlier record than one that it received. */
+  receiveBehindHole(lsn: Lsn): void {
+    (this.#behindHoles ??= RecordSet.bare()).add(lsn);
+    this.incoming.delete(lsn);
   }
 
   /**
@@ -355,6 +368,8 @@ export class SegmentView {
     this.mayReportLess = false;
     this.sclAckedSinceRestart = undefined;
     this.held.raise(scl);
+    // Otherwise the set would keep an entry for each hole that was ever filled.
+    this.#behindHoles?.raise(scl);
   }
 
   loseDisk(): void {
@@ -439,6 +454,7 @@ export class SegmentView {
     const sets = [this.held, this.applied];
     for (const records of this.epochHistory.of(this.held).values()) sets.push(records);
     if (this.lostRecords !== undefined) sets.push(this.lostRecords);
+    if (this.#behindHoles !== undefined) sets.push(this.#behindHoles);
     return sets;
   }
 

@@ -18,11 +18,12 @@ import {
   violation,
 } from "../invariant.ts";
 import { lsnText, withLsnsAsWritten } from "../lsn_text.ts";
-import { knownScl, type RecordAtRisk, unseenRecord } from "../quorum/durability.ts";
+import { type RecordAtRisk, unseenRecord } from "../quorum/durability.ts";
 import { checkNothingIsLost, truncatedReadQuorum, whyPerhapsLost } from "../quorum/losses.ts";
 import { takenBack } from "../recovery/elections.ts";
 import { oldCommitsIn } from "../recovery/old_commits.ts";
 import type { View } from "../view.ts";
+import { hasReported, mayHaveHeld } from "./unproved_acks.ts";
 
 /** The writer acknowledges a commit from its own state, without a round of consensus. */
 export const ackWaitsForVdl = defineInvariant({
@@ -84,6 +85,8 @@ export const ackLeavesNoLowerRecordBehind = defineInvariant({
   "commit-acked"(view, { txn, scn = view.commits.scnOf(txn), async }) {
     if (scn === undefined || async) return 0;
     if (!view.isVisible("write")) return checkAckByScls(view, txn, scn);
+    const annulled = view.hasRecovered ? annulledBeforeDurable(view, txn, scn) : undefined;
+    if (annulled !== undefined) return annulled;
     const { isStarted, highest } = view.log;
     if (!isStarted) return 0;
     if (scn > highest) {
@@ -118,6 +121,19 @@ export const ackLeavesNoLowerRecordBehind = defineInvariant({
   },
 });
 
+/** The log has dropped an annulled record, and what segments store of it afterwards counts for nothing. */
+function annulledBeforeDurable(view: View, txn: TxnId, scn: Lsn): Violation | undefined {
+  const { vepoch } = view.recoveries.annulling(scn) ?? {};
+  const point = vepoch === undefined ? undefined : view.durability.pointAtRecovery.get(vepoch);
+  if (point === undefined || scn <= point) return undefined;
+  return violation("scn")`
+    ${txn} is acknowledged with SCN ${scn}, which was annulled before it was durable
+    given: the recovery of volume epoch ${vepoch} annulled LSN ${scn}
+    given: by then the records up to ${point} had been durable on a write quorum, and not the next
+    so: SCN ${scn}, or a lower record, never reached a write quorum while it counted
+    so: the client of ${txn} was told that its commit is durable`;
+}
+
 /** One check, or none if durability rests on reports of segments that began empty. */
 function checksUnlessReported({ durability }: View, scn: Lsn): number {
   return durability.firstOnReports(scn) === undefined ? 1 : 0;
@@ -132,8 +148,8 @@ function whyUnproved({ commits, durability }: View): string | undefined {
     return `${commits.ackedWithoutScn} is acknowledged with neither an SCN nor a commit record: ` +
       "write its `scn`, or `async` if it changed nothing";
   }
-  return durability.firstOnReports(commits.lastAcked?.scn ?? NO_LSN) &&
-    "what was acknowledged is reported by segments that came back empty, and nothing shows how they got it";
+  return commits.whyDoubted ??
+    durability.whyUnproved(commits.lastAcked?.scn ?? NO_LSN, "acknowledged");
 }
 
 /** C2 where writes cannot be seen: by the SCLs that segments have reported. */
@@ -142,14 +158,11 @@ function checkAckByScls(view: View, txn: TxnId, scn: Lsn): Finding {
   if (point === undefined) return 0;
   const group = view.config.groups[0]!;
   const reported = (segment: SegmentId) => view.reportedScls.highestReported(segment);
-  const holds = (segment: SegmentId) =>
-    knownScl(view, segment) >= scn ||
-    view.segment(segment).lostRecords !== undefined && reported(segment)! >= scn;
+  const holds = (segment: SegmentId) => hasReported(view, segment, scn);
   if (group.isWriteQuorum(holds)) {
     return group.isWriteQuorum((segment) => view.provablyHeld(segment, scn)) ? 1 : 0;
   }
-  // A segment that has reported nothing yet may have held it before anything was seen.
-  if (group.isWriteQuorum((segment) => holds(segment) || reported(segment) === undefined)) return 0;
+  if (group.isWriteQuorum((segment) => mayHaveHeld(view, segment, scn))) return 0;
   const holders = group.segments.filter(holds);
   const others = group.segments.filter((seg) => !holds(seg) && reported(seg) !== undefined);
   return violation("scn")`
@@ -257,7 +270,7 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
   const { txn, scn = view.commits.scnOf(txn), async } = event;
   const { log, durability } = view;
   if (async) return 0;
-  const cutOff = view.hasRecovered ? checkNotCutOff(view, txn, scn) : 0;
+  const cutOff = view.hasRecovered ? checkNotCutOff(view, event, scn) : 0;
   if (cutOff !== 0) return cutOff;
   if (scn === undefined || !view.areHoldersVisible()) return 0;
   if (!view.isVisible("write")) return checkSurvivalByScls(view, txn, scn);
@@ -324,14 +337,21 @@ function ackedAtRisk(
 }
 
 /** Did a recovery annul the commit record, or does the present leader lack it? */
-function checkNotCutOff(view: View, txn: TxnId, scn = view.commits.pastScnOf(txn)?.scn): Finding {
-  const { commits, recoveries, terms } = view;
+function checkNotCutOff(
+  view: View,
+  { txn, by }: EventOf<"commit-acked">,
+  scn = view.commits.pastScnOf(txn)?.scn,
+): Finding {
+  const { commits, recoveries, terms, instances } = view;
   if (scn === undefined) return 0;
   const past = commits.pastScnOf(txn);
   const isLate = past?.isLate && past.scn === scn &&
     (view.log.record(scn)?.commits !== txn || view.instances.isFormer(view.lastWriteBy ?? ""));
-  // Without the records, an annulled LSN may have been given again unseen.
-  const annulled = view.isVisible("write") ? recoveries.annulling(scn) : undefined;
+  // Without the records, an annulled LSN may have been given again unseen: but not in a store with a
+  // LAL, nor by the writer that was replaced.
+  const isOldLsn = view.isVisible("write") || view.config.lal !== undefined ||
+    by !== undefined && by !== instances.writer && instances.isFormer(by);
+  const annulled = isOldLsn ? recoveries.annulling(scn) : undefined;
   if (annulled === undefined && !terms?.isAbsent(scn) && !isLate) return 0;
   const fact = isLate
     ? "its writer had been replaced when it wrote it"

@@ -269,8 +269,7 @@ export const vclLeavesNoRecordBehind = defineInvariant({
 });
 
 function whyOnReports({ durability }: View, point: Lsn): string | undefined {
-  return durability.firstOnReports(point) &&
-    "what was announced is reported by segments that came back empty, and nothing shows how they got it";
+  return durability.whyUnproved(point, "announced");
 }
 
 /** Was each record up to a point, of one group or of all, durable on a write quorum of its group? */
