@@ -87,8 +87,10 @@ function isLeftBehind(view: View, { writers, given }: Takeover, event: TraceEven
   if (event.kind === "write") {
     return recoveries.annulling(lsn) !== undefined && (lsn <= given.from || lsn > given.to);
   }
-  if (event.kind === "ack" && (event.vepoch !== undefined || event.by === event.seg)) return false;
-  return event.kind !== "rolled-back" && lsn <= recoveries.end;
+  if (event.kind === "rolled-back" || lsn > recoveries.end) return false;
+  // An ack with an epoch is told apart by that; one that its segment recorded names no writer.
+  const { vepoch, seg } = event as Partial<EventOf<"ack">>;
+  return vepoch === undefined && event.by !== seg;
 }
 
 /** Must run before the recovery cuts the log. One that may be an election tells nothing here. */
@@ -118,11 +120,10 @@ export function isLateAck(view: View, event: EventOf<"ack">): boolean {
   return vepoch !== undefined && vepoch < view.recoveries.vepoch || isFromFormerWriter(view, event);
 }
 
-/** Is it an ack of an annulled record, which its segment has truncated since it sent the ack? */
-export function isDroppedSince(view: View, event: TraceEvent): boolean {
-  if (event.kind !== "ack") return false;
-  const { vepoch = Infinity } = view.recoveries.annulling(event.lsn) ?? {};
-  return (view.segment(event.seg).knownAnnulments?.vepoch ?? 0) >= vepoch;
+/** Has a segment truncated an annulled record since it sent this ack of it? */
+export function isDroppedSince(view: View, { seg, lsn }: EventOf<"ack">): boolean {
+  const { vepoch = Infinity } = view.recoveries.annulling(lsn) ?? {};
+  return (view.segment(seg).knownAnnulments?.vepoch ?? 0) >= vepoch;
 }
 
 /** Was the ack sent in a membership epoch that the writer has left? */

@@ -80,9 +80,10 @@ export class Durability {
       : undefined;
   }
 
-  /** Must run before the recovery of a volume epoch cuts the log. */
+  /** Must run before the recovery of a volume epoch cuts the log. An election annuls nothing. */
   noteRecovery(vepoch: number): void {
-    if (this.#view.isVisible("write")) this.pointAtRecovery.set(vepoch, this.volumePoint());
+    if (!this.#view.isVisible("write") || this.#view.terms?.areUsed) return;
+    this.pointAtRecovery.set(vepoch, this.volumePoint());
   }
 
   /**

@@ -81,7 +81,7 @@ export function firstUnreadable(
   const names = members.map(({ segment }) => segment);
   const missed = (record: LogRecord) => {
     const lacking = names.filter((copy) =>
-      !view.holds(copy, record.lsn) && !droppedIn(view, before, copy, record.lsn)
+      !view.holds(copy, record.lsn) && !hasRightlyDropped(view, copy, record.lsn)
     );
     if (!meets(rule, lacking, members) || isAnnulledOnSome(view, names, record, before)) {
       return undefined;
@@ -108,13 +108,12 @@ export function firstUnreadable(
 }
 
 /**
- * Did a segment have a record until the recovery of this epoch annulled it, with reason? A durable
- * record goes if a lower one of the volume, or the end of its mini-transaction, is not durable.
+ * Did a segment have a record until it was told to annul it, with reason? A durable record goes if
+ * a lower one of the volume, or the end of its mini-transaction, is not durable.
  */
-function droppedIn(view: View, vepoch: number, segment: SegmentId, lsn: Lsn): boolean {
+function hasRightlyDropped(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const copy = view.segment(segment);
-  return copy.knownAnnulments?.vepoch === vepoch && copy.knowsAnnulled(lsn) &&
-    copy.everHeld(lsn) && !copy.merelyReports(lsn) &&
+  return copy.everHeld(lsn) && !copy.merelyReports(lsn) &&
     lsn > (view.durableCpl() ?? view.durability.volumePoint());
 }
 

@@ -123,12 +123,12 @@ export const ackLeavesNoLowerRecordBehind = defineInvariant({
 
 /** The log has dropped an annulled record, and what segments store of it afterwards counts for nothing. */
 function annulledBeforeDurable(view: View, txn: TxnId, scn: Lsn): Violation | undefined {
-  const { vepoch } = view.recoveries.annulling(scn) ?? {};
-  const point = vepoch === undefined ? undefined : view.durability.pointAtRecovery.get(vepoch);
+  const annulled = view.recoveries.annulling(scn);
+  const point = annulled && view.durability.pointAtRecovery.get(annulled.vepoch);
   if (point === undefined || scn <= point) return undefined;
   return violation("scn")`
     ${txn} is acknowledged with SCN ${scn}, which was annulled before it was durable
-    given: the recovery of volume epoch ${vepoch} annulled LSN ${scn}
+    given: the recovery of volume epoch ${annulled!.vepoch} annulled LSN ${scn}
     given: by then the records up to ${point} had been durable on a write quorum, and not the next
     so: SCN ${scn}, or a lower record, never reached a write quorum while it counted
     so: the client of ${txn} was told that its commit is durable`;
@@ -339,7 +339,7 @@ function ackedAtRisk(
 /** Did a recovery annul the commit record, or does the present leader lack it? */
 function checkNotCutOff(
   view: View,
-  { txn, by }: EventOf<"commit-acked">,
+  { txn, by = "" }: EventOf<"commit-acked">,
   scn = view.commits.pastScnOf(txn)?.scn,
 ): Finding {
   const { commits, recoveries, terms, instances } = view;
@@ -350,7 +350,7 @@ function checkNotCutOff(
   // Without the records, an annulled LSN may have been given again unseen: but not in a store with a
   // LAL, nor by the writer that was replaced.
   const isOldLsn = view.isVisible("write") || view.config.lal !== undefined ||
-    by !== undefined && by !== instances.writer && instances.isFormer(by);
+    by !== instances.writer && instances.isFormer(by);
   const annulled = isOldLsn ? recoveries.annulling(scn) : undefined;
   if (annulled === undefined && !terms?.isAbsent(scn) && !isLate) return 0;
   const fact = isLate
