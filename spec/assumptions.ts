@@ -32,6 +32,9 @@ function* assumptionsIn(view: View, { code, needs, on }: Invariant): Generator<s
   if (assumesLatest && on.some(hasLsn) || holdsWithStaleLeader) {
     yield "a new leader has the latest record of its voters: a `recovery` has no `by`";
   }
+  if ((code === "C2" || code === "D1") && view.commits.unreported !== undefined) {
+    yield "copies that had not reported yet had the first commits: the trace may begin in the middle";
+  }
   if (code === "D1" && view.terms?.areUsed && !view.isVisible("write")) {
     yield "a new leader writes over no commit: no `write` is shown";
   }

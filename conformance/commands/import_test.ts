@@ -444,7 +444,7 @@ describe("import --suggest", () => {
       const rows = [1, 2, 3].flatMap((n) => words.map((word) => `op${n},${word},${n}\n`));
       await Deno.writeTextFile(`${folder}/x.csv`, `op,ev,seq\n${rows.join("")}`);
       const { out } = await runCli("import", "--suggest", `${folder}/x.csv`);
-      assertEquals(/--   ev +VARCHAR +(.*)/.exec(out)![1]!.split(", ").sort(), words.toSorted());
+      assertEquals(/-- +ev +VARCHAR +(.*)/.exec(out)![1]!.split(", ").sort(), words.toSorted());
       assertEquals(out.match(/(?<=FROM log WHERE ev = ')\w+/g), [
         "propose",
         "wal_sync",
