@@ -58,13 +58,17 @@ export function noteTerms(view: View, event: TraceEvent): void {
   } else if (kind === "recovery") noteRecovery(view, event);
   else if (view.terms?.use === "undeclared" && kind === "scl") {
     noteScl(view, view.terms, event);
-  } else if (view.terms?.leader === "replaced" && kind === "scl" && !view.isVisible("write")) {
-    const { scl, mayReportLess } = view.segment(event.seg);
-    const promised = plainLsn(highestPromised(view));
-    if (!mayReportLess && event.lsn < promised && promised <= plainLsn(scl)) {
-      view.terms.takenBackOn ??= event.seg;
-    }
+  } else if (view.terms?.leader === "replaced" && kind === "scl") {
+    noteTakenBack(view, view.terms, event);
   }
+}
+
+/** Without `write` events, an SCL that falls below what was promised may show a lost commit. */
+function noteTakenBack(view: View, terms: Terms, { seg, lsn }: EventOf<"scl">): void {
+  if (view.isVisible("write")) return;
+  const { scl, mayReportLess } = view.segment(seg);
+  const promised = plainLsn(highestPromised(view));
+  if (!mayReportLess && lsn < promised && promised <= plainLsn(scl)) terms.takenBackOn ??= seg;
 }
 
 /** Without `write` events, an SCL among the annulled LSNs may show that they are reused. */
@@ -228,11 +232,9 @@ function electionBefore(
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
   const from = predecessorOf(view, terms, event);
   if (from === end) return undefined;
-  const vepoch = Math.max(
-    recoveries.vepoch + 1,
-    // The first leader had epoch 1 at least.
-    terms.areInLsns ? Number(termIn(lsn)) : view.isVisible("volume-epoch") ? view.highestEpoch : 2,
-  );
+  // Where no line tells of epochs, the first leader had epoch 1 at least.
+  const told = view.isVisible("volume-epoch") ? view.highestEpoch : 2;
+  const vepoch = Math.max(recoveries.vepoch + 1, terms.areInLsns ? Number(termIn(lsn)) : told);
   return electionOf(view, event, vepoch, from);
 }
 
