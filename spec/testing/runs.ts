@@ -11,7 +11,7 @@ export function tryAllExamples(): void {
   isExhaustive = true;
 }
 
-/** All of so many examples, or a fifth of them in every run of the tests. */
-export function examples(all: number): number {
-  return isExhaustive ? all : Math.ceil(all / 5);
+/** All of so many examples, or a few of them in every run of the tests. */
+export function examples(all: number, few = Math.ceil(all / 5)): number {
+  return isExhaustive ? all : few;
 }

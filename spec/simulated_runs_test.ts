@@ -1,0 +1,82 @@
+import { assert, assertEquals, fail } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { examples } from "./testing/runs.ts";
+import { type Plan, STORES, Trial } from "./testing/simulators/trials.ts";
+
+/** So many runs of each store, and of each fault. By wall clocks, many orders are tried for each. */
+const RUNS = {
+  order: { correct: examples(1000, 100), faulty: examples(50, 4) },
+  wall: { correct: examples(15, 0), faulty: examples(1, 0) },
+};
+
+const CLOCKS = ["order", "wall"] as const;
+
+/** Several tests share the runs, and none are made unless one of them is run. */
+function once<T>(make: () => T): () => T {
+  let made: T | undefined;
+  return () => made ??= make();
+}
+
+/** The first so many runs from seed 1 on; with a fault, the first in which it does harm. */
+function trialsOf(plan: Omit<Plan, "seed">, count: number): Trial[] {
+  const trials: Trial[] = [];
+  for (let seed = 1; trials.length < count; seed++) {
+    assert(seed <= 1000 * count, `${plan.fault} does harm too seldom`);
+    const trial = new Trial({ ...plan, seed });
+    if (plan.fault === undefined || trial.run.broken.size > 0) trials.push(trial);
+  }
+  return trials;
+}
+
+function assertNoFalseVerdict(trials: readonly Trial[]): void {
+  const misjudged = trials.filter(({ falseVerdicts }) => falseVerdicts.length > 0);
+  if (misjudged.length === 0) return;
+  const nameOf = ({ plan }: Trial) => `seed ${plan.seed}, ${plan.fault ?? "no fault"}`;
+  const shortest = misjudged.reduce((a, b) => b.trace.length < a.trace.length ? b : a).shortened();
+  fail([
+    `${misjudged.length} of ${trials.length} runs are misjudged:`,
+    ...misjudged.map((trial) => `${nameOf(trial)}: ${trial.falseVerdicts[0]}`),
+    `\nShortened to ${shortest.steps} steps, ${nameOf(shortest)}:`,
+    ...shortest.falseVerdicts,
+    shortest.trace,
+  ].join("\n"));
+}
+
+function assertShare(trials: readonly Trial[], least: number, test: (trial: Trial) => boolean) {
+  const count = trials.filter(test).length;
+  assert(count >= least * trials.length, `only ${count} of ${trials.length}`);
+}
+
+const isCaught = (trial: Trial) =>
+  [...trial.run.broken.keys()].some((code) => trial.verdictOn(code) === "violated");
+
+for (const [name, store] of Object.entries(STORES)) {
+  describe(`random runs in the manner of ${name}`, () => {
+    const correct = once(() =>
+      CLOCKS.flatMap((clock) => trialsOf({ store, clock }, RUNS[clock].correct))
+    );
+    const faulty = once(() =>
+      CLOCKS.flatMap((clock) =>
+        store.faults.flatMap((fault) => trialsOf({ store, clock, fault }, RUNS[clock].faulty))
+      )
+    );
+
+    it("break nothing without a fault, by the ground truth", () => {
+      assertEquals(correct().flatMap(({ run }) => [...run.broken.values()]), []);
+    });
+
+    it("are not called violated without a fault", () => assertNoFalseVerdict(correct()));
+
+    it("are not said to keep what a fault broke", () => assertNoFalseVerdict(faulty()));
+
+    it("are said to lose no commit in 40% or more of the correct ones", () => {
+      assertShare(correct(), 0.4, (trial) => trial.verdictOn("D1") === "holds");
+    });
+
+    it("are caught in 70% or more of those that a fault harms, and with each fault", () => {
+      assertShare(faulty(), 0.7, isCaught);
+      const caught = new Set(faulty().filter(isCaught).map(({ plan }) => plan.fault));
+      assertEquals(store.faults.filter((fault) => !caught.has(fault)), []);
+    });
+  });
+}

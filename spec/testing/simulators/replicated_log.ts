@@ -1,0 +1,491 @@
+/**
+ * One replicated log, in the manner of PostgreSQL, of ZooKeeper and of Kafka. A leader streams its
+ * log to followers and commits what a write quorum has. An election fences a read quorum and takes
+ * the best log in it; followers drop what the new leader lacks.
+ *
+ * @module
+ */
+import type { LogFault } from "./faults.ts";
+import { type Dice, Process, Run } from "./run.ts";
+
+interface Entry {
+  /** Its place in the log, from 1. */
+  readonly index: number;
+  /** Where it ends: in bytes for PostgreSQL, else the same as `index`. */
+  readonly position: number;
+  readonly lsn: string;
+  readonly epoch: number;
+  readonly txn: string | undefined;
+  /** All who ever stored it. */
+  readonly holders: Set<Server>;
+}
+
+class Server extends Process {
+  log: Entry[] = [];
+  epoch = 1;
+  follows: Leader | undefined;
+  /** How many of its entries it knows to be committed. */
+  highWatermark = 0;
+  /** Has it lost its disk, and not caught up since? */
+  isRefilling = false;
+}
+
+/** The leader of one epoch. Its own server stores its entries as any follower does. */
+class Leader extends Process {
+  readonly log: Entry[];
+  /** How many entries it took over from earlier epochs. */
+  readonly inherited: number;
+  readonly client: Process;
+  /** How many entries it knows each server to have. */
+  readonly matched = new Map<Server, number>();
+  committed = 0;
+  /** The commits that it has not answered. */
+  readonly waiting: Entry[] = [];
+  /** The acks that are on their way to it. */
+  acks: { readonly server: Server; readonly length: number }[] = [];
+
+  constructor(run: Run, readonly epoch: number, public members: Server[], readonly host?: Server) {
+    super(run, host?.name ?? "primary");
+    this.log = [...host?.log ?? []];
+    this.inherited = this.log.length;
+    this.client = new Process(run, `c${epoch}`);
+  }
+}
+
+/** The protocol; what the three stores do otherwise stands in their classes below. */
+abstract class ReplicatedLog extends Run {
+  override hasTerms = true;
+  protected servers: Server[] = [];
+  protected members: Server[] = [];
+  /** The LSN at which the log begins. */
+  protected origin = 0;
+  protected entrySizes = [1];
+  /** The server of the first leader, if that is a member. */
+  protected firstHost: Server | undefined;
+  /** Does a quorum commit entries of earlier epochs? Not in Raft: see figure 8 of its paper. */
+  protected commitsOldEntries = false;
+  readonly #everMembers = new Set<Server>();
+  readonly #leaders: Leader[] = [];
+  readonly #acked: Entry[] = [];
+  readonly #failed: Entry[] = [];
+  #mepoch = 1;
+  #txns = 0;
+
+  constructor(dice: Dice, protected readonly fault: LogFault | undefined) {
+    super(dice);
+    this.maySee("recovery");
+    if (fault === "failed-in-doubt") this.needed.add("commit-failed");
+    this.mayHave("zombies", fault === "no-fence" ? 1 : 0.5);
+  }
+
+  /** Lets so many random things happen. */
+  play(steps: number): this {
+    this.members.forEach((member) => this.#everMembers.add(member));
+    this.header.push(this.#groupLine());
+    this.#leaders.push(new Leader(this, 1, this.members, this.firstHost));
+    this.leader.say(`open instance=${this.leader} role=writer vepoch=1`);
+    for (const member of this.members) member.follows = this.leader;
+    while (steps-- > 0) this.#step();
+    if (this.dice.chance(0.7) || this.fault) this.#finish();
+    // A trace may not name a spare server that no `group` line has.
+    const spares = this.servers.filter((server) => !this.#everMembers.has(server));
+    this.events = this.events.filter(({ line }) => !spares.some((it) => line.includes(`=${it}`)));
+    return this;
+  }
+
+  #step(): void {
+    const { dice } = this;
+    const server = dice.pick(this.servers);
+    const leader = dice.pick(this.#leaders.filter(({ isUp }) => isUp)) ?? this.leader;
+    dice.takeOne(
+      [14, () => this.#write(leader, dice.chance(0.8))],
+      [31, () => this.#stream(server, 1 + dice.below(3))],
+      [25, () => this.#hearAcks(leader, 2)],
+      [8, () => this.#follow(server, server.isRefilling ? this.leader : leader)],
+      [5, () => this.elect()],
+      [2, () => this.#crash(server)],
+      [5, () => server.restart()],
+      [2, () => this.#catchUp()],
+      [2, () => this.#loseDisk(server)],
+      [6, () => this.#changeMembers(server)],
+    );
+    if (this.fault && dice.chance(0.5)) this.#electAtWorst();
+  }
+
+  /** Heals all, and commits once more: only then is it certain which entries stay. */
+  #finish(): void {
+    for (const server of this.servers) server.restart();
+    if (!this.leader.isUp) this.elect();
+    if (!this.leader.isUp) return;
+    this.#write(this.leader, true);
+    this.#catchUp();
+    this.#catchUp(); // For those that got a snapshot first.
+    for (const old of this.#leaders.slice(0, -1)) this.#depose(old);
+    const lost = this.#acked.find((entry) => !this.leader.log.includes(entry));
+    if (lost) this.broken.set("D1", `${lost.txn} at ${lost.lsn} is lost`);
+    const kept = this.#failed.find((entry) => this.leader.log.includes(entry));
+    if (kept) this.broken.set("C6", `${kept.txn} has failed, and is in the log`);
+    this.hasEnded = this.dice.chance(0.5);
+  }
+
+  /** The latest leader, which may be down. */
+  protected get leader(): Leader {
+    return this.#leaders.at(-1)!;
+  }
+
+  #lsnAt(log: readonly Entry[], length = log.length): string {
+    return log[length - 1]?.lsn ?? `${this.origin}`;
+  }
+
+  // Replication.
+
+  #write(leader: Leader, isCommit: boolean): void {
+    if (!leader.isUp) return;
+    const { log, epoch } = leader;
+    const position = (log.at(-1)?.position ?? this.origin) + this.dice.pick(this.entrySizes);
+    const lsn = this.lsnOf(leader, position);
+    const txn = isCommit ? `t${++this.#txns}` : undefined;
+    const entry = { index: log.length + 1, position, lsn, epoch, txn, holders: new Set<Server>() };
+    if (txn) leader.client.say(`commit-requested txn=${txn}`);
+    const marks = txn ? `txn=${txn} cpl commit` : "cpl";
+    leader.say(`write lsn=${lsn} pg=g prev=${this.#lsnAt(log)} ${marks}`);
+    log.push(entry);
+    if (txn && this.has("async-commits") && this.dice.chance(0.3)) {
+      leader.say(`commit-acked txn=${txn} scn=${lsn} async`);
+    } else if (txn) leader.waiting.push(entry);
+  }
+
+  /** Gives a server the next entries of its leader, or a snapshot of those that are committed. */
+  #stream(server: Server, most: number): void {
+    const { follows: leader, log } = server;
+    if (!leader?.isUp) return;
+    const { committed, epoch, host } = leader;
+    server.highWatermark = Math.min(committed, log.length);
+    if (log.length >= leader.log.length) return;
+    const isSnapshot = this.has("snapshots") && committed > log.length + 1 &&
+      host!.log.length >= committed && this.dice.chance(0.7);
+    for (const entry of leader.log.slice(log.length, isSnapshot ? committed : log.length + most)) {
+      log.push(entry);
+      entry.holders.add(server);
+      if (!isSnapshot) server.say(`store seg=${server} lsn=${entry.lsn} vepoch=${epoch}`);
+    }
+    const end = this.#lsnAt(log);
+    if (isSnapshot) server.say(`baseline seg=${server} from=${leader} upto=${end} vepoch=${epoch}`);
+    server.say(`scl seg=${server} lsn=${end}`);
+    leader.acks.push({ server, length: log.length });
+    if (leader === this.leader && log.length === leader.log.length) server.isRefilling = false;
+  }
+
+  #hearAcks(leader: Leader, most: number): void {
+    if (!leader.isUp) return;
+    for (const { server, length } of leader.acks.splice(0, most)) {
+      const lsn = this.#lsnAt(leader.log, length);
+      leader.say(`ack seg=${server} lsn=${lsn} scl=${lsn} vepoch=${leader.epoch}`);
+      leader.matched.set(server, length);
+      this.#commit(leader);
+    }
+  }
+
+  #commit(leader: Leader): void {
+    const { members, matched, waiting } = leader;
+    const upto = this.commitPoint(members.map((it) => matched.get(it) ?? 0).sort((a, b) => b - a));
+    if (upto <= leader.committed || upto <= leader.inherited && !this.commitsOldEntries) return;
+    leader.committed = upto;
+    leader.say(`vdl lsn=${this.#lsnAt(leader.log, upto)}`);
+    for (const entry of waiting.splice(0, waiting.filter(({ index }) => index <= upto).length)) {
+      leader.say(`commit-acked txn=${entry.txn} scn=${entry.lsn}`);
+      this.#acked.push(entry);
+      if (!this.has("changes") && entry.holders.size < this.writeQuorum(members)) {
+        this.broken.set("C2", `${entry.txn} is acknowledged before a write quorum has it`);
+      }
+    }
+  }
+
+  #catchUp(): void {
+    for (const server of this.servers) {
+      this.#follow(server, this.leader);
+      this.#stream(server, Infinity);
+    }
+    this.#hearAcks(this.leader, Infinity);
+  }
+
+  // Elections.
+
+  protected elect(voters = this.#someVoters()): void {
+    if (voters.length < this.readQuorum(this.members)) return;
+    const lastEpoch = ({ log }: Server) => log.at(-1)?.epoch ?? 0;
+    const byLog = (a: Server, b: Server) =>
+      lastEpoch(b) - lastEpoch(a) || b.log.length - a.log.length;
+    const winner = (this.fault === "lagging-leader" ? voters : voters.toSorted(byLog))[0]!;
+    if (this.leader.isUp && !this.has("zombies")) {
+      this.#crash(this.leader.host ?? this.leader);
+      for (const voter of voters) voter.restart();
+    }
+    const leader = new Leader(this, this.leader.epoch + 1, this.members, winner);
+    const fenced = this.fault === "no-fence" ? [winner] : voters;
+    for (const voter of fenced) this.#fence(voter, leader.epoch);
+    const top = Math.max(...this.#leaders.map(({ log }) => log.at(-1)?.position ?? this.origin));
+    const end = this.#lsnAt(leader.log);
+    const points = `vcl=${end} vdl=${end} from=${end} to=${this.annulsUpTo(leader, top)}`;
+    this.#leaders.push(leader);
+    leader.say(`recovery vepoch=${leader.epoch} responders=${voters} ${points}`);
+    if (this.optional.has("promote")) leader.say(`promote instance=${leader}`);
+    leader.say(`open instance=${leader} role=writer vepoch=${leader.epoch}`);
+    this.#follow(winner, leader);
+    if (this.dice.chance(0.5)) this.#write(leader, false);
+    for (const voter of fenced) if (this.dice.chance(0.7)) this.#follow(voter, leader);
+  }
+
+  /**
+   * An election at the worst moment: by voters that all lack the last commit. Only a fault lets them
+   * be a read quorum, and mostly for so short a time that a random election would miss it.
+   */
+  #electAtWorst(): void {
+    const last = this.#acked.at(-1);
+    if (last) this.elect(this.#someVoters().filter(({ log }) => !log.includes(last)));
+  }
+
+  #someVoters(): Server[] {
+    const mayVote = (it: Server) => it.isUp && (!it.isRefilling || this.fault === "empty-voter");
+    return this.dice.shuffled(this.members.filter(mayVote)).slice(0, this.votersAsked());
+  }
+
+  #fence(server: Server, epoch: number): void {
+    if (server.epoch >= epoch) return;
+    server.epoch = epoch;
+    server.follows = undefined;
+    server.say(`volume-epoch vepoch=${epoch} seg=${server}`);
+    for (const old of this.#leaders) {
+      if (old.host === server && old.epoch < epoch) this.#depose(old);
+    }
+  }
+
+  #follow(server: Server, leader: Leader): void {
+    if (!server.isUp || !leader.isUp || server.epoch > leader.epoch) return;
+    if (server.follows === leader) return;
+    this.#fence(server, leader.epoch);
+    if (this.fault === "cut-to-watermark" && server !== leader.host) {
+      this.#truncate(server, server.highWatermark);
+    }
+    const length = server.log.filter((entry, i) => entry === leader.log[i]).length;
+    this.#truncate(server, length);
+    server.follows = leader;
+    if (length > 0) leader.acks.push({ server, length });
+  }
+
+  #truncate(server: Server, length: number): void {
+    if (length >= server.log.length) return;
+    const range = `from=${this.#lsnAt(server.log, length)} to=${this.#lsnAt(server.log)}`;
+    server.say(`truncate seg=${server} vepoch=${server.epoch} ${range}`);
+    server.log.length = length;
+    server.highWatermark = Math.min(server.highWatermark, length);
+  }
+
+  #depose(leader: Leader): void {
+    leader.isUp = false;
+    const fails = this.fault === "failed-in-doubt";
+    for (const entry of leader.waiting.splice(0)) {
+      leader.client.say(`${fails ? "commit-failed" : "commit-unknown"} txn=${entry.txn}`);
+      if (fails) this.#failed.push(entry);
+    }
+  }
+
+  // Failures, and changes of members.
+
+  #crash(process: Server | Leader): void {
+    process.crash();
+    if (process instanceof Server) process.follows = undefined;
+    for (const leader of this.#leaders) {
+      if ((leader.host ?? leader) === process) this.#depose(leader);
+    }
+  }
+
+  /** One disk at a time, and never that of the leader. */
+  #loseDisk(server: Server): void {
+    if (!this.has("lost-disks") || this.servers.some(({ isRefilling }) => isRefilling)) return;
+    if (!this.members.includes(server) || server === this.leader.host) return;
+    this.#crash(server);
+    server.say(`disk-loss node=${server}`);
+    [server.log, server.epoch, server.isRefilling] = [[], 0, true];
+    for (const leader of this.#leaders) {
+      leader.matched.delete(server);
+      leader.acks = leader.acks.filter((ack) => ack.server !== server);
+    }
+    server.restart();
+  }
+
+  /** Lets a server join or leave. */
+  #changeMembers(server: Server): void {
+    const { leader, members } = this;
+    if (!this.has("changes") || !leader.isUp || server === leader.host) return;
+    const others = members.filter((member) => member !== server);
+    const next = this.nextMembers(members.includes(server) ? others : [...others, server]);
+    if (next === undefined) return;
+    this.regroup(next, leader);
+    leader.members = next;
+  }
+
+  protected regroup(next: Server[], by: Process): void {
+    const line = `membership-epoch pg=g mepoch=${++this.#mepoch}`;
+    by.say(line);
+    for (const server of new Set([...this.members, ...next])) {
+      this.#everMembers.add(server);
+      if (server.isUp) server.say(`${line} seg=${server}`);
+    }
+    this.members = next;
+    by.say(this.#groupLine());
+    by.say(`${line} instance=${by}`);
+  }
+
+  /** Does a server have the whole log, and does the leader know? */
+  protected isInSync(server: Server): boolean {
+    const { leader } = this;
+    const known = [server.log.length, leader.matched.get(server) ?? 0];
+    return server.follows === leader && known.every((length) => length === leader.log.length);
+  }
+
+  protected addServers(members: number, spares = 0): void {
+    this.servers = Array.from({ length: members + spares }, (_, i) => new Server(this, `n${i}`));
+    this.members = this.servers.slice(0, members);
+    this.firstHost = this.servers[0];
+  }
+
+  #groupLine(): string {
+    const { members } = this;
+    const quorums = `write=${this.writeQuorum(members)}/all read=${this.readQuorum(members)}/all`;
+    const hasZones = members.length === 6 && !this.has("changes");
+    const names = members.map((it, i) => hasZones ? `${it}@${"AABBCC"[i]}` : it.name);
+    return `group pg=g members=${names} ${quorums}`;
+  }
+
+  // What the stores differ in.
+
+  protected writeQuorum(members: { readonly length: number }): number {
+    return Math.floor(members.length / 2) + 1;
+  }
+
+  /** A majority, but three of six as in Aurora. */
+  protected readQuorum(members: readonly Server[]): number {
+    return members.length === 6 ? 3 : this.writeQuorum(members);
+  }
+
+  protected votersAsked(): number {
+    return this.readQuorum(this.members) + this.dice.below(2);
+  }
+
+  /** How many entries are safe, given how many each member has, the most first. */
+  protected commitPoint(lengths: readonly number[]): number {
+    return lengths[this.writeQuorum(lengths) - (this.fault === "early-ack" ? 2 : 1)]!;
+  }
+
+  /** The LSN of the next entry of a leader. */
+  protected lsnOf(_leader: Leader, position: number): string {
+    return `${position}`;
+  }
+
+  /** The end of what an election annuls; `top` is the highest position that was ever written. */
+  protected annulsUpTo(_leader: Leader, top: number): string {
+    return `${top}`;
+  }
+
+  /** The members to change to when these are asked for; undefined if that is not safe now. */
+  protected nextMembers(_wanted: Server[]): Server[] | undefined {
+    return undefined;
+  }
+}
+
+/**
+ * LSNs are bytes, the first primary is no member of the quorum, and a standby is promoted. Source:
+ * the manual of PostgreSQL, "Synchronous Replication", "Failover" and "pg_rewind".
+ */
+export class PostgresLog extends ReplicatedLog {
+  constructor(dice: Dice, fault?: LogFault) {
+    super(dice, fault);
+    this.mayHave("lost-disks", 0.3, "disk-loss");
+    this.mayHave("async-commits", 0.4);
+    this.addServers(dice.pick([3, 3, 5, 6]));
+    this.origin = dice.pick([0, 1000]);
+    this.entrySizes = [8, 16, 24];
+    this.firstHost = undefined;
+    this.maySee("promote");
+  }
+}
+
+/**
+ * LSNs are zxids, of an epoch and a counter, and members join or leave one at a time. Sources:
+ * Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems", 2011;
+ * Shraer and others, "Dynamic Reconfiguration of Primary/Backup Clusters", 2012.
+ */
+export class ZooKeeperLog extends ReplicatedLog {
+  constructor(dice: Dice, fault?: LogFault) {
+    super(dice, fault);
+    this.mayHave("lost-disks", fault === "empty-voter" ? 1 : 0.3, "disk-loss");
+    this.mayHave("changes", fault === "members-jump" ? 1 : 0.6);
+    this.mayHave("snapshots", 0.4, "baseline");
+    this.addServers(dice.pick([3, 3, 4]), this.has("changes") ? 2 : 0);
+    // No zxid is used twice, so a recorder need not know of terms.
+    this.hasTerms = dice.chance(0.7);
+  }
+
+  protected override lsnOf({ epoch, log, inherited }: Leader): string {
+    return `${epoch.toString(16)}/${(log.length - inherited + 1).toString(16)}`;
+  }
+
+  protected override annulsUpTo({ epoch }: Leader): string {
+    return `${epoch.toString(16)}/0`;
+  }
+
+  protected override nextMembers(wanted: Server[]): Server[] | undefined {
+    const { host, committed, inherited } = this.leader;
+    if (this.fault === "members-jump") {
+      return [host!, ...this.dice.shuffled(this.servers.filter((it) => it !== host)).slice(0, 2)];
+    }
+    const hasQuorum = (members: Server[]) =>
+      members.filter((it) => this.isInSync(it)).length >= this.writeQuorum(members);
+    const isCalm = committed > inherited && !this.servers.some(({ isRefilling }) => isRefilling);
+    const isSafe = isCalm && wanted.length >= 3 && hasQuorum(wanted) && hasQuorum(this.members);
+    return isSafe ? wanted : undefined;
+  }
+}
+
+/**
+ * The members are the in-sync replicas: a commit waits for all of them, so any one may lead next.
+ * Sources: the documentation of Kafka, "Replication"; KIP-101, on truncating to the high watermark.
+ */
+export class KafkaLog extends ReplicatedLog {
+  constructor(dice: Dice, fault?: LogFault) {
+    super(dice, fault);
+    this.traits.add("changes");
+    this.commitsOldEntries = true;
+    this.addServers(dice.pick([3, 3, 4]));
+  }
+
+  protected override writeQuorum(members: readonly Server[]): number {
+    return members.length;
+  }
+
+  protected override readQuorum(): number {
+    return 1;
+  }
+
+  protected override votersAsked(): number {
+    return 1;
+  }
+
+  protected override commitPoint(lengths: readonly number[]): number {
+    return lengths.at(this.fault === "early-ack" ? 0 : -1)!;
+  }
+
+  protected override elect(voters?: Server[]): void {
+    const outsider = this.servers.find((it) => it.isUp && !this.members.includes(it));
+    if (voters || !outsider || this.fault !== "unclean-election") return super.elect(voters);
+    this.regroup([outsider, this.members[0]!], outsider);
+    super.elect([outsider]);
+  }
+
+  protected override nextMembers(wanted: Server[]): Server[] | undefined {
+    const mayStay = (it: Server) =>
+      this.members.includes(it) || this.isInSync(it) || this.fault === "cold-join";
+    return wanted.length >= 2 && wanted.every(mayStay) ? wanted : undefined;
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * A random run of a simulated store: all that happened in it, what it did wrong, and the part of it
+ * that a recorder writes down.
+ *
+ * @module
+ */
+import { Random } from "../../../checker/simulate.ts";
+
+/** Random choices, the same for the same seed. */
+export class Dice extends Random {
+  below(limit: number): number {
+    return Math.floor(this.fraction() * limit);
+  }
+
+  chance(probability: number): boolean {
+    return this.fraction() < probability;
+  }
+
+  pick<T>(things: readonly T[]): T {
+    return things[this.below(things.length)]!;
+  }
+
+  shuffled<T>(things: readonly T[]): T[] {
+    const left = [...things];
+    return things.map(() => left.splice(this.below(left.length), 1)[0]!);
+  }
+
+  /** Takes one of the steps, whose chances are given in percent. */
+  takeOne(...steps: readonly (readonly [percent: number, step: () => void])[]): void {
+    let left = this.below(100);
+    steps.find(([percent]) => (left -= percent) < 0)![1]();
+  }
+}
+
+/** What may happen in some correct runs, and not in others. */
+export type Trait =
+  | "zombies" // A replaced writer goes on until it learns of the next.
+  | "lost-disks"
+  | "changes" // The members change.
+  | "snapshots"
+  | "async-commits"
+  | "gossip"
+  | "back-links"; // A record names the one before it in the volume, and on its page.
+
+/** The simulators extend this, and note in it what they do. */
+export class Run {
+  /** Does a new leader reuse LSNs, and does the trace say so? */
+  hasTerms = false;
+  /** Has all come to rest, so that the trace may close with `end`? */
+  hasEnded = false;
+  readonly header: string[] = [];
+  events: { readonly by: string; readonly line: string }[] = [];
+  readonly traits = new Set<Trait>();
+  /** The kinds of events that every recorder sees. */
+  readonly needed = new Set(["commit-acked"]);
+  /** The kinds that a recorder may miss; `crash,restart` are seen together or not at all. */
+  readonly optional = new Set([
+    ...["store", "scl", "ack", "vdl", "open", "volume-epoch", "membership-epoch", "truncate"],
+    ...["crash,restart", "commit-requested,commit-unknown"],
+  ]);
+  /** The ground truth: the codes of invariants that the run broke, and how. */
+  readonly broken = new Map<string, string>();
+
+  constructor(readonly dice: Dice) {}
+
+  has(trait: Trait): boolean {
+    return this.traits.has(trait);
+  }
+
+  protected maySee(...kinds: readonly string[]): void {
+    for (const kind of kinds) this.optional.add(kind);
+  }
+
+  /** Gives the run a trait by chance. A run that has it cannot be judged without `kind`. */
+  protected mayHave(trait: Trait, probability: number, kind?: string): void {
+    if (!this.dice.chance(probability)) return;
+    this.traits.add(trait);
+    if (kind !== undefined) this.needed.add(kind);
+  }
+}
+
+/** Runs of one volume each as one run. Nodes that serve one volume only fail without naming it. */
+export function sideBySide(runs: readonly Run[], areApart: boolean): Run {
+  const all = new Run(runs[0]!.dice);
+  const queues = runs.map(({ header, events, traits, needed, optional, broken }, i) => {
+    const named = (line: string) =>
+      areApart && line.includes(" node=") ? line : `${line} volume=v${i}`;
+    all.header.push(...header.map(named));
+    for (const trait of traits) all.traits.add(trait);
+    for (const kind of needed) all.needed.add(kind);
+    for (const kind of optional) all.optional.add(kind);
+    for (const [code, how] of broken) all.broken.set(code, how);
+    return events.map(({ by, line }) => ({ by, line: named(line) }));
+  });
+  while (queues.some(({ length }) => length > 0)) {
+    all.events.push(...all.dice.pick(queues).splice(0, 5));
+  }
+  return all;
+}
+
+/** A server, an instance or a client. */
+export class Process {
+  isUp = true;
+
+  constructor(readonly run: Run, readonly name: string) {}
+
+  say(line: string): void {
+    this.run.events.push({ by: this.name, line });
+  }
+
+  crash(): void {
+    if (this.isUp) this.say(`crash node=${this.name}`);
+    this.isUp = false;
+  }
+
+  restart(): void {
+    if (!this.isUp) this.say(`restart node=${this.name}`);
+    this.isUp = true;
+  }
+
+  toString(): string {
+    return this.name;
+  }
+}
+
+/** One recorder sees all in order, or each process has a wall clock. */
+export type Clock = "order" | "wall";
+
+/** What is written down of a run, and how. */
+export interface Recorder {
+  readonly kinds: readonly string[];
+  /** Does each line say `by` whom it is? */
+  readonly names: boolean;
+  readonly clock: Clock;
+  /** Chooses how far each wall clock is ahead. */
+  readonly seed: number;
+}
+
+/** Do these kinds show who holds a record? Every recorder sees that in some way. */
+export function showsHolders(kinds: readonly string[]): boolean {
+  return ["store", "scl", "ack"].some((kind) => kinds.includes(kind));
+}
+
+/** A recorder that sees a random part of the kinds of events. */
+export function randomRecorder(run: Run, dice: Dice, clock: Clock): Recorder {
+  const share = dice.pick([0.3, 0.6, 0.9]);
+  const kinds = new Set([...run.needed, ...[...run.optional].filter(() => dice.chance(share))]);
+  if (dice.chance(0.85)) kinds.add("write");
+  if (!showsHolders([...kinds])) kinds.add(dice.pick(["scl", "ack"]));
+  // Only names tell two clocks apart, or two writers that are there at once.
+  const names = dice.chance(0.8) || clock === "wall" || run.has("zombies");
+  return { kinds: [...kinds], names, clock, seed: dice.next() };
+}
+
+/** In microseconds: a wall clock is ahead by less than three events. */
+const [TICK, CLOCK_ERROR] = [100, 300];
+
+/** The trace that a recorder writes of a run. */
+export function traceOf(run: Run, { kinds, names, clock, seed }: Recorder): string {
+  const [dice, skews] = [new Dice(seed), new Map<string, number>()];
+  const seen = new Set(["group", ...kinds.join().split(",")]);
+  const isWall = clock === "wall";
+  const lines = run.events.flatMap(({ by, line }, i) => {
+    if (!skews.has(by)) skews.set(by, isWall ? dice.below(CLOCK_ERROR) : 0);
+    const time = (i + 1) * TICK + skews.get(by)!;
+    const text = `${line}${names ? ` by=${by}` : ""}${isWall ? ` t=${time}` : ""}`;
+    return seen.has(line.split(" ", 1)[0]!) ? [{ time, text }] : [];
+  });
+  const error = isWall ? ` error=${CLOCK_ERROR}` : "";
+  return [
+    `trace version=1 clock=${clock}${error}${run.hasTerms ? " terms" : ""}`,
+    `declares kinds=${kinds}`,
+    ...run.header,
+    ...lines.sort((one, other) => one.time - other.time).map(({ text }) => text),
+    run.hasEnded ? "end\n" : "",
+  ].join("\n");
+}
