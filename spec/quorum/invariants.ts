@@ -202,7 +202,7 @@ export const membersAreSpreadOverAzs = defineInvariant({
   id: "members-are-spread-over-azs",
   code: "Q4",
   statement:
-    "The members of a protection group are distinct segments of no other group, at most two in " +
+    "The members of a protection group are distinct segments of no other group, at most two or a third of them in " +
     "an AZ, and where there are tail segments each AZ has exactly one full one.",
   source: "S17 §2.1, §2.2; S18 §4.2 (the placement of full segments is derived)",
   needs: [["group"]],
@@ -251,11 +251,12 @@ function checkAz(
   [az, inAz]: [string, SegmentId[]],
   members: readonly Member[],
 ): Violation | undefined {
-  if (inAz.length > 2) {
+  const most = Math.max(2, Math.ceil(members.length / 3));
+  if (inAz.length > most) {
     return violation("members")`
       AZ ${az} holds ${inAz.length} members of group ${pg}: ${listNames(inAz)}
       given: ${listNames(inAz)} stand in AZ ${az}
-      so: an AZ fails as a whole, and its loss may take two segments of a group at most
+      so: an AZ fails as a whole, and its loss may take ${most} of ${members.length} segments at most
       so: the loss of ${az} takes ${inAz.length}`;
   }
   const allFulls = members.filter(({ kind }) => kind === "full");

@@ -128,7 +128,14 @@ describe("the placement of members", () => {
 
   it("is asked of each membership during a change", () => {
     assertVerdict("holds 6", "Q4", "group", JOINT);
-    assertVerdict("holds 3 members", "Q4", "group", JOINT.replace(/write=\S+/, "write=5/all"));
+    const crowded = JOINT.replace("b1@B", "b1@C");
+    assertVerdict("holds 3 members", "Q4", "group", crowded);
+  });
+
+  it("allows an AZ a third of them, where they are more than six", () => {
+    const seven = "group pg=p0 members=a@A,b@A,c@B,d@B,e@C,f@C,g@C write=4/all read=4/all";
+    assertVerdict("holds 3", "Q4", "group", seven);
+    assertVerdict("AZ C holds 4 members", "Q4", "group", seven.replace("d@B", "d@C"));
   });
 
   it("gives each AZ one full segment", () => {

@@ -120,6 +120,8 @@ export class GroupConfig implements Group {
   readonly memberships: readonly (readonly Member[])[];
   /** The most AZs that it has ever spanned. */
   readonly azsAtMost: number;
+  /** The most members that one AZ held when it last spanned as many. */
+  readonly mostInOneAz: number;
   /**
    * False if a member names no AZ, or only one AZ was ever named: systems without AZs are recorded
    * that way.
@@ -127,6 +129,7 @@ export class GroupConfig implements Group {
   readonly areAzsKnown: boolean;
   /**
    * Has it given up an AZ that is lost for long? It need not survive the loss of another one then.
+   * One that moves the members of an AZ to another has not.
    * Source: S18 §4.1.
    */
   readonly isDegraded: boolean;
@@ -152,8 +155,9 @@ export class GroupConfig implements Group {
   constructor(
     pg: PgId,
     { members, write, read }: Group,
-    { azsAtMost, areAzsKnown = false }: {
+    { azsAtMost, mostInOneAz = Infinity, areAzsKnown = false }: {
       readonly azsAtMost: number;
+      readonly mostInOneAz?: number | undefined;
       readonly areAzsKnown?: boolean;
     } = { azsAtMost: 0 },
   ) {
@@ -175,15 +179,17 @@ export class GroupConfig implements Group {
     this.fullSegments = fullSegments;
     this.azs = segmentsByAz(members);
     this.memberships = possibleMemberships({ members, write, read });
-    const azCounts: number[] = [];
-    let hasTwoInEachAz = true;
-    for (const azs of this.memberships.map(segmentsByAz)) {
-      azCounts.push(azs.size);
-      for (const inAz of azs.values()) hasTwoInEachAz &&= inAz.length > 1;
-    }
-    this.azsAtMost = Math.max(...azCounts, azsAtMost);
+    const placements = this.memberships.map((each) =>
+      [...segmentsByAz(each).values()].map(({ length }) => length)
+    );
+    const hasTwoInEachAz = placements.flat().every((count) => count > 1);
+    this.azsAtMost = Math.max(...placements.map(({ length }) => length), azsAtMost);
+    const widest = placements.filter(({ length }) => length === this.azsAtMost).flat();
+    this.mostInOneAz = widest.length > 0 ? Math.max(...widest) : mostInOneAz;
     this.areAzsKnown = (areAzsKnown || this.azs.size > 1) && hasAllAzs;
-    this.isDegraded = azCounts.includes(this.azsAtMost - 1);
+    this.isDegraded = placements.some((counts) =>
+      counts.length === this.azsAtMost - 1 && Math.max(...counts) <= this.mostInOneAz
+    );
     this.mustSurviveAzPlusOne = this.areAzsKnown && !this.isDegraded && hasTwoInEachAz;
   }
 
@@ -321,6 +327,7 @@ export class VolumeConfig {
     if (this.#next?.line === line) return this.#next.group;
     const group = new GroupConfig(line.pg, line, {
       azsAtMost: this.group(line.pg)?.azsAtMost ?? 0,
+      mostInOneAz: this.group(line.pg)?.mostInOneAz,
       areAzsKnown: this.#areAzsKnown || this.declares("az-down") === true,
     });
     this.#next = { line, group };
