@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Lsn, TxnId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type TxnId } from "../../model/basics.ts";
 import { SIX_COPIES } from "../example_traces.ts";
 import { defineInvariant, type Finding, type Violation, violation } from "../invariant.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
@@ -38,7 +38,12 @@ export const uncommittedChangesAreUndone = defineInvariant({
     if (event.undoes === undefined) return 0;
     view.followUndo();
     const { transactions } = view;
-    const { lsn, undoes, txn = view.log.record(undoes)?.txn } = event;
+    const { lsn, undoes } = event;
+    const record = view.log.record(undoes);
+    const txn = record?.txn ?? event.txn;
+    if (record?.commits !== undefined) {
+      return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, undoes);
+    }
     const known = txn === undefined ? undefined : transactions.get(txn);
     if (known === undefined) return 0;
     if (known.commit !== undefined) {
@@ -55,12 +60,13 @@ export const uncommittedChangesAreUndone = defineInvariant({
     }
     return checkUndoGoesBackwards(transactions, known, { lsn, txn: txn!, undoes });
   },
-  "rolled-back"({ transactions }, { txn }) {
+  "rolled-back"({ transactions, commits, log }, { txn }) {
     const known = transactions.get(txn);
+    // A transaction of one record has no change but its commit record.
+    const record = log.record(commits.scnOf(txn) ?? NO_LSN);
+    const commit = record?.commits === txn ? record.lsn : known?.commit;
+    if (commit !== undefined) return undoneAfterCommit(txn, `${txn} is rolled back`, commit);
     if (known === undefined) return 0;
-    if (known.commit !== undefined) {
-      return undoneAfterCommit(txn, `${txn} is rolled back`, known.commit);
-    }
     const left = known.firstLeft(transactions.tellsPages);
     if (left === undefined || !transactions.tellsUndo) return 1;
     return violation("txn")`
