@@ -32,12 +32,12 @@ import {
   absentRecord,
   beginTerm,
   cutOf,
-  nameRecords,
   noteEpoch,
   noteLateElection,
   noteTerms,
   replaceLeader,
 } from "./recovery/elections.ts";
+import { nameRecords } from "./recovery/record_names.ts";
 import { noteRecovery, noteTruncation } from "./recovery/old_commits.ts";
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
@@ -50,7 +50,7 @@ import {
   packOldRecords,
   type View,
 } from "./view.ts";
-import { noteAckWithoutRecord } from "./writer/unproved_acks.ts";
+import { noteUnprovedAck } from "./writer/unproved_acks.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
 export function applyEvent(view: View, recorded: TraceEvent): void {
@@ -185,7 +185,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
       if ((scn ?? old) === undefined && !view.commits.isAcked(txn)) {
         view.commits.ackedWithoutScn ??= txn;
       }
-      if (scn !== undefined && !view.isVisible("write")) noteAckWithoutRecord(view, { txn, scn });
+      if (scn !== undefined) noteUnprovedAck(view, { txn, scn });
       view.commits.acked(txn, old === undefined || invalidRangeAt(view, old) ? scn : old);
     }
     if (view.mayHaveBranched) view.branches.end(txn);
@@ -400,9 +400,10 @@ function applyLateEvent(view: View, event: TraceEvent): void {
       break;
     case "scl": {
       const { from } = invalidRangeOf(view, event)!;
-      const { held } = view.segment(event.seg);
-      held.raise(from);
-      held.raiseAside(event.lsn);
+      const copy = view.segment(event.seg);
+      copy.held.raise(from);
+      copy.held.raiseAside(event.lsn);
+      if (!view.log.isStarted && view.config.size === 1 && from > copy.scl) copy.scl = from;
       view.reportedScls.report(event.seg, from);
       break;
     }

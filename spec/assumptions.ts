@@ -1,13 +1,16 @@
 /**
  * Assumptions behind a verdict: that reports are true where no `store` is recorded, that records
- * from before the trace are durable, that no flag was left out.
+ * from before the trace are durable, that no flag was left out. A violation that rests on a shaky
+ * one is no violation, but a doubt.
  *
  * @module
  */
 import type { TraceEvent } from "../traces/mod.ts";
 import { highestExposedVdl } from "./history.ts";
 import type { Invariant } from "./invariant.ts";
-import { hasLsn, highestPromised, nameRecords } from "./recovery/elections.ts";
+import { highestPromised } from "./recovery/elections.ts";
+import { hasLsn, nameRecords } from "./recovery/record_names.ts";
+import { showsSclsOnly } from "./segment/apply.ts";
 import type { View } from "./view.ts";
 
 /** What a verdict on the invariant takes for granted in one view, each in a sentence. */
@@ -32,11 +35,11 @@ function* assumptionsIn(view: View, { code, needs, on }: Invariant): Generator<s
   if (assumesLatest && on.some(hasLsn) || holdsWithStaleLeader) {
     yield "a new leader has the latest record of its voters: a `recovery` has no `by`";
   }
-  if ((code === "C2" || code === "D1") && view.commits.unreported !== undefined) {
-    yield "copies that had not reported yet had the first commits: the trace may begin in the middle";
+  if (looksAtCopies && view.terms?.hasMatchedByOrder) {
+    yield "of several records with one LSN, a copy reports that of the latest leader: its epoch is not shown";
   }
-  if (code === "D1" && view.terms?.areUsed && !view.isVisible("write")) {
-    yield "a new leader writes over no commit: no `write` is shown";
+  if (code === "D1" && view.config.groups.some(({ isDegraded }) => isDegraded)) {
+    yield "no further AZ is lost: a group has given up one";
   }
   if (code === "D1" && view.config.groups.some(({ areAzsKnown }) => !areAzsKnown)) {
     yield "copies are lost one at a time: their AZs are not known";
@@ -62,6 +65,10 @@ export function missingWord(
   if (code === "C4" || code === "C6") {
     return "its client was cut off or timed out: then write `commit-unknown`";
   }
+  if (event.kind === "write" && view.terms?.election && view.terms.hasGuessedTerm && event.by) {
+    return `${event.by} is an old leader that writes on: ${WRITE_VEPOCH}`;
+  }
+  if (mayRestOnHoles(code, view, event)) return HOLES;
   const mayLackTerms = !view.terms?.areUsed && view.config.lal === undefined;
   if (event.kind === "commit-acked" && ["C1", "C2", "D1"].includes(code)) {
     const { txn, scn = view.commits.scnOf(txn) } = nameRecords(view, event);
@@ -83,3 +90,53 @@ export function missingWord(
 }
 
 const WRITE_TERMS = "leaders are elected: then write `terms` in the first line";
+const WRITE_VEPOCH = "then write the term of each record as its `vepoch`";
+const HOLES =
+  "segments store records out of order, which no SCL shows: then record `store` or `ack`";
+
+/** Why a violation may be none, by the lines so far; undefined as long as it stands. */
+export type Doubt = () => string | undefined;
+
+/** What speaks against a violation by this event, now or once later lines are known. */
+export function doubtAbout({ code }: Invariant, view: View, event: TraceEvent): Doubt | undefined {
+  const { terms } = view;
+  // A store that streams its log leaves no holes: its SCLs are repeated by whoever polls them.
+  const isLikeAurora = view.config.lal !== undefined ||
+    KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
+  if (isLikeAurora && mayRestOnHoles(code, view, event)) return () => HOLES;
+  if (terms?.hasMatchedByOrder && OF_ONE_SEGMENT.includes(code) && "seg" in event) {
+    return () =>
+      "a segment was sent a record by a deposed leader: then record `store` with its `vepoch`";
+  }
+  if (!terms?.hasGuessedTerm) return undefined;
+  // The epoch of a request cannot be compared with a term that is guessed.
+  const isGuessWeak = () =>
+    terms.isGuessContested || view.reading?.isAbandoned ||
+    terms.hasRequestEpochs && event.kind !== "write";
+  return () =>
+    isGuessWeak() ? `writers have other terms than it seems: ${WRITE_VEPOCH}` : undefined;
+}
+
+/** The invariants that compare what a segment says with what it was taken to hold. */
+const OF_ONE_SEGMENT = ["L2", "L8", "L9", "R1", "P3"];
+
+const KINDS_OF_AURORA = ["gossip", "recovery", "volume-epoch", "pgcl", "vcl"] as const;
+
+/** The events that say that records are on a write quorum. */
+const KINDS_OF_DURABLE: readonly string[] = ["commit-acked", "pgcl", "vcl", "vdl", "replica-vdl"];
+
+/**
+ * Would all be right if segments had records behind holes? The only sign of holes is an SCL that is
+ * reported again. A leader sends its records in order.
+ */
+function mayRestOnHoles(code: string, view: View, event: TraceEvent): boolean {
+  if (!showsSclsOnly(view) || view.terms?.areUsed) return false;
+  if (!view.segments.values().some(({ hasRepeatedScl }) => hasRepeatedScl)) return false;
+  if (code === "M3") return true;
+  if (!KINDS_OF_DURABLE.includes(event.kind)) return false;
+  const record = view.firstNotDurable(event.kind === "pgcl" ? event.pg : undefined);
+  if (record === undefined) return !view.isVisible("write");
+  return view.config.group(record.pg)?.isWriteQuorum((segment) =>
+    view.everHeld(segment, record.lsn) || !view.holds(segment, record.prev)
+  ) ?? false;
+}

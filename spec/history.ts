@@ -10,7 +10,7 @@ import { type Lsn, maxLsn, minLsn, NO_LSN, type SegmentId } from "../model/basic
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
 import { floorOfHeld } from "./quorum/durability.ts";
-import { plainLsn, type PointEvent } from "./recovery/terms.ts";
+import { plainLsn, type PointEvent, termBits } from "./recovery/terms.ts";
 import type { AnnulledRange, Takeover } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/record_set.ts";
 import type { View } from "./view.ts";
@@ -68,12 +68,18 @@ function lagsBehind(view: View, event: PointEvent): boolean {
  * a recovery or a new record shows where the new leader's log ends.
  */
 export function isFromFormerWriter(view: View, event: TraceEvent): boolean {
+  if (event.kind === "write" && event.vepoch !== undefined) {
+    return event.vepoch < Math.max(view.recoveries.vepoch, view.terms?.vepoch ?? 0);
+  }
   if (event.by === undefined) return false;
   if (!view.instances.isFormer(event.by)) {
     return view.takeover !== undefined && isLeftBehind(view, view.takeover, event);
   }
-  return event.kind !== "write" || view.terms?.leader !== "replaced" ||
-    plainLsn(event.prev) !== plainLsn(view.log.chain(event.pg)?.end ?? NO_LSN);
+  const { terms } = view;
+  const leadsLog = terms?.leader === "replaced" ||
+    terms?.areUsed && terms.epochOf(event.by) === terms.vepoch;
+  return event.kind !== "write" || !leadsLog ||
+    plainLsn(event.prev) !== plainLsn(view.log.chain(event.pg)?.end ?? event.prev);
 }
 
 /**
@@ -120,10 +126,14 @@ export function isLateAck(view: View, event: EventOf<"ack">): boolean {
   return vepoch !== undefined && vepoch < view.recoveries.vepoch || isFromFormerWriter(view, event);
 }
 
-/** Has a segment truncated an annulled record since it sent this ack of it? */
+/** Has a segment truncated or replaced a record since it sent this ack of it? */
 export function isDroppedSince(view: View, { seg, lsn }: EventOf<"ack">): boolean {
-  const { vepoch = Infinity } = view.recoveries.annulling(lsn) ?? {};
-  return (view.segment(seg).knownAnnulments?.vepoch ?? 0) >= vepoch;
+  const { vepoch = 0, ranges = [] } = view.segment(seg).knownAnnulments ?? {};
+  const absent = view.terms?.absentRangeAt(lsn);
+  if (absent === undefined) return vepoch >= (view.recoveries.annulling(lsn)?.vepoch ?? Infinity);
+  const isTruncated = lsn < termBits(vepoch) &&
+    ranges.some(({ from, to }) => plainLsn(from) < plainLsn(lsn) && plainLsn(lsn) <= plainLsn(to));
+  return isTruncated || (view.chainEnd(seg) ?? NO_LSN) > absent.from;
 }
 
 /** Was the ack sent in a membership epoch that the writer has left? */
@@ -206,7 +216,7 @@ function cutExposed(view: View, above: Lsn): void {
 }
 
 /** Every segment that is a member of a group, was one, or was named by an event. */
-function everySegment({ config, segments, acks }: View): Set<SegmentId> {
+export function everySegment({ config, segments, acks }: View): Set<SegmentId> {
   const all = new Set(config.segments);
   for (const segment of segments.keys()) all.add(segment);
   for (const segment of acks.segments) all.add(segment);
@@ -224,7 +234,11 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
     view.terms.tellTruncations = true;
     view.terms.follow(seg);
     // A truncation ordered by an earlier leader drops no record of the current leader.
-    if (view.terms.areUsed && vepoch < view.recoveries.vepoch) return;
+    if (view.terms.areUsed && vepoch < view.recoveries.vepoch) {
+      // Its last SCL may have been taken for one, though.
+      segment.mayReportLess ||= segment.scl > from;
+      return;
+    }
   }
   const dropped = (chain?.above(from) ?? [])
     .map(({ lsn }) => lsn)
@@ -359,8 +373,10 @@ function rewindToUnknown(view: View, actual: Lsn, top: Lsn): BacktrackResult {
 }
 
 function cutSegments(view: View, above: Lsn): void {
+  // Where no record is shown, the point is one of the only group.
+  const end = view.config.size === 1 && !view.log.isStarted ? above : undefined;
   for (const segment of everySegment(view)) {
-    view.segment(segment).cut(above, view.chainOf(segment)?.end);
+    view.segment(segment).cut(above, view.chainOf(segment)?.end ?? end);
     view.acks.of(segment).cut(above);
   }
   view.reportedScls.cut(above);

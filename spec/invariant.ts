@@ -8,7 +8,7 @@ import type { Lsn, PgId, SegmentId } from "../model/basics.ts";
 import type { EventKind, EventOf, TraceEvent } from "../traces/mod.ts";
 import { isLateEvent } from "./history.ts";
 import { lsnText, withLsnsAsWritten } from "./lsn_text.ts";
-import { hasLsn, nameRecords } from "./recovery/elections.ts";
+import { hasLsn, nameRecords } from "./recovery/record_names.ts";
 import { checkReadings } from "./recovery/readings.ts";
 import type { View } from "./view.ts";
 import type { LogRecord } from "./writer/log.ts";

@@ -6,10 +6,11 @@
  */
 import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
-import { assumptionsOf, missingWord } from "./assumptions.ts";
+import { assumptionsOf, type Doubt, doubtAbout, missingWord } from "./assumptions.ts";
 import { isLateEvent } from "./history.ts";
 import { type Invariant, type Needs, needsAreMet, type Violation } from "./invariant.ts";
-import { hasLsn, nameRecords, noteTerms } from "./recovery/elections.ts";
+import { noteTerms } from "./recovery/elections.ts";
+import { hasLsn, nameRecords } from "./recovery/record_names.ts";
 import { readingWith } from "./recovery/readings.ts";
 import { View } from "./view.ts";
 import { EMPTY_SOURCE } from "./view_parts.ts";
@@ -56,6 +57,8 @@ interface InvariantResult {
   checks: number;
   violations: number;
   found?: FirstViolation;
+  /** May that one be no violation after all? */
+  doubt?: Doubt | undefined;
 }
 
 /** Checks invariants on a trace, event by event. */
@@ -66,7 +69,8 @@ export class TraceChecker {
   checks = 0;
   readonly #ownView: readonly View[];
   readonly #results: readonly InvariantResult[];
-  readonly #found: FirstViolation[] = [];
+  /** In the order of the lines that violate them. */
+  readonly #violated = new Set<InvariantResult>();
   /** Events that name a volume have a view each. */
   readonly #views = new Map<string, View>();
   /** Did a volume that was deleted since have a record that ends a mini-transaction? */
@@ -201,7 +205,9 @@ export class TraceChecker {
 
   /** The first violation of each invariant that the trace can show so far, in the order of lines. */
   get violations(): readonly FirstViolation[] {
-    return this.#found.filter(({ invariant }) => this.#lacking(invariant).length === 0);
+    return [...this.#violated]
+      .filter(({ invariant, doubt }) => this.#lacking(invariant).length === 0 && !doubt?.())
+      .map(({ found }) => found!);
   }
 
   /** The verdicts, in the order of the invariants. */
@@ -224,10 +230,14 @@ export class TraceChecker {
         this.checks += finding;
       } else {
         result.violations++;
-        if (result.found !== undefined) continue;
+        if (result.found !== undefined && !result.doubt?.()) continue;
+        const doubt = doubtAbout(invariant, view, event);
+        if (result.found !== undefined && doubt?.()) continue;
         const unless = missingWord(invariant, view, event);
         result.found = { invariant, line, event, violation: finding, ...unless && { unless } };
-        this.#found.push(result.found);
+        result.doubt = doubt;
+        this.#violated.delete(result);
+        this.#violated.add(result);
       }
     }
     if (view.terms?.isInDoubt) this.#beginDoubt();
@@ -243,7 +253,9 @@ export class TraceChecker {
     for (const result of this.#results) {
       const { assumesNewLsns, needs } = result.invariant;
       if (!assumesNewLsns || !needs.some((kinds) => kinds.includes("recovery"))) continue;
+      this.#violated.delete(result);
       delete result.found;
+      delete result.doubt;
       result.violations = 0;
     }
   }
@@ -276,7 +288,7 @@ export class TraceChecker {
     return needs.filter((kinds) => !kinds.some(isShown));
   }
 
-  #verdict({ invariant, check: _, found, ...counts }: InvariantResult): Verdict {
+  #verdict({ invariant, check: _, found, doubt, ...counts }: InvariantResult): Verdict {
     const lacks = this.#lacking(invariant);
     if (lacks.length > 0) {
       const unjudged = this.#whyNotShown(lacks[0]!);
@@ -285,8 +297,16 @@ export class TraceChecker {
       return { ...none, unjudged, lacks, ...unread.length > 0 && { unread } };
     }
     const leansOn = assumptionsOf(invariant, this.#allViews());
-    if (found !== undefined) return { invariant, ...counts, verdict: "violated", found, leansOn };
     const inDoubt = { invariant, ...counts, verdict: "unjudged", inDoubt: true } as const;
+    const why = doubt?.();
+    if (why !== undefined) {
+      return {
+        ...inDoubt,
+        violations: 0,
+        unjudged: `line ${found!.line} violates it unless ${why}`,
+      };
+    }
+    if (found !== undefined) return { invariant, ...counts, verdict: "violated", found, leansOn };
     if (invariant.assumesNewLsns && this.#isInDoubt) {
       return { ...inDoubt, unjudged: TERMS_NOT_TOLD };
     }
@@ -348,7 +368,8 @@ function whyAmbiguous({ code, on, whyInDoubt }: Invariant, view: View): string |
     !whyInDoubt?.(view) && others.some((other) => whyInDoubt?.(other));
   if (!isOpen) return undefined;
   return `it depends on which of several records with one LSN a new leader has, first at line ${line}: ` +
-    "write a `recovery` line for each election, with the leader's copy as `by`";
+    "write the term of each record as its `vepoch`, and a `recovery` line for each election, with " +
+    "the leader's copy as `by`";
 }
 
 /** Limits on the time and the memory that an ambiguous trace takes. */

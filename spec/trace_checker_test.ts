@@ -343,14 +343,13 @@ describe("a verdict says what it leans on that the trace does not show", () => {
     const byScls = exampleTrace("write,scl,commit-acked", THREE_COPIES, ...commit(5, "scl"));
     assertEquals(leansOn(byScls, "D1"), [reports, earlier]);
     const reported = ["scl seg=a1 lsn=1", "scl seg=b1 lsn=1", "commit-acked txn=t scn=1"];
-    const early = ["scl seg=a1 lsn=1", "commit-acked txn=s scn=1"];
-    assertEquals(
-      leansOn(exampleTrace("scl,commit-acked", THREE_COPIES, ...early, ...reported.slice(1)), "C2"),
-      [reports, "copies that had not reported yet had the first commits"],
+    const degraded = exampleTrace(
+      "scl,commit-acked",
+      THREE_COPIES,
+      "group pg=p0 members=a1@A,b1@B write=2/all read=1/all",
+      ...reported,
     );
-    const elected = exampleTrace("scl,commit-acked", THREE_COPIES, ...reported)
-      .replace("clock=order", "clock=order terms");
-    assertEquals(leansOn(elected, "D1"), [reports, "a new leader writes over no commit"]);
+    assertEquals(leansOn(degraded, "D1"), [reports, "no further AZ is lost"]);
     assertEquals(leansOn(byScls, "C1"), [
       reports,
       "VDL is the last CPL that the copies have proved durable",

@@ -45,6 +45,8 @@ export interface ViewOptions {
 export interface Reading {
   /** For each ambiguity, the index of the record that was chosen. */
   readonly choices: Map<string, number>;
+  /** The record that each choice meant at each LSN. */
+  readonly chosen: Map<string, Lsn>;
   /** The choices of readings that part from this one at the current line. */
   readonly untried: Map<string, number>[];
   /** The codes of the invariants that were violated since the first ambiguous line. */
@@ -69,6 +71,10 @@ export class View extends ViewParts {
   perhapsSeen: Lsn = NO_LSN;
   /** Did a recovery take that LSN back? */
   mayHaveLostSeen = false;
+  /** Why acknowledged commits may have been lost when SCLs fell, where no `write` is shown. */
+  whyTakenBack: string | undefined;
+  /** Up to two volume epochs that acks were sent in, where no `write` is shown. */
+  readonly ackEpochs = new Set<number>();
   /** Did a record say what it undoes, though no `rolled-back` is shown? */
   followsUndo = false;
   /** The node that recorded the last `write`, if that is recorded. */

@@ -204,6 +204,7 @@ export const EVENTS = {
       "micros?",
       "When `txn` committed, by its commit record; restores to a time use it. In microseconds.",
     ],
+    vepoch: ["number?", "The volume epoch of its writer: in a log with `terms`, its term."],
   }],
   ship: ["An instance sent a record to a copy.", { seg: SEGMENT, lsn: RECORD, ...EPOCHS }],
   receive: [

@@ -16,6 +16,7 @@ import {
   type Violation,
   violation,
 } from "../invariant.ts";
+import { areLeadersTold } from "../recovery/elections.ts";
 import { oldCommitsIn } from "../recovery/old_commits.ts";
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
@@ -33,7 +34,7 @@ export interface Reliance {
 }
 
 /** The events that can take the last copies of a record away. */
-type LossEvent = EventOf<"disk-loss" | "discard" | "truncate" | "group" | "write">;
+type LossEvent = EventOf<"disk-loss" | "discard" | "truncate" | "scl" | "group" | "write">;
 
 /** A record that an event takes away. */
 interface LostRecord {
@@ -51,7 +52,7 @@ interface LostRecord {
  * counts no check, since one was counted when the promise was made.
  */
 export function checkNothingIsLost(reliance: Reliance): EventChecks {
-  const kinds = ["disk-loss", "discard", "truncate", "group", "write"] as const;
+  const kinds = ["disk-loss", "discard", "truncate", "scl", "group", "write"] as const;
   return checkAll(kinds, (view, event): Finding => {
     const upto = reliance.upto(view);
     const lost = upto === undefined ? undefined : findLost(view, event, upto);
@@ -85,6 +86,8 @@ function findLost(view: View, event: LossEvent, upto: Lsn): LostRecord | undefin
       return lostWithDisk(view, event.seg, upto, "seg");
     case "truncate":
       return lostByTruncation(view, event, upto);
+    case "scl":
+      return lostByLowerScl(view, event, upto);
     case "group":
       return lostByChange(view, event, upto);
     case "write":
@@ -103,9 +106,33 @@ function lostWithDisk(
   if (group === undefined || !view.areHoldersVisible()) return undefined;
   const others = group.segments.filter((seg) => seg !== node);
   const record = firstOnNone(view, group.pg, others, { above: floorOfHeld(view, node), upto });
-  if (record === undefined || !mayHold(view, node, record.lsn)) return undefined;
+  if (record === undefined) return undefined;
+  const isFromBefore = record.lsn <= (view.log.chain(group.pg)?.start ?? NO_LSN) &&
+    !view.segment(node).beganEmpty;
+  if (!isFromBefore && !mayHold(view, node, record.lsn)) return undefined;
   const why = `no other member of ${group.pg} has R, and no read quorum finds it any more`;
   return { record, what: `The disk of ${node} was the last with`, why, field };
+}
+
+/** An SCL that falls without a restart shows a truncation that no line tells of. */
+function lostByLowerScl(
+  view: View,
+  { seg, lsn }: EventOf<"scl">,
+  upto: Lsn,
+): LostRecord | undefined {
+  const copy = view.segment(seg);
+  if (lsn >= copy.scl || lsn >= upto || copy.mayReportLess) return undefined;
+  const group = view.config.groupOf(seg);
+  const chain = view.chainOf(seg);
+  const record = chain ? firstAbove(view, chain, lsn, upto) : unseenRecord(view, upto);
+  if (!group || !record || record.lsn > minLsn(upto, copy.scl)) return undefined;
+  const keeps = (other: SegmentId) => {
+    const { hasTakenBack, scl } = view.segment(other);
+    return other !== seg && mayHold(view, other, record.lsn) && !(hasTakenBack && scl < record.lsn);
+  };
+  if (group.segments.some(keeps)) return undefined;
+  const why = `each member of ${group.pg} that had R has lost it, or has taken back its SCL`;
+  return { record, what: `${seg} is the last to take back`, why, field: "lsn" };
 }
 
 /** A segment that truncated a record reports it as missing to a recovery. */
@@ -198,11 +225,14 @@ function writtenOver(
 }
 
 /**
- * The first record of a group above a point. One record stands for all that are forgotten: that at
- * `upto`, on which somebody relies, or else the last of them.
+ * The first record of a group above a point. One record stands for all that are forgotten or from
+ * before the trace: that at `upto`, on which somebody relies, or else the last of them.
  */
 function firstAbove({ log }: View, chain: GroupLog, point: Lsn, upto: Lsn): LogRecord | undefined {
   const { lastForgotten, floor, first, start } = chain;
+  if (point < upto && upto <= start && log.chains.size === 1 && chain.last !== undefined) {
+    return new LogRecord({ lsn: upto, pg: chain.last.pg, prev: point, cpl: true });
+  }
   if (point > floor) {
     const record = log.record(point);
     return record !== undefined && record.pg === first?.pg ? record.next : chain.above(point)[0];
@@ -226,6 +256,11 @@ function firstOnNone(
   const chain = view.log.chain(pg);
   const isHeld = (lsn: Lsn) => segments.some((segment) => mayHold(view, segment, lsn));
   if (chain === undefined) return isHeld(upto) ? undefined : unseenRecord(view, upto);
+  if (upto <= chain.start && view.config.size === 1) {
+    // Every disk that is left may have what was written before the trace began.
+    const isGone = segments.every((segment) => view.segment(segment).beganEmpty && !isHeld(upto));
+    return isGone ? new LogRecord({ lsn: upto, pg, prev: NO_LSN, cpl: true }) : undefined;
+  }
   let at = firstAbove(view, chain, above, upto);
   if (at === undefined) return undefined;
   for (const segment of segments) {
@@ -255,10 +290,8 @@ export function truncatedReadQuorum(view: View, lsn: Lsn): readonly SegmentId[] 
 export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | undefined {
   const { config, log } = view;
   if (upto === undefined) return undefined;
-  if (view.terms?.takenBackOn !== undefined) {
-    return `${view.terms.takenBackOn} took back an SCL that covered what clients rely on, and may ` +
-      "have other records in its place";
-  }
+  const unseen = whyRecordsUnknown(view) ?? view.whyTakenBack;
+  if (unseen !== undefined) return unseen;
   for (const group of config.groups) {
     const { pg } = group;
     const segments = readSegments(group);
@@ -282,12 +315,43 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
       return `each full segment of group ${pg} came back empty, and none is shown to have its blocks ` +
         "again: tail segments keep only the log";
     }
+    const leader = view.terms?.leader === "replaced" ? view.instances.writer : undefined;
+    if (leader !== undefined && !canReach(view, group, leader, lsn)) {
+      return `${leader} has taken over, and is not shown to have all that clients rely on`;
+    }
     const rival = electableWithout(view, lsn, view.durability.volumePoint());
     if (rival) {
       return `${rival} lacks what clients rely on, and has a later term by which it may be elected`;
     }
   }
   return undefined;
+}
+
+/** Where a new leader may give an LSN again, only `write` lines tell which record a report means. */
+export function whyRecordsUnknown(view: View): string | undefined {
+  if (view.isVisible("write")) return undefined;
+  const { terms, hasRecovered } = view;
+  const mayBeReused = terms?.areUsed
+    ? hasRecovered || terms.leader !== "writes" || !areLeadersTold(view)
+    : view.ackEpochs.size > 1 && !view.isVisible("recovery") && view.config.lal === undefined;
+  return mayBeReused
+    ? "a new leader may have written over a commit, and the trace does not show `write`"
+    : undefined;
+}
+
+/** A segment reports a lower SCL than before: is any left that is shown to have what was promised? */
+export function noteLoweredScl(view: View): void {
+  if (!view.isVisible("write")) {
+    view.whyTakenBack ??= whyPerhapsLost(view, view.commits.lastAcked?.scn);
+  }
+}
+
+/** Does a writer have a record as a segment, or else can it get it from one that is up? */
+function canReach(view: View, group: GroupConfig, writer: string, lsn: Lsn): boolean {
+  if (group.has(writer)) return mayHold(view, writer, lsn);
+  return group.members.some(({ segment, az }) =>
+    mayHold(view, segment, lsn) && !view.faults.isDown(segment, az)
+  );
 }
 
 function hasTails({ segments, fullSegments }: GroupConfig): boolean {

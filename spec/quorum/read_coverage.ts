@@ -8,6 +8,7 @@ import {
   isAnnulled,
   type Lsn,
   meets,
+  NO_LSN,
   type PgId,
   type QuorumRule,
   type SegmentId,
@@ -34,16 +35,18 @@ export function* segmentsWithoutRecord(
 ): Generator<readonly SegmentId[]> {
   const copies = members.map(({ segment }) => segment);
   const chain = view.log.chain(group.pg);
-  // Stores alone do not tell which records were written.
-  const areRecordsVisible = view.isVisible("write") || view.isVisible("scl") ||
-    view.isVisible("ack");
-  if (!view.areHoldersVisible() || !areRecordsVisible) {
+  const without = (lsn: Lsn) => copies.filter((copy) => !view.holds(copy, lsn));
+  if (!view.areHoldersVisible()) {
     yield copies;
+  } else if (chain === undefined && !view.isVisible("scl") && !view.isVisible("ack")) {
+    // Stores alone do not tell in which order records were written: ask for the last of each segment.
+    for (const lsn of group.segments.map((segment) => view.held(segment).ceiling)) {
+      if (lsn !== NO_LSN && group.isWriteQuorum((seg) => view.holds(seg, lsn))) yield without(lsn);
+    }
   } else if (chain === undefined) {
     const point = pgclByScls(view, group);
     yield copies.filter((copy) => knownScl(view, copy) < point);
   } else {
-    const without = (lsn: Lsn) => copies.filter((copy) => !view.holds(copy, lsn));
     if (chain.lastForgotten !== undefined) yield without(chain.lastForgotten.lsn);
     let at = firstGapOf(view, chain, copies, (lacking) => meets(read, lacking, members));
     for (; at !== undefined; at = at.next) {

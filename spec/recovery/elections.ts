@@ -1,6 +1,6 @@
 /**
- * Resolves the LSNs of a log with terms to records, which are identified by term and LSN. It goes
- * by the epochs in events, by the truncations of each segment, and by the order of lines.
+ * Elections in a log with terms: whether a trace has terms, which line shows a new leader, and what
+ * that does to the log.
  *
  * @module
  */
@@ -11,41 +11,22 @@ import {
   minLsn,
   NO_LSN,
   type SegmentId,
-  type TxnId,
 } from "../../model/basics.ts";
-import { allFieldsOf, type EventOf, KINDS, type TraceEvent } from "../../traces/mod.ts";
-import { highestExposedVdl, isFromFormerWriter } from "../history.ts";
+import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import { everySegment, highestExposedVdl, isFromFormerWriter } from "../history.ts";
 import type { View } from "../view.ts";
 import { LogRecord } from "../writer/log.ts";
 import { abandonReadings, chooseRecord } from "./readings.ts";
-import { type AbsentRecord, LSN_BITS, plainLsn, termBits, Terms } from "./terms.ts";
-
-/** The fields of each kind that hold an LSN. */
-const LSN_FIELDS: ReadonlyMap<string, readonly string[]> = new Map(
-  KINDS.filter((kind) => kind !== "lal").map((kind) => [
-    kind,
-    allFieldsOf(kind).filter(({ type }) => type === "lsn").map(({ name }) => name),
-  ]),
-);
-
-/** Do events of this kind name a record? */
-export function hasLsn(kind: string): boolean {
-  return (LSN_FIELDS.get(kind)?.length ?? 0) > 0;
-}
-
-/** The event with each LSN qualified by its term; unchanged if the log has no terms. */
-export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
-  const { terms } = view;
-  if (!terms?.areUsed) return event;
-  if (view.named?.event === event) return view.named.as as E;
-  const named: Record<string, unknown> = { ...event };
-  const nameIn = namerOf(view, terms, event);
-  for (const field of LSN_FIELDS.get(event.kind) ?? []) {
-    if (named[field] !== undefined) named[field] = nameIn(named[field] as Lsn, field);
-  }
-  view.named = { event, as: named as unknown as TraceEvent };
-  return named as unknown as E;
-}
+import {
+  heldAt,
+  isInLog,
+  likeliestRecord,
+  MAX_INDEX,
+  nameRecords,
+  presentTerm,
+  termIn,
+} from "./record_names.ts";
+import { type AbsentRecord, plainLsn, Terms } from "./terms.ts";
 
 // Whether the log has terms.
 
@@ -53,22 +34,38 @@ export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
 export function noteTerms(view: View, event: TraceEvent): void {
   const { kind } = event;
   if (kind === "write") {
+    if (event.vepoch !== undefined && !view.terms?.areUsed) noteEpoch(view, event.vepoch);
     // A store with a LAL reuses no LSN.
     if (view.terms !== undefined || view.config.lal === undefined) noteLeader(view, event);
   } else if (kind === "recovery") noteRecovery(view, event);
-  else if (view.terms?.use === "undeclared" && kind === "scl") {
-    noteScl(view, view.terms, event);
-  } else if (view.terms?.leader === "replaced" && kind === "scl") {
-    noteTakenBack(view, view.terms, event);
+  else if (view.terms === undefined) return;
+  else if (kind === "scl") {
+    (view.terms.areUsed ? noteFallenScl : noteScl)(view, view.terms, event);
+  } else if (view.terms.areUsed && "seg" in event && "vepoch" in event) {
+    noteRequestEpoch(view, view.terms, event);
   }
 }
 
-/** Without `write` events, an SCL that falls below what was promised may show a lost commit. */
-function noteTakenBack(view: View, terms: Terms, { seg, lsn }: EventOf<"scl">): void {
-  if (view.isVisible("write")) return;
+/** Where no line tells of leaders, the epoch of a request to a segment shows a new one. */
+function noteRequestEpoch(view: View, terms: Terms, event: TraceEvent): void {
+  const { vepoch = 0, lsn = NO_LSN } = event as Partial<EventOf<"store">>;
+  if (terms.hasGuessedTerm && vepoch < terms.vepoch) {
+    // An old leader cannot send a record that only the new one wrote.
+    const name = terms.nameIn(vepoch, lsn);
+    terms.isGuessContested ||= terms.isAbsent(name) && terms.absent(name) === undefined;
+  }
+  terms.hasRequestEpochs ||= !view.isVisible("volume-epoch") && !view.isVisible("recovery");
+  const isNew = terms.vepoch > 0 && vepoch > terms.vepoch;
+  if (isNew && !areLeadersTold(view) && !terms.hasGuessedTerm) terms.replaceLeader();
+}
+
+/** So does an SCL that falls. Nothing tells which of several records with that LSN the leader has. */
+function noteFallenScl(view: View, terms: Terms, { seg, lsn }: EventOf<"scl">): void {
   const { scl, mayReportLess } = view.segment(seg);
-  const promised = plainLsn(highestPromised(view));
-  if (!mayReportLess && lsn < promised && promised <= plainLsn(scl)) terms.takenBackOn ??= seg;
+  if (lsn >= plainLsn(scl) || mayReportLess || view.isVisible("truncate")) return;
+  if (areLeadersTold(view) || lsn < plainLsn(highestExposedVdl(view))) return;
+  terms.replaceLeader();
+  if (terms.absentAt(lsn).length > 0) abandonReadings(view);
 }
 
 /** Without `write` events, an SCL among the annulled LSNs may show that they are reused. */
@@ -137,23 +134,41 @@ function noteLeader(view: View, event: EventOf<"write">): void {
   terms.areInLsns ||= hasOtherTermInLsn(view, event);
   // An LSN that holds its term is given once.
   if (terms.leader === "elected" && terms.absentAt(event.lsn).length > 0) terms.areInLsns = false;
+  terms.isGuessContested ||= terms.hasGuessedTerm && contestsGuess(view, terms, event);
   const own = ownEpochOf(view, terms, event);
   if (own !== undefined) return noteOwnEpoch(view, terms, event, own);
   terms.election = electionBefore(view, terms, event);
   const { end = event.prev } = view.log.chain(event.pg) ?? {};
   if (isUntoldRival(view, terms, event, end)) abandonReadings(view);
+  if (terms.election !== undefined && !terms.areInLsns) {
+    terms.hasGuessedTerm = true;
+    terms.isGuessContested ||= event.by !== undefined && terms.isAbsent(terms.election.from);
+  }
   if (event.by === undefined || terms.nameOf(event.prev) !== end) return;
   const isFormer = isFromFormerWriter(view, event);
-  if (terms.formerEpochOf(event.by, isFormer) === undefined) terms.lead(event.by);
+  if (terms.formerEpochOf(event.by, isFormer) !== undefined) return;
+  // The node that told of the election may be a voter, or the leader.
+  terms.hasGuessedTerm ||= terms.leader === "elected" && !terms.areInLsns &&
+    terms.wasLedByAnother(event.by, terms.vepoch);
+  terms.lead(event.by);
+}
+
+/** Does another writer go on from a record that was set aside, or is it the one that was promoted? */
+function contestsGuess(view: View, terms: Terms, { by, prev }: EventOf<"write">): boolean {
+  if (by === undefined || by === view.lastWriteBy) return false;
+  const wasDeposed = (terms.epochOf(by) ?? terms.vepoch) < terms.vepoch;
+  return terms.absentAt(prev).length > 0 || wasDeposed && by === view.instances.writer;
 }
 
 /**
- * The term of a record, where no election is recorded: the volume epoch with which its writer opened
- * the volume, or that it has entered as a segment. One that names the epoch of another leader has not
- * told its own.
+ * The term of a record: its `vepoch` or, where no election is recorded, the volume epoch with which its
+ * writer opened the volume, or that it has entered as a segment. One that names the epoch of another
+ * leader has not told its own.
  */
-function ownEpochOf(view: View, terms: Terms, { by }: EventOf<"write">): number | undefined {
-  if (by === undefined || terms.areInLsns || view.isVisible("recovery")) return undefined;
+function ownEpochOf(view: View, terms: Terms, event: EventOf<"write">): number | undefined {
+  const { by, vepoch } = event;
+  if (terms.areInLsns) return undefined;
+  if (vepoch !== undefined || by === undefined || view.isVisible("recovery")) return vepoch;
   const opened = view.instances.vepoch > 0 ? terms.epochOf(by) ?? 0 : 0;
   const entered = view.config.wasSegment(by) ? view.points.epoch(`volume on ${by}`) : 0;
   return Math.max(opened, terms.wasLedByAnother(by, entered) ? 0 : entered) || undefined;
@@ -179,8 +194,10 @@ function noteOwnEpoch(view: View, terms: Terms, event: EventOf<"write">, vepoch:
 function isUntoldRival(view: View, terms: Terms, event: EventOf<"write">, end: Lsn): boolean {
   const { by, prev } = event;
   const other = view.lastWriteBy;
-  if (by === undefined || other === undefined || by === other) return false;
-  if (terms.areInLsns || view.instances.vepoch > 0) return false;
+  if (by === undefined || other === undefined || by === other || terms.areInLsns) return false;
+  // The report by which it seemed to follow may have been of its own record.
+  if (terms.hasSteppedDown(by) && terms.absentAt(prev).length > 0) return true;
+  if (view.instances.vepoch > 0) return false;
   const hasLed = terms.epochOf(by) !== undefined;
   const isNumbered = view.isVisible("recovery") || view.isVisible("volume-epoch");
   if (hasLed && !isNumbered && by !== view.instances.writer) return true;
@@ -224,14 +241,14 @@ function electionBefore(
   // The first record of one of several groups follows no record of the others.
   const end = log.chain(event.pg)?.end ?? (view.config.size > 1 ? here : undefined);
   if (!log.isStarted) return undefined;
-  const isTold = KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));
+  const isTold = areLeadersTold(view);
   const isNew = terms.areInLsns
-    ? (here !== end || terms.leader === "replaced") && termIn(lsn) > presentTerm(view)
-    : terms.leader === "replaced" ||
-      !isTold && here !== end && isInLog(view, here);
+    ? termIn(lsn) > presentTerm(view)
+    : terms.leader === "replaced" || !isTold && here !== end && isInLog(view, here) ||
+      !isTold && event.by !== view.lastWriteBy && terms.absentAt(prev).length > 0;
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
   const from = predecessorOf(view, terms, event);
-  if (from === end) return undefined;
+  if (from === end && !terms.areInLsns) return undefined;
   // Where no line tells of epochs, the first leader had epoch 1 at least.
   const told = view.isVisible("volume-epoch") ? view.highestEpoch : 2;
   const vepoch = Math.max(recoveries.vepoch + 1, terms.areInLsns ? Number(termIn(lsn)) : told);
@@ -241,37 +258,18 @@ function electionBefore(
 /** The record from which a new leader goes on: its own with that LSN, or else that of any member. */
 function predecessorOf(view: View, terms: Terms, { prev, pg, by }: EventOf<"write">): Lsn {
   const [own] = by !== undefined && view.config.wasSegment(by) ? heldAt(view, prev, [by]) : [];
-  const here = terms.nameOf(prev);
-  const latest = isInLog(view, here) ? here : anyNameOf(terms, prev);
+  const latest = likeliestRecord(view, terms, prev);
   const possible = view.areHoldersVisible()
     ? heldAt(view, prev, view.config.group(pg)?.segments ?? [])
     : terms.absentAt(prev);
   return own ?? chooseRecord(view, `write ${terms.vepoch} ${terms.takeovers}`, latest, possible);
 }
 
-/** The records with an LSN that any of these segments holds: the present one, then the latest. */
-function heldAt(view: View, lsn: Lsn, segments: readonly SegmentId[]): Lsn[] {
-  const terms = view.terms!;
-  const here = terms.nameOf(lsn);
-  const isHeld = isInLog(view, here) && segments.some((segment) => view.holds(segment, here));
-  const absent = terms.absentAt(lsn)
-    .filter((name) => segments.some((segment) => terms.absent(name)!.holders.has(segment)));
-  return [...isHeld ? [here] : [], ...absent.reverse()];
-}
-
 const KINDS_TELLING_OF_LEADERS = ["recovery", "volume-epoch", "open", "promote"] as const;
 
-const MAX_INDEX = 2n ** 32n - 1n;
-
-/** The term in the upper half of an LSN such as `3/2`. */
-export function termIn(lsn: Lsn): bigint {
-  return plainLsn(lsn) >> 32n;
-}
-
-function presentTerm({ recoveries, log, terms }: View): bigint {
-  const last = termIn(log.last?.lsn ?? log.floor);
-  const elected = terms?.firstTerm ?? BigInt(recoveries.vepoch);
-  return last > elected ? last : elected;
+/** Does the trace show a kind of event that tells of a new leader? */
+export function areLeadersTold(view: View): boolean {
+  return KINDS_TELLING_OF_LEADERS.some((kind) => view.isVisible(kind));
 }
 
 /**
@@ -316,120 +314,6 @@ function presumeTerms(view: View, terms: Terms): void {
   terms.use = "presumed";
   terms.isInDoubt = true;
   recoveries.annulNothing();
-}
-
-// Which record an LSN means.
-
-type Namer = (lsn: Lsn, field: string) => Lsn;
-
-function namerOf(view: View, terms: Terms, event: TraceEvent): Namer {
-  const inPresentLog: Namer = (lsn) => terms.nameOf(lsn);
-  switch (event.kind) {
-    case "write": {
-      const { election } = terms;
-      if (election !== undefined) {
-        return (lsn, field) => field === "lsn" ? termBits(election.vepoch) | lsn : election.from;
-      }
-      return oldWriterNamer(view, terms, event) ?? inPresentLog;
-    }
-    case "recovery":
-      return (lsn, field) =>
-        field === "to" ? terms.nameOf(lsn) : lastOfLeader(view, terms, { ...event, from: lsn });
-    case "truncate":
-      return inPresentLog;
-    case "commit-requested":
-    case "commit-acked":
-    case "commit-noted":
-      return (lsn) => recordOf(event.txn, view, terms, lsn);
-    default:
-      return "seg" in event && event.seg !== undefined
-        ? (lsn) => recordOn(event.seg!, event, view, terms, lsn)
-        : (lsn) => isInLog(view, terms.nameOf(lsn)) ? terms.nameOf(lsn) : anyNameOf(terms, lsn);
-  }
-}
-
-function isInLog({ log }: View, name: Lsn): boolean {
-  return log.record(name) !== undefined || name <= log.floor;
-}
-
-function anyNameOf(terms: Terms, lsn: Lsn): Lsn {
-  return terms.absentAt(lsn).at(-1) ?? terms.nameOf(lsn);
-}
-
-/**
- * Resolves the LSNs of a deposed writer that does not know it yet; undefined for the current one.
- */
-function oldWriterNamer(view: View, terms: Terms, event: EventOf<"write">): Namer | undefined {
-  const { lsn, prev } = event;
-  const isFormer = isFromFormerWriter(view, event);
-  const vepoch = event.by === undefined ? undefined : terms.formerEpochOf(event.by, isFormer);
-  if (!terms.areInLsns && vepoch !== undefined) return (lsn) => terms.nameIn(vepoch, lsn);
-  const before = terms.absentAt(prev).at(-1);
-  const isOld = isFormer || terms.areInLsns && termIn(lsn) < presentTerm(view) ||
-    before !== undefined && prev < lsn && !isInLog(view, terms.nameOf(prev));
-  if (!isOld) return undefined;
-  const last = before ?? terms.nameOf(prev);
-  const term = terms.areInLsns ? termIn(lsn) << LSN_BITS : last - plainLsn(last);
-  return (lsn, field) => field === "lsn" ? term | lsn : anyNameOf(terms, lsn);
-}
-
-/**
- * The last record of a new leader: that of the node that reports the election, or else that of a
- * voter, most likely the one with the latest term.
- */
-function lastOfLeader(view: View, terms: Terms, event: EventOf<"recovery">): Lsn {
-  const { from, by = "" } = event;
-  const responders = view.config.wasSegment(by) ? [by] : event.responders;
-  const here = terms.nameOf(from);
-  const names = [...isInLog(view, here) ? [here] : [], ...terms.absentAt(from)];
-  const held = heldAt(view, from, responders);
-  const latest =
-    (held.length > 0 ? held : names).reduce((one, other) => maxLsn(one, other), NO_LSN) || here;
-  if (view.config.wasSegment(by) || view.reading?.assumesLatest) return latest;
-  return chooseRecord(view, `recovery ${event.vepoch}`, latest, held);
-}
-
-/** The commit record of a transaction with this LSN. */
-function recordOf(txn: TxnId, { log }: View, terms: Terms, lsn: Lsn): Lsn {
-  const here = terms.nameOf(lsn);
-  if (log.record(here)?.commits === txn) return here;
-  return terms.absentAt(lsn).findLast((name) => terms.absent(name)!.record.commits === txn) ?? here;
-}
-
-/** The record with this LSN that a line about a segment means. */
-function recordOn(
-  segment: SegmentId,
-  event: TraceEvent,
-  view: View,
-  terms: Terms,
-  lsn: Lsn,
-): Lsn {
-  const here = terms.nameOf(lsn);
-  const names = terms.absentAt(lsn);
-  const own = names.findLast((name) => terms.absent(name)!.holders.has(segment));
-  const absent = isInLog(view, here) ? undefined : own ?? names.at(-1);
-  if (terms.areInLsns) return absent ?? here;
-  // A leader that has not written yet may have records that its predecessor lacked.
-  const fromLeader = () => {
-    if (terms.leader !== "replaced" || view.isVisible("recovery")) return absent ?? here;
-    const held = heldAt(view, lsn, view.config.groupOf(segment)?.segments ?? []);
-    return chooseRecord(view, `on ${segment} ${terms.takeovers}`, absent ?? here, held);
-  };
-  if ("vepoch" in event && event.vepoch !== undefined) {
-    return event.vepoch > terms.vepoch ? fromLeader() : terms.nameIn(event.vepoch, lsn);
-  }
-  // A segment whose truncations are recorded still has every record that it did not truncate.
-  if (own !== undefined && terms.tellTruncations) return own;
-  // Where stores are recorded, one of them would have replaced the record.
-  if (own !== undefined && event.kind === "scl" && view.isVisible("store")) return own;
-  const installed = view.points.epoch(`volume on ${segment}`);
-  const isBehind = terms.tellTruncations || installed === 0 && view.isVisible("volume-epoch");
-  const next = isBehind && names.length > 0 ? terms.continuing(segment, lsn) : undefined;
-  if (next) return next;
-  if (installed > 0 && installed < terms.vepoch) return terms.nameIn(installed, lsn);
-  return own !== undefined && installed === 0 && view.isVisible("volume-epoch")
-    ? own
-    : fromLeader();
 }
 
 // Elections.
@@ -486,9 +370,15 @@ export function cutOf(view: View, event: EventOf<"recovery">): EventOf<"recovery
   terms.tellTruncations ||= !terms.areInLsns && view.isVisible("truncate");
   const { from } = takenBack(view, event);
   let before = from;
+  // A segment that is no member now may become one again.
+  const segments = [...everySegment(view)].map((seg) => ({ seg, fork: terms.forkOn(seg) }));
   for (const record of view.log.above(from)) {
-    const members = view.config.group(record.pg)?.segments ?? [];
-    const holders = new Set(members.filter((segment) => view.holds(segment, record.lsn)));
+    const { lsn, pg } = record;
+    const holders = new Set<SegmentId>();
+    for (const { seg, fork = lsn } of segments) {
+      const isOfGroup = (view.config.groupOf(seg)?.pg ?? pg) === pg;
+      if (isOfGroup && lsn <= fork && view.holds(seg, lsn)) holders.add(seg);
+    }
     terms.setAside({ record, before, holders });
     before = record.lsn;
   }

@@ -7,10 +7,11 @@
  */
 import type { Lsn } from "../../model/basics.ts";
 import type { Reading, View } from "../view.ts";
+import { plainLsn } from "./terms.ts";
 
 /** A reading that makes these choices, and takes the likeliest record elsewhere. */
 export function readingWith(choices: Map<string, number>, violated: Iterable<string>): Reading {
-  return { choices, violated: new Set(violated), untried: [], others: [] };
+  return { choices, chosen: new Map(), violated: new Set(violated), untried: [], others: [] };
 }
 
 /**
@@ -25,12 +26,15 @@ export function chooseRecord(
 ): Lsn {
   const names = [...new Set([likeliest, ...possible])];
   if (names.length === 1 || view.reading?.isAbandoned) return likeliest;
-  const { choices, untried } = view.reading ??= readingWith(new Map(), []);
+  const { choices, chosen, untried } = view.reading ??= readingWith(new Map(), []);
   if (!choices.has(question)) {
     for (let i = 1; i < names.length; i++) untried.push(new Map(choices).set(question, i));
     choices.set(question, 0);
   }
-  return names[choices.get(question)!] ?? likeliest;
+  // The records to choose from may be others by the next line.
+  const key = `${question} at ${plainLsn(likeliest)}`;
+  if (!chosen.has(key)) chosen.set(key, names[choices.get(question)!] ?? likeliest);
+  return chosen.get(key)!;
 }
 
 /** No reading can be followed: from here on, nothing about records is judged. */

@@ -111,13 +111,19 @@ export class Terms {
   inferredEpoch: number | undefined = undefined;
   /** Are truncations recorded? Where LSNs hold their term: has one been seen? */
   tellTruncations = false;
-  /** A segment that dropped a promised record for a new leader, where no `write` shows which it has. */
-  takenBackOn: SegmentId | undefined = undefined;
+  /** Did only the order of lines tell which of several records a segment means? */
+  hasMatchedByOrder = false;
   /** The points that each node has announced under the present leader. */
   readonly announced = new AnnouncedPoints();
+  /** Was a writer taken for a new leader, though no line tells its term? */
+  hasGuessedTerm = false;
+  /** Did a writer go on from a record that such a leader lacks? Then that one may have been older. */
+  isGuessContested = false;
+  /** Does a request to a segment tell a volume epoch, though no line tells whose it is? */
+  hasRequestEpochs = false;
   #leaderName: string | undefined = undefined;
-  /** The volume epoch in which each leader was elected last. */
-  readonly #epochs = new Map<string, number>();
+  /** The volume epoch in which each leader was elected last; none once it has followed another. */
+  readonly #epochs = new Map<string, number | undefined>();
   /** The parts of the present log, lowest first. */
   readonly #parts: LogPart[] = [];
   /** The last part of the log with which each of the last leaders began. */
@@ -194,6 +200,11 @@ export class Terms {
     return this.#epochs.get(writer);
   }
 
+  /** Did a writer lead once, and seem to follow another since? */
+  hasSteppedDown(writer: string): boolean {
+    return this.#epochs.has(writer) && this.#epochs.get(writer) === undefined;
+  }
+
   /** The absent record with an LSN that continues the one which a segment holds. */
   continuing(segment: SegmentId, lsn: Lsn): Lsn | undefined {
     const held = this.#diverged.get(segment);
@@ -257,6 +268,12 @@ export class Terms {
     return this.#diverged.get(segment);
   }
 
+  /** The last record of the present log that a segment has, if it has absent ones behind that. */
+  forkOn(segment: SegmentId): Lsn | undefined {
+    const diverged = this.#diverged.get(segment);
+    return diverged && this.forkOf(diverged);
+  }
+
   /** A record is not in the log of the present leader. */
   setAside(absent: AbsentRecord): void {
     const name = absent.record.lsn;
@@ -265,7 +282,10 @@ export class Terms {
     const names = [...this.absentAt(lsn), name];
     this.#names.set(lsn, names);
     if (names.length > MAX_ABSENT_OF_ONE_LSN) this.#forget(names[0]!);
-    for (const segment of absent.holders) this.#diverged.set(segment, name);
+    for (const segment of absent.holders) {
+      const held = this.#diverged.get(segment);
+      if (held === undefined || held === absent.before) this.#diverged.set(segment, name);
+    }
     const [oldest] = this.#absent.keys();
     if (this.#absent.size > MAX_ABSENT_RECORDS) this.#forget(oldest!);
   }
@@ -281,7 +301,9 @@ export class Terms {
       const plain = plainLsn(lsn);
       if (this.nameOf(plain) !== lsn) this.#beginPart(before, lsn - plain);
       this.#forget(lsn);
-      for (const segment of holders) this.#diverged.delete(segment);
+      for (const segment of holders) {
+        if (this.#diverged.get(segment) === lsn) this.#diverged.delete(segment);
+      }
     }
     const part = this.#beginPart(end, termBits(vepoch));
     this.#beginnings = [...this.#beginnings.slice(1 - MAX_BEGINNINGS), { vepoch, part }];
@@ -306,12 +328,15 @@ export class Terms {
 
   /**
    * A segment reports a record of the current leader: its absent records from that LSN on are gone.
+   * One that both logs share tells that only as an SCL, which would cover them.
    */
-  replace(segment: SegmentId, name: Lsn): void {
+  replace({ kind, seg: segment, lsn: name }: EventOf<"store" | "gossip" | "ack" | "scl">): void {
     const led = segment === this.#leaderName ? undefined : this.#epochs.get(segment);
-    if (led !== undefined && BigInt(led) < name >> LSN_BITS) this.#epochs.delete(segment);
+    if (led !== undefined && BigInt(led) < name >> LSN_BITS) this.#epochs.set(segment, undefined);
     const diverged = this.#diverged.get(segment);
-    if (diverged !== undefined && plainLsn(name) <= plainLsn(diverged)) this.follow(segment);
+    if (diverged === undefined) return;
+    if (this.tellTruncations && plainLsn(name) > plainLsn(diverged)) return;
+    if (kind === "scl" || name > this.forkOf(diverged)) this.follow(segment);
   }
 
   /** A segment replaced the absent records that it had by those of the present leader. */

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { Lsn, SegmentId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
+import { noteLoweredScl } from "../quorum/losses.ts";
 import { countUnwritten, type View } from "../view.ts";
-import { noteFirstScl } from "../writer/unproved_acks.ts";
 
 /** A record is in the memory of a segment. Only a `store` or an SCL takes it out of that queue. */
 export function applyReceive(view: View, { seg, lsn }: EventOf<"receive">): void {
@@ -23,8 +23,7 @@ export function applyReceive(view: View, { seg, lsn }: EventOf<"receive">): void
 export function applyScl(view: View, event: EventOf<"scl">): void {
   const { seg, lsn } = event;
   const copy = view.segment(seg);
-  view.terms?.replace(seg, lsn);
-  if (view.commits.unreported !== undefined) noteFirstScl(view, event);
+  view.terms?.replace(event);
   if (copy.incoming.size > 0 && showsSclsOnly(view)) {
     const isStuck = lsn === copy.scl && !view.isVisible("write");
     for (const received of copy.incoming) {
@@ -32,11 +31,16 @@ export function applyScl(view: View, event: EventOf<"scl">): void {
       else if (isStuck) takeBehindHole(view, seg, received);
     }
   }
+  const isLower = lsn < copy.scl;
+  // Before it has any record, its SCL is 0 without a line.
+  copy.hasRepeatedScl ||= lsn === NO_LSN && !isLower && view.log.isStarted;
   copy.announce(lsn);
   view.reportedScls.report(seg, lsn);
+  if (isLower) noteLoweredScl(view);
 }
 
-function showsSclsOnly({ config }: View): boolean {
+/** Are SCLs all that a trace tells of what is on the disks? */
+export function showsSclsOnly({ config }: View): boolean {
   return config.declares("scl") === true && !config.declares("store") && !config.declares("ack");
 }
 
@@ -49,8 +53,9 @@ function takeBehindHole(view: View, seg: SegmentId, lsn: Lsn): void {
 }
 
 /** A record is on the disk of a segment, from the writer or from a peer. */
-export function applyStore(view: View, { kind, seg, lsn }: EventOf<"store" | "gossip">): void {
-  view.terms?.replace(seg, lsn);
+export function applyStore(view: View, event: EventOf<"store" | "gossip">): void {
+  const { kind, seg, lsn } = event;
+  view.terms?.replace(event);
   const copy = view.segment(seg);
   const isFromNowhere = copy.beganEmpty && kind === "store" && view.isVisible("receive") &&
     !copy.incoming.has(lsn);
@@ -60,13 +65,16 @@ export function applyStore(view: View, { kind, seg, lsn }: EventOf<"store" | "go
 }
 
 /** The writer has heard that a segment has a record, and every one up to an SCL. */
-export function applyAck(view: View, { seg, lsn, scl }: EventOf<"ack">): void {
-  view.terms?.replace(seg, lsn);
+export function applyAck(view: View, event: EventOf<"ack">): void {
+  const { seg, lsn, scl } = event;
+  view.terms?.replace(event);
   const acked = view.acks.of(seg);
   acked.raise(scl);
   acked.add(lsn);
   view.reportedScls.report(seg, scl, lsn);
   view.segments.get(seg)?.acknowledge(scl);
   if (view.hasForgotten) view.trustReportedScl(seg, scl);
-  if (view.writes === 0) countUnwritten(view);
+  if (view.writes > 0) return;
+  countUnwritten(view);
+  if (event.vepoch !== undefined && view.ackEpochs.size < 2) view.ackEpochs.add(event.vepoch);
 }

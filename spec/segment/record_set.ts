@@ -66,6 +66,11 @@ export class RecordSet {
     return this.#singles.values().reduce((low, lsn) => lsn <= low ? lsn - 1n : low, start);
   }
 
+  /** No record above here is in it. */
+  get ceiling(): Lsn {
+    return maxLsn(this.#upto, this.#top);
+  }
+
   add(lsn: Lsn): void {
     if (lsn <= this.#upto) return;
     this.#singles.add(lsn);

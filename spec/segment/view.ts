@@ -152,6 +152,8 @@ export class SegmentView {
   #damaged: Set<PageId> | undefined;
   /** Its SCL before a backtrack, for a later one that goes forward again. */
   #sclAside: Lsn | undefined;
+  /** The SCL of its last `scl` line, which no recovery lowers. */
+  #announced: Lsn | undefined;
   #had: { readonly is: RecordSet | undefined } | undefined;
   #learned: { readonly is: KnownAnnulments | undefined } | undefined;
   #epochHistory: EpochHistory | undefined;
@@ -163,6 +165,10 @@ export class SegmentView {
   mayReportLess = false;
   /** Did it ever announce a lower SCL than before? Traces only. */
   hasLoweredScl = false;
+  /** Did it do so last without a restart? Then it has dropped records. Traces only. */
+  hasTakenBack = false;
+  /** Did it ever announce the same one twice in a row? Traces only. */
+  hasRepeatedScl = false;
   /** The highest SCL in its acks since it started again, if it has sent one. Traces only. */
   sclAckedSinceRestart: Lsn | undefined = undefined;
   /** Records that a crash took from its memory, and that it did not receive again. Traces only. */
@@ -363,7 +369,9 @@ export class SegmentView {
 
   /** It announced that it is complete up to a point. */
   announce(scl: Lsn): void {
-    this.hasLoweredScl ||= scl < this.scl;
+    if (scl < this.scl) [this.hasLoweredScl, this.hasTakenBack] = [true, !this.mayReportLess];
+    this.hasRepeatedScl ||= scl === this.#announced;
+    this.#announced = scl;
     this.#scl = scl;
     this.mayReportLess = false;
     this.sclAckedSinceRestart = undefined;

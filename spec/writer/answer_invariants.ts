@@ -9,7 +9,7 @@ import { SIX_COPIES, THREE_COPIES } from "../example_traces.ts";
 import { invalidRangeAt } from "../history.ts";
 import { defineInvariant, type Finding, type Violation, violation } from "../invariant.ts";
 import { electableWithout } from "../quorum/losses.ts";
-import { termIn } from "../recovery/elections.ts";
+import { termIn } from "../recovery/record_names.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
 import type { CommitRecord } from "./view.ts";
 

@@ -7,6 +7,7 @@
 import { type Lsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { SIX_COPIES, TWO_GROUPS } from "../example_traces.ts";
+import { isFromFormerWriter } from "../history.ts";
 import {
   defineInvariant,
   type Finding,
@@ -19,7 +20,12 @@ import {
 } from "../invariant.ts";
 import { lsnText, withLsnsAsWritten } from "../lsn_text.ts";
 import { type RecordAtRisk, unseenRecord } from "../quorum/durability.ts";
-import { checkNothingIsLost, truncatedReadQuorum, whyPerhapsLost } from "../quorum/losses.ts";
+import {
+  checkNothingIsLost,
+  truncatedReadQuorum,
+  whyPerhapsLost,
+  whyRecordsUnknown,
+} from "../quorum/losses.ts";
 import { takenBack } from "../recovery/elections.ts";
 import { oldCommitsIn } from "../recovery/old_commits.ts";
 import type { View } from "../view.ts";
@@ -44,9 +50,16 @@ export const ackWaitsForVdl = defineInvariant({
     commit-acked txn=t1 scn=1
   `,
 }, {
-  "commit-acked"(view, { txn, scn = view.commits.scnOf(txn), async }) {
+  "commit-acked"(view, event) {
+    const { txn, scn = view.commits.scnOf(txn), async } = event;
     const vdl = view.knownVdl();
     if (scn === undefined || vdl === undefined || async) return 0;
+    // What a replaced writer announces is not kept: its VDL may be as high as the segments allow.
+    if (scn > vdl && isFromFormerWriter(view, event) && scn <= (view.durableCpl() ?? NO_LSN)) {
+      return 0;
+    }
+    // What lies before the first record is only taken to be durable.
+    if (scn <= view.log.start && !view.isVisible("vdl")) return 0;
     if (scn <= vdl) return checksUnlessReported(view, scn);
     const fact = view.isVisible("vdl")
       ? "the VDL announced last"
@@ -143,12 +156,13 @@ function checksUnlessReported({ durability }: View, scn: Lsn): number {
  * One commit that has no SCN, or rests on such reports, makes the verdict `unjudged`, however many
  * others passed.
  */
-function whyUnproved({ commits, durability }: View): string | undefined {
+function whyUnproved(view: View): string | undefined {
+  const { commits, durability } = view;
   if (commits.ackedWithoutScn !== undefined) {
     return `${commits.ackedWithoutScn} is acknowledged with neither an SCN nor a commit record: ` +
       "write its `scn`, or `async` if it changed nothing";
   }
-  return commits.whyDoubted ??
+  return commits.whyDoubted ?? (commits.lastAcked && whyRecordsUnknown(view)) ??
     durability.whyUnproved(commits.lastAcked?.scn ?? NO_LSN, "acknowledged");
 }
 
@@ -225,8 +239,10 @@ export const ackedCommitSurvives = defineInvariant({
   recovery: checkRecoveryKeepsAcked,
   write(view, event) {
     const lost = ACKED_STAYS.write!(view, event) || checkAckedWasWritten(view, event);
-    const { lsn, txn, undoes } = event;
-    if (lost !== 0 || undoes === undefined || txn === undefined) return lost;
+    const { lsn, undoes } = event;
+    if (lost !== 0 || undoes === undefined) return lost;
+    const txn = view.log.record(undoes)?.txn ?? event.txn;
+    if (txn === undefined) return 0;
     return checkNotAcked(view, txn, `LSN ${lsn} undoes LSN ${undoes}, a change of`, "undoes");
   },
   "rolled-back": (view, { txn }) => checkNotAcked(view, txn, "A rollback ends", "txn"),

@@ -366,6 +366,8 @@ export const pointsNeverGoBack = defineInvariant({
     if (lsn < scl && isLeaderNew && !view.isVisible("truncate") && lsn >= highestExposedVdl(view)) {
       return 0;
     }
+    // Without the records, nobody can tell whether the leader has those that the segment drops.
+    if (lsn < scl && areUsed && !view.isVisible("truncate") && !view.isVisible("write")) return 0;
     return mayReportLess && lsn < scl ? 1 : checkNotBelow(scl, lsn, `the SCL of ${seg}`);
   },
   pgcl: ({ points }, { pg, lsn }) => checkNotBelow(points.pgcl(pg), lsn, `the PGCL of group ${pg}`),

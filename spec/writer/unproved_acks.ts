@@ -1,11 +1,10 @@
 /**
- * Acknowledged commits that a trace without `write` lines can neither prove right nor wrong, though
- * something in it speaks against them.
+ * Acknowledged commits whose records are not in the log, so that a trace can prove them neither right
+ * nor wrong, though something in it speaks against them.
  *
  * @module
  */
 import type { Lsn, SegmentId } from "../../model/basics.ts";
-import type { EventOf } from "../../traces/mod.ts";
 import { knownScl } from "../quorum/durability.ts";
 import type { View } from "../view.ts";
 import type { CommitRecord } from "./view.ts";
@@ -26,9 +25,13 @@ function isSilent({ reportedScls }: View, segment: SegmentId): boolean {
   return reportedScls.highestReported(segment) === undefined;
 }
 
-/** A client is told that a commit is durable, and no `write` shows its record. */
-export function noteAckWithoutRecord(view: View, { txn, scn }: CommitRecord): void {
+/** A client is told that a commit is durable: can the trace show that it was? */
+export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
   const { commits, config } = view;
+  if (view.terms?.isAbsent(scn)) {
+    commits.whyDoubted ??= `${txn} is acknowledged with a record that the present leader lacks`;
+  }
+  if (view.isVisible("write")) return noteAckOfEarlierRecord(view, { txn, scn });
   if (view.hasRecovered && view.recoveries.annulling(scn) !== undefined) {
     commits.whyDoubted ??=
       `${txn} is acknowledged with an SCN that a recovery annulled: if a new ` +
@@ -37,25 +40,21 @@ export function noteAckWithoutRecord(view: View, { txn, scn }: CommitRecord): vo
   if (config.size !== 1 || !view.isVisible("scl")) return;
   const group = config.groups[0]!;
   if (group.isWriteQuorum((segment) => hasReported(view, segment, scn))) return;
-  const holders = new Set(group.segments.filter((segment) => mayHaveHeld(view, segment, scn)));
-  const silent = new Set(group.segments.filter((segment) => isSilent(view, segment)));
-  if (group.isWriteQuorum((segment) => holders.has(segment) && !silent.has(segment))) {
-    commits.whyDoubted ??=
-      `${txn} is acknowledged while a segment has its SCN above its SCL, and ` +
-      "no `write` tells which records lie between";
-  } else (commits.unreported ??= new Map()).set(silent.size, { txn, scn, holders, silent });
+  const mayHaveHad = (segment: SegmentId) => mayHaveHeld(view, segment, scn);
+  if (!group.isWriteQuorum(mayHaveHad)) return;
+  const silent = group.segments.find((segment) => isSilent(view, segment));
+  commits.whyDoubted ??= silent === undefined
+    ? `${txn} is acknowledged while a segment has its SCN above its SCL, and no \`write\` tells ` +
+      "which records lie between"
+    : `${txn} is acknowledged before a write quorum has reported its SCN, and ${silent} has ` +
+      "reported nothing yet: begin the trace with the `scl` of each segment";
 }
 
-/** An SCL does not fall: the first one that a segment reports bounds what it had before. */
-export function noteFirstScl(view: View, { seg, lsn }: EventOf<"scl">): void {
-  const { commits, config } = view;
-  const { mayReportLess, beganEmpty } = view.segment(seg);
-  for (const { txn, scn, holders, silent } of commits.unreported!.values()) {
-    if (!silent.delete(seg) || lsn >= scn || mayReportLess || beganEmpty) continue;
-    holders.delete(seg);
-    if (config.groupOf(seg)?.isWriteQuorum((segment) => holders.has(segment)) !== false) continue;
-    commits.whyDoubted ??=
-      `${txn} is acknowledged before a write quorum has reported its SCN, and ` +
-      `the first SCL of ${seg} after that is lower`;
-  }
+/** What was written before the trace begins is taken to be durable, unless SCLs say otherwise. */
+function noteAckOfEarlierRecord(view: View, { txn, scn }: CommitRecord): void {
+  if (view.log.isStarted && scn > view.log.start || view.config.size !== 1) return;
+  if (view.config.groups[0]!.isWriteQuorum((segment) => mayHaveHeld(view, segment, scn))) return;
+  view.commits.whyDoubted ??=
+    `${txn} is acknowledged with an SCN from before the first \`write\`, ` +
+    "and too many segments report a lower SCL";
 }

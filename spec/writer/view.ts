@@ -250,14 +250,6 @@ export interface CommitRecord {
   readonly scn: Lsn;
 }
 
-/** A commit that was acknowledged before a write quorum had reported it. */
-export interface UnreportedCommit extends CommitRecord {
-  /** The segments that may have had it then. */
-  readonly holders: Set<SegmentId>;
-  /** Those of them that have reported no SCL yet. */
-  readonly silent: Set<SegmentId>;
-}
-
 /** Limit on the failed transactions whose commit records are remembered. */
 const MAX_EARLY_FAILURES = 64;
 
@@ -299,10 +291,8 @@ export class Commits {
   lastAcked: CommitRecord | undefined;
   /** The first transaction that was acknowledged with neither an SCN nor a commit record. */
   ackedWithoutScn: TxnId | undefined;
-  /** Why the first one of which no `write` is shown may have been acknowledged wrongly. */
+  /** Why the first one whose record is not in the log may have been acknowledged wrongly. */
   whyDoubted: string | undefined;
-  /** The last one that rests on segments which have not reported yet, by the number of those. */
-  unreported: Map<number, UnreportedCommit> | undefined;
   /** The last ones that were acknowledged with an SCN. Traces only. */
   readonly recent: AckedCommits = new AckedCommits();
   /** The first annulled range of which it cannot be told whether it had an acknowledged commit. */

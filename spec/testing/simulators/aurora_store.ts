@@ -259,6 +259,7 @@ class Writer extends Process {
       page && volume.has("back-links") && `pprev=${lastLsn(log, (it) => it.page === page)}`,
       undoes ? `txn=${txn} undoes=${undoes}` : `txn=${txn}`,
       ends === "commit" ? "cpl commit" : ends,
+      `vepoch=${this.epoch}`,
     ];
     this.say(fields.filter(Boolean).join(" "));
     log.push({ ...change, group, page, lsn, prev, holders: new Set() });

@@ -148,7 +148,7 @@ abstract class ReplicatedLog extends Run {
     const entry = { index: log.length + 1, position, lsn, epoch, txn, holders: new Set<Server>() };
     if (txn) leader.client.say(`commit-requested txn=${txn}`);
     const marks = txn ? `txn=${txn} cpl commit` : "cpl";
-    leader.say(`write lsn=${lsn} pg=g prev=${this.#lsnAt(log)} ${marks}`);
+    leader.say(`write lsn=${lsn} pg=g prev=${this.#lsnAt(log)} ${marks} vepoch=${epoch}`);
     log.push(entry);
     if (txn && this.has("async-commits") && this.dice.chance(0.3)) {
       leader.say(`commit-acked txn=${txn} scn=${lsn} async`);

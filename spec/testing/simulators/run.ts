@@ -131,6 +131,8 @@ export interface Recorder {
   readonly kinds: readonly string[];
   /** Does each line say `by` whom it is? */
   readonly names: boolean;
+  /** Does a `write` say in which volume epoch it is? */
+  readonly tellsTerms: boolean;
   readonly clock: Clock;
   /** Chooses how far each wall clock is ahead. */
   readonly seed: number;
@@ -149,21 +151,22 @@ export function randomRecorder(run: Run, dice: Dice, clock: Clock): Recorder {
   if (!showsHolders([...kinds])) kinds.add(dice.pick(["scl", "ack"]));
   // Only names tell two clocks apart, or two writers that are there at once.
   const names = dice.chance(0.8) || clock === "wall" || run.has("zombies");
-  return { kinds: [...kinds], names, clock, seed: dice.next() };
+  return { kinds: [...kinds], names, clock, seed: dice.next(), tellsTerms: dice.chance(0.3) };
 }
 
 /** In microseconds: a wall clock is ahead by less than three events. */
 const [TICK, CLOCK_ERROR] = [100, 300];
 
 /** The trace that a recorder writes of a run. */
-export function traceOf(run: Run, { kinds, names, clock, seed }: Recorder): string {
+export function traceOf(run: Run, { kinds, names, tellsTerms, clock, seed }: Recorder): string {
   const [dice, skews] = [new Dice(seed), new Map<string, number>()];
   const seen = new Set(["group", ...kinds.join().split(",")]);
   const isWall = clock === "wall";
   const lines = run.events.flatMap(({ by, line }, i) => {
     if (!skews.has(by)) skews.set(by, isWall ? dice.below(CLOCK_ERROR) : 0);
     const time = (i + 1) * TICK + skews.get(by)!;
-    const text = `${line}${names ? ` by=${by}` : ""}${isWall ? ` t=${time}` : ""}`;
+    const told = tellsTerms ? line : line.replace(/^(write .*) vepoch=\d+/, "$1");
+    const text = `${told}${names ? ` by=${by}` : ""}${isWall ? ` t=${time}` : ""}`;
     return seen.has(line.split(" ", 1)[0]!) ? [{ time, text }] : [];
   });
   const error = isWall ? ` error=${CLOCK_ERROR}` : "";

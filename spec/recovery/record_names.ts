@@ -1,0 +1,206 @@
+/**
+ * Resolves the LSNs of a log with terms to records, which are identified by term and LSN. It goes
+ * by the epochs in events, by the truncations of each segment, and by the order of lines.
+ *
+ * @module
+ */
+import { type Lsn, maxLsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
+import { allFieldsOf, type EventOf, KINDS, type TraceEvent } from "../../traces/mod.ts";
+import { isFromFormerWriter } from "../history.ts";
+import type { View } from "../view.ts";
+import { chooseRecord } from "./readings.ts";
+import { LSN_BITS, plainLsn, termBits, type Terms } from "./terms.ts";
+
+/** The fields of each kind that hold an LSN. */
+const LSN_FIELDS: ReadonlyMap<string, readonly string[]> = new Map(
+  KINDS.filter((kind) => kind !== "lal").map((kind) => [
+    kind,
+    allFieldsOf(kind).filter(({ type }) => type === "lsn").map(({ name }) => name),
+  ]),
+);
+
+/** Do events of this kind name a record? */
+export function hasLsn(kind: string): boolean {
+  return (LSN_FIELDS.get(kind)?.length ?? 0) > 0;
+}
+
+/** The event with each LSN qualified by its term; unchanged if the log has no terms. */
+export function nameRecords<E extends TraceEvent>(view: View, event: E): E {
+  const { terms } = view;
+  if (!terms?.areUsed) return event;
+  if (view.named?.event === event) return view.named.as as E;
+  const named: Record<string, unknown> = { ...event };
+  const nameIn = namerOf(view, terms, event);
+  for (const field of LSN_FIELDS.get(event.kind) ?? []) {
+    if (named[field] !== undefined) named[field] = nameIn(named[field] as Lsn, field);
+  }
+  view.named = { event, as: named as unknown as TraceEvent };
+  return named as unknown as E;
+}
+
+type Namer = (lsn: Lsn, field: string) => Lsn;
+
+function namerOf(view: View, terms: Terms, event: TraceEvent): Namer {
+  const inPresentLog: Namer = (lsn) => terms.nameOf(lsn);
+  switch (event.kind) {
+    case "write": {
+      const { election } = terms;
+      if (election !== undefined) {
+        return (lsn, field) => field === "lsn" ? termBits(election.vepoch) | lsn : election.from;
+      }
+      return oldWriterNamer(view, terms, event) ?? inPresentLog;
+    }
+    case "recovery":
+      return (lsn, field) =>
+        field === "to" ? terms.nameOf(lsn) : lastOfLeader(view, terms, { ...event, from: lsn });
+    case "truncate":
+      return inPresentLog;
+    case "commit-requested":
+    case "commit-acked":
+    case "commit-noted":
+      return (lsn) => recordOf(event.txn, view, terms, lsn);
+    case "pgcl":
+    case "vcl":
+    case "vdl":
+      return (lsn) => {
+        const name = likeliestRecord(view, terms, lsn);
+        if (terms.leader !== "replaced") return name;
+        return recordOfNewLeader(view, `point ${terms.takeovers}`, name);
+      };
+    default:
+      return "seg" in event && event.seg !== undefined
+        ? (lsn) => recordOn(event.seg!, event, view, terms, lsn)
+        : (lsn) => likeliestRecord(view, terms, lsn);
+  }
+}
+
+/** The record of the present leader with an LSN, or else the last that was set aside. */
+export function likeliestRecord(view: View, terms: Terms, lsn: Lsn): Lsn {
+  return isInLog(view, terms.nameOf(lsn)) ? terms.nameOf(lsn) : anyNameOf(terms, lsn);
+}
+
+/** Does the present leader have the record? */
+export function isInLog({ log }: View, name: Lsn): boolean {
+  return log.record(name) !== undefined || name <= log.floor;
+}
+
+function anyNameOf(terms: Terms, lsn: Lsn): Lsn {
+  return terms.absentAt(lsn).at(-1) ?? terms.nameOf(lsn);
+}
+
+/**
+ * Resolves the LSNs of a deposed writer that does not know it yet; undefined for the current one.
+ */
+function oldWriterNamer(view: View, terms: Terms, event: EventOf<"write">): Namer | undefined {
+  const { lsn, prev } = event;
+  const isFormer = isFromFormerWriter(view, event);
+  if (!terms.areInLsns && event.vepoch !== undefined) {
+    return (lsn) => terms.nameIn(event.vepoch!, lsn);
+  }
+  const vepoch = event.by === undefined ? undefined : terms.formerEpochOf(event.by, isFormer);
+  if (!terms.areInLsns && vepoch !== undefined) return (lsn) => terms.nameIn(vepoch, lsn);
+  const before = terms.absentAt(prev).at(-1);
+  const isOld = isFormer || terms.areInLsns && termIn(lsn) < presentTerm(view) ||
+    before !== undefined && prev < lsn && !isInLog(view, terms.nameOf(prev));
+  if (!isOld) return undefined;
+  const last = before ?? terms.nameOf(prev);
+  const term = terms.areInLsns ? termIn(lsn) << LSN_BITS : last - plainLsn(last);
+  return (lsn, field) => field === "lsn" ? term | lsn : anyNameOf(terms, lsn);
+}
+
+/**
+ * The last record of a new leader: that of the node that reports the election, or else that of a
+ * voter, most likely the one with the latest term.
+ */
+function lastOfLeader(view: View, terms: Terms, event: EventOf<"recovery">): Lsn {
+  const { from, by = "" } = event;
+  const responders = view.config.wasSegment(by) ? [by] : event.responders;
+  const here = terms.nameOf(from);
+  const names = [...isInLog(view, here) ? [here] : [], ...terms.absentAt(from)];
+  const held = heldAt(view, from, responders);
+  const latest =
+    (held.length > 0 ? held : names).reduce((one, other) => maxLsn(one, other), NO_LSN) || here;
+  if (view.config.wasSegment(by) || view.reading?.assumesLatest) return latest;
+  return chooseRecord(view, `recovery ${event.vepoch}`, latest, held);
+}
+
+/** The commit record of a transaction with this LSN. */
+function recordOf(txn: TxnId, { log }: View, terms: Terms, lsn: Lsn): Lsn {
+  const here = terms.nameOf(lsn);
+  if (log.record(here)?.commits === txn) return here;
+  return terms.absentAt(lsn).findLast((name) => terms.absent(name)!.record.commits === txn) ?? here;
+}
+
+/** A leader that has not written yet may have a record that its predecessor lacked. */
+function recordOfNewLeader(view: View, question: string, likeliest: Lsn): Lsn {
+  if (view.isVisible("recovery") || view.terms!.absentAt(plainLsn(likeliest)).length === 0) {
+    return likeliest;
+  }
+  const held = heldAt(view, plainLsn(likeliest), [...view.config.segments]);
+  return chooseRecord(view, question, likeliest, held);
+}
+
+/** The record with this LSN that a line about a segment means. */
+function recordOn(
+  segment: SegmentId,
+  event: TraceEvent,
+  view: View,
+  terms: Terms,
+  lsn: Lsn,
+): Lsn {
+  const here = terms.nameOf(lsn);
+  const names = terms.absentAt(lsn);
+  const own = names.findLast((name) => terms.absent(name)!.holders.has(segment));
+  const absent = isInLog(view, here) ? undefined : own ?? names.at(-1);
+  if (terms.areInLsns) return absent ?? here;
+  const { vepoch } = event as Partial<EventOf<"store">>;
+  const fromLeader = () => {
+    if (vepoch === undefined && terms.leader !== "replaced") return absent ?? here;
+    const question = vepoch === undefined ? `on ${segment} ${terms.takeovers}` : `in ${vepoch}`;
+    const chosen = recordOfNewLeader(view, question, absent ?? here);
+    return chosen === here ? here : terms.continuing(segment, lsn) ?? chosen;
+  };
+  if (vepoch !== undefined) return vepoch > terms.vepoch ? fromLeader() : terms.nameIn(vepoch, lsn);
+  // A segment whose truncations are recorded still has every record that it did not truncate.
+  if (own !== undefined && terms.tellTruncations) return own;
+  // Where stores are recorded, one of them would have replaced the record.
+  if (own !== undefined && event.kind === "scl" && view.isVisible("store")) return own;
+  const installed = view.points.epoch(`volume on ${segment}`);
+  const isBehind = terms.tellTruncations || installed === 0 && view.isVisible("volume-epoch");
+  const next = isBehind && names.length > 0 ? terms.continuing(segment, lsn) : undefined;
+  if (next) return next;
+  if (installed > 0 && installed < terms.vepoch) return terms.nameIn(installed, lsn);
+  // A deposed leader that has entered no later epoch reports its own log.
+  const led = view.isVisible("volume-epoch") ? terms.epochOf(segment) : undefined;
+  if (led !== undefined && installed <= led && names.includes(terms.nameIn(led, lsn))) {
+    return terms.nameIn(led, lsn);
+  }
+  if (own !== undefined && installed === 0 && view.isVisible("volume-epoch")) return own;
+  terms.hasMatchedByOrder ||= installed === 0 && names.length > 0 && absent === undefined;
+  return fromLeader();
+}
+
+/** The records with an LSN that any of these segments holds: the present one, then the latest. */
+export function heldAt(view: View, lsn: Lsn, segments: readonly SegmentId[]): Lsn[] {
+  const terms = view.terms!;
+  const here = terms.nameOf(lsn);
+  const isHeld = isInLog(view, here) && segments.some((segment) => view.holds(segment, here));
+  const absent = terms.absentAt(lsn)
+    .filter((name) => segments.some((segment) => terms.absent(name)!.holders.has(segment)));
+  return [...isHeld ? [here] : [], ...absent.reverse()];
+}
+
+/** The lower half of an LSN such as `3/2`. */
+export const MAX_INDEX = 2n ** 32n - 1n;
+
+/** The term in the upper half of an LSN such as `3/2`. */
+export function termIn(lsn: Lsn): bigint {
+  return plainLsn(lsn) >> 32n;
+}
+
+/** The term in the LSNs of the present leader. */
+export function presentTerm({ recoveries, log, terms }: View): bigint {
+  const last = termIn(log.last?.lsn ?? log.floor);
+  const elected = terms?.firstTerm ?? BigInt(recoveries.vepoch);
+  return last > elected ? last : elected;
+}
