@@ -10,7 +10,7 @@ import { type Lsn, maxLsn, minLsn, NO_LSN, type SegmentId } from "../model/basic
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
 import { floorOfHeld } from "./quorum/durability.ts";
-import { plainLsn, type PointEvent, termBits } from "./recovery/terms.ts";
+import { LSN_BITS, plainLsn, type PointEvent } from "./recovery/terms.ts";
 import type { AnnulledRange, Takeover } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/record_set.ts";
 import type { View } from "./view.ts";
@@ -128,12 +128,10 @@ export function isLateAck(view: View, event: EventOf<"ack">): boolean {
 
 /** Has a segment truncated or replaced a record since it sent this ack of it? */
 export function isDroppedSince(view: View, { seg, lsn }: EventOf<"ack">): boolean {
-  const { vepoch = 0, ranges = [] } = view.segment(seg).knownAnnulments ?? {};
+  const { vepoch = 0 } = view.segment(seg).knownAnnulments ?? {};
   const absent = view.terms?.absentRangeAt(lsn);
   if (absent === undefined) return vepoch >= (view.recoveries.annulling(lsn)?.vepoch ?? Infinity);
-  const isTruncated = lsn < termBits(vepoch) &&
-    ranges.some(({ from, to }) => plainLsn(from) < plainLsn(lsn) && plainLsn(lsn) <= plainLsn(to));
-  return isTruncated || (view.chainEnd(seg) ?? NO_LSN) > absent.from;
+  return lsn >> LSN_BITS < vepoch || (view.chainEnd(seg) ?? NO_LSN) > absent.from;
 }
 
 /** Was the ack sent in a membership epoch that the writer has left? */
@@ -232,7 +230,7 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
   segment.learn(vepoch, { from, to });
   if (view.terms !== undefined) {
     view.terms.tellTruncations = true;
-    view.terms.follow(seg);
+    view.terms.follow(seg, plainLsn(from));
     // A truncation ordered by an earlier leader drops no record of the current leader.
     if (view.terms.areUsed && vepoch < view.recoveries.vepoch) {
       // Its last SCL may have been taken for one, though.

@@ -339,11 +339,14 @@ export class Terms {
     if (kind === "scl" || name > this.forkOf(diverged)) this.follow(segment);
   }
 
-  /** A segment replaced the absent records that it had by those of the present leader. */
-  follow(segment: SegmentId): void {
+  /** A segment drops the absent records that it had, all or those above an LSN. */
+  follow(segment: SegmentId, above: Lsn = NO_LSN): void {
     let at = this.#absent.get(this.#diverged.get(segment) ?? -1n);
-    this.#diverged.delete(segment);
-    for (; at?.holders.delete(segment); at = this.#absent.get(at.before));
+    while (at !== undefined && plainLsn(at.record.lsn) > above && at.holders.delete(segment)) {
+      at = this.#absent.get(at.before);
+    }
+    if (at?.holders.has(segment)) this.#diverged.set(segment, at.record.lsn);
+    else this.#diverged.delete(segment);
   }
 
   #pathTo(end: Lsn): AbsentRecord[] {
