@@ -29,7 +29,8 @@ interface PageEntry<V> {
 /** A node of a digital search tree: at each depth, one bit of the hash of a page chooses the child. */
 interface PageNode<V> {
   entry: PageEntry<V>;
-  readonly children: (PageNode<V> | undefined)[];
+  left: PageNode<V> | undefined;
+  right: PageNode<V> | undefined;
   /** How many nodes and maps refer to it. */
   parents: number;
   /** No value in it or below it has a higher LSN. */
@@ -57,7 +58,7 @@ export class PageMap<V extends PageValue> {
   get(page: PageId): V | undefined {
     let node = this.#root;
     for (let bits = hashOf(page); node !== undefined && node.entry.page !== page; bits >>>= 1) {
-      node = node.children[bits & 1];
+      node = bits & 1 ? node.right : node.left;
     }
     return node?.entry.value;
   }
@@ -85,7 +86,8 @@ export class PageMap<V extends PageValue> {
     const release = (node: PageNode<V> | undefined) => {
       if (node === undefined || --node.parents > 0) return;
       released.push(node.entry);
-      node.children.forEach(release);
+      release(node.left);
+      release(node.right);
     };
     release(this.#root);
     this.#root = undefined;
@@ -99,7 +101,8 @@ export class PageMap<V extends PageValue> {
     const visit = (node: PageNode<V> | undefined) => {
       if (node === undefined || !passes(node)) return;
       if (node.entry.value !== undefined) found.push(node.entry);
-      node.children.forEach(visit);
+      visit(node.left);
+      visit(node.right);
     };
     visit(this.#root);
     return found.sort(byAge).map(({ page, value }) => [page, value!]);
@@ -111,18 +114,19 @@ export class PageMap<V extends PageValue> {
     page: PageId,
     value: V | undefined,
   ): PageNode<V> {
+    const lsn = value?.lsn ?? NO_LSN;
     if (old === undefined) {
       const entry = { page, value, nth: this.#count++, nodes: 1 };
-      return { entry, children: [undefined, undefined], parents: 1, highest: value?.lsn ?? NO_LSN };
+      return { entry, left: undefined, right: undefined, parents: 1, highest: lsn };
     }
     const node = unshared(old);
-    const { entry, children } = node;
+    const { entry } = node;
     if (entry.page === page) {
       node.entry = { page, value, nth: entry.nth, nodes: 1 };
       this.#release(entry);
-    } else children[bits & 1] = this.#setBelow(children[bits & 1], bits >>> 1, page, value);
+    } else if (bits & 1) node.right = this.#setBelow(node.right, bits >>> 1, page, value);
+    else node.left = this.#setBelow(node.left, bits >>> 1, page, value);
     // LSNs mostly rise, and then the other child need not be read.
-    const lsn = value?.lsn ?? NO_LSN;
     node.highest = lsn >= node.highest ? lsn : highestIn(node);
     return node;
   }
@@ -136,14 +140,15 @@ export class PageMap<V extends PageValue> {
 /** The node for one of its parents to change: a copy, if it has others. */
 function unshared<V>(node: PageNode<V>): PageNode<V> {
   if (node.parents === 1) return node;
-  const { entry, children, highest } = node;
+  const { entry, left, right, highest } = node;
   node.parents--;
   entry.nodes++;
-  for (const child of children) if (child !== undefined) child.parents++;
-  return { entry, children: [...children], parents: 1, highest };
+  if (left !== undefined) left.parents++;
+  if (right !== undefined) right.parents++;
+  return { entry, left, right, parents: 1, highest };
 }
 
-function highestIn({ entry, children: [left, right] }: PageNode<PageValue>): Lsn {
+function highestIn({ entry, left, right }: PageNode<PageValue>): Lsn {
   return maxLsn(entry.value?.lsn ?? NO_LSN, left?.highest ?? NO_LSN, right?.highest ?? NO_LSN);
 }
 

@@ -3,6 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
 import type { Lsn } from "../../model/basics.ts";
 import { examples } from "../testing/runs.ts";
+import { Multiset } from "./multiset.ts";
 import { PageMap } from "./page_map.ts";
 import { PageVersions, VolumePages } from "./page_versions.ts";
 
@@ -70,4 +71,12 @@ describe("the records of pages", () => {
     last.cut(1n);
     assertEquals([last.inherited("x"), last.inherited("y")], [1n, "none"]);
   });
+});
+
+it("a multiset has a key until it is counted down as often as up", () => {
+  const set = new Multiset<string>();
+  const keysAfter = (key: string, change: number) => (set.add(key, change), [...set.keys()].join());
+  assertEquals([keysAfter("a", 2), keysAfter("b", 2), keysAfter("a", -1)], ["a", "a,b", "a,b"]);
+  assertEquals([keysAfter("a", -Infinity), keysAfter("b", -1), set.isEmpty], ["b", "b", false]);
+  assertEquals([keysAfter("b", -1), set.isEmpty, keysAfter("a", 1)], ["", true, "a"]);
 });

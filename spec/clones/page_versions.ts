@@ -137,8 +137,8 @@ export class VolumePages {
 
   write(page: PageId, lsn: Lsn, vdl: Lsn): void {
     const history = this.#pages.get(page);
-    const versions = this.#ownIn(history) ?? new PageVersions();
-    this.#set(page, versions.with(lsn, vdl), this.#inheritedIn(history));
+    const versions = this.#ownIn(history)?.with(lsn, vdl) ?? new PageVersions([lsn]);
+    this.#set(page, versions, this.#inheritedIn(history));
   }
 
   /** Takes back its own records above a point. */

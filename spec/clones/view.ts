@@ -5,6 +5,7 @@
  */
 import {
   type Lsn,
+  maxLsn,
   NO_LSN,
   type PageId,
   type PhysicalId,
@@ -13,6 +14,7 @@ import {
 import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { LsnRange } from "../backtrack/view.ts";
 import { countWhile } from "../sorted.ts";
+import { Multiset } from "./multiset.ts";
 import { PageMap } from "./page_map.ts";
 import { type VolumePageFacts, VolumePages } from "./page_versions.ts";
 
@@ -83,9 +85,9 @@ const MIN_LAST_RECORDS = 1024;
 interface PhysicalPage {
   readonly since: number;
   /** The volumes that were told to point at it; they may have left it. */
-  readonly setters: Set<VolumeId>;
+  readonly setters: Multiset<VolumeId>;
   /** The pages that point at it, each with the number of its pointers; a shared one counts once. */
-  readonly pages: Map<PageId, number>;
+  readonly pages: Multiset<PageId>;
 }
 
 /** Volumes that share physical pages: a first one, and its clones that are no full copies. */
@@ -132,7 +134,7 @@ export class ClonedVolume {
   #isBlind = false;
   /** Its latest records; empty in a view of the model. */
   #last: { readonly lsn: Lsn; readonly cpl: boolean }[] = [];
-  /** The ranges that backtracks undid; empty in a view of the model. */
+  /** The ranges that backtracks undid, in order and apart; empty in a view of the model. */
   readonly #undone: LsnRange[] = [];
   /** What its pages point at; {@link CloneFamilies} sets it. */
   pointers = new PageMap<KeptPointer>();
@@ -181,10 +183,15 @@ export class ClonedVolume {
 
   /** Goes back to a point; where it goes to what was undone before, what it has is not known. */
   rewind(to: Lsn): void {
-    const isBack = this.#undone.some(({ from, to: last }) => to > from && to <= last);
-    if (to > this.vdl || isBack) this.#isBlind = true;
+    const undone = this.#undone;
+    const nth = countWhile(undone, ({ from }) => from < to);
+    if (to > this.vdl || nth > 0 && to <= undone[nth - 1]!.to) this.#isBlind = true;
     this.isRewound = true;
-    this.#undone.push({ from: to, to: this.#last.at(-1)?.lsn ?? to });
+    const last = maxLsn(to, this.#last.at(-1)?.lsn ?? to);
+    undone.splice(nth, countWhile(undone, (range) => range.to <= last) - nth, {
+      from: to,
+      to: last,
+    });
     this.cut(to, to);
   }
 
@@ -196,6 +203,12 @@ export class ClonedVolume {
     const clone = new ClonedVolume({ ...UNSEEN_VOLUME, fork, above: at, isWhole, vdl: at });
     if (isKnown) clone.#pages = this.#pages.forked(at);
     return clone;
+  }
+
+  /** Nobody asks about it any more, but its clones still refer to it as their source. */
+  forgetRecords(): void {
+    this.#pages = new VolumePages();
+    this.#last = [];
   }
 
   /** Did it write this record to this page itself? */
@@ -367,9 +380,9 @@ export class CloneFamilies {
     for (const { pointers, heirs } of this.#owners.get(physical) ?? []) {
       const { since: first, setters } = pointers.get(physical)!;
       const later = heirs.slice(countWhile(heirs, ({ since }) => since < first));
-      for (const volume of [...setters, ...later.map(({ name }) => name)]) {
+      for (const volume of [...setters.keys(), ...later.map(({ name }) => name)]) {
         const since = this.#pointsSince(volume, physical);
-        if (since === undefined) setters.delete(volume);
+        if (since === undefined) setters.add(volume, -Infinity);
         else found.set(volume, since);
       }
     }
@@ -479,6 +492,7 @@ export class CloneFamilies {
     const relatives = this.#relatives.get(name)!;
     const family = this.#families.get(name)!;
     this.#dropPointers(name);
+    this.of(name).forgetRecords();
     family.volumes.delete(name);
     if (family.deleted.size > 1) family.deleted.delete(name);
     relatives.all.delete(name);
@@ -508,17 +522,18 @@ export class CloneFamilies {
 
   #refer(family: PageFamily, page: PageId, physical: PhysicalId): void {
     if (!family.pointers.has(physical)) {
-      family.pointers.set(physical, { since: this.#now, setters: new Set(), pages: new Map() });
-      this.#owners.set(physical, [...this.#owners.get(physical) ?? [], family]);
+      const [setters, pages] = [new Multiset<VolumeId>(), new Multiset<PageId>()];
+      family.pointers.set(physical, { since: this.#now, setters, pages });
+      this.#owners.set(physical, (this.#owners.get(physical) ?? []).concat(family));
     }
-    addTo(family.pointers.get(physical)!.pages, page, 1);
+    family.pointers.get(physical)!.pages.add(page);
     this.free(physical);
   }
 
   #leave(family: PageFamily, page: PageId, physical: PhysicalId): void {
     const { pages } = family.pointers.get(physical)!;
-    addTo(pages, page, -1);
-    if (pages.size > 0) return;
+    pages.add(page, -1);
+    if (!pages.isEmpty) return;
     family.pointers.delete(physical);
     const others = this.#owners.get(physical)!.filter((owner) => owner !== family);
     if (others.length > 0) return void this.#owners.set(physical, others);
@@ -530,13 +545,6 @@ export class CloneFamilies {
     this.#garbage.set(physical, family);
     family.unfreed++;
   }
-}
-
-/** Counts up or down; what is counted down to 0 is not kept. */
-function addTo<K>(counts: Map<K, number>, key: K, change: number): void {
-  const count = (counts.get(key) ?? 0) + change;
-  if (count > 0) counts.set(key, count);
-  else counts.delete(key);
 }
 
 // What each event makes true of volumes that were cloned from one another.
