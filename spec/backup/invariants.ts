@@ -214,7 +214,7 @@ function checkRestoredBlock(view: View, { volume, page, at, lsn }: EventOf<"read
   // A higher LSN may be its own, once a write or a read point shows that it has moved on.
   if (lsn > restored.at && (view.log.isStarted || at > restored.at)) return 0;
   const { blocks, isWhole } = restored;
-  const due = blocks[page] ?? (isWhole ? NO_LSN : undefined);
+  const due = blocks.get(page) ?? (isWhole ? NO_LSN : undefined);
   if (due === undefined || lsn > due && !isWhole) return 0;
   if (lsn === due) return 1;
   return violation("lsn")`

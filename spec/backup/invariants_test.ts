@@ -255,11 +255,8 @@ describe("what is kept for restores", () => {
     backups.announce({ earliest: 990n, latest: 999n });
     assertEquals(kept(backups.facts()), 11 + 6 + 7);
     assertEquals(backups.commitsAround(990n).last?.lsn, 990n);
-    assertEquals(backups.imageAt(990n), {
-      at: 990n,
-      blocks: { even: 990n, odd: 989n },
-      isWhole: true,
-    });
+    const { blocks, isWhole } = backups.imageAt(990n);
+    assertEquals([Object.fromEntries(blocks), isWhole], [{ even: 990n, odd: 989n }, true]);
   });
 
   it("is cut to its younger half where that is too much; of what is older nothing is known", () => {
@@ -270,7 +267,8 @@ describe("what is kept for restores", () => {
     assertEquals(backups.commitsAround(start - 1n), { last: undefined, next: undefined });
     assertEquals(backups.isCpl(start - 1n), undefined);
     assertEquals(backups.blockAt("odd", start - 3n), undefined);
-    assertEquals(backups.imageAt(start - 3n), { at: start - 3n, blocks: {}, isWhole: false });
+    const { blocks, isWhole } = backups.imageAt(start - 3n);
+    assertEquals([[...blocks], isWhole], [[], false]);
     assertEquals(backups.commitsAround(1000n).last?.lsn, 1000n);
   });
 

@@ -129,7 +129,7 @@ function restoredVolumeFacts(state: GlobalState, bounds: BackupBounds) {
 function volumesOf({ bounds }: BackupSystem, state: GlobalState): Volumes {
   const restored = restoredVolumeFacts(state, bounds).map((
     { name, at, from },
-  ): [string, RestoredVolume] => [
+  ): [string, RestoredVolume<BlockVersions>] => [
     name,
     {
       of: SOURCE,

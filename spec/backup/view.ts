@@ -7,6 +7,7 @@
 import { type Lsn, NO_LSN, type PageId, type PgId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { countWhile } from "../sorted.ts";
+import { BlockHistory, type BlockImage } from "./blocks.ts";
 
 /** A CPL or a commit record. */
 export interface RestorePoint {
@@ -28,11 +29,11 @@ export interface RestoreWindow {
 export type BlockVersions = Readonly<Record<PageId, Lsn>>;
 
 /** A volume as it was at one point of its log. */
-export interface VolumeImage {
+export interface VolumeImage<Blocks = BlockImage> {
   /** The point. */
   readonly at: Lsn;
   /** Its blocks, as far as they are known. */
-  readonly blocks: BlockVersions;
+  readonly blocks: Blocks;
   /** True: an absent block was never written. False: it may be unknown. */
   readonly isWhole: boolean;
 }
@@ -51,7 +52,7 @@ export interface BackupFacts {
   readonly unstaged: Readonly<Record<PgId, readonly Lsn[]>>;
   /** What was announced last; absent where nothing was. */
   readonly window?: RestoreWindow;
-  readonly snapshots: Readonly<Record<string, VolumeImage>>;
+  readonly snapshots: Readonly<Record<string, VolumeImage<BlockVersions>>>;
   /** The highest LSN when a volume was last restored from this one; `NO_LSN` where none was. */
   readonly restoredAt: Lsn;
 }
@@ -92,28 +93,24 @@ export class Backups {
   readonly #points: RestorePoint[] = [];
   /** For each point, the latest time of a commit up to it: it never falls. */
   readonly #latest: bigint[] = [];
-  readonly #blocks: Map<PageId, Lsn[]>;
-  /** The records of blocks above `start`, in order: a cut visits only the blocks that it changes. */
-  readonly #changes: { readonly lsn: Lsn; readonly page: PageId }[];
+  #blocks = new BlockHistory();
   #isWhole: boolean;
   readonly #unstaged: Map<PgId, Lsn[]>;
   /** The commits around earlier times have been forgotten. */
   #blind = 0n;
-  #size = 0;
   #limit: number;
 
   constructor(facts: BackupFacts = NO_BACKUPS, most = MAX_BACKUP_RECORDS) {
     this.start = facts.start;
     this.window = facts.window;
     this.earliest = facts.window?.earliest;
-    this.snapshots = new Map(Object.entries(facts.snapshots));
+    this.snapshots = imagesOf(facts.snapshots);
     this.restoredAt = facts.restoredAt;
     for (const point of facts.points) this.#point(point);
-    this.#blocks = new Map(Object.entries(facts.blocks).map(([page, lsns]) => [page, [...lsns]]));
-    this.#changes = Object.entries(facts.blocks)
+    const changes = Object.entries(facts.blocks)
       .flatMap(([page, lsns]) => lsns.map((lsn) => ({ lsn, page })))
       .sort((one, other) => one.lsn < other.lsn ? -1 : 1);
-    this.#size += this.#changes.length;
+    for (const change of changes) this.#blocks.write(change);
     this.#isWhole = facts.isWhole;
     this.#unstaged = new Map(Object.entries(facts.unstaged).map(([pg, lsns]) => [pg, [...lsns]]));
     this.#most = this.#limit = most;
@@ -123,7 +120,7 @@ export class Backups {
   write({ lsn, page, cpl = false, commit, time }: EventOf<"write">, isFirst: boolean): void {
     if (isFirst) this.#isWhole = true;
     if (page === undefined) this.#isWhole = false;
-    else this.#note(page, lsn);
+    else this.#blocks.write({ lsn, page });
     if (cpl || commit) this.#point({ lsn, cpl, ...commit && time !== undefined && { time } });
     if (this.#size > this.#limit) this.#halve();
   }
@@ -158,11 +155,8 @@ export class Backups {
 
   /** The volume as it was at a point of its log. */
   imageAt(at: Lsn): VolumeImage {
-    if (at < this.start) return { at, blocks: {}, isWhole: false };
-    const blocks = [...this.#blocks.keys()]
-      .flatMap((page) => [[page, this.blockAt(page, at) ?? NO_LSN] as const])
-      .filter(([, lsn]) => lsn !== NO_LSN);
-    return { at, blocks: Object.fromEntries(blocks), isWhole: at > NO_LSN && this.#isWhole };
+    if (at < this.start) return { at, blocks: new Map(), isWhole: false };
+    return { at, blocks: this.#blocks.imageAt(at), isWhole: at > NO_LSN && this.#isWhole };
   }
 
   /** What a restore must bring back: the snapshot that it names, or the volume as of its point. */
@@ -190,9 +184,7 @@ export class Backups {
   /** The last record of a block up to a point; `NO_LSN` if none, undefined if it is not known. */
   blockAt(page: PageId, at: Lsn): Lsn | undefined {
     if (at < this.start) return undefined;
-    const lsns = this.#blocks.get(page) ?? [];
-    const lsn = lsns[countWhile(lsns, (lsn) => lsn <= at) - 1];
-    return lsn ?? (this.#isWhole ? NO_LSN : undefined);
+    return this.#blocks.lastAt(page, at) ?? (this.#isWhole ? NO_LSN : undefined);
   }
 
   /** The first record that no copy has staged, and its group. */
@@ -207,15 +199,9 @@ export class Backups {
   /** A recovery took back what lies above a point. */
   annul(from: Lsn): void {
     const isKept = (lsn: Lsn) => lsn <= from;
-    const points = countWhile(this.#points, ({ lsn }) => isKept(lsn));
-    this.#size -= this.#points.splice(points).length;
-    this.#latest.length = points;
+    this.#points.length = this.#latest.length = countWhile(this.#points, ({ lsn }) => isKept(lsn));
     for (const lsns of this.#unstaged.values()) lsns.splice(countWhile(lsns, isKept));
-    const annulled = this.#changes.splice(countWhile(this.#changes, ({ lsn }) => isKept(lsn)));
-    for (const page of from < this.start ? this.#blocks.keys() : annulled.map(({ page }) => page)) {
-      const lsns = this.#blocks.get(page)!;
-      this.#size -= lsns.splice(countWhile(lsns, isKept)).length;
-    }
+    this.#blocks.annul(from);
   }
 
   /**
@@ -223,12 +209,10 @@ export class Backups {
    */
   forget(highest: Lsn): void {
     this.start = highest;
-    this.#points.length =
-      this.#latest.length =
-      this.#changes.length =
-      this.#size =
-        0;
-    this.#blocks.clear();
+    this.#points.length = this.#latest.length = 0;
+    // Otherwise a snapshot would keep every record up to here.
+    if (this.snapshots.size > 0) this.#blocks.forgetUpto(highest);
+    this.#blocks = new BlockHistory();
     this.#isWhole = false;
     this.restoredAt = NO_LSN;
   }
@@ -238,38 +222,29 @@ export class Backups {
     return {
       start,
       points: this.#points,
-      blocks: Object.fromEntries(this.#blocks),
+      blocks: this.#blocks.facts(),
       isWhole: this.#isWhole,
       unstaged: Object.fromEntries(this.#unstaged),
       ...window && { window },
-      snapshots: Object.fromEntries(this.snapshots),
+      snapshots: factsOf(this.snapshots),
       restoredAt,
     };
   }
 
-  #note(page: PageId, lsn: Lsn): void {
-    const lsns = this.#blocks.get(page);
-    if (lsns === undefined) this.#blocks.set(page, [lsn]);
-    else lsns.push(lsn);
-    this.#changes.push({ lsn, page });
-    this.#size++;
+  get #size(): number {
+    return this.#points.length + this.#blocks.size;
   }
 
   #point(point: RestorePoint): void {
     this.#points.push(point);
     this.#latest.push(laterTime(this.#latest.at(-1), point.time));
-    this.#size++;
   }
 
   #cut(start: Lsn): void {
     if (start <= this.start) return;
     this.start = start;
-    const isOld = ({ lsn }: { readonly lsn: Lsn }) => lsn <= start;
-    this.#dropPoints(countWhile(this.#points, isOld));
-    for (const { page } of this.#changes.splice(0, countWhile(this.#changes, isOld))) {
-      const lsns = this.#blocks.get(page)!;
-      this.#size -= lsns.splice(0, countWhile(lsns, (lsn) => lsn <= start) - 1).length;
-    }
+    this.#dropPoints(countWhile(this.#points, ({ lsn }) => lsn <= start));
+    this.#blocks.forgetUpto(start);
   }
 
   /** Keeps the younger half; the last record of each block stays in any case. */
@@ -282,7 +257,7 @@ export class Backups {
 
   /** Drops the first points. Their times do not count for those that follow any more. */
   #dropPoints(count: number): void {
-    this.#size -= this.#points.splice(0, count).length;
+    this.#points.splice(0, count);
     this.#latest.splice(0, count);
     for (const [at, { time }] of this.#points.entries()) {
       const latest = laterTime(this.#latest[at - 1], time);
@@ -297,9 +272,26 @@ function laterTime(one = -1n, other = -1n): bigint {
   return one > other ? one : other;
 }
 
+/** Images by name, from their facts. */
+function imagesOf<I extends VolumeImage<BlockVersions>>(facts: Readonly<Record<string, I>>) {
+  return new Map(
+    Object.entries(facts).map(([name, { blocks, ...image }]) =>
+      [name, { ...image, blocks: new Map(Object.entries(blocks)) }] as const
+    ),
+  );
+}
+
+function factsOf<I extends VolumeImage>(images: ReadonlyMap<string, I>) {
+  return Object.fromEntries(
+    [...images].map(([name, { blocks, ...image }]) =>
+      [name, { ...image, blocks: Object.fromEntries(blocks) }] as const
+    ),
+  );
+}
+
 // The volumes of a trace: which are there, and which were restored from what. All views share it.
 
-export interface RestoredVolume extends VolumeImage {
+export interface RestoredVolume<Blocks = BlockImage> extends VolumeImage<Blocks> {
   /** The volume that it was made of. */
   readonly of: string;
   /** The snapshot, if it was not restored to a time. */
@@ -308,7 +300,7 @@ export interface RestoredVolume extends VolumeImage {
 
 export interface VolumeFacts {
   /** Those that were restored, by name. */
-  readonly restored: Readonly<Record<string, RestoredVolume>>;
+  readonly restored: Readonly<Record<string, RestoredVolume<BlockVersions>>>;
   /** Those that were written to, or restored from. */
   readonly used: readonly string[];
 }
@@ -319,7 +311,7 @@ export class Volumes {
   readonly #used: Set<string>;
 
   constructor({ restored, used }: VolumeFacts = { restored: {}, used: [] }) {
-    this.#restored = new Map(Object.entries(restored));
+    this.#restored = imagesOf(restored);
     this.#used = new Set(used);
   }
 
@@ -346,7 +338,7 @@ export class Volumes {
     if (!this.#used.has(name)) this.#used.add(name);
     const restored = this.#restored.get(name);
     if (restored === undefined || lsn > restored.at) return;
-    this.#restored.set(name, { ...restored, blocks: {}, isWhole: false });
+    this.#restored.set(name, { ...restored, blocks: new Map(), isWhole: false });
   }
 
   delete(name: string): void {
@@ -355,6 +347,6 @@ export class Volumes {
   }
 
   facts(): VolumeFacts {
-    return { restored: Object.fromEntries(this.#restored), used: [...this.#used].sort() };
+    return { restored: factsOf(this.#restored), used: [...this.#used].sort() };
   }
 }
