@@ -11,6 +11,7 @@ import {
   applyBacktrack,
   beginEmpty,
   cutHistory,
+  discardSegment,
   discardUndone,
   forgetWriterAcks,
   highestExposedVdl,
@@ -103,6 +104,8 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     const { lsn, pg, prev, vprev, page, mtr, cpl = false, commit, txn } = event;
     if (areBackupsVisible(view)) noteWriteForBackups(view, event);
     if (event.undoes !== undefined) view.followUndo();
+    const mayBeUndone = view.isVisible("backtrack") || view.log.undone !== undefined;
+    if (mayBeUndone && view.branches.write(event)) discardUndone(view);
     const commits = commit ? txn : undefined;
     view.log.append({ lsn, pg, prev, cpl, txn, commits }, page, vprev);
     if (page !== undefined && view.isVisible("geometry-epoch")) view.geometry.pages.set(page, pg);
@@ -118,7 +121,6 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
       view.lastWriteBy = event.by;
       view.takeover?.writers.add(event.by);
     }
-    if (view.isVisible("backtrack") && view.branches.write(event)) discardUndone(view);
     if (--view.writesUntilForgetting <= 0) forgetOldRecords(view);
     if (++view.writes % view.limits.run === 0) packOldRecords(view);
   },
@@ -254,7 +256,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   },
   "membership-epoch": enterMembership,
   "geometry-epoch": ({ points }, event) => points.setEpoch(epochName(event), event.gepoch),
-  discard: (view, { seg }) => loseDisk(view, seg),
+  discard: (view, { seg }) => discardSegment(view, seg),
   truncate(view, event) {
     noteEpoch(view, event.vepoch);
     truncateSegment(view, event);
@@ -463,8 +465,7 @@ function recover(view: View, event: EventOf<"recovery">): void {
   forgetWriterAcks(view);
   if (view.mayHaveBranched) {
     if (view.branches.discard()) discardUndone(view);
-    // No backtrack can lead to a point that is annulled.
-    view.branches.takeSettled(from);
+    view.branches.dropSettled(from);
   }
   view.mayHaveLostSeen ||= view.perhapsSeen > from;
   cutHistory(view, { from, to, vdl });
@@ -587,7 +588,8 @@ export function scnOfNotedCommit(
 ): Lsn | undefined {
   if (scn !== undefined) return scn;
   // The commit was answered already, so only the log still has its record.
-  let at = replicas.find(instance)?.nextCommit(log) ?? log.first;
-  while (at !== undefined && at.commits !== txn) at = at.vnext;
+  const next = replicas.find(instance)?.nextCommit(log);
+  let at = next ?? (log.first && log.last);
+  while (at !== undefined && at.commits !== txn) at = next ? at.vnext : at.vbefore;
   return at?.lsn;
 }

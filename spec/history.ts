@@ -193,7 +193,7 @@ export function cutHistory(
   view: View,
   { from, to, vdl }: Pick<EventOf<"recovery">, "from" | "to" | "vdl">,
 ): void {
-  view.durability.rememberDurable();
+  view.durability.rememberDurable({ above: from });
   view.log.annul(from, to);
   view.durability.cut(from);
   cutSegments(view, from);
@@ -223,9 +223,13 @@ export function everySegment({ config, segments, acks }: View): Set<SegmentId> {
 
 /** A segment learns what a recovery annuls. The recovery may still fail and leave it to the next. */
 export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"truncate">): void {
-  view.durability.rememberDurable();
-  view.durability.lookAgain(from);
   const chain = view.chainOf(seg);
+  const annulled = chain?.between(from, to) ?? [];
+  // Each recovery may tell all earlier ranges again. The log has gone on, and has no record there.
+  const isOld = chain !== undefined && annulled.length === 0 && from >= chain.floor &&
+    to < chain.end;
+  view.durability.rememberDurable(isOld ? {} : { above: from });
+  if (!isOld) view.durability.lookAgain(from);
   const segment = view.segment(seg);
   segment.learn(vepoch, { from, to });
   if (view.terms !== undefined) {
@@ -238,15 +242,13 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
       return;
     }
   }
-  const dropped = (chain?.above(from) ?? [])
-    .map(({ lsn }) => lsn)
-    .filter((lsn) => lsn <= to && segment.held.has(lsn));
+  const dropped = annulled.map(({ lsn }) => lsn).filter((lsn) => segment.held.has(lsn));
   segment.truncate({ from, to }, dropped, chain?.endUpto(from) ?? NO_LSN);
   view.reportedScls.truncate(seg, { from, to });
   // An SCL above the range covered the records within it, too: now there is a gap.
   const held = view.held(seg);
-  if (chain === undefined || !held.has(from + 1n) || to < chain.floor) return;
-  const kept = chain.above(to).filter(({ lsn }) => held.has(lsn));
+  if (chain === undefined || isOld || !held.has(from + 1n) || to < chain.floor) return;
+  const kept = chain.between(to, chain.end).filter(({ lsn }) => held.has(lsn));
   held.cut(from);
   for (const { lsn } of kept) held.add(lsn);
 }
@@ -260,6 +262,19 @@ export function loseDisk(view: View, segment: SegmentId): void {
   view.segment(segment).loseDisk();
   view.points.loseEpochs(segment);
   beginEmpty(view, segment);
+}
+
+/** Limit on the emptied segments that are kept though no remembered membership has them. */
+const MAX_STRAY_SEGMENTS = 16;
+
+/** A former member is given up. That may happen long after the view has retired it. */
+export function discardSegment(view: View, segment: SegmentId): void {
+  loseDisk(view, segment);
+  const isStray = (name: SegmentId) =>
+    !view.config.wasSegment(name) && view.segment(name).beganEmpty;
+  if (!isStray(segment)) return;
+  const strays = [...view.segments.keys()].filter(isStray);
+  for (const old of strays.slice(0, -MAX_STRAY_SEGMENTS)) view.retire(old);
 }
 
 /** From now on a segment has only what it is sent, or gets from its peers. */
@@ -290,7 +305,7 @@ export function highestExposedVdl({ recoveries, points, commits, lastSeen }: Vie
 /** The volume was rewound to an earlier LSN, or forward again. */
 export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): void {
   const highest = highestKnownLsn(view);
-  view.durability.rememberDurable();
+  view.durability.rememberDurable({ above: actual });
   const { direction, undone } = rewindTo(view, actual, highest);
   view.branches.leadTo({ direction, to: actual, highest }, undone);
   if (view.branches.undone === undefined) discardUndone(view);
@@ -308,8 +323,15 @@ export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): vo
 
 /** No record can come back any more: none is undone, another was written, or a recovery came. */
 export function discardUndone(view: View): void {
+  dropUndoneRecords(view);
   for (const segment of everySegment(view)) view.segment(segment).forgetAside();
   for (const records of reportedRecords(view)) records.forgetAside();
+}
+
+function dropUndoneRecords({ log, durability }: View): void {
+  const first = log.undone?.first;
+  log.dropUndone();
+  if (first !== undefined) durability.cut(first.lsn - 1n);
 }
 
 /** The highest LSN that is known to have been allocated. */
@@ -335,13 +357,9 @@ function rewindTo(view: View, actual: Lsn, top: Lsn): BacktrackResult {
 
 function rewindBack(view: View, actual: Lsn, top: Lsn): BacktrackResult {
   const { branches, log } = view;
-  const { to = top, records = [], settled = [], isWhole = true } = branches.undone ?? {};
-  const isKnown = isWhole && log.floor <= actual;
-  const undone: UndoneRecords = {
-    ...{ from: actual, to, isWhole: isKnown },
-    settled: [...branches.takeSettled(actual), ...settled],
-    records: [...log.annul(actual, top), ...records],
-  };
+  const { to = top, isWhole = true } = branches.undone ?? {};
+  const undone = { from: actual, to, isWhole: isWhole && log.floor <= actual };
+  log.rewind(actual, top);
   for (const segment of everySegment(view)) view.segment(segment).setAside();
   for (const records of reportedRecords(view)) records.setAside();
   cutSegments(view, actual);
@@ -349,25 +367,21 @@ function rewindBack(view: View, actual: Lsn, top: Lsn): BacktrackResult {
 }
 
 function rewindForward(view: View, actual: Lsn, undone: UndoneRecords): BacktrackResult {
-  const isBack = (lsn: Lsn) => lsn <= actual;
-  view.log.bringBack(undone.records.filter(({ lsn }) => isBack(lsn)));
-  view.branches.putSettled(undone.settled.filter(isBack));
+  view.log.rewind(actual, undone.to);
   for (const segment of everySegment(view)) {
     view.segment(segment).bringBack(actual, view.chainOf(segment)?.end);
   }
   for (const records of reportedRecords(view)) records.bringBack(actual);
-  const records = undone.records.filter(({ lsn }) => !isBack(lsn));
-  const settled = undone.settled.filter((lsn) => !isBack(lsn));
-  return { direction: "forward", undone: { ...undone, from: actual, records, settled } };
+  return { direction: "forward", undone: { ...undone, from: actual } };
 }
 
 /** Rewinds to a state that was never seen, or that is forgotten. */
 function rewindToUnknown(view: View, actual: Lsn, top: Lsn): BacktrackResult {
   view.branches.forget();
+  dropUndoneRecords(view);
   view.log.startAt(actual, top);
   cutSegments(view, actual);
-  const nothing = { records: [], settled: [], isWhole: false };
-  return { direction: "away", undone: { from: actual, to: top, ...nothing } };
+  return { direction: "away", undone: { from: actual, to: top, isWhole: false } };
 }
 
 function cutSegments(view: View, above: Lsn): void {

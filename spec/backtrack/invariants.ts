@@ -10,7 +10,7 @@ import { isLateRead, undoneRangeAt } from "../history.ts";
 import { defineInvariant, type Finding, noCpl, type Violation, violation } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
 import type { View } from "../view.ts";
-import { lastInVolumeUpto, type LogRecord } from "../writer/log.ts";
+import type { LogRecord } from "../writer/log.ts";
 import type { BacktrackOutcome } from "./view.ts";
 
 /** A backtrack keeps every record up to its target, and no later one. */
@@ -54,9 +54,7 @@ export const backtrackEndsAtThePointAskedFor = defineInvariant({
 
 /** The last record at or below a point of the reachable history; undefined where it is not known. */
 function lastRecordAt({ log, branches }: View, lsn: Lsn): LogRecord | undefined {
-  if (branches.discardedAt(lsn) !== undefined) return undefined;
-  return branches.undone?.records.findLast((record) => record.lsn <= lsn) ??
-    lastInVolumeUpto(log.last, lsn);
+  return branches.discardedAt(lsn) === undefined ? log.lastWrittenUpto(lsn) : undefined;
 }
 
 /** Was there no nearer point, between the requested and the actual one, without open transactions? */

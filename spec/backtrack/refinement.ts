@@ -56,8 +56,9 @@ function backtrackViewSource({ bounds }: BacktrackSystem, state: GlobalState): V
     }),
     log() {
       const { lastBacktrack, log } = history();
-      const records = reachableRecordFacts(history()).slice(0, log.length);
-      return { records, ...lastBacktrack && { annulled: lastBacktrack.highest } };
+      const reachable = reachableRecordFacts(history());
+      const [records, undone] = [reachable.slice(0, log.length), reachable.slice(log.length)];
+      return { records, undone, ...lastBacktrack && { annulled: lastBacktrack.highest } };
     },
     points() {
       const { lastBacktrack } = history();
@@ -91,7 +92,6 @@ function isNotCreated(state: { matches(value: string): boolean }): boolean {
 function branchFacts(history: HistoryContext): BranchFacts {
   const { undone, discarded, lastBacktrack, log, cutOff } = history;
   const open = log.filter(({ txn }) => !log.some((one) => one.commit && one.txn === txn));
-  const records = reachableRecordFacts(history).slice(log.length);
   return {
     ...lastBacktrack &&
       {
@@ -101,15 +101,9 @@ function branchFacts(history: HistoryContext): BranchFacts {
           highest: lastBacktrack.highest,
         },
       },
-    ...undone && {
-      undone: {
-        ...{ from: undone.from, to: undone.to, isWhole: true },
-        records,
-        settled: commitLsns(undone.records),
-      },
-    },
+    ...undone && { undone: { from: undone.from, to: undone.to, isWhole: true } },
     discarded,
-    settled: commitLsns(log),
+    settled: commitLsns(reachableRecords(history)),
     open: [...new Set(open.map(({ txn }) => txn))],
     begun: [],
     cutOff,

@@ -8,7 +8,6 @@
 import type { Lsn, TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { countWhile } from "../sorted.ts";
-import { LogRecord, type RecordFacts } from "../writer/log.ts";
 
 /** A range of LSNs that are not on the current branch. */
 export interface LsnRange {
@@ -19,12 +18,8 @@ export interface LsnRange {
 }
 
 /** Records that a backtrack undid: a backtrack forward may bring them back. */
-export interface UndoneRecordFacts extends LsnRange {
-  /** The records, in order, as far as they are known. */
-  readonly records: readonly RecordFacts[];
-  /** The LSNs among them at which no transaction was open. */
-  readonly settled: readonly Lsn[];
-  /** Are all records known? */
+export interface UndoneRecords extends LsnRange {
+  /** Does the log still have them all? */
   readonly isWhole: boolean;
 }
 
@@ -51,10 +46,10 @@ export interface BranchFacts {
   /** Where the last backtrack led; absent where none was seen. */
   readonly lastBacktrack?: BacktrackOutcome;
   /** The records that a backtrack forward can restore; absent if there are none. */
-  readonly undone?: UndoneRecordFacts;
+  readonly undone?: UndoneRecords;
   /** What was undone before a branch began, lowest first: it cannot be reached any more. */
   readonly discarded: readonly LsnRange[];
-  /** The LSNs of the current branch at which no transaction was open, in order. */
+  /** The LSNs of the current branch, and undone ones, at which no transaction was open, in order. */
   readonly settled: readonly Lsn[];
   /** The transactions that have changed something and did not end. */
   readonly open: readonly TxnId[];
@@ -79,13 +74,6 @@ export const NO_BRANCHES: BranchFacts = {
 /** Most LSNs without an open transaction that are remembered: older ones are not judged. */
 const MAX_QUIET_POINTS: number = 2 ** 20;
 
-/** Records that a backtrack undid, and that another one may bring back. */
-export interface UndoneRecords extends LsnRange {
-  readonly records: readonly LogRecord[];
-  readonly settled: readonly Lsn[];
-  readonly isWhole: boolean;
-}
-
 /** The branches of the history of a volume; see {@link BranchFacts} for the fields. */
 export class Branches {
   lastBacktrack: BacktrackOutcome | undefined;
@@ -100,11 +88,7 @@ export class Branches {
 
   constructor(facts: BranchFacts = NO_BRANCHES) {
     this.lastBacktrack = facts.lastBacktrack;
-    const { undone } = facts;
-    this.undone = undone && {
-      ...undone,
-      records: undone.records.map((record) => new LogRecord(record)),
-    };
+    this.undone = facts.undone;
     this.keeps = facts.keeps;
     this.window = facts.window;
     this.#discarded = [...facts.discarded];
@@ -131,13 +115,7 @@ export class Branches {
 
   /** The LSNs in a range at which no transaction was open, undone ones included. */
   settledIn(from: Lsn, to: Lsn): readonly Lsn[] {
-    const all = [this.#settled, this.undone?.settled ?? []];
-    return all.flatMap((points) =>
-      points.slice(
-        countWhile(points, (point) => point < from),
-        countWhile(points, (point) => point <= to),
-      )
-    );
+    return this.#settled.slice(this.#countSettled(from - 1n), this.#countSettled(to));
   }
 
   /** Was a transaction cut off by a backtrack, and did it not begin again? */
@@ -158,13 +136,14 @@ export class Branches {
 
   /** Notes a write, which discards the undone records. True if there were any. */
   write({ lsn, txn, commit }: Pick<EventOf<"write">, "lsn" | "txn" | "commit">): boolean {
+    const hadUndone = this.discard();
     if (txn !== undefined && commit) this.#open.delete(txn);
     else if (txn !== undefined) this.#open.add(txn);
     if (commit && this.#open.size === 0) {
       this.#settled.push(lsn);
       if (this.#settled.length > MAX_QUIET_POINTS) this.#settled.splice(0, MAX_QUIET_POINTS / 2);
     }
-    return this.discard();
+    return hadUndone;
   }
 
   /** Discards the undone records for good. True if there were any. */
@@ -175,6 +154,7 @@ export class Branches {
     const { from, to } = undone;
     while (this.#discarded.length > 0 && this.#discarded.at(-1)!.to > from) this.#discarded.pop();
     this.#discarded.push({ from, to });
+    this.dropSettled(from);
     return true;
   }
 
@@ -192,21 +172,20 @@ export class Branches {
     this.#settled.length = this.#discarded.length = 0;
   }
 
-  /** Removes and returns the settled LSNs above `above`. */
-  takeSettled(above: Lsn): Lsn[] {
-    return this.#settled.splice(countWhile(this.#settled, (point) => point <= above));
+  /** No backtrack can lead above this point any more. */
+  dropSettled(above: Lsn): void {
+    this.#settled.length = this.#countSettled(above);
   }
 
-  putSettled(points: readonly Lsn[]): void {
-    // Spreading them into one call would overflow the stack.
-    for (const point of points) this.#settled.push(point);
+  #countSettled(upto: Lsn): number {
+    return countWhile(this.#settled, (point) => point <= upto);
   }
 
   facts(): BranchFacts {
     const { lastBacktrack, undone, keeps, window } = this;
     return {
       ...lastBacktrack && { lastBacktrack: lastBacktrack },
-      ...undone && { undone: { ...undone, records: undone.records.map(factsOfRecord) } },
+      ...undone && { undone },
       discarded: this.#discarded,
       settled: this.#settled,
       open: [...this.#open].sort(),
@@ -220,12 +199,4 @@ export class Branches {
 
 function isInRange(lsn: Lsn, { from, to }: LsnRange): boolean {
   return lsn > from && lsn <= to;
-}
-
-function factsOfRecord({ lsn, pg, prev, cpl, commits, pprev }: LogRecord) {
-  return {
-    ...{ lsn, pg, prev, cpl },
-    ...commits !== undefined && { commits },
-    ...pprev !== undefined && { pprev },
-  };
 }

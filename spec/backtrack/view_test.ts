@@ -8,7 +8,6 @@ import { checkText, forEachSegment } from "../testing/verdicts.ts";
 import { dumpView } from "../testing/view_dump.ts";
 import { View } from "../view.ts";
 import { BACKTRACK_EVENT_KINDS } from "./refinement.ts";
-import { Branches } from "./view.ts";
 
 /** How a view goes back and forth, and that nobody is blamed for it. */
 
@@ -174,10 +173,4 @@ describe("a trace of backtracks", () => {
     often: [20, "backtrack", "write", "begin", "read", "collect"],
     seed: 5284,
   });
-});
-
-it("a backtrack forward may pass more commits than a call can have arguments", () => {
-  const branches = new Branches();
-  branches.putSettled(Array.from({ length: 200_000 }, (_, i) => BigInt(i)));
-  assertEquals(branches.settledIn(199_999n, 200_000n), [199_999n]);
 });

@@ -26,8 +26,9 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
     summary: "A volume goes forward again, and a commit that was undone is there.",
     scopes: BACKTRACK_SCOPES,
     on: "backtrack",
-    seen: ({ branches: { undone } }, event) =>
-      undone?.settled.some((lsn) => lsn <= event.actual) === true,
+    seen: ({ branches }, { actual }) =>
+      branches.undone !== undefined &&
+      branches.settledIn(branches.undone.from + 1n, actual).length > 0,
   },
   {
     id: "forward-but-not-all-the-way",

@@ -60,7 +60,11 @@ function cloneViewSource(system: CloneSystem, state: GlobalState, volume?: Volum
     log() {
       const { log, rewound } = branchIn(state, volume);
       const records = log.map((record) => ({ ...record, pg: ONLY_GROUP }));
-      return { records, ...rewound && { annulled: rewound.log.at(-1)!.lsn } };
+      if (rewound === undefined) return { records };
+      const undone = withPagePredecessors(rewound.log)
+        .filter(({ lsn }) => lsn > rewound.to)
+        .map((record) => ({ ...record, pg: ONLY_GROUP }));
+      return { records, undone, annulled: rewound.log.at(-1)!.lsn };
     },
     branches: () => branchFacts(branchIn(state, volume)),
     backups: () => ({
@@ -124,16 +128,11 @@ function clonedVolumeFacts(
 function branchFacts({ rewound }: BranchContext): BranchFacts {
   if (rewound === undefined) return NO_BRANCHES;
   const from = rewound.to;
-  const records = withPagePredecessors(rewound.log)
-    .map((record) => ({ ...record, pg: ONLY_GROUP }));
   const to = rewound.log.at(-1)!.lsn;
   return {
     ...NO_BRANCHES,
     lastBacktrack: { direction: "back", to: from, highest: to },
-    undone: {
-      ...{ from, to, settled: [], isWhole: true },
-      records: records.filter(({ lsn }) => lsn > from),
-    },
+    undone: { from, to, isWhole: true },
   };
 }
 

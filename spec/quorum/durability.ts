@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type Lsn, minLsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, maxLsn, minLsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
 import type { SegmentView } from "../segment/view.ts";
 import type { ViewParts } from "../view_parts.ts";
 import { type GroupLog, lastInVolumeUpto, lastUpto, LogRecord, unpacked } from "../writer/log.ts";
@@ -34,6 +34,8 @@ export class Durability {
   #unknownFrom: Lsn | undefined;
   /** Up to here it is remembered which records are durable. */
   #remembered: LogRecord | undefined;
+  /** Up to here that was asked, though some records were not durable. */
+  #asked: Lsn = NO_LSN;
   #cpl: Lsn | undefined;
   /** Every record up to here is durable without relying on reports of segments that began empty. */
   #proved: LogRecord | undefined;
@@ -127,7 +129,7 @@ export class Durability {
   groupPoint(chain: GroupLog): Lsn {
     this.firstNotDurable(chain);
     const at = chain.last && this.#durable.get(chain.last.pg);
-    return at === undefined || at.lsn < chain.floor ? chain.floor : at.lsn;
+    return at === undefined || at.lsn < chain.floor ? chain.floor : minLsn(at.lsn, chain.end);
   }
 
   /** The first record of a group that no write quorum has acknowledged to the writer. */
@@ -151,7 +153,7 @@ export class Durability {
   /** Every record of the volume up to here was held by a write quorum. */
   volumePoint(): Lsn {
     this.firstNotDurableOfVolume();
-    return this.#volume?.lsn ?? this.#view.log.floor;
+    return notUndone(this.#view, this.#volume)?.lsn ?? this.#view.log.floor;
   }
 
   /** The highest CPL up to which every record was held by a write quorum. */
@@ -195,21 +197,31 @@ export class Durability {
     if (this.#safe === undefined || this.isKnownUpto(above)) this.#unknownFrom = undefined;
   }
 
-  /** Remembers which records are durable, before quorum rules or segments change. */
-  rememberDurable({ rulesChange = false } = {}): void {
+  /**
+   * Remembers which records are durable, before quorum rules change, a segment loses its disk, or
+   * the records `above` a point are taken back.
+   */
+  rememberDurable({ rulesChange = false, above = this.#asked } = {}): void {
+    const { log } = this.#view;
+    // Behind a record that never gets durable, those that this cannot change are asked only once.
+    const asked = rulesChange ? NO_LSN : minLsn(above, this.#asked);
     const behind = new Set<PgId>();
     let isEachKnown = true;
-    for (let at = nextInVolume(this.#view, this.#remembered); at !== undefined; at = at.vnext) {
+    for (let at = nextInVolume(this.#view, this.#remembered); at !== undefined;) {
       if (!this.isDurable(at)) behind.add(at.pg);
       else if (rulesChange && behind.has(at.pg)) at.isEarly = true;
       isEachKnown &&= at.wasDurable && this.#rememberHolders(at);
       if (isEachKnown) this.#remembered = at;
+      at = isEachKnown || at.lsn >= asked ? at.vnext : log.firstAbove(asked);
     }
+    this.#asked = maxLsn(this.#asked, log.last?.lsn ?? NO_LSN);
   }
 
   /** Remembers by which members a record is durable, until the writer knows. */
   #rememberHolders(record: LogRecord): boolean {
     if (areMemberEpochsVisible(this.#view, record.pg)) return true;
+    // Each membership would stay in memory with its records, for acks that never come.
+    if (this.#view.config.declares("ack") === false) return true;
     if (record.heldBy !== undefined || this.isAcked(record)) return true;
     record.heldBy = this.#view.config.group(record.pg);
     return record.heldBy !== undefined;
@@ -217,6 +229,16 @@ export class Durability {
 
   /** Records above a point were taken back. What is known of those up to there stays so. */
   cut(above: Lsn): void {
+    const { log, recoveredVdl } = this.#view;
+    // Cursors stay among undone records, which may come back; but not what a recovery vouched for.
+    if (log.undone === undefined || above < recoveredVdl) this.#cutCursors(above);
+    let cpl = log.knowsCpls ? notUndone(this.#view, this.#volume) : undefined;
+    while (cpl !== undefined && !cpl.cpl) cpl = cpl.vbefore;
+    this.#cpl = cpl?.lsn;
+    if ((this.#firstBehindHole ?? above) > above) this.#firstBehindHole = undefined;
+  }
+
+  #cutCursors(above: Lsn): void {
     for (const cursors of [this.#durable, this.#acked]) {
       for (const [pg, cursor] of cursors) {
         const at = lastUpto(cursor, above);
@@ -228,10 +250,7 @@ export class Durability {
     this.#safe = lastInVolumeUpto(this.#safe, above);
     this.#proved = lastInVolumeUpto(this.#proved, above);
     this.#remembered = lastInVolumeUpto(this.#remembered, above);
-    let cpl = this.#volume;
-    while (cpl !== undefined && !cpl.cpl) cpl = cpl.vbefore;
-    this.#cpl = cpl?.lsn;
-    if ((this.#firstBehindHole ?? above) > above) this.#firstBehindHole = undefined;
+    this.#asked = minLsn(this.#asked, above);
     if (this.#unknownFrom !== undefined && this.#unknownFrom > above) this.#unknownFrom = undefined;
   }
 
@@ -341,6 +360,9 @@ function advanceWhile(
   const first = chain.first ?? chain.last;
   if (first === undefined) return undefined;
   const cursor = cursors.get(first.pg);
+  if (cursor !== undefined && chain.undone !== undefined && cursor.lsn > chain.end) {
+    return undefined;
+  }
   const from = chain.has(cursor) && cursor.lsn >= chain.floor ? unpacked(cursor) : undefined;
   let at = from;
   let next = at === undefined ? chain.first : at.next;
@@ -354,7 +376,13 @@ function advanceWhile(
 
 /** The record behind a cursor, which may have been forgotten since. */
 function nextInVolume({ log }: ViewParts, cursor: LogRecord | undefined): LogRecord | undefined {
-  return cursor === undefined || cursor.lsn <= log.floor ? log.first : unpacked(cursor)!.vnext;
+  if (cursor === undefined || cursor.lsn <= log.floor) return log.first;
+  return log.isUndone(cursor.lsn) ? undefined : unpacked(cursor)!.vnext;
+}
+
+/** A cursor, or the last record of the log if a backtrack has undone that of the cursor. */
+function notUndone({ log }: ViewParts, cursor: LogRecord | undefined): LogRecord | undefined {
+  return cursor !== undefined && log.isUndone(cursor.lsn) ? log.last : cursor;
 }
 
 function isAtMost(record: LogRecord | undefined, upto: Lsn | undefined): record is LogRecord {

@@ -235,7 +235,7 @@ function firstAbove({ log }: View, chain: GroupLog, point: Lsn, upto: Lsn): LogR
   }
   if (point > floor) {
     const record = log.record(point);
-    return record !== undefined && record.pg === first?.pg ? record.next : chain.above(point)[0];
+    return record !== undefined && record.pg === first?.pg ? record.next : chain.firstAbove(point);
   }
   if (point === floor || lastForgotten === undefined) return first;
   // Of several groups it is not remembered which one had the LSN.

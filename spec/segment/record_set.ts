@@ -6,7 +6,7 @@
  */
 import { type Lsn, maxLsn, minLsn, NO_LSN } from "../../model/basics.ts";
 import { countWhile } from "../sorted.ts";
-import { type GroupLog, lastUpto, type Log, type LogRecord, unpacked } from "../writer/log.ts";
+import { type GroupLog, type Log, type LogRecord, unpacked } from "../writer/log.ts";
 
 /** The records of a group above one LSN and up to another. */
 interface RecordRange {
@@ -32,8 +32,10 @@ export class RecordSet {
   readonly #singles = new Set<Lsn>();
   /** Old records above a gap: in order, and apart from each other. */
   #ranges: RecordRange[] | undefined;
-  /** No single record and no range lies above this. */
+  /** No single record and no range of the set lies above this. */
   #top: Lsn = NO_LSN;
+  /** A backtrack only lowers `#top`: undone records stay in `#singles`, up to here, for a while. */
+  #undoneTop: Lsn = NO_LSN;
   /** The last record up to which the set was found complete. */
   #at: LogRecord | undefined;
   /** True for a lost disk: records from before the trace are not in the set either. */
@@ -54,7 +56,7 @@ export class RecordSet {
       lsn <= this.#top && (this.#singles.has(lsn) || this.#isInRange(lsn));
   }
 
-  /** Number of single records and ranges. */
+  /** Number of single records and ranges that take memory, undone ones included. */
   get size(): number {
     return this.#singles.size + (this.#ranges?.length ?? 0);
   }
@@ -62,6 +64,7 @@ export class RecordSet {
   /** No record up to here is in it. */
   get floor(): Lsn {
     if (this.#upto !== NO_LSN) return NO_LSN;
+    this.#moveUndoneAside();
     const start = this.#ranges?.[0]?.above ?? this.#top;
     return this.#singles.values().reduce((low, lsn) => lsn <= low ? lsn - 1n : low, start);
   }
@@ -73,6 +76,7 @@ export class RecordSet {
 
   add(lsn: Lsn): void {
     if (lsn <= this.#upto) return;
+    if (this.#undoneTop !== NO_LSN && lsn > this.#top) this.#moveUndoneAside();
     this.#singles.add(lsn);
     if (lsn > this.#top) this.#top = lsn;
   }
@@ -85,7 +89,7 @@ export class RecordSet {
   /** Adds the records of another set. */
   absorb(other: RecordSet): void {
     this.raise(other.#upto);
-    for (const lsn of other.#singles) this.add(lsn);
+    for (const lsn of other.#singles) if (lsn <= other.#top) this.add(lsn);
     other.#ranges?.forEach((range) => this.#addRange(range));
   }
 
@@ -93,16 +97,11 @@ export class RecordSet {
   cut(above: Lsn, upto?: Lsn): void {
     const isCut = (lsn: Lsn) => lsn > above && (upto === undefined || lsn <= upto);
     if (isCut(this.#upto)) this.#upto = above;
-    this.#at = lastUpto(this.#at, above);
+    if (this.#at !== undefined && this.#at.lsn > above) this.#at = undefined;
     if (this.#top <= above) return;
-    // Behind a gap that is never filled, the singles are many more than the LSNs to cut.
-    const span = Number(this.#top - above);
-    const candidates = span < this.#singles.size
-      ? Array.from({ length: span }, (_, i) => this.#top - BigInt(i))
-      : this.#singles;
-    for (const lsn of candidates) {
-      if (isCut(lsn) && this.#singles.delete(lsn)) this.#aside?.add(lsn);
-    }
+    if (this.#aside !== undefined && upto === undefined) {
+      this.#undoneTop = maxLsn(this.#undoneTop, this.#top);
+    } else this.#cutSingles(above, minLsn(this.#top, upto ?? this.#top));
     this.#cutRanges(above, upto ?? this.#top);
     if (isCut(this.#top)) this.#top = above;
   }
@@ -125,6 +124,8 @@ export class RecordSet {
   /** Restores the remembered set, up to an LSN. */
   bringBack(upto: Lsn): void {
     if (this.#aside === undefined) return;
+    this.#top = maxLsn(this.#top, this.#undoneTop);
+    this.#undoneTop = NO_LSN;
     this.absorb(this.#aside);
     this.cut(upto);
   }
@@ -132,6 +133,7 @@ export class RecordSet {
   /** Undone records cannot come back any more. */
   forgetAside(): void {
     this.#aside = undefined;
+    this.#moveUndoneAside();
   }
 
   /**
@@ -142,6 +144,7 @@ export class RecordSet {
     if (!this.isKnown(chain)) return chain.lastForgotten ?? chain.first;
     let at = this.#at && unpacked(this.#at);
     let next = at === undefined ? chain.first : at.next;
+    if (next !== undefined && next.lsn < this.#upto) next = chain.record(this.#upto) ?? next;
     // Searches from both ends: a baseline covers all of a long log but its last records.
     for (let back = chain.last; next !== undefined && this.has(next.lsn); back = back?.before) {
       if (back !== undefined && back.lsn > next.lsn && back.lsn <= this.#upto) next = back;
@@ -195,7 +198,25 @@ export class RecordSet {
     return new RecordSet({ upto: NO_LSN, singles: [] }, true);
   }
 
+  #moveUndoneAside(): void {
+    if (this.#undoneTop === NO_LSN) return;
+    this.#cutSingles(this.#top, this.#undoneTop);
+    this.#undoneTop = NO_LSN;
+  }
+
+  #cutSingles(above: Lsn, upto: Lsn): void {
+    // Behind a gap that is never filled, the singles are many more than the LSNs to cut.
+    const span = Number(upto - above);
+    const candidates = span < this.#singles.size
+      ? Array.from({ length: span }, (_, i) => upto - BigInt(i))
+      : this.#singles;
+    for (const lsn of candidates) {
+      if (lsn > above && lsn <= upto && this.#singles.delete(lsn)) this.#aside?.add(lsn);
+    }
+  }
+
   #dropCovered(): void {
+    this.#moveUndoneAside();
     for (const lsn of this.#singles) if (lsn <= this.#upto) this.#singles.delete(lsn);
     this.#ranges?.splice(0, countWhile(this.#ranges, ({ upto }) => upto <= this.#upto));
     if (this.#ranges?.length === 0) this.#ranges = undefined;
@@ -215,7 +236,9 @@ export class RecordSet {
       ? { above, upto }
       : { above: minLsn(above, ranges[first]!.above), upto: maxLsn(upto, ranges[end - 1]!.upto) };
     ranges.splice(first, end - first, joined);
-    if (upto > this.#top) this.#top = upto;
+    if (upto <= this.#top) return;
+    this.#moveUndoneAside();
+    this.#top = upto;
   }
 
   #cutRanges(above: Lsn, upto: Lsn): void {

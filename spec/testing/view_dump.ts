@@ -12,6 +12,7 @@ import { viewAfterEvents } from "../properties.ts";
 import type { RecordSet, RecordSetFacts } from "../segment/record_set.ts";
 import type { SegmentView } from "../segment/view.ts";
 import type { View } from "../view.ts";
+import type { LogRecord } from "../writer/log.ts";
 
 /** Plain data: what JSON can hold. */
 export type PlainData =
@@ -51,14 +52,8 @@ function factsOf(view: View, copies: readonly SegmentId[]): object {
       sizeLimit: config.sizeLimit,
       declares: config.declared && [...config.declared].sort(),
     },
-    log: [...log.records()].map(({ lsn, pg, prev, cpl, commits, pprev }) => ({
-      lsn,
-      pg,
-      prev,
-      cpl,
-      commits,
-      pprev,
-    })),
+    log: recordsFrom(log.first),
+    undone: recordsFrom(log.undone?.first),
     points: points.facts(),
     commits: {
       open: Object.fromEntries(commits.open),
@@ -82,6 +77,15 @@ function factsOf(view: View, copies: readonly SegmentId[]): object {
     life: lifecycle.facts(),
     neighbours: view.neighbours,
   };
+}
+
+function recordsFrom(first: LogRecord | undefined) {
+  const records = [];
+  for (let at = first; at !== undefined; at = at.vnext) {
+    const { lsn, pg, prev, cpl, commits, pprev } = at;
+    records.push({ lsn, pg, prev, cpl, commits, pprev });
+  }
+  return records;
 }
 
 function copyFacts(view: View, id: SegmentId, copy: SegmentView) {

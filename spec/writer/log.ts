@@ -4,101 +4,51 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId, type RedoRecord, type TxnId } from "../../model/basics.ts";
-import type { GroupConfig } from "../quorum/view.ts";
+import { type Lsn, NO_LSN, type PgId } from "../../model/basics.ts";
 import { countWhile, LsnIndex } from "../sorted.ts";
+import {
+  lastInVolumeUpto,
+  LogRecord,
+  PackedRun,
+  type RecordFacts,
+  unpacked,
+} from "./log_record.ts";
+import { Shortcuts } from "./shortcuts.ts";
 
-export interface RecordFacts extends Omit<RedoRecord, "txn" | "commits"> {
-  readonly txn?: TxnId | undefined;
-  readonly commits?: TxnId | undefined;
-  /** The record before it of the same block, if its block is known. */
-  readonly pprev?: Lsn;
-  /** Was it held by a write quorum at some time? */
-  readonly wasDurable?: boolean;
-  /** Did a write quorum acknowledge it to the writer at some time? */
-  readonly acked?: boolean;
-}
+export { lastInVolumeUpto, lastUpto, LogRecord, type RecordFacts, unpacked } from "./log_record.ts";
 
 export interface LogFacts {
   /** Its records, in the order of their LSNs. */
   readonly records: readonly RecordFacts[];
+  /** Those behind them that a backtrack undid, and that another one may bring back. */
+  readonly undone?: readonly RecordFacts[];
   /** The end of the last range of LSNs that a recovery or a backtrack annulled. */
   readonly annulled?: Lsn;
 }
 
-/** One record, linked to the next of its group and of the volume. */
-export class LogRecord {
-  readonly lsn: Lsn;
-  /** The group that owns its block. */
-  readonly pg: PgId;
-  /** Back-link, as it was written. */
-  readonly prev: Lsn;
-  /** Last record of its mini-transaction. */
-  readonly cpl: boolean;
-  /** The transaction whose commit record it is. */
-  readonly commits: TxnId | undefined;
-  /** The transaction whose change or commit record it is, if known. */
-  readonly txn: TxnId | undefined;
-  /** Its block, if known. */
-  readonly page: string | undefined;
-  /** The record before it of the same block, if its block is known. */
-  readonly pprev: Lsn | undefined;
-  /** The first record of its mini-transaction, as far as that was seen. */
-  readonly first: Lsn;
-  /** The record before it in its group; of what is forgotten, only the last one is there. */
-  before: LogRecord | undefined = undefined;
-  /** The record before it in the volume. */
-  vbefore: LogRecord | undefined = undefined;
-  /** The next record of its group. */
-  next: LogRecord | undefined = undefined;
-  /** The next record of the volume. */
-  vnext: LogRecord | undefined = undefined;
-  /** Was it held by a write quorum at some time? A loss does not undo that. */
-  wasDurable: boolean;
-  /** Did a write quorum acknowledge it to the writer? */
-  acked: boolean;
-  /** Its write quorum rests on reports of segments that began empty after it was written. */
-  restsOnReports = false;
-  /** It was durable by quorum rules that have changed since, while a record below it was not. */
-  isEarly = false;
-  /** Its group as it was when it became durable, if the writer had too few acks of it then. */
-  heldBy: GroupConfig | undefined = undefined;
-  /** Set once it is packed: this object has no links from then on. See {@link unpacked}. */
-  run: PackedRun | undefined = undefined;
+const beforeInGroup = ({ before }: LogRecord) => unpacked(before);
+const beforeInVolume = ({ vbefore }: LogRecord) => unpacked(vbefore);
 
-  constructor(facts: RecordFacts, page = facts.page, pprev = facts.pprev, first = facts.lsn) {
-    const { lsn, pg, prev, cpl, commits, txn = commits, wasDurable, acked } = facts;
-    this.lsn = lsn;
-    this.first = first;
-    this.page = page;
-    this.pg = pg;
-    this.prev = prev;
-    this.cpl = cpl;
-    this.commits = commits;
-    this.txn = txn;
-    this.pprev = pprev;
-    this.wasDurable = wasDurable ?? false;
-    this.acked = acked ?? false;
+/** The records of the volume or of a group. */
+interface RecordList {
+  first: LogRecord | undefined;
+  last: LogRecord | undefined;
+  /** The records that a backtrack cut off. They keep their links, but none leads forward to them. */
+  undone: { readonly first: LogRecord; readonly last: LogRecord } | undefined;
+}
+
+/** Ends a list before a record that it has or that is undone. Without one, nothing is undone. */
+function endBefore(list: RecordList, first: LogRecord | undefined, link: "next" | "vnext"): void {
+  if (list.undone !== undefined) {
+    if (list.last !== undefined) list.last[link] = list.undone.first;
+    list.first ??= list.undone.first;
+    list.last = list.undone.last;
   }
-}
-
-/** The record as the log has it now. Call it before following a link of one kept from an earlier event. */
-export function unpacked(record: LogRecord | undefined): LogRecord | undefined {
-  return record?.run === undefined ? record : record.run.unpack().get(record.lsn);
-}
-
-/** The last record up to a point, searching backwards in the group. */
-export function lastUpto(from: LogRecord | undefined, upto: Lsn): LogRecord | undefined {
-  let at = unpacked(from);
-  while (at !== undefined && at.lsn > upto) at = unpacked(at.before);
-  return at;
-}
-
-/** The last record up to a point, searching backwards in the volume. */
-export function lastInVolumeUpto(from: LogRecord | undefined, upto: Lsn): LogRecord | undefined {
-  let at = unpacked(from);
-  while (at !== undefined && at.lsn > upto) at = unpacked(at.vbefore);
-  return at;
+  list.undone = first && { first, last: list.last! };
+  if (first === undefined) return;
+  list.last = link === "next" ? first.before : first.vbefore;
+  if (list.last !== undefined) list.last[link] = undefined;
+  if (list.first === first) list.first = undefined;
 }
 
 /** The records of one group, in order. */
@@ -111,10 +61,13 @@ export class GroupLog {
   last: LogRecord | undefined = undefined;
   /** The last record that was forgotten. */
   lastForgotten: LogRecord | undefined = undefined;
+  undone: RecordList["undone"] = undefined;
+  readonly #shortcuts: () => Shortcuts;
 
   /** A chain whose first record has this back-link. */
-  constructor(start: Lsn) {
+  constructor(start: Lsn, shortcuts: () => Shortcuts) {
     this.start = start;
+    this.#shortcuts = shortcuts;
   }
 
   /** What is kept starts behind this LSN. */
@@ -134,18 +87,36 @@ export class GroupLog {
 
   /** LSN of the last record up to a point, or where what is kept starts. */
   endUpto(upto: Lsn): Lsn {
-    const last = this.first && lastUpto(this.last, upto);
+    const above = this.#firstAbove(upto, this.last);
+    const last = this.first && (above === undefined ? this.last : above.before);
     return last?.lsn ?? (this.floor < upto ? this.floor : upto);
   }
 
-  /** The records above a point that are kept, in order. */
-  above(point: Lsn): LogRecord[] {
+  /** Its record with an LSN, if there is one and it is kept. */
+  record(lsn: Lsn): LogRecord | undefined {
+    const record = lsn <= this.end ? this.#shortcuts().find(lsn) : undefined;
+    return record?.pg === this.last?.pg ? record : undefined;
+  }
+
+  /** The first record above a point that is kept. */
+  firstAbove(point: Lsn): LogRecord | undefined {
+    return point <= this.floor ? this.first : this.#firstAbove(point, this.last);
+  }
+
+  /** The records above one point and up to another that are kept, in order. */
+  between(above: Lsn, upto: Lsn): LogRecord[] {
     const records: LogRecord[] = [];
-    const { lastForgotten } = this;
-    for (let at = this.last; at !== lastForgotten && at!.lsn > point; at = at!.before) {
-      records.push(at!);
-    }
-    return records.reverse();
+    for (let at = this.firstAbove(above); at && at.lsn <= upto; at = at.next) records.push(at);
+    return records;
+  }
+
+  /** Undoes the records above a point, and brings back those up to it. */
+  rewind(to: Lsn): void {
+    endBefore(this, this.#firstAbove(to, this.undone?.last ?? this.last), "next");
+  }
+
+  #firstAbove(point: Lsn, last: LogRecord | undefined): LogRecord | undefined {
+    return this.#shortcuts().firstAbove(point, this, last, beforeInGroup);
   }
 
   /** Puts a record at the end. */
@@ -155,97 +126,6 @@ export class GroupLog {
     if (this.last !== undefined) this.last.next = record;
     this.first ??= record;
     this.last = record;
-  }
-}
-
-// While a segment lags, the log keeps all that it lacks, and hardly any of it is looked at.
-
-const LINKS = ["before", "next", "vbefore", "vnext"] as const;
-type Link = typeof LINKS[number];
-type Fields = Record<string, unknown>;
-
-const blankRecord = () => new LogRecord({ lsn: NO_LSN, pg: "", prev: NO_LSN, cpl: false });
-
-/**
- * Consecutive records, stored by column until one of them is needed. The first and the last one of
- * each group stay objects: following a link from them into the run unpacks it, for good.
- */
-export class PackedRun {
-  /** LSNs of the first and of the last packed record. */
-  readonly from: Lsn;
-  readonly to: Lsn;
-  readonly #count: number;
-  /** The values of each field; one, if all are equal. A number is an LSN as an offset from `from`. */
-  readonly #columns = new Map<string, readonly unknown[]>();
-  readonly #ends: readonly LogRecord[];
-  readonly #onUnpack: (records: readonly LogRecord[]) => void;
-  #records: Map<Lsn, LogRecord> | undefined;
-
-  constructor(
-    inner: readonly LogRecord[],
-    ends: readonly LogRecord[],
-    onUnpack: (records: readonly LogRecord[]) => void,
-  ) {
-    this.from = inner[0]!.lsn;
-    this.to = inner.at(-1)!.lsn;
-    this.#count = inner.length;
-    this.#ends = ends;
-    this.#onUnpack = onUnpack;
-    for (const field of Object.keys(blankRecord()) as (keyof LogRecord)[]) {
-      if (field === "run" || LINKS.includes(field as Link)) continue;
-      const values = inner.map(({ [field]: value }) => {
-        const offset = typeof value === "bigint" && Number(value - this.from);
-        return Number.isSafeInteger(offset) ? offset : value;
-      });
-      this.#columns.set(field, values.every((value) => value === values[0]) ? [values[0]] : values);
-    }
-    for (const record of inner) {
-      record.run = this;
-      record.before =
-        record.next =
-        record.vbefore =
-        record.vnext =
-          undefined;
-    }
-    for (const end of ends) {
-      for (const link of LINKS) if (end[link]?.run === this) this.#unpackOnRead(end, link);
-    }
-  }
-
-  /** The packed records as new objects, linked into the log. */
-  unpack(): ReadonlyMap<Lsn, LogRecord> {
-    if (this.#records !== undefined) return this.#records;
-    const inner = Array.from({ length: this.#count }, blankRecord);
-    for (const [field, values] of this.#columns) {
-      (inner as unknown as Fields[]).forEach((record, i) => {
-        const value = values[i % values.length];
-        record[field] = typeof value === "number" ? this.from + BigInt(value) : value;
-      });
-    }
-    this.#columns.clear();
-    this.#relink(inner);
-    this.#onUnpack(inner);
-    return this.#records = new Map(inner.map((record) => [record.lsn, record]));
-  }
-
-  #unpackOnRead(end: LogRecord, link: Link): void {
-    Object.defineProperty(end, link, {
-      get: () => (this.unpack(), end[link]),
-      set: (value) => Object.defineProperty(end, link, { value, writable: true }),
-    });
-  }
-
-  /** Links between two ends are left alone: the log may have changed them since. */
-  #relink(inner: readonly LogRecord[]): void {
-    const ends = new Set(this.#ends);
-    const all = [...ends, ...inner].sort((one, other) => one.lsn < other.lsn ? -1 : 1);
-    const link = (records: readonly LogRecord[], back: Link, forward: Link) =>
-      records.reduce((one, other) => {
-        if (!ends.has(one) || !ends.has(other)) [one[forward], other[back]] = [other, one];
-        return other;
-      });
-    link(all, "vbefore", "vnext");
-    for (const group of Map.groupBy(all, ({ pg }) => pg).values()) link(group, "before", "next");
   }
 }
 
@@ -290,6 +170,7 @@ export class Log {
   /** The first record of the volume that is kept. */
   first: LogRecord | undefined = undefined;
   last: LogRecord | undefined = undefined;
+  undone: RecordList["undone"] = undefined;
   /** The highest LSN that was ever given to a record or annulled. */
   highest: Lsn = NO_LSN;
   /** The end of the last range of LSNs that a recovery or a backtrack annulled. */
@@ -320,14 +201,20 @@ export class Log {
   readonly #oldLinks: { readonly lsn: Lsn; readonly before: Lsn }[] = [];
   /** LSN of the first record that was seen. */
   #opening: Lsn = NO_LSN;
+  /** The last record that a backtrack to forgotten ones removed; links lead to the others. */
+  #lastRemoved: LogRecord | undefined;
+  /** Undefined until the first search, and once records are forgotten. */
+  #knownShortcuts: Shortcuts | undefined;
 
-  constructor({ records, annulled = NO_LSN }: LogFacts = { records: [] }) {
+  constructor({ records, undone = [], annulled = NO_LSN }: LogFacts = { records: [] }) {
     for (const record of records) this.append(record);
+    for (const record of undone) this.append(record);
+    if (undone.length > 0) this.#endAt(undone[0]!.lsn - 1n);
     this.annulled = annulled;
     if (annulled > this.highest) this.highest = annulled;
   }
 
-  /** Number of records that are kept. */
+  /** Number of records that are kept, undone ones included. */
   get size(): number {
     return this.#records.size + this.#packedCount;
   }
@@ -365,16 +252,30 @@ export class Log {
 
   /** The record with an LSN, if there is one and it is kept. */
   record(lsn: Lsn): LogRecord | undefined {
-    return this.#records.get(lsn) ?? (lsn < this.#packedUpto ? this.#unpack(lsn) : undefined);
+    return this.isUndone(lsn) ? undefined : this.#find(lsn);
   }
 
-  /** The last record of each block. */
+  /** Is the record with this LSN one that a backtrack may bring back? */
+  isUndone(lsn: Lsn): boolean {
+    return this.undone !== undefined && lsn >= this.undone.first.lsn;
+  }
+
+  /** The last record up to a point, undone or not; undefined where it is not known. */
+  lastWrittenUpto(point: Lsn): LogRecord | undefined {
+    const removed = point > this.floor ? lastInVolumeUpto(this.#lastRemoved, point) : undefined;
+    const above = this.#firstWrittenAbove(point);
+    return removed ?? (above === undefined ? this.undone?.last ?? this.last : above.vbefore);
+  }
+
+  /** The last record of each block, undone or not. */
   get blocks(): ReadonlyMap<string, Lsn> {
     return this.#blocks;
   }
 
   lastOfBlock(page: string): Lsn | undefined {
-    return this.#blocks.get(page);
+    const last = this.#blocks.get(page);
+    if (this.undone === undefined) return last;
+    return this.#backInBlock(page, last, this.undone.first.lsn - 1n) || undefined;
   }
 
   /**
@@ -382,9 +283,16 @@ export class Log {
    * not known, since it was forgotten or never seen.
    */
   lastOfBlockAt(page: string, at: Lsn): Lsn | undefined {
-    let lsn = this.#blocks.get(page);
-    while (lsn !== undefined && lsn > at) lsn = this.record(lsn)?.pprev;
+    const lsn = this.#backInBlock(page, this.lastOfBlock(page), at);
     return lsn === NO_LSN && !this.isWhole ? undefined : lsn;
+  }
+
+  /** Follows the back-links of a block from one of its records, down to a point. */
+  #backInBlock(page: string, from: Lsn | undefined, point: Lsn): Lsn | undefined {
+    if (from === undefined || from <= point) return from;
+    const before = ({ pprev = NO_LSN }: LogRecord) => pprev > point ? this.#find(pprev) : undefined;
+    const lsn = this.#shortcuts.firstAbove(point, page, this.#find(from), before)?.pprev;
+    return lsn !== undefined && lsn <= point ? lsn : undefined;
   }
 
   /** Puts a record at the end; an LSN that is not the highest stays with the record it has. */
@@ -426,6 +334,14 @@ export class Log {
     this.#runs.push(run);
   }
 
+  get #shortcuts(): Shortcuts {
+    return this.#knownShortcuts ??= new Shortcuts((lsn) => this.#find(lsn));
+  }
+
+  #find(lsn: Lsn): LogRecord | undefined {
+    return this.#records.get(lsn) ?? (lsn < this.#packedUpto ? this.#unpack(lsn) : undefined);
+  }
+
   #unpack(lsn: Lsn): LogRecord | undefined {
     const run = this.#runs[countWhile(this.#runs, ({ to }) => to < lsn)];
     return run !== undefined && run.from <= lsn ? run.unpack().get(lsn) : undefined;
@@ -447,6 +363,7 @@ export class Log {
     this.first = record.vnext;
     if (this.first !== undefined) this.first.vbefore = undefined;
     this.#records.delete(record.lsn);
+    this.#knownShortcuts = undefined;
   }
 
   /** The group of a record that is not kept has no other one between this LSN and the record. */
@@ -461,19 +378,56 @@ export class Log {
     this.#oldLinks.splice(0, this.#oldLinks.length - MAX_OLD_LINKS);
   }
 
-  /** Removes and returns the records above `from`; no LSN up to `upto` is reused. */
-  annul(from: Lsn, upto: Lsn): LogRecord[] {
-    const removed: LogRecord[] = [];
-    for (let { last } = this; last !== undefined && last.lsn > from; last = this.last) {
-      removed.push(last);
+  /** Removes the records above `from`, and those that are undone; no LSN up to `upto` is reused. */
+  annul(from: Lsn, upto: Lsn): void {
+    this.dropUndone();
+    this.#removeAbove(from);
+    if (this.floor > from) this.#annulForgotten(from);
+    this.#noteAnnulled(upto);
+  }
+
+  /**
+   * Ends the log at an earlier point, or at a later one again, without a visit to the records in
+   * between. Call {@link dropUndone} before the next record is appended.
+   */
+  rewind(to: Lsn, highest: Lsn): void {
+    if (to < this.floor) {
+      const last = this.#lastRemoved ?? this.undone?.last ?? this.last;
+      this.annul(to, highest);
+      this.#lastRemoved = last;
+    } else this.#endAt(to);
+    this.#noteAnnulled(highest);
+  }
+
+  /** Removes the undone records for good. */
+  dropUndone(): void {
+    const { undone } = this;
+    this.#lastRemoved = undefined;
+    if (undone === undefined) return;
+    this.#endAt(undone.last.lsn);
+    this.#removeAbove(undone.first.lsn - 1n);
+  }
+
+  #endAt(point: Lsn): void {
+    endBefore(this, this.#firstWrittenAbove(point), "vnext");
+    for (const chain of this.#chains.values()) chain.rewind(point);
+  }
+
+  #firstWrittenAbove(point: Lsn): LogRecord | undefined {
+    return this.#shortcuts.firstAbove(point, this, this.undone?.last ?? this.last, beforeInVolume);
+  }
+
+  #removeAbove(point: Lsn): void {
+    for (let { last } = this; last !== undefined && last.lsn > point; last = this.last) {
       if (last.page !== undefined) this.#endBlockAt(last.page, last.pprev);
       this.#unlinkLast(last);
     }
-    if (this.floor > from) this.#annulForgotten(from);
+  }
+
+  #noteAnnulled(upto: Lsn): void {
     this.mtrs.restart();
     if (upto > this.highest) this.highest = upto;
     this.annulled = this.highest;
-    return removed.reverse();
   }
 
   /** After a cut below all kept records, the last remaining record is unknown. */
@@ -487,7 +441,7 @@ export class Log {
     this.floor = this.start = from;
   }
 
-  /** Appends the records that a backtrack had undone. */
+  /** Appends records that an earlier leader wrote, and the new one has. */
   bringBack(records: readonly LogRecord[]): void {
     for (const record of records) {
       this.#link(record);
@@ -503,6 +457,14 @@ export class Log {
     this.#blocks.clear();
     this.isStarted = true;
     this.floor = this.start = this.#opening = point;
+  }
+
+  /** The first record above a point that is kept. */
+  firstAbove(point: Lsn): LogRecord | undefined {
+    if (point <= this.floor) return this.first;
+    const record = this.record(point);
+    if (record !== undefined) return record.vnext;
+    return this.#shortcuts.firstAbove(point, this, this.last, beforeInVolume);
   }
 
   /** The records above a point that are kept, in order. */
@@ -548,7 +510,7 @@ export class Log {
   #chainOf({ pg, prev }: LogRecord): GroupLog {
     const known = this.#chains.get(pg);
     if (known !== undefined) return known;
-    const chain = new GroupLog(prev);
+    const chain = new GroupLog(prev, () => this.#shortcuts);
     this.#chains.set(pg, chain);
     return chain;
   }

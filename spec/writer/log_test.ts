@@ -112,7 +112,9 @@ describe("a log that is packed", () => {
       if (step === 0) { for (let i = 0; i < n % 30; i++) log.forgetFirst(); }
       if (step === 1 && old.lsn > log.floor) {
         held.cut(old.lsn);
-        log.bringBack(log.annul(old.lsn, log.highest).slice(0, n % 9));
+        const removed = log.above(old.lsn);
+        log.annul(old.lsn, log.highest);
+        log.bringBack(removed.slice(0, n % 9));
       }
       if (step === 2) return shown(log.record(old.lsn));
       if (step === 3) return shown(lastUpto(old, old.lsn - 2n));
@@ -132,6 +134,44 @@ describe("a log that is packed", () => {
       { seed: 2017, numRuns: 100 },
     );
   });
+});
+
+it("a log that goes back and forth is one that was written up to there (property)", () => {
+  const pageOf = (lsn: Lsn) => lsn % 7n === 0n ? `${lsn}` : "hot";
+  const append = (log: Log, lsn: Lsn) => {
+    const pg = lsn % 5n === 0n ? "p0" : "p1";
+    log.append(record(lsn, pg, log.chain(pg)?.end ?? 0n), pageOf(lsn));
+  };
+  const answers = (log: Log, at: Lsn) => [
+    [lsns(log), log.last?.lsn, log.record(at)?.lsn, log.firstAbove(at)?.lsn],
+    [log.lastOfBlock(pageOf(at)), log.lastOfBlockAt("hot", at)],
+    ["p0", "p1"].map((pg) => log.chain(pg)?.between(at, 9999n).map(({ lsn }) => lsn) ?? []),
+  ];
+  const steps = fc.array(fc.tuple(fc.nat(80), fc.nat(), fc.nat()), { minLength: 10 });
+  fc.assert(
+    fc.property(steps, (steps) => {
+      const log = new Log();
+      let [shown, undone]: [Lsn[], Lsn[]] = [[], []];
+      for (const [count, one, other] of steps) {
+        const [to, at] = [one, other].map((n) => BigInt(n) % (log.highest + 1n)) as [Lsn, Lsn];
+        if (count % 2 === 0) {
+          const all = [...shown, ...undone];
+          [shown, undone] = [all.filter((lsn) => lsn <= to), all.filter((lsn) => lsn > to)];
+          log.rewind(to, log.highest);
+          assertEquals(log.lastWrittenUpto(at)?.lsn, all.findLast((lsn) => lsn <= at));
+        } else {
+          log.dropUndone();
+          undone = [];
+          for (let i = 0; i < count; i++, shown.push(log.highest)) append(log, log.highest + 1n);
+          log.pack(8);
+        }
+        const plain = new Log();
+        for (const lsn of shown) append(plain, lsn);
+        assertEquals(answers(log, at), answers(plain, at));
+      }
+    }),
+    { seed: 2017, numRuns: 100 },
+  );
 });
 
 /** The log of one group with these LSNs, behind `start`. */
