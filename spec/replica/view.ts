@@ -115,8 +115,8 @@ export class Replica {
 
   /** The first commit of the log that it does not show. */
   nextCommit(log: Log): LogRecord | undefined {
-    let at = log.record(this.noted) ?? log.first;
-    while (at !== undefined && (at.lsn <= this.noted || at.commits === undefined)) at = at.vnext;
+    let at = log.firstAbove(this.noted);
+    while (at !== undefined && at.commits === undefined) at = at.vnext;
     return at;
   }
 

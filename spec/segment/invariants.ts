@@ -418,10 +418,7 @@ export const blocksCanBeMadeFromFullSegments = defineInvariant({
 
 /** The records that a new VDL is the first to pass, as far as they are kept. */
 function* recordsNewlyPassed({ log, points }: View, vdl: Lsn): Generator<LogRecord> {
-  const last = log.record(points.vdl);
-  for (let at = last?.vnext ?? log.first; at !== undefined && at.lsn <= vdl; at = at.vnext) {
-    if (at.lsn > points.vdl) yield at;
-  }
+  for (let at = log.firstAbove(points.vdl); at && at.lsn <= vdl; at = at.vnext) yield at;
 }
 
 /** Blocks do not show which records they lack, and cannot be rolled back below their point. */
@@ -496,8 +493,7 @@ function firstRecordAbove(
   { from, upto }: EventOf<"baseline">,
   vdl: Lsn,
 ): LogRecord | undefined {
-  let at = upto <= vdl ? undefined : view.chainOf(from)?.first;
-  while (at !== undefined && at.lsn <= vdl) at = at.next;
+  const at = upto <= vdl ? undefined : view.chainOf(from)?.firstAbove(vdl);
   return at !== undefined && at.lsn <= upto ? at : undefined;
 }
 
