@@ -1,7 +1,8 @@
 /**
- * How long `check` takes for traces with an eventful history: recoveries, lost disks, backtracks,
- * clones, and members that are replaced. Each kind is judged at one length and at three times that,
- * which should take three times as long, beside another revision where one is given.
+ * How long `check` takes for traces with an eventful history: recoveries, elections, lost disks,
+ * backtracks, snapshots, clones, and members that are replaced. Each kind is judged at one length and
+ * at three times that, which should take three times as long, beside another revision where one is
+ * given.
  *
  *     deno run -A --v8-flags=--expose-gc bench/histories_bench.ts [EVENTS] [FOLDER] [--only=TEXT]...
  *
@@ -97,6 +98,32 @@ function recoveries(
   };
 }
 
+/** Raft: each leader is deposed with a record that it alone has. LSNs are a term and an index. */
+const elections: History = (emit) => {
+  const up = ["m1", "m2", "m3", "m4"];
+  let [last, index] = ["0/0", 0];
+  return {
+    kinds: `${STORES},recovery,truncate`,
+    begin: () => emit(`group pg=p0 members=${up},m5 write=3/all read=3/all`),
+    round(nth) {
+      const [term, leader, deposed] = [nth + 1, up[nth % 4], up[(nth + 3) % 4]];
+      const lsn = (index: number, of = term) => `${of.toString(16)}/${index.toString(16)}`;
+      const voters = up.filter((member) => member !== deposed);
+      const range = `vcl=${last} vdl=${last} from=${last} to=${lsn(0)}`;
+      emit(`recovery vepoch=${term} responders=${voters} ${range} by=${leader}`);
+      emit(`truncate seg=${deposed} vepoch=${term} from=${last} to=${lsn(index + 1, nth)}`);
+      for (let i = 0; i < 18; i++, last = lsn(index)) {
+        emit(`commit-requested txn=t${++index}`);
+        emit(`write lsn=${lsn(index)} pg=p0 prev=${last} txn=t${index} cpl commit`);
+        for (const member of up) emit(`store seg=${member} lsn=${lsn(index)}`);
+        emit(`commit-acked txn=t${index} scn=${lsn(index)}`);
+      }
+      emit(`write lsn=${lsn(index + 1)} pg=p0 prev=${last} cpl`);
+      emit(`store seg=${leader} lsn=${lsn(index + 1)}`);
+    },
+  };
+};
+
 function lostDisks(copies: readonly string[], commits: number, kinds = COMMITS): History {
   return (emit) => {
     const volume = new Volume(emit, copies);
@@ -134,6 +161,47 @@ function backtracks(copies: readonly string[], commits: number): History {
     };
   };
 }
+
+/** Each round goes back to the first commit, reads there, and goes forward to the last one again. */
+const backAndForth: History = (emit) => {
+  const volume = new Volume(emit, LAGGING);
+  return {
+    kinds: `${COMMITS},backtrack,read`,
+    begin() {
+      emit(GROUP);
+      emit("backtrack-window keeps=259200000000");
+    },
+    round() {
+      for (let i = 0; i < 9; i++) volume.commit({ page: ` page=${i}` });
+      for (const point of [1, volume.last]) {
+        emit(`backtrack target=${point} actual=${point}`);
+        emit("read page=0 at=1 lsn=1");
+      }
+    },
+  };
+};
+
+/** Each commit writes a new page. A snapshot is restored, and so is the oldest time of the window. */
+const snapshots: History = (emit) => {
+  const volume = new Volume(emit, LAGGING);
+  return {
+    kinds: "write,commit-acked,read,restorable,snapshot,restore,delete-volume",
+    begin() {},
+    round(nth) {
+      for (let i = 0; i < 16; i++) {
+        volume.commit({ page: ` page=${volume.last + 1}`, time: ` time=${volume.last + 1}` });
+      }
+      const [last, earliest] = [volume.last, Math.max(1, volume.last - 10_000)];
+      emit(`restorable earliest=${earliest} latest=${last}`);
+      emit(`snapshot name=s${nth} at=${last}`);
+      for (const [at, how] of [[last, `snapshot=s${nth}`], [earliest, `time=${earliest}`]]) {
+        emit(`restore of=db as=r${nth} at=${at} ${how}`);
+        emit(`read page=${at} at=${at} lsn=${at} volume=r${nth}`);
+        emit(`delete-volume name=r${nth}`);
+      }
+    },
+  };
+};
 
 /** The source writes four records between two clones, to one of so many pages each. */
 function clonesOfMany(pages: number): History {
@@ -183,11 +251,13 @@ const histories: Readonly<Record<string, History>> = {
     volume.change(epoch);
     volume.commit({ epoch });
   }, ",rolled-back,snapshot"),
+  "elections, a member lags": elections,
   "a lost disk every 130 events": lostDisks(COPIES, 7),
   "a lost disk every 132, a copy lags": lostDisks(COPIES.slice(0, 5), 16, STORES),
   "a backtrack every 128 events": backtracks(COPIES, 7),
   "a backtrack every 128, an AZ lags": backtracks(LAGGING, 9),
 
+  "far back and forth, an AZ lags": backAndForth,
   "far backtracks, ever more pages"(emit) {
     let [last, highest] = [0, 0];
     return {
@@ -204,6 +274,7 @@ const histories: Readonly<Record<string, History>> = {
     };
   },
 
+  "snapshots of ever more pages": snapshots,
   "clones of 1,000 pages": clonesOfMany(1000),
   "clones of ever more pages": clonesOfMany(Infinity),
   "a clone every 13 events"(emit) {
