@@ -323,15 +323,11 @@ export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): vo
 
 /** No record can come back any more: none is undone, another was written, or a recovery came. */
 export function discardUndone(view: View): void {
-  dropUndoneRecords(view);
+  const first = view.log.undone?.first;
+  view.log.dropUndone();
+  if (first !== undefined) view.durability.cut(first.lsn - 1n);
   for (const segment of everySegment(view)) view.segment(segment).forgetAside();
   for (const records of reportedRecords(view)) records.forgetAside();
-}
-
-function dropUndoneRecords({ log, durability }: View): void {
-  const first = log.undone?.first;
-  log.dropUndone();
-  if (first !== undefined) durability.cut(first.lsn - 1n);
 }
 
 /** The highest LSN that is known to have been allocated. */
@@ -378,8 +374,8 @@ function rewindForward(view: View, actual: Lsn, undone: UndoneRecords): Backtrac
 /** Rewinds to a state that was never seen, or that is forgotten. */
 function rewindToUnknown(view: View, actual: Lsn, top: Lsn): BacktrackResult {
   view.branches.forget();
-  dropUndoneRecords(view);
   view.log.startAt(actual, top);
+  view.durability.cutCursors(NO_LSN);
   cutSegments(view, actual);
   return { direction: "away", undone: { from: actual, to: top, isWhole: false } };
 }

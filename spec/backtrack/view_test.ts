@@ -101,6 +101,18 @@ describe("no violation is reported", () => {
     assertEquals(view.branches.lastBacktrack?.direction, "away");
   });
 
+  it("for a VDL on a branch that was left, whatever was durable on the last one", () => {
+    const lines = [...FIVE, back(2), ...written(6, 2, "x"), back(4), "vdl lsn=4"];
+    const trace = exampleTrace(
+      "write,store,vdl,backtrack",
+      THREE_COPIES,
+      ...lines.filter(
+        (line) => /^(write|store|vdl|backtrack) /.test(line),
+      ),
+    );
+    assertEquals(checkText(trace, invariants).violations, []);
+  });
+
   it("for what a copy that was away has, fetches or tells of what is undone", () => {
     const late = [
       ...["receive seg=c1 lsn=5", "store seg=c1 lsn=5", "gossip seg=c1 from=b1 lsn=4"],

@@ -231,14 +231,15 @@ export class Durability {
   cut(above: Lsn): void {
     const { log, recoveredVdl } = this.#view;
     // Cursors stay among undone records, which may come back; but not what a recovery vouched for.
-    if (log.undone === undefined || above < recoveredVdl) this.#cutCursors(above);
+    if (log.undone === undefined || above < recoveredVdl) this.cutCursors(above);
     let cpl = log.knowsCpls ? notUndone(this.#view, this.#volume) : undefined;
     while (cpl !== undefined && !cpl.cpl) cpl = cpl.vbefore;
     this.#cpl = cpl?.lsn;
     if ((this.#firstBehindHole ?? above) > above) this.#firstBehindHole = undefined;
   }
 
-  #cutCursors(above: Lsn): void {
+  /** Forgets how far each search has come above a point. */
+  cutCursors(above: Lsn): void {
     for (const cursors of [this.#durable, this.#acked]) {
       for (const [pg, cursor] of cursors) {
         const at = lastUpto(cursor, above);
