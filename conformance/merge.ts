@@ -16,42 +16,57 @@ import {
   recorderOf,
   TraceError,
   type TraceEvent,
-  VERSION,
 } from "../traces/mod.ts";
 import { isSystemError, UsageError } from "./command.ts";
 import { type InputTrace, MERGED } from "./files.ts";
+import { type Batches, type Survey, surveyOf, Trust } from "./merge_trust.ts";
 import { printable } from "./terminal.ts";
 import { hasHexLsns } from "./violation_context.ts";
 
-/** One trace of all these, each the log of one node. `warn` is told of logs that seem to be missing. */
+/** One trace of all these, each the log of one node. `warn` is told of kinds that are left out. */
 export function mergedTrace(
   sources: readonly InputTrace[],
   warn: (note: string) => void,
 ): InputTrace {
   const logs: NodeLog[] = [];
+  let trust: Trust | undefined;
   const placeOf = (line: string) => logs.flatMap((log) => log.placeOf(Number(line)) ?? [])[0];
   const placed = (text: string, place: RegExp) =>
     text.replace(place, (all, line) => placeOf(line) ?? all);
+  async function* text(): AsyncGenerator<string> {
+    const shared = sharedFolder(sources.map(({ name }) => name)).length;
+    const surveyed = await Array.fromAsync(sources, async (source) => {
+      const batches = await rereadable(source);
+      return { batches, survey: await surveyOf(source.name.slice(shared), await batches()) };
+    });
+    trust = new Trust(surveyed.map(({ survey }) => survey));
+    trust.notes.forEach((note) => warn(note));
+    for (const [at, { batches, survey }] of surveyed.entries()) {
+      logs.push(new NodeLog(sources[at]!.name, survey, trust.kept(survey, await batches())));
+    }
+    yield* mergedText(logs, trust);
+  }
   return {
     name: MERGED,
-    open: async () => {
-      const shared = sharedFolder(sources.map(({ name }) => name)).length;
-      for (const { name, open } of sources) {
-        logs.push(new NodeLog(name, name.slice(shared), readTrace(await open(), { file: name })));
-      }
-      return streamOf(mergedText(logs, warn)).pipeThrough(new TextEncoderStream());
-    },
+    open: () => Promise.resolve(streamOf(text()).pipeThrough(new TextEncoderStream())),
     placed: ({ error, invariants, ...report }) => ({
       ...report,
+      ...trust?.isLogical && report.clock && { clock: "logical" },
       invariants: invariants.map((one) =>
         one.unjudged === undefined
           ? one
-          : { ...one, unjudged: placed(one.unjudged, /\bline (\d+)/g) }
+          : { ...one, unjudged: placed(one.unjudged, /\bline (\d+)/g) + trust!.hint(one.unjudged) }
       ),
       ...error &&
         { error: { ...error, message: placed(error.message, RegExp(`^${MERGED}:(\\d+):\\d+`)) } },
     }),
   };
+}
+
+/** Reads a log as often as it is called. One from a pipe is kept in memory for that. */
+async function rereadable({ name, size, open }: InputTrace): Promise<() => Promise<Batches>> {
+  const kept = size ? undefined : await new Response(await open()).blob();
+  return async () => readTrace(kept?.stream() ?? await open(), { file: name });
 }
 
 /** As `ReadableStream.from`, which Chromium lacks: the explorer merges logs, too. */
@@ -78,21 +93,13 @@ function sharedFolder([first = "", ...others]: readonly string[]): string {
 const LINES_AT_ONCE = 1000;
 
 /** The text of the trace, in pieces. */
-async function* mergedText(
-  logs: readonly NodeLog[],
-  warn: (note: string) => void,
-): AsyncGenerator<string> {
+async function* mergedText(logs: readonly NodeLog[], trust: Trust): AsyncGenerator<string> {
   try {
-    let lines = await mergedHeader(logs);
+    let lines = await mergedHeader(logs, trust);
     for await (const line of linesInOrder(logs, lines.length)) {
       if (lines.push(line) < LINES_AT_ONCE) continue;
       yield `${lines.join("\n")}\n`;
       lines = [];
-    }
-    const silent = [...new Set(logs.flatMap(({ members }) => [...members]))]
-      .filter((member) => !logs.some(({ named }) => named.has(member)));
-    if (silent.length > 0) {
-      warn(`no log is of ${printable(silent.join(", "))}: what is not shown counts as not stored`);
     }
     // Messages may be in flight until the last node has ended.
     if (logs.every(({ hasEnded }) => hasEnded)) lines.push("end");
@@ -159,27 +166,22 @@ class NodeLog {
   hasEnded = false;
   /** The latest time so far; undefined if it has none. */
   time: bigint | undefined;
-  /** The members of its groups; its own node, and the segments that it reports on. */
-  readonly members = new Set<string>();
-  readonly named = new Set<string>();
   readonly file: string;
   /** The numbers of its lines so far: in the merged trace, and in its file. */
   readonly #merged: number[] = [];
   readonly #own: number[] = [];
   readonly #shownAs: string;
   readonly #node: string;
-  readonly #batches: AsyncGenerator<readonly Located[]>;
+  readonly #batches: Batches;
   #batch: readonly Located[] = [];
   #at = 0;
   /** The highest LSN that it has mentioned. */
   #reached: Lsn = 0n;
 
-  /** Lines without `by` belong to the node that is named like the file. */
-  constructor(file: string, shortName: string, batches: AsyncGenerator<readonly Located[]>) {
+  constructor(file: string, { shownAs, node }: Survey, batches: Batches) {
     this.file = file;
-    this.#shownAs = printable(shortName);
-    this.#node = shortName.replace(/(\.(trace|jsonl))?(\.gz)?$/, "");
-    this.named.add(this.#node);
+    this.#shownAs = shownAs;
+    this.#node = node;
     this.#batches = batches;
   }
 
@@ -196,12 +198,6 @@ class NodeLog {
       this.hasEnded = true;
       return await this.next();
     }
-    if (event.kind === "group") {
-      for (const { segment } of event.members) {
-        this.members.add(segment);
-      }
-    }
-    if (event.kind === "store" || event.kind === "scl") this.named.add(event.seg);
     if (event.t !== undefined && event.t > (this.time ?? -1n)) this.time = event.t;
     const lsn = "lsn" in event ? event.lsn : "scn" in event ? event.scn : undefined;
     if (lsn !== undefined && lsn > this.#reached) this.#reached = lsn;
@@ -240,39 +236,18 @@ class NodeLog {
   }
 }
 
-/** Reads the headers, and gives one for all: what each node can see, and what any of them describes. */
-async function mergedHeader(logs: readonly NodeLog[]): Promise<string[]> {
-  const traces: EventOf<"trace">[] = [];
-  const declared = new Set<string>();
+/** Reads the headers, and gives one for all: what they can be trusted with, and what any describes. */
+async function mergedHeader(logs: readonly NodeLog[], trust: Trust): Promise<string[]> {
   const described = new Descriptions();
   for (const log of logs) await log.next();
   // By time, so that a description comes before the one that changes it.
   for (const open = [...logs]; open.length > 0;) {
     const log = open.sort((one, other) => Number((one.time ?? -1n) - (other.time ?? -1n)))[0]!;
-    const event = log.head?.event;
-    if (event?.kind === "trace") traces.push(event);
-    else if (event?.kind === "declares") { for (const kind of event.kinds) declared.add(kind); }
-    else if (!described.take(log)) {
-      open.shift();
-      continue;
-    }
-    await log.next();
+    const kind = log.head?.event.kind;
+    if (kind === "trace" || kind === "declares" || described.take(log)) await log.next();
+    else open.shift();
   }
-  const system = traces.find((trace) => trace.system !== undefined)?.system;
-  const errors = traces.flatMap(({ error }) => error ?? []);
-  const header: EventOf<"trace"> = {
-    kind: "trace",
-    version: VERSION,
-    clock: "wall",
-    ...errors.length > 0 && { error: errors.reduce((one, other) => one > other ? one : other) },
-    ...system !== undefined && { system },
-    terms: traces.some(({ terms }) => terms),
-  };
-  return [
-    print(header),
-    ...declared.size > 0 ? [print({ kind: "declares", kinds: [...declared] })] : [],
-    ...described.lines,
-  ];
+  return [...trust.header.map((event) => print(event)), ...described.lines];
 }
 
 /** The groups, instances and limits that headers describe. */
@@ -347,7 +322,8 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
   if (!areMany && ![all, ...folders.values()].some(mayFit)) return false;
   throw new UsageError(
     "some of these traces look like logs of single nodes, but not all like those of one run\n" +
-      "  --merge judges them as one run, --separate each on its own",
+      "  --merge judges them as one run, also where a node has several logs, as after a rotation\n" +
+      "  --separate judges each on its own",
   );
 }
 

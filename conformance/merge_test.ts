@@ -70,7 +70,8 @@ describe("logs of several nodes", () => {
     assertEquals(
       await merged({
         a: [trace!, declares!, GROUP, store, "end"],
-        b: [toy, "declares kinds=vdl", GROUP, "vdl lsn=0/1F by=w", "end"],
+        b: [toy, "declares kinds=vdl,store", GROUP, "vdl lsn=0/1F by=w", "end"],
+        c: [trace!, declares!, "end"],
       }),
       [
         "trace version=1 clock=wall system=toy",
@@ -126,6 +127,7 @@ describe("check --merge", () => {
   const logs = {
     a: [...header("store"), GROUP, "store seg=a lsn=1"],
     b: [...header("store"), GROUP, "store seg=b lsn=1"],
+    c: [...header("store"), GROUP],
     client: [...header("commit-acked"), "commit-acked txn=t1 scn=1"],
     w: [...header("write"), "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit"],
   };
@@ -143,7 +145,7 @@ describe("check --merge", () => {
 
   it("judges a folder as one trace", async () => {
     const timed = (error: number) => {
-      const times: Readonly<Record<string, number>> = { w: 10, a: 20, b: 20, client: 31 };
+      const times: Readonly<Record<string, number>> = { w: 10, a: 20, b: 20, c: 0, client: 31 };
       return Object.fromEntries(
         Object.entries(logs).map(([node, [, declares, ...lines]]) => [node, [
           `trace version=1 clock=wall error=${node === "w" ? error : 0}`,
@@ -163,7 +165,7 @@ describe("check --merge", () => {
 
   it("is not needed where the logs are clearly of one run, and asked for where they may be", async () => {
     assertStringIncludes((await check(logs)).out, "merged logs  ");
-    assertStringIncludes((await check(logs, "--separate")).out, "4 traces");
+    assertStringIncludes((await check(logs, "--separate")).out, "5 traces");
     const wall = (line: string) => ["trace version=1 clock=wall", "declares kinds=vdl,crash", line];
     const apart = await check({ w: wall("vdl lsn=1"), a: wall("crash node=a") });
     assertStringIncludes(apart.out, "merged logs  ");
@@ -223,8 +225,19 @@ describe("check --merge", () => {
   });
 
   it("says whose log is missing", async () => {
-    assertStringIncludes((await check(logs)).err, "note: no log is of c: ");
-    assertEquals((await check({ ...logs, c: header("store") })).err, "");
+    const { c: _, ...rest } = logs;
+    assertStringIncludes(
+      (await check(rest)).err,
+      "note: the store lines of all copies are left out",
+    );
+    assertEquals((await check(logs)).err, "");
+  });
+
+  it("is asked for where a log was rotated, and takes both parts", async () => {
+    const part = (lsn: number) => [...header("scl"), `scl seg=a lsn=${lsn} by=a t=${lsn}`];
+    const rotated = { "a": part(2), "a.1": part(1), "b": [...header("scl"), "scl seg=b lsn=1"] };
+    assertStringIncludes((await check(rotated)).err, "several logs, as after a rotation");
+    assertEquals((await check(rotated, "--merge", "--only", "L8")).code, 0);
   });
 
   it("takes a log that begins with a change of members", async () => {
@@ -237,8 +250,7 @@ describe("check --merge", () => {
   });
 
   it("finds what no single log shows", async () => {
-    const { b: _, ...rest } = logs;
-    const { code, out } = await check(rest, "--merge", "--only", "D1");
+    const { code, out } = await check({ ...logs, b: header("store") }, "--merge", "--only", "D1");
     assertEquals(code, 1, out);
     assertStringIncludes(out, "commit-acked txn=t1 scn=1 by=client  # ");
   });
@@ -247,10 +259,10 @@ describe("check --merge", () => {
     const typo = await check({ ...logs, b: [...header("store"), "stoer seg=b lsn=1"] }, "--merge");
     assertStringIncludes(typo.err, "error: logs/b.trace:3:1\n");
     const unknown = await check(
-      { ...logs, b: [...header("store"), "store seg=z lsn=1"] },
+      { ...logs, z: [...header("store"), "store seg=z lsn=1"] },
       "--merge",
     );
-    assertStringIncludes(unknown.err, "error: logs/b.trace:3\n");
+    assertStringIncludes(unknown.err, "error: logs/z.trace:3\n");
     const other = GROUP.replace("a,b,c", "a,b");
     const differs = await check({ ...logs, b: [...header("store"), other] }, "--merge");
     assertStringIncludes(differs.err, "error: logs/b.trace:3:1\n");
