@@ -106,7 +106,7 @@ export class Excerpt {
     const parts = partsOf(this.#lines);
     const asWritten = parts.flatMap((lines) => new AllowedOrders(lines, error).asWritten());
     if ((this.#violationIn(asWritten) !== undefined) !== isBroken) return "";
-    const settlement = new Settlement(parts, [this.#asked], LINES_FOR_HINTS);
+    const settlement = new Settlement(parts, [this.#asked], { budget: LINES_FOR_HINTS });
     // A line that is right in all these orders may be so for lack of what came before them.
     if (!isBroken && !settlement.isDoubtful(this.#asked.code, error)) return "";
     const settled = settlement.of(this.#asked.code);

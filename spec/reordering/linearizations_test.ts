@@ -11,6 +11,7 @@ import {
   type TraceEvent,
 } from "../../traces/mod.ts";
 import { THREE_COPIES } from "../example_traces.ts";
+import type { Invariant } from "../invariant.ts";
 import { invariants } from "../invariants.ts";
 import { smallScopes, systemOfScope } from "../scopes.ts";
 import { CLOCKS, mergedTrace, verdictsOn, verdictText } from "../testing/clock_verdicts.ts";
@@ -416,6 +417,43 @@ describe("a trace with more orders than can be tried", () => {
 
   it("says which error would decide it", () => {
     assertMatch(verdictText(judged(logs(0))), /it holds if they differ by less than 100 us$/);
+  });
+
+  /** In how many orders a trace is judged, with its hint: each has the first answer once. */
+  function ordersFor(trace: string): number {
+    let orders = 0;
+    const counted = asked.map((invariant): Invariant => ({
+      ...invariant,
+      check(view, event) {
+        if (event.kind === "commit-acked" && event.txn === "t1") orders++;
+        return invariant.check(view, event);
+      },
+    }));
+    assertMatch(verdictText(verdictsOn(trace, counted)[0]!), /differ by less than 100 us$/);
+    return orders;
+  }
+
+  it("says so after one more search where the next power of ten is enough", () => {
+    const orders = ordersFor(mergedTrace([THREE_COPIES, ...logs(0)], 600));
+    assert(orders <= 30, `${orders} orders`);
+  });
+
+  it("says so after fewer orders where each has many readings", () => {
+    // Two leaders write each LSN, and nothing tells whose record the next leader has.
+    const twins = [71, 73, 75, 77, 79].flatMap((lsn, i) => [
+      `write lsn=${lsn} pg=p0 prev=${lsn - 1} cpl`,
+      `store seg=a1 lsn=${lsn}`,
+      ...["b1", "c1"].map((seg) => `volume-epoch vepoch=${2 * i + 2} seg=${seg}`),
+      `write lsn=${lsn} pg=p0 prev=${lsn - 1} cpl`,
+      `store seg=c1 lsn=${lsn}`,
+      ...["a1", "b1"].map((seg) => `volume-epoch vepoch=${2 * i + 3} seg=${seg}`),
+      `write lsn=${lsn + 1} pg=p0 prev=${lsn} cpl`,
+    ]);
+    const later = [...twins, ...Array(600).fill("commit-requested txn=x")]
+      .map((line, at) => `${line} by=w t=${100_000 + at}`);
+    const trace = mergedTrace([THREE_COPIES, ...logs(0), ...later], 600).replace("\n", " terms\n");
+    const orders = ordersFor(trace);
+    assert(orders <= 20, `${orders} orders`);
   });
 
   it("is violated by a lost record, and blames no other", () => {

@@ -1,29 +1,52 @@
 /**
- * A lost commit that needs no order of lines to be found: two are acknowledged that no log can hold
- * both. Each order blames another line for that, so trying orders does not tell it from a race.
+ * A lost commit that needs no order of lines to be found: clients rely on two that no log can hold
+ * both. Each order blames another line for that, and in a long trace they are too many to try.
  *
  * @module
  */
 import type { Lsn, TxnId } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 
-/** The invariant that such commits violate. */
-export const COMMITS_SURVIVE = "D1";
+/** A line after which a client relies on a commit. */
+type Reliance = EventOf<"commit-acked" | "read">;
+
+/** The invariants that such commits violate, and the lines by which each promises one. */
+export const PROMISES: Readonly<Record<string, Reliance["kind"]>> = {
+  D1: "commit-acked",
+  R7: "read",
+};
 
 /**
- * The answers to two commits of a group that are at one position, or on two branches of its log; none
- * if there are no such commits.
+ * Two lines that rely on commits of a group at one position, or on two branches of its log; none if
+ * there are no such lines. The lower commit is promised by a line of this kind, the other one by that
+ * or by an answer.
  */
-export function rivalCommits(events: readonly TraceEvent[]): TraceEvent[] {
+export function rivalCommits(events: readonly TraceEvent[], kind: Reliance["kind"]): TraceEvent[] {
   // A backtrack gives commits up on purpose.
   if (events.some(({ kind }) => kind === "backtrack")) return [];
   const answers = new Map(
-    events.flatMap((one) => one.kind === "commit-acked" && !one.async ? [[keyOf(one), one]] : []),
+    events.flatMap((one) => one.kind === "commit-acked" ? [[keyOf(one), one]] : []),
+  );
+  const reads = Map.groupBy(
+    events.filter((event) => event.kind === "read").filter((read) => read.kind === kind),
+    versionOf,
   );
   const writes = events.filter((event) => event.kind === "write");
+  const [attempts, versions] = [
+    Map.groupBy(writes.filter(({ commit }) => commit), keyOf),
+    Map.groupBy(writes, versionOf),
+  ];
+  // Where a line fits two records, it is not known which of them is meant.
+  const relianceOn = (write: Write) => {
+    const answer = answers.get(keyOf(write));
+    if (!write.commit || answer?.async) return undefined;
+    const seen = versions.get(versionOf(write))!.length > 1 ? [] : reads.get(versionOf(write));
+    return seen?.find(({ txn, at }) => txn !== write.txn && at >= write.lsn) ??
+      (attempts.get(keyOf(write))!.length === 1 ? answer : undefined);
+  };
   for (const log of Map.groupBy(writes, ({ volume = "", pg }) => `${volume} ${pg}`).values()) {
-    const rivals = rivalsIn(log, log.filter((one) => one.commit && answers.has(keyOf(one))));
-    if (rivals.length > 0) return rivals.map((one) => answers.get(keyOf(one))!);
+    const rivals = rivalsIn(log, log.filter(relianceOn), (one) => relianceOn(one)!.kind === kind);
+    if (rivals.length > 0) return rivals.map((one) => relianceOn(one)!);
   }
   return [];
 }
@@ -32,10 +55,15 @@ type Write = EventOf<"write">;
 
 const keyOf = ({ volume = "", txn }: { volume?: string; txn?: TxnId }) => `${volume} ${txn}`;
 
-function rivalsIn(log: readonly Write[], acked: readonly Write[]): Write[] {
-  // Of a transaction that was tried twice, it is not known which record was acknowledged.
-  const commits = [...Map.groupBy(acked, keyOf).values()].filter((same) => same.length === 1).flat()
-    .sort((one, other) => Number(one.lsn - other.lsn));
+const versionOf = ({ volume = "", page, lsn }: Write | EventOf<"read">) =>
+  `${volume} ${page} ${lsn}`;
+
+function rivalsIn(
+  log: readonly Write[],
+  relied: readonly Write[],
+  isPromised: (commit: Write) => boolean,
+): Write[] {
+  const commits = relied.toSorted((one, other) => Number(one.lsn - other.lsn));
   const records = Map.groupBy(log, ({ lsn }) => lsn);
   /** Do the links from a record pass by an LSN? Not where a record is unknown, or one of two. */
   const passesBy = (from: Write, lsn: Lsn) => {
@@ -46,6 +74,13 @@ function rivalsIn(log: readonly Write[], acked: readonly Write[]): Write[] {
     }
     return true;
   };
-  const later = commits.findIndex((one, i) => i > 0 && passesBy(one, commits[i - 1]!.lsn));
-  return later < 0 ? [] : commits.slice(later - 1, later + 1);
+  let promised: Write | undefined;
+  for (const [at, one] of commits.entries()) {
+    // The links to the commit before are asked first: they are few.
+    if (promised && passesBy(one, commits[at - 1]!.lsn) && passesBy(one, promised.lsn)) {
+      return [promised, one];
+    }
+    if (isPromised(one)) promised = one;
+  }
+  return [];
 }

@@ -4,6 +4,7 @@ import { locate } from "../../traces/mod.ts";
 import { THREE_COPIES } from "../example_traces.ts";
 import { invariants } from "../invariants.ts";
 import { mergedTrace, verdictsOn, verdictText } from "../testing/clock_verdicts.ts";
+import type { Verdict } from "../trace_checker.ts";
 import { rivalCommits } from "./rival_commits.ts";
 
 /** A commit of a leader, which one more copy stores after the answer, by its own clock. */
@@ -18,7 +19,7 @@ const FIRST = [...commit("t1", "1/1", "0", "a1"), ...commit("t2", "1/2", "1/1", 
 
 function rivals(...lines: string[]): string {
   const events = locate(mergedTrace([...FIRST, ...lines])).map(({ event }) => event);
-  return rivalCommits(events).map((event) => "txn" in event && event.txn).join();
+  return rivalCommits(events, "commit-acked").map((event) => "txn" in event && event.txn).join();
 }
 
 describe("two acknowledged commits", () => {
@@ -48,5 +49,30 @@ describe("two acknowledged commits", () => {
     const trace = mergedTrace([THREE_COPIES, ...FIRST, ...commit("u", "2/2", "1/1", "c1", 20)]);
     const [verdict] = verdictsOn(trace, invariants.filter(({ code }) => code === "D1"));
     assertMatch(verdictText(verdict!), /^t2 is acknowledged .* not in the log any more/);
+  });
+});
+
+describe("a commit that was read", () => {
+  const written = ["write lsn=1/3 pg=p0 prev=1/2 page=k txn=s cpl commit by=a1"];
+  const read = "read page=k at=1/3 seg=a1 lsn=1/3";
+  const r7 = (prev: string, ...lines: string[]) => {
+    const next = commit("u", "2/4", prev, "c1", 20);
+    const trace = mergedTrace([THREE_COPIES, ...FIRST, ...written, ...lines, ...next]);
+    const events = locate(trace).map(({ event }) => event);
+    const [{ verdict }] = verdictsOn(trace, invariants.filter(({ code }) => code === "R7")) as [
+      Verdict,
+    ];
+    return [rivalCommits(events, "read").length > 0, verdict === "violated"];
+  };
+
+  it("violates R7 whatever the clocks if an acknowledged one passes it by", () => {
+    assertEquals(r7("1/2", read), [true, true]);
+    assertEquals(r7("1/3", read), [false, false]);
+  });
+
+  it("is no rival if it is asynchronous, the reader's own, or above the read point", () => {
+    assertEquals(r7("1/2", read, "commit-acked txn=s async by=a1")[0], false);
+    assertEquals(r7("1/2", read.replace(" lsn", " txn=s lsn"))[0], false);
+    assertEquals(r7("1/2", read.replace("at=1/3", "at=1/2"))[0], false);
   });
 });

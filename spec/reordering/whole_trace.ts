@@ -16,10 +16,14 @@ import {
   type MovableLine,
   type OrderJudge,
 } from "./order_judge.ts";
-import { COMMITS_SURVIVE, rivalCommits } from "./rival_commits.ts";
+import { isBrokenInEveryOrder, withoutCopies } from "./order_proof.ts";
+import { PROMISES, rivalCommits } from "./rival_commits.ts";
 
 /** Budget of lines for trying every order. */
 const LINES_FOR_ALL_ORDERS = 5000;
+
+/** In a longer trace, no search through all orders would end. */
+const MOST_LINES_FOR_PROOF = 1000;
 
 /** Budget of lines for selected orders, and the minimum number of such orders. */
 const [LINES_FOR_CHOSEN_ORDERS, FEWEST_ORDERS] = [100_000, 3 + SKEWS];
@@ -38,6 +42,9 @@ const MOST_ARGUED = 256;
  * hint is taken from those around the line in doubt.
  */
 export const MOST_LINES_FOR_HINTS = 5000;
+
+/** Limit for each of these errors, in which a line counts once for each of its readings. */
+const MOST_COST_FOR_HINTS = ORDERS_WITH_FAULTS * MOST_LINES_FOR_HINTS;
 
 /** Which error would decide one line, by those around it. `isBroken`: is it wrong as it is written? */
 export type NearHint = (
@@ -96,9 +103,14 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
     const parts = partsOf(this.#lines);
     const orders = new OrderSearch(parts, this.#error);
     this.isExhaustive = orders.all !== undefined;
-    this.#found = this.#withRivalCommits(orders.judge(this.#asked), orders.asWritten);
-    const doubtful = this.#asked.filter(({ code }) => this.#found.get(code)?.isAgreed === false);
-    this.#settlement = new Settlement(parts, doubtful);
+    const found = this.#found = new Map(orders.judge(this.#asked));
+    const doubtful = () => this.#asked.filter(({ code }) => found.get(code)?.isAgreed === false);
+    for (const settle of [blamedForRivals, blamedByProof]) {
+      for (const [code, always] of settle(doubtful(), orders)) {
+        found.set(code, { ...found.get(code)!, isAgreed: true, always });
+      }
+    }
+    this.#settlement = new Settlement(parts, doubtful(), { upto: this.#error });
     // If the file order blames lines that are valid elsewhere, it would misexplain the real
     // violation.
     const misleads = [...this.#found.values()].some(({ line, always, isAgreed }) =>
@@ -108,19 +120,6 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
       this.#judged = of.line;
       this.#release(of);
     }
-  }
-
-  /** Two commits that no log can hold both settle what the orders leave open. */
-  #withRivalCommits(found: ReadonlyMap<string, Disagreement>, asWritten: Order) {
-    const known = found.get(COMMITS_SURVIVE);
-    if (known?.isAgreed !== false) return found;
-    const rivals = rivalCommits(asWritten.map(({ event }) => event));
-    if (rivals.length === 0) return found;
-    // Other answers may merely seem early.
-    const suspects = asWritten
-      .filter(({ event }) => event.kind !== "commit-acked" || rivals.includes(event));
-    const always = new Set(suspects.map(({ of }) => of.line));
-    return new Map(found).set(COMMITS_SURVIVE, { ...known, isAgreed: true, always });
   }
 
   /** A violation counts if every order has one, at this line if there is any such line. */
@@ -147,6 +146,45 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   }
 }
 
+/** The lines that are to blame, by the code of an invariant. */
+type Blamed = ReadonlyMap<string, ReadonlySet<number>>;
+
+/** Two commits that no log can hold both settle what the orders leave open. */
+function blamedForRivals(doubtful: readonly Invariant[], orders: OrderSearch<MovableLine>): Blamed {
+  const blamed = new Map<string, ReadonlySet<number>>();
+  for (const { code } of doubtful.filter(({ code }) => code in PROMISES)) {
+    const rivals = rivalCommits(orders.asWritten.map(({ event }) => event), PROMISES[code]!);
+    // Other answers may merely seem early.
+    const suspects = orders.asWritten
+      .filter(({ event }) => event.kind !== "commit-acked" || rivals.includes(event));
+    if (rivals.length > 0) blamed.set(code, new Set(suspects.map(({ of }) => of.line)));
+  }
+  return blamed;
+}
+
+/**
+ * So does a search that finds no order to keep an invariant. Lines are blamed as in the order in which
+ * the copies are early, where few answers merely seem so.
+ */
+function blamedByProof(doubtful: readonly Invariant[], orders: OrderSearch<MovableLine>): Blamed {
+  const lines = orders.asWritten;
+  if (orders.all !== undefined || lines.length > MOST_LINES_FOR_PROOF) return new Map();
+  const broken = brokenIn(orders.copiesFirst(), doubtful).broken;
+  let open = doubtful.filter(({ code }) => broken.get(code)!.size > 0);
+  for (const order of orders.extremes()) {
+    if (open.length === 0) break;
+    const { broken } = brokenIn(order, open);
+    open = open.filter(({ code }) => broken.get(code)!.size > 0);
+  }
+  const isProved = (invariant: Invariant, some: Order) =>
+    isBrokenInEveryOrder(invariant, partsOf(some).map((of) => new AllowedOrders(of, orders.error)));
+  const proved = open.filter((invariant) =>
+    invariant.code in PROMISES && isProved(invariant, withoutCopies(lines)) ||
+    isProved(invariant, lines)
+  );
+  return new Map(proved.map(({ code }) => [code, broken.get(code)!]));
+}
+
 /** The lines between those that keep their places. */
 export function partsOf<L extends MovableLine>(lines: readonly L[]): L[][] {
   const parts: L[][] = [];
@@ -163,11 +201,13 @@ class OrderSearch<L extends MovableLine> {
   readonly all: readonly Order<L>[] | undefined;
   /** The order that is nearest to that of the file. */
   readonly asWritten: readonly L[];
+  readonly error: number;
   readonly #parts: readonly Order<L>[];
   readonly #allowed: readonly AllowedOrders<L>[];
   readonly #nodes: number;
 
   constructor(parts: readonly Order<L>[], error: number) {
+    this.error = error;
     this.#parts = parts;
     this.#allowed = parts.map((lines) => new AllowedOrders(lines, error));
     this.#nodes = this.#allowed.reduce((most, { nodes }) => Math.max(most, nodes), 0);
@@ -179,17 +219,22 @@ class OrderSearch<L extends MovableLine> {
   judge(
     asked: readonly Invariant[],
     budget = LINES_FOR_CHOSEN_ORDERS,
+    mostCost = Infinity,
   ): ReadonlyMap<string, Disagreement> {
     const count = this.all?.length ?? Math.max(FEWEST_ORDERS, budget / this.asWritten.length);
     const most = this.asWritten.some(isFault) ? Math.max(count, ORDERS_WITH_FAULTS) : count;
     const orders: Order<L>[] = [];
     const found = new Map<string, Disagreement>();
-    for (const order of this.all ?? this.#extremes().take(most)) {
+    let spent = 0;
+    for (const order of this.all ?? this.extremes().take(most)) {
+      if (spent >= mostCost && orders.length >= FEWEST_ORDERS && !this.all) break;
       const turn = orders.push(order) - 1;
       const open = asked.filter(({ code }) => found.get(code)?.isAgreed ?? turn < count);
       if (open.length === 0) break;
       const suspects = (code: string) => this.all ? undefined : found.get(code)?.always;
-      for (const [code, lines] of brokenIn(order, open, suspects)) {
+      const { broken, cost } = brokenIn(order, open, suspects);
+      spent += cost;
+      for (const [code, lines] of broken) {
         const known = found.get(code);
         const [line] = known ? [known.line] : lines;
         if (line === undefined) continue;
@@ -207,7 +252,7 @@ class OrderSearch<L extends MovableLine> {
   }
 
   /** The order of the file, and those in which some lines are as early as they can be; the most telling first. */
-  *#extremes(): Generator<Order<L>> {
+  *extremes(): Generator<Order<L>> {
     yield this.asWritten;
     yield this.#earliest(({ event }) => event.kind === "commit-acked");
     yield this.copiesFirst();
@@ -243,7 +288,7 @@ class OrderSearch<L extends MovableLine> {
     orders: readonly Order<L>[],
   ): ReadonlySet<number> {
     const kind = this.#leastViolating(invariant, broken);
-    const left = brokenIn(kind, [invariant], () => broken).get(invariant.code)!;
+    const left = brokenIn(kind, [invariant], () => broken).broken.get(invariant.code)!;
     const suspects = this.asWritten.filter(({ of }) => left.has(of.line));
     const first = suspects.slice(0, MOST_SUSPECTS).findIndex((line) =>
       ![kind, ...orders].some((order) => this.#isRightSomewhere(line, invariant, order))
@@ -295,17 +340,18 @@ class OrderSearch<L extends MovableLine> {
 
 /**
  * The lines that break each invariant in one order; only its `suspects` are asked, if it has any.
- * Behind the first {@link MOST_ARGUED} of them, lines stay suspect without being asked.
+ * Behind the first {@link MOST_ARGUED} of them, lines stay suspect without being asked. `cost`: how
+ * many lines were judged, in all readings together.
  */
 function brokenIn(
   order: Order,
   asked: readonly Invariant[],
-  suspects: (code: string) => ReadonlySet<number> | undefined,
-): ReadonlyMap<string, ReadonlySet<number>> {
+  suspects?: (code: string) => ReadonlySet<number> | undefined,
+): { broken: Blamed; cost: number } {
   const broken = new Map(asked.map(({ code }) => [code, new Set<number>()]));
-  let now = 0;
+  let [now, cost] = [0, 0];
   const checker = new TraceChecker(asked.map((invariant) => {
-    const [only, lines] = [suspects(invariant.code), broken.get(invariant.code)!];
+    const [only, lines] = [suspects?.(invariant.code), broken.get(invariant.code)!];
     return {
       ...invariant,
       check(view, event) {
@@ -320,10 +366,11 @@ function brokenIn(
   for (const { event, of: { line } } of order) {
     now = line;
     checker.take(event, line);
+    cost += 1 + (checker.view.reading?.others.length ?? 0);
   }
   const shown = new Set(checker.violations.map(({ invariant }) => invariant.code));
   for (const [code, lines] of broken) if (!shown.has(code)) lines.clear();
-  return broken;
+  return { broken, cost };
 }
 
 /** Every order of the whole trace, or undefined if these are too many. */
@@ -348,10 +395,21 @@ export class Settlement {
   readonly #doubtful: readonly Invariant[];
   readonly #found = new Map<number, ReadonlyMap<string, Disagreement>>();
   readonly #budget: number | undefined;
+  readonly #upto: number;
   #differences: readonly number[] | undefined;
+  /** The invariants that the largest of these leaves in doubt, where that one is tried first. */
+  #open: readonly Invariant[] | undefined;
 
-  /** `budget`: how many lines may be judged in selected orders, for each error that is tried. */
-  constructor(parts: readonly Order[], doubtful: readonly Invariant[], budget?: number) {
+  /**
+   * `budget`: how many lines may be judged in selected orders, for each error that is tried. `upto`: an
+   * error at which the orders are known to disagree; no larger one is tried.
+   */
+  constructor(
+    parts: readonly Order[],
+    doubtful: readonly Invariant[],
+    { budget, upto = Infinity }: { budget?: number; upto?: number },
+  ) {
+    this.#upto = upto;
     this.#budget = budget;
     this.#parts = parts;
     this.#doubtful = doubtful;
@@ -374,10 +432,17 @@ export class Settlement {
    * undefined if they never agree.
    */
   of(code: string): { below: number; line: number | undefined } | undefined {
-    const differences = this.#differences ??= differencesIn(this.#parts);
-    if (this.isDoubtful(code, differences[0]!)) return undefined;
+    const differences = this.#differences ??= differencesIn(this.#parts, this.#upto);
     // The last one at which the orders agree, and the first one at which they do not.
     let [low, high] = [0, differences.length];
+    // Mostly the next power of ten below the error of the trace is enough, and saves the search.
+    if (this.#upto < Infinity && !isFew(this.#parts)) {
+      this.#open ??= this.#doubtful.filter(({ code }) =>
+        this.isDoubtful(code, differences.at(-1)!)
+      );
+    }
+    if (this.#open?.every((invariant) => invariant.code !== code)) low = high - 1;
+    else if (this.isDoubtful(code, differences[0]!)) return undefined;
     while (high - low > 1) {
       const middle = (low + high) >> 1;
       if (this.isDoubtful(code, differences[middle]!)) high = middle;
@@ -403,8 +468,9 @@ export class Settlement {
   }
 
   #at(error: number): ReadonlyMap<string, Disagreement> {
+    const asked = this.#open ?? this.#doubtful;
     const known = this.#found.get(error) ??
-      new OrderSearch(this.#parts, error).judge(this.#doubtful, this.#budget);
+      new OrderSearch(this.#parts, error).judge(asked, this.#budget, MOST_COST_FOR_HINTS);
     this.#found.set(error, known);
     return known;
   }
@@ -418,7 +484,7 @@ const isFew = (parts: readonly Order[]) => parts.flat().length <= 256;
  * below each power of ten. The first is the least that clocks must differ, since one of them went back
  * by so much; mostly 0.
  */
-function differencesIn(parts: readonly Order[]): number[] {
+function differencesIn(parts: readonly Order[], upto: number): number[] {
   const lines = parts.flat().filter(({ time, isFixed }) => time !== undefined && !isFixed);
   const latest = new Map<string, number>();
   let least = 0;
@@ -431,7 +497,9 @@ function differencesIn(parts: readonly Order[]): number[] {
       lines.filter(({ node }) => node !== one.node).map(({ time }) => time! - one.time!)
     )
     : Array.from({ length: 10 }, (_, power) => 10 ** power - 1);
-  const more = [...new Set(differences)].filter((difference) => difference > least);
+  const more = [...new Set(differences)].filter((difference) =>
+    difference > least && difference <= upto
+  );
   return [least, ...more.sort((one, other) => one - other)];
 }
 
