@@ -124,7 +124,7 @@ const WRITERS: readonly (readonly [args: readonly string[], name: string])[] = [
   [["chart", "segment", "--format", "json", "--out"], "x.json"],
 ];
 
-Deno.test("every command tries its file first, replaces its own, and gives standard output nothing else", () =>
+Deno.test("every command tries its file first, replaces its own, makes its folder, and gives standard output nothing else", () =>
   inTempFolder(async (folder) => {
     for (const [args, name] of WRITERS) {
       const refused = await runCli(...args, `deno.json/${name}`);
@@ -134,6 +134,8 @@ Deno.test("every command tries its file first, replaces its own, and gives stand
       await Deno.writeTextFile(path, out);
       assertEquals((await runCli(...args, path)).code, code);
       assertEquals(await Deno.readTextFile(path), out);
+      await runCli(...args, `${folder}/new/${args[0]}/${name}`);
+      assertEquals(await Deno.readTextFile(`${folder}/new/${args[0]}/${name}`), out);
     }
     for (
       const [name, kind] of [["ledger", "ledger of scopes"], [
