@@ -27,12 +27,14 @@ import {
   truncateSegment,
 } from "./history.ts";
 import { applyToNeighbours } from "./neighbours/view.ts";
+import { noteOlderTermStored } from "./quorum/losses.ts";
 import { applyRead } from "./reads/apply.ts";
 import { withoutSeen } from "./reads/view.ts";
 import {
   absentRecord,
   beginTerm,
   cutOf,
+  followTerms,
   noteEpoch,
   noteLateElection,
   noteTerms,
@@ -67,7 +69,7 @@ export function applyEvent(view: View, recorded: TraceEvent): void {
     }
     if (event.volume !== undefined || KINDS_ABOUT_CLONES.has(kind)) updateClones(view, event);
   }
-  view.terms?.announced.take(event);
+  if (view.terms !== undefined) followTerms(view, view.terms, recorded, event);
   view.named = view.timely = undefined;
   view.occur(kind);
 }
@@ -387,6 +389,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
     case "store":
     case "gossip":
       view.segment(event.seg).held.addAside(event.lsn);
+      noteOlderTermStored(view, event);
       break;
     case "ack": {
       const { seg, lsn, scl } = event;

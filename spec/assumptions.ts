@@ -104,15 +104,18 @@ export function doubtAbout({ code }: Invariant, view: View, event: TraceEvent): 
   const isLikeAurora = view.config.lal !== undefined ||
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
   if (isLikeAurora && mayRestOnHoles(code, view, event)) return () => HOLES;
-  if (terms?.hasMatchedByOrder && OF_ONE_SEGMENT.includes(code) && "seg" in event) {
+  if (
+    terms?.hasMatchedByOrder &&
+    (OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl")
+  ) {
     return () =>
       "a segment was sent a record by a deposed leader: then record `store` with its `vepoch`";
   }
-  if (!terms?.hasGuessedTerm) return undefined;
+  if (!terms?.hasGuessedTerm || code === "C3") return undefined;
   // The epoch of a request cannot be compared with a term that is guessed.
   const isGuessWeak = () =>
     terms.isGuessContested || view.reading?.isAbandoned ||
-    terms.hasRequestEpochs && event.kind !== "write";
+    terms.hasUnmatchedEpoch && event.kind !== "write";
   return () =>
     isGuessWeak() ? `writers have other terms than it seems: ${WRITE_VEPOCH}` : undefined;
 }
@@ -120,7 +123,7 @@ export function doubtAbout({ code }: Invariant, view: View, event: TraceEvent): 
 /** The invariants that compare what a segment says with what it was taken to hold. */
 const OF_ONE_SEGMENT = ["L2", "L8", "L9", "R1", "P3"];
 
-const KINDS_OF_AURORA = ["gossip", "recovery", "volume-epoch", "pgcl", "vcl"] as const;
+const KINDS_OF_AURORA = ["gossip", "recovery", "pgcl", "vcl"] as const;
 
 /** The events that say that records are on a write quorum. */
 const KINDS_OF_DURABLE: readonly string[] = ["commit-acked", "pgcl", "vcl", "vdl", "replica-vdl"];

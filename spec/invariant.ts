@@ -64,6 +64,8 @@ export interface Violation {
   readonly so: readonly string[];
   /** The field of the event that is wrong, for the caret under the line. */
   readonly field?: string;
+  /** True if it is one whatever the terms of the records are. */
+  readonly needsNoTerms?: true;
 }
 
 /** The description of an invariant, for {@link defineInvariant}. */
@@ -78,6 +80,8 @@ export interface InvariantDefinition
   readonly example: string;
   /** True: also checked on events that come too late to change anything. */
   readonly seesLateEvents?: true;
+  /** A violation that needs no terms, for traces in which they are guessed or cannot be told. */
+  readonly withoutTerms?: (view: View, recorded: TraceEvent) => Violation | undefined;
 }
 
 /** For each kind of event that an invariant is about: may it happen now? */
@@ -87,7 +91,7 @@ export type EventChecks = {
 
 /** An invariant with one check for each kind of event. */
 export function defineInvariant(
-  { example, seesLateEvents, ...definition }: InvariantDefinition,
+  { example, seesLateEvents, withoutTerms, ...definition }: InvariantDefinition,
   checks: EventChecks,
 ): Invariant {
   const on = Object.keys(checks) as EventKind[];
@@ -95,6 +99,10 @@ export function defineInvariant(
   const checkInEachReading = (view: View, event: TraceEvent) =>
     checkReadings(view, definition.code, (each) => check(each, event, true));
   const check = (view: View, recorded: TraceEvent, inOneReading = false): Finding => {
+    if (withoutTerms && !inOneReading && (view.reading || view.terms?.hasGuessedTerm)) {
+      const found = withoutTerms(view, recorded);
+      if (found !== undefined) return { ...withLsnsOf(view, found), needsNoTerms: true };
+    }
     if (view.reading !== undefined && !inOneReading) {
       if (view.reading.isAbandoned && on.some(hasLsn)) return 0;
       return checkInEachReading(view, recorded);

@@ -231,7 +231,7 @@ export class TraceChecker {
       } else {
         result.violations++;
         if (result.found !== undefined && !result.doubt?.()) continue;
-        const doubt = doubtAbout(invariant, view, event);
+        const doubt = finding.needsNoTerms ? undefined : doubtAbout(invariant, view, event);
         if (result.found !== undefined && doubt?.()) continue;
         const unless = missingWord(invariant, view, event);
         result.found = { invariant, line, event, violation: finding, ...unless && { unless } };

@@ -71,7 +71,7 @@ export class View extends ViewParts {
   perhapsSeen: Lsn = NO_LSN;
   /** Did a recovery take that LSN back? */
   mayHaveLostSeen = false;
-  /** Why acknowledged commits may have been lost when SCLs fell, where no `write` is shown. */
+  /** Why acknowledged commits may have been lost when an SCL fell, or a record was replaced. */
   whyTakenBack: string | undefined;
   /** Up to two volume epochs that acks were sent in, where no `write` is shown. */
   readonly ackEpochs = new Set<number>();

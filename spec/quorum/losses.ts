@@ -18,6 +18,7 @@ import {
 } from "../invariant.ts";
 import { areLeadersTold } from "../recovery/elections.ts";
 import { oldCommitsIn } from "../recovery/old_commits.ts";
+import { plainLsn } from "../recovery/terms.ts";
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
 import { floorOfHeld, mayHold, unseenRecord } from "./durability.ts";
@@ -120,19 +121,32 @@ function lostByLowerScl(
   { seg, lsn }: EventOf<"scl">,
   upto: Lsn,
 ): LostRecord | undefined {
-  const copy = view.segment(seg);
-  if (lsn >= copy.scl || lsn >= upto || copy.mayReportLess) return undefined;
-  const group = view.config.groupOf(seg);
-  const chain = view.chainOf(seg);
+  const { scl, mayReportLess } = view.segment(seg);
+  const top = minLsn(scl, upto);
+  if (lsn >= top || mayReportLess || mayHaveDiverged(view, seg, lsn)) return undefined;
+  const [group, chain] = [view.config.groupOf(seg), view.chainOf(seg)];
   const record = chain ? firstAbove(view, chain, lsn, upto) : unseenRecord(view, upto);
-  if (!group || !record || record.lsn > minLsn(upto, copy.scl)) return undefined;
-  const keeps = (other: SegmentId) => {
+  if (group === undefined || record === undefined || record.lsn > top) return undefined;
+  const lacking = group.segments.filter((other) => {
     const { hasTakenBack, scl } = view.segment(other);
-    return other !== seg && mayHold(view, other, record.lsn) && !(hasTakenBack && scl < record.lsn);
-  };
-  if (group.segments.some(keeps)) return undefined;
-  const why = `each member of ${group.pg} that had R has lost it, or has taken back its SCL`;
-  return { record, what: `${seg} is the last to take back`, why, field: "lsn" };
+    return other === seg || !mayHold(view, other, record.lsn) || hasTakenBack && scl < record.lsn;
+  });
+  const without = reportingMissing(view, group, lacking, seg, record.lsn);
+  if (!meets(group.read, without, group.members)) return undefined;
+  const why = `${formatSet(without)} meet the read rule of ${group.pg}, and none of them has R`;
+  return { record, what: `${seg} takes back its SCL, and with it`, why, field: "lsn" };
+}
+
+/**
+ * May what a segment takes back above an LSN be of another leader's log? Without `write` lines it may,
+ * unless the quorum of the last commit needs it.
+ */
+export function mayHaveDiverged(view: View, seg: SegmentId, lsn: Lsn): boolean {
+  if (!view.terms?.areUsed || view.isVisible("truncate") || view.isVisible("write")) return false;
+  const { scn = NO_LSN } = view.commits.lastAcked ?? {};
+  const hasReported = (other: SegmentId) =>
+    other !== seg && (view.reportedScls.highestReported(other) ?? scn) >= scn;
+  return lsn >= scn || view.config.groupOf(seg)?.isWriteQuorum(hasReported) !== false;
 }
 
 /** A segment that truncated a record reports it as missing to a recovery. */
@@ -216,12 +230,20 @@ function writtenOver(
   upto: Lsn,
 ): LostRecord | undefined {
   const chain = view.log.chain(pg);
-  if (chain === undefined || prev === chain.end) return undefined;
+  if (prev === chain?.end) return undefined;
   const fork = view.terms?.areUsed ? view.terms.forkOf(prev) : prev;
-  const record = fork < upto ? firstAbove(view, chain, fork, upto) : undefined;
+  if (fork >= upto) return undefined;
+  const record = chain ? firstAbove(view, chain, fork, upto) : heldBeforeFirstWrite(view, pg, upto);
   if (record === undefined || record.lsn > upto) return undefined;
   const why = `LSN ${lsn} links back to LSN ${prev}: who follows the links does not find R`;
   return { record, what: "The writer goes on without", why, field: "prev" };
+}
+
+/** A record from before the trace that a segment of the only group has reported. */
+function heldBeforeFirstWrite(view: View, pg: PgId, lsn: Lsn): LogRecord | undefined {
+  const isHeld = view.config.size === 1 &&
+    view.config.group(pg)?.segments.some((segment) => view.holds(segment, lsn));
+  return isHeld ? new LogRecord({ lsn, pg, prev: NO_LSN, cpl: true }) : undefined;
 }
 
 /**
@@ -330,13 +352,21 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
 /** Where a new leader may give an LSN again, only `write` lines tell which record a report means. */
 export function whyRecordsUnknown(view: View): string | undefined {
   if (view.isVisible("write")) return undefined;
-  const { terms, hasRecovered } = view;
+  const { terms, recoveries } = view;
   const mayBeReused = terms?.areUsed
-    ? hasRecovered || terms.leader !== "writes" || !areLeadersTold(view)
+    ? recoveries.vepoch > 0 || terms.hasLeaderChanged || !areLeadersTold(view)
     : view.ackEpochs.size > 1 && !view.isVisible("recovery") && view.config.lal === undefined;
   return mayBeReused
     ? "a new leader may have written over a commit, and the trace does not show `write`"
     : undefined;
+}
+
+/** A segment stores a record that the leader lacks: does it take the place of a commit? */
+export function noteOlderTermStored(view: View, { seg, lsn }: EventOf<"store" | "gossip">): void {
+  const { scn = NO_LSN } = view.commits.lastAcked ?? {};
+  if (view.terms?.absent(lsn) && plainLsn(lsn) <= plainLsn(scn) && view.holds(seg, scn)) {
+    view.whyTakenBack ??= `${seg} has stored a record of a deposed leader in the place of a commit`;
+  }
 }
 
 /** A segment reports a lower SCL than before: is any left that is shown to have what was promised? */

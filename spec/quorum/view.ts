@@ -190,7 +190,13 @@ export class GroupConfig implements Group {
     this.isDegraded = placements.some((counts) =>
       counts.length === this.azsAtMost - 1 && Math.max(...counts) <= this.mostInOneAz
     );
-    this.mustSurviveAzPlusOne = this.areAzsKnown && !this.isDegraded && hasTwoInEachAz;
+    // Of seven in three AZs, no rules can write without an AZ and read without one more.
+    const isTooUneven = placements.some((counts) => {
+      const size = counts.reduce((sum, count) => sum + count, 0);
+      return size > 6 && size <= 2 * Math.max(...counts) + 1;
+    });
+    this.mustSurviveAzPlusOne = this.areAzsKnown && !this.isDegraded && hasTwoInEachAz &&
+      !isTooUneven;
   }
 
   /** Do the members, or those that pass a test, meet the write rule? */
@@ -220,6 +226,13 @@ export class GroupConfig implements Group {
    */
   lossOfAll(segments: readonly SegmentId[]): SegmentId[] | undefined {
     const losesAz = this.areAzsKnown && !this.isDegraded;
+    // Where only some members tell their AZ, those can be lost together.
+    const isPartlyKnown = this.members.some(({ az }) => az === undefined);
+    for (const inAz of isPartlyKnown ? this.azs.values() : []) {
+      if (segments.length > 1 && segments.every((segment) => inAz.includes(segment))) {
+        return [...inAz];
+      }
+    }
     const more = losesAz && !this.mustSurviveAzPlusOne ? 0 : 1;
     for (const lost of losesAz ? this.azs.values() : [[] as SegmentId[]]) {
       if (segments.length > lost.length + more) continue;

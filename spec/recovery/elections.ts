@@ -39,6 +39,7 @@ export function noteTerms(view: View, event: TraceEvent): void {
     if (view.terms !== undefined || view.config.lal === undefined) noteLeader(view, event);
   } else if (kind === "recovery") noteRecovery(view, event);
   else if (view.terms === undefined) return;
+  else if (kind === "crash") noteCrash(view, view.terms, event.node);
   else if (kind === "scl") {
     (view.terms.areUsed ? noteFallenScl : noteScl)(view, view.terms, event);
   } else if (view.terms.areUsed && "seg" in event && "vepoch" in event) {
@@ -49,14 +50,30 @@ export function noteTerms(view: View, event: TraceEvent): void {
 /** Where no line tells of leaders, the epoch of a request to a segment shows a new one. */
 function noteRequestEpoch(view: View, terms: Terms, event: TraceEvent): void {
   const { vepoch = 0, lsn = NO_LSN } = event as Partial<EventOf<"store">>;
-  if (terms.hasGuessedTerm && vepoch < terms.vepoch) {
-    // An old leader cannot send a record that only the new one wrote.
+  if (terms.hasGuessedTerm) {
+    // By the guess, the leader of that epoch sends a record that only another one wrote.
     const name = terms.nameIn(vepoch, lsn);
-    terms.isGuessContested ||= terms.isAbsent(name) && terms.absent(name) === undefined;
+    const isOfAnother = terms.isAbsent(name) || terms.absentAt(lsn).length > 0;
+    const isWritten = terms.isAbsent(name) ? terms.absent(name) !== undefined : isInLog(view, name);
+    terms.hasUnmatchedEpoch ||= isOfAnother && !isWritten;
   }
-  terms.hasRequestEpochs ||= !view.isVisible("volume-epoch") && !view.isVisible("recovery");
+  const { requestEpochs } = terms;
+  if (terms.hasGuessedTerm && !view.isVisible("volume-epoch") && !view.isVisible("recovery")) {
+    // Only the epoch of the writer before the guess, and later ones, are surely told apart.
+    const { atGuess } = requestEpochs;
+    const fits = vepoch < terms.vepoch ? vepoch === atGuess : vepoch > atGuess;
+    terms.hasUnmatchedEpoch ||= !fits && terms.absentAt(lsn).length > 0;
+  }
+  requestEpochs.highest = Math.max(requestEpochs.highest, vepoch);
   const isNew = terms.vepoch > 0 && vepoch > terms.vepoch;
   if (isNew && !areLeadersTold(view) && !terms.hasGuessedTerm) terms.replaceLeader();
+}
+
+/** So does the crash of the leader. */
+function noteCrash(view: View, terms: Terms, node: string): void {
+  if (!terms.areUsed || areLeadersTold(view)) return;
+  if (terms.leads(node)) terms.replaceLeader();
+  terms.crash(node);
 }
 
 /** So does an SCL that falls. Nothing tells which of several records with that LSN the leader has. */
@@ -137,10 +154,20 @@ function noteLeader(view: View, event: EventOf<"write">): void {
   terms.isGuessContested ||= terms.hasGuessedTerm && contestsGuess(view, terms, event);
   const own = ownEpochOf(view, terms, event);
   if (own !== undefined) return noteOwnEpoch(view, terms, event, own);
-  terms.election = electionBefore(view, terms, event);
   const { end = event.prev } = view.log.chain(event.pg) ?? {};
+  // Where one record has that LSN, an old leader cannot go on from it unless it leads again.
+  const isInOneLog = terms.nameOf(event.prev) === end && terms.absentAt(event.prev).length === 0;
+  if (isInOneLog && event.by !== undefined && !areLeadersTold(view) && !terms.areInLsns) {
+    terms.lead(event.by);
+  }
+  terms.election = electionBefore(view, terms, event);
   if (isUntoldRival(view, terms, event, end)) abandonReadings(view);
   if (terms.election !== undefined && !terms.areInLsns) {
+    const { requestEpochs } = terms;
+    // A writer of which no epoch was told may have had any.
+    requestEpochs.atGuess = requestEpochs.highest > requestEpochs.atGuess
+      ? requestEpochs.highest
+      : Infinity;
     terms.hasGuessedTerm = true;
     terms.isGuessContested ||= event.by !== undefined && terms.isAbsent(terms.election.from);
   }
@@ -179,6 +206,10 @@ function noteOwnEpoch(view: View, terms: Terms, event: EventOf<"write">, vepoch:
   const { by = "", prev } = event;
   terms.election = undefined;
   if (vepoch < terms.vepoch) return terms.leadLate(by, vepoch, prev);
+  // Terms that are presumed from here on: where those before began is not known any more.
+  if (terms.use === "presumed" && terms.vepoch === 0 && vepoch < view.highestEpoch) {
+    abandonReadings(view);
+  }
   if (vepoch > terms.vepoch && view.log.isStarted) {
     terms.election = electionOf(view, event, vepoch, predecessorOf(view, terms, event));
     return;
@@ -200,7 +231,7 @@ function isUntoldRival(view: View, terms: Terms, event: EventOf<"write">, end: L
   if (view.instances.vepoch > 0) return false;
   const hasLed = terms.epochOf(by) !== undefined;
   const isNumbered = view.isVisible("recovery") || view.isVisible("volume-epoch");
-  if (hasLed && !isNumbered && by !== view.instances.writer) return true;
+  if (hasLed && !isNumbered && by !== view.instances.writer && !terms.leads(by)) return true;
   return terms.nameOf(prev) !== end && terms.election === undefined &&
     !terms.isAbsent(nameRecords(view, event).lsn);
 }
@@ -248,7 +279,7 @@ function electionBefore(
       !isTold && event.by !== view.lastWriteBy && terms.absentAt(prev).length > 0;
   if (!isNew || isFromFormerWriter(view, event)) return undefined;
   const from = predecessorOf(view, terms, event);
-  if (from === end && !terms.areInLsns) return undefined;
+  if (from === (view.config.size > 1 ? log.last?.lsn : end) && !terms.areInLsns) return undefined;
   // Where no line tells of epochs, the first leader had epoch 1 at least.
   const told = view.isVisible("volume-epoch") ? view.highestEpoch : 2;
   const vepoch = Math.max(recoveries.vepoch + 1, terms.areInLsns ? Number(termIn(lsn)) : told);
@@ -256,7 +287,14 @@ function electionBefore(
 }
 
 /** The record from which a new leader goes on: its own with that LSN, or else that of any member. */
-function predecessorOf(view: View, terms: Terms, { prev, pg, by }: EventOf<"write">): Lsn {
+function predecessorOf(view: View, terms: Terms, event: EventOf<"write">): Lsn {
+  const { log, config } = view;
+  const { pg, by, vprev: prev = event.prev } = event;
+  // The link within one of several groups does not tell of the others: they are taken to be kept.
+  const isGroupKept = terms.nameOf(prev) === (log.chain(pg)?.end ?? prev);
+  if (config.size > 1 && event.vprev === undefined && isGroupKept) {
+    return log.last?.lsn ?? log.floor;
+  }
   const [own] = by !== undefined && view.config.wasSegment(by) ? heldAt(view, prev, [by]) : [];
   const latest = likeliestRecord(view, terms, prev);
   const possible = view.areHoldersVisible()
@@ -318,14 +356,33 @@ function presumeTerms(view: View, terms: Terms): void {
 
 // Elections.
 
+/** What a log with terms remembers of an event, as it was `recorded` and as its records are `named`. */
+export function followTerms(
+  view: View,
+  terms: Terms,
+  recorded: TraceEvent,
+  named: TraceEvent,
+): void {
+  terms.announced.take(named);
+  // A backtrack gives commits up on purpose, and the link within a group passes by those of others.
+  if (view.mayHaveBranched || view.config.size > 1) return;
+  if (recorded.kind === "write") terms.forked.write(recorded);
+  const { lastAcked } = view.commits;
+  if (recorded.kind === "commit-acked" && lastAcked !== undefined) {
+    terms.forked.acknowledge({ txn: lastAcked.txn, scn: plainLsn(lastAcked.scn) });
+  }
+}
+
 /** Another writer takes over: its first record may go on from another one than the last. */
 export function replaceLeader(
   view: View,
   { instance, vepoch }: { readonly instance: string; readonly vepoch?: number },
 ): void {
   if (view.config.lal === undefined && view.log.isStarted) view.terms ??= new Terms("undeclared");
-  view.terms?.replaceLeader();
-  if (vepoch !== undefined) view.terms?.lead(instance, vepoch);
+  if (view.terms === undefined) return;
+  view.terms.replaceLeader();
+  view.terms.hasLeaderChanged ||= vepoch !== 1;
+  if (vepoch !== undefined) view.terms.lead(instance, vepoch);
 }
 
 /** A new volume epoch in any line implies a new leader, with or without a `recovery`. */
@@ -337,7 +394,9 @@ export function noteEpoch(view: View, vepoch: number): void {
   ) {
     view.terms ??= new Terms("undeclared");
   }
-  if (view.terms !== undefined && vepoch > view.recoveries.vepoch) view.terms.replaceLeader();
+  if (view.terms === undefined || vepoch <= view.recoveries.vepoch) return;
+  view.terms.replaceLeader();
+  view.terms.hasLeaderChanged ||= vepoch > 1;
 }
 
 /** An election is recorded after the first records of its leader, or after a later election. */

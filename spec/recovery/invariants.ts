@@ -34,6 +34,7 @@ import { isJointMembership } from "../quorum/view.ts";
 import type { SeenRecord } from "../reads/view.ts";
 import type { View } from "../view.ts";
 import { takenBack } from "./elections.ts";
+import { isTermOfRecord } from "./record_names.ts";
 import { plainLsn } from "./terms.ts";
 import type { AnnulledRange } from "./view.ts";
 
@@ -404,6 +405,7 @@ export const newerEpochsFenceOlderOnes = defineInvariant({
 }, {
   ...checkAll(["receive", "store", "gossip", "baseline", "read"], (view, event) => {
     const { vepoch } = event;
+    if (isTermOfRecord(view, event)) return 0;
     const installed = (segment: string) => view.points.epoch(`volume on ${segment}`);
     return checkRequestEpoch({ event, of: "volume", epoch: vepoch }, installed);
   }),

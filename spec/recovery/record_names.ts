@@ -46,7 +46,13 @@ function namerOf(view: View, terms: Terms, event: TraceEvent): Namer {
     case "write": {
       const { election } = terms;
       if (election !== undefined) {
-        return (lsn, field) => field === "lsn" ? termBits(election.vepoch) | lsn : election.from;
+        const { vepoch, from } = election;
+        return (lsn, field) =>
+          field === "lsn"
+            ? termBits(vepoch) | lsn
+            : lsn === plainLsn(from)
+            ? from
+            : inPresentLog(lsn, field);
       }
       return oldWriterNamer(view, terms, event) ?? inPresentLog;
     }
@@ -58,7 +64,7 @@ function namerOf(view: View, terms: Terms, event: TraceEvent): Namer {
     case "commit-requested":
     case "commit-acked":
     case "commit-noted":
-      return (lsn) => recordOf(event.txn, view, terms, lsn);
+      return (lsn) => recordOf(event, view, terms, lsn);
     case "pgcl":
     case "vcl":
     case "vdl":
@@ -72,6 +78,13 @@ function namerOf(view: View, terms: Terms, event: TraceEvent): Namer {
         ? (lsn) => recordOn(event.seg!, event, view, terms, lsn)
         : (lsn) => likeliestRecord(view, terms, lsn);
   }
+}
+
+/** May the `vepoch` of a line be the term of an old record that the present leader passes on? */
+export function isTermOfRecord({ terms }: View, event: TraceEvent): boolean {
+  const { vepoch, lsn } = event as Partial<EventOf<"store">>;
+  return terms?.areUsed === true && vepoch! < terms.vepoch && lsn !== undefined &&
+    event.kind !== "read" && !terms.isAbsent(lsn);
 }
 
 /** The record of the present leader with an LSN, or else the last that was set aside. */
@@ -124,11 +137,19 @@ function lastOfLeader(view: View, terms: Terms, event: EventOf<"recovery">): Lsn
   return chooseRecord(view, `recovery ${event.vepoch}`, latest, held);
 }
 
-/** The commit record of a transaction with this LSN. */
-function recordOf(txn: TxnId, { log }: View, terms: Terms, lsn: Lsn): Lsn {
+/** The commit record of a transaction with this LSN; where none is marked, that of who speaks of it. */
+function recordOf(
+  { txn, by = "" }: { readonly txn: TxnId; readonly by?: string },
+  { log }: View,
+  terms: Terms,
+  lsn: Lsn,
+): Lsn {
   const here = terms.nameOf(lsn);
   if (log.record(here)?.commits === txn) return here;
-  return terms.absentAt(lsn).findLast((name) => terms.absent(name)!.record.commits === txn) ?? here;
+  const names = terms.absentAt(lsn);
+  const own = terms.nameIn(terms.formerEpochOf(by, false) ?? terms.vepoch, lsn);
+  return names.findLast((name) => terms.absent(name)!.record.commits === txn) ??
+    (names.includes(own) ? own : here);
 }
 
 /** A leader that has not written yet may have a record that its predecessor lacked. */
@@ -163,6 +184,13 @@ function recordOn(
   if (vepoch !== undefined) return vepoch > terms.vepoch ? fromLeader() : terms.nameIn(vepoch, lsn);
   // A segment whose truncations are recorded still has every record that it did not truncate.
   if (own !== undefined && terms.tellTruncations) return own;
+  // One that is cut off from the leader cannot have replaced its record.
+  const { partitioned } = view.faults;
+  if (
+    own !== undefined && partitioned.has(segment) && !partitioned.has(view.lastWriteBy ?? segment)
+  ) {
+    return own;
+  }
   // Where stores are recorded, one of them would have replaced the record.
   if (own !== undefined && event.kind === "scl" && view.isVisible("store")) return own;
   const installed = view.points.epoch(`volume on ${segment}`);

@@ -12,6 +12,7 @@ import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { countWhile } from "../sorted.ts";
 import type { LogRecord } from "../writer/log.ts";
+import { ForkedCommits } from "./split_brain.ts";
 
 /** The lower bits of a name hold the LSN, the upper ones the term. */
 export const LSN_BITS = 64n;
@@ -119,8 +120,14 @@ export class Terms {
   hasGuessedTerm = false;
   /** Did a writer go on from a record that such a leader lacks? Then that one may have been older. */
   isGuessContested = false;
-  /** Does a request to a segment tell a volume epoch, though no line tells whose it is? */
-  hasRequestEpochs = false;
+  /** The highest volume epoch that requests to segments told, and what it was at the last guess. */
+  readonly requestEpochs = { highest: 0, atGuess: 0 };
+  /** Did one of them name an LSN of several records, and fit no term that was guessed? */
+  hasUnmatchedEpoch = false;
+  /** Has a line told of another leader than the first? */
+  hasLeaderChanged = false;
+  /** Commits on other branches than an acknowledged one, whatever their terms. */
+  readonly forked = new ForkedCommits();
   #leaderName: string | undefined = undefined;
   /** The volume epoch in which each leader was elected last; none once it has followed another. */
   readonly #epochs = new Map<string, number | undefined>();
@@ -198,6 +205,16 @@ export class Terms {
   /** The volume epoch in which a writer was elected last, unless it has followed another since. */
   epochOf(writer: string): number | undefined {
     return this.#epochs.get(writer);
+  }
+
+  /** A node crashes. If it writes again, it has been elected again. */
+  crash(node: string): void {
+    this.#epochs.delete(node);
+  }
+
+  /** Is the node known to be the present leader? */
+  leads(node: string): boolean {
+    return node === this.#leaderName;
   }
 
   /** Did a writer lead once, and seem to follow another since? */

@@ -5,7 +5,7 @@
  * @module
  */
 import { type Lsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
-import type { EventOf } from "../../traces/mod.ts";
+import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { SIX_COPIES, TWO_GROUPS } from "../example_traces.ts";
 import { isFromFormerWriter } from "../history.ts";
 import {
@@ -220,6 +220,7 @@ export const ackedCommitSurvives = defineInvariant({
   whyInDoubt: (view) =>
     whyUnproved(view) ?? whyPerhapsAnnulled(view) ??
       whyPerhapsLost(view, view.commits.lastAcked?.scn),
+  withoutTerms: ackedOnTwoBranches,
   example: `
     declares kinds=write,store,commit-acked
     ${SIX_COPIES}
@@ -247,6 +248,17 @@ export const ackedCommitSurvives = defineInvariant({
   },
   "rolled-back": (view, { txn }) => checkNotAcked(view, txn, "A rollback ends", "txn"),
 });
+
+function ackedOnTwoBranches({ terms }: View, event: TraceEvent): Violation | undefined {
+  if (event.kind !== "commit-acked" || event.async) return undefined;
+  const other = terms!.forked.lackedBy(event.txn);
+  return other && violation("txn")`
+    ${event.txn} is acknowledged on a branch of the log that lacks ${other.txn}
+    given: ${other.txn} was acknowledged with SCN ${other.scn}
+    given: after that the commit record of ${event.txn} was written, and its links pass by that LSN
+    so: no log has both, whichever writer is the later leader
+    so: both clients were told that their commits are durable`;
+}
 
 function whyPerhapsAnnulled(view: View): string | undefined {
   const range = view.commits.perhapsAnnulled;

@@ -298,11 +298,7 @@ export class Log {
   /** Puts a record at the end; an LSN that is not the highest stays with the record it has. */
   append(facts: RecordFacts, page: string | undefined = facts.page, vprev: Lsn = facts.prev): void {
     if (this.isStarted && facts.lsn <= this.highest) return;
-    if (!this.isStarted) {
-      this.start = this.floor = vprev;
-      this.#opening = facts.lsn;
-    }
-    this.isStarted = true;
+    if (!this.isStarted) this.#begin(facts.lsn, vprev);
     const before = page === undefined ? facts.pprev : this.#blocks.get(page) ?? NO_LSN;
     const first = this.last === undefined || this.last.cpl ? facts.lsn : this.last.first;
     const record = new LogRecord(facts, page, before, first);
@@ -310,6 +306,12 @@ export class Log {
     this.#link(record);
     this.highest = record.lsn;
     if (record.cpl) this.knowsCpls = true;
+  }
+
+  #begin(first: Lsn, before: Lsn): void {
+    this.start = this.floor = before;
+    this.#opening = first;
+    this.isStarted = true;
   }
 
   /** Packs the records that are followed by more than `recent` others, to save memory. */
@@ -444,7 +446,10 @@ export class Log {
   /** Appends records that an earlier leader wrote, and the new one has. */
   bringBack(records: readonly LogRecord[]): void {
     for (const record of records) {
+      // All that was seen so far may have been written by a deposed leader.
+      if (!this.isStarted) this.#begin(record.lsn, record.prev);
       this.#link(record);
+      if (record.cpl) this.knowsCpls = true;
       if (record.lsn > this.highest) this.highest = record.lsn;
       if (record.page !== undefined) this.#endBlockAt(record.page, record.lsn);
     }

@@ -19,6 +19,7 @@ import {
 } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
 import { epochName } from "../recovery/view.ts";
+import { mayHaveDiverged } from "../quorum/losses.ts";
 import type { View } from "../view.ts";
 
 /** One LSN, one record: everything else names records by their LSNs. */
@@ -366,8 +367,7 @@ export const pointsNeverGoBack = defineInvariant({
     if (lsn < scl && isLeaderNew && !view.isVisible("truncate") && lsn >= highestExposedVdl(view)) {
       return 0;
     }
-    // Without the records, nobody can tell whether the leader has those that the segment drops.
-    if (lsn < scl && areUsed && !view.isVisible("truncate") && !view.isVisible("write")) return 0;
+    if (lsn < scl && mayHaveDiverged(view, seg, lsn)) return 0;
     return mayReportLess && lsn < scl ? 1 : checkNotBelow(scl, lsn, `the SCL of ${seg}`);
   },
   pgcl: ({ points }, { pg, lsn }) => checkNotBelow(points.pgcl(pg), lsn, `the PGCL of group ${pg}`),

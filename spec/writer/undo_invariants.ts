@@ -49,6 +49,13 @@ export const uncommittedChangesAreUndone = defineInvariant({
     if (known.commit !== undefined) {
       return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known.commit);
     }
+    if (event.txn !== undefined && event.txn !== txn) {
+      return violation("undoes")`
+        LSN ${lsn} of ${event.txn} undoes LSN ${undoes}, a change of ${txn}
+        given: LSN ${undoes} is a change of ${txn}
+        so: a rollback takes back the changes of its own transaction only
+        so: ${txn} may commit without that change`;
+    }
     // A new writer may begin a rollback again.
     const undone = known.change(undoes)?.undone;
     if (undone !== undefined && undone > view.log.annulled) {
