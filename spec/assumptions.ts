@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { TraceEvent } from "../traces/mod.ts";
+import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import { highestExposedVdl } from "./history.ts";
 import type { Invariant } from "./invariant.ts";
 import { highestPromised } from "./recovery/elections.ts";
@@ -65,8 +65,8 @@ export function missingWord(
   if (code === "C4" || code === "C6") {
     return "its client was cut off or timed out: then write `commit-unknown`";
   }
-  if (event.kind === "write" && view.terms?.election && view.terms.hasGuessedTerm && event.by) {
-    return `${event.by} is an old leader that writes on: ${WRITE_VEPOCH}`;
+  if (event.kind === "write" && mayBeOfOldLeader(code, view, event)) {
+    return `the record is one of an old leader that writes on: ${WRITE_VEPOCH}`;
   }
   if (mayRestOnHoles(code, view, event)) return HOLES;
   const mayLackTerms = !view.terms?.areUsed && view.config.lal === undefined;
@@ -82,11 +82,23 @@ export function missingWord(
     return "this commit waits for no copy by design: then write `async`";
   }
   const isOfLeader = assumesNewLsns || code === "L7" ||
+    code === "L11" && view.terms !== undefined ||
     code === "R7" && event.kind === "recovery" && event.vdl < highestExposedVdl(view) &&
       event.vdl >= highestPromised(view) ||
     code === "R2" && event.kind === "recovery" &&
       (event.from > event.vdl || view.terms?.absent(event.from));
   return isOfLeader && mayLackTerms ? WRITE_TERMS : undefined;
+}
+
+/** Was the writer of a record only taken for a new leader or, for lack of a name, for the present one? */
+function mayBeOfOldLeader(
+  code: string,
+  { terms }: View,
+  { by, vepoch }: EventOf<"write">,
+): boolean {
+  if (!terms?.areUsed || terms.areInLsns || vepoch !== undefined) return false;
+  if (terms.election !== undefined) return terms.hasGuessedTerm;
+  return by === undefined && terms.vepoch > 0 && (code === "L1" || code === "L7");
 }
 
 const WRITE_TERMS = "leaders are elected: then write `terms` in the first line";

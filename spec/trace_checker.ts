@@ -205,9 +205,16 @@ export class TraceChecker {
 
   /** The first violation of each invariant that the trace can show so far, in the order of lines. */
   get violations(): readonly FirstViolation[] {
-    return [...this.#violated]
-      .filter(({ invariant, doubt }) => this.#lacking(invariant).length === 0 && !doubt?.())
-      .map(({ found }) => found!);
+    return this.#shownViolated().flatMap(({ found, doubt }) => doubt?.() ? [] : found!);
+  }
+
+  /** The codes of those invariants, and of the ones whose violation is in doubt. */
+  get suspected(): ReadonlySet<string> {
+    return new Set(this.#shownViolated().map(({ invariant }) => invariant.code));
+  }
+
+  #shownViolated(): InvariantResult[] {
+    return [...this.#violated].filter(({ invariant }) => this.#lacking(invariant).length === 0);
   }
 
   /** The verdicts, in the order of the invariants. */

@@ -69,10 +69,10 @@ function noteRequestEpoch(view: View, terms: Terms, event: TraceEvent): void {
   if (isNew && !areLeadersTold(view) && !terms.hasGuessedTerm) terms.replaceLeader();
 }
 
-/** So does the crash of the leader. */
+/** So does the crash of the leader, which may be any node where no `write` names it. */
 function noteCrash(view: View, terms: Terms, node: string): void {
   if (!terms.areUsed || areLeadersTold(view)) return;
-  if (terms.leads(node)) terms.replaceLeader();
+  if (terms.leads(node) || view.lastWriteBy === undefined) terms.replaceLeader();
   terms.crash(node);
 }
 

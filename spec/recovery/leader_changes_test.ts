@@ -101,3 +101,38 @@ describe("a violation names the word `terms` only if that would lift it", () => 
     });
   }
 });
+
+describe("a violation names `vepoch` where the record may be one of an old leader", () => {
+  const acked = [
+    "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit",
+    ...forEachSegment("store", "a1 b1", "lsn=1"),
+    "commit-acked txn=t1",
+  ];
+  const again = "write lsn=1 pg=p0 prev=0 cpl";
+  const won = "recovery vepoch=2 responders=a1,b1 vcl=0 vdl=0 from=0 to=0";
+  const cases: readonly [code: string, what: string, isNamed: boolean, lines: string[]][] = [
+    ["D1", "that was taken for a new one", true, [...acked, again]],
+    ["L1", "that was taken for the present one", true, [won, ...acked, again]],
+    ["L1", "but not where it tells its term", false, [won, ...acked, `${again} vepoch=2`]],
+  ];
+  for (const [code, what, isNamed, lines] of cases) {
+    it(`${code}, ${what}`, () => {
+      const { unless = "" } = judge(code, "terms", lines).found!;
+      assertEquals(unless.includes("`vepoch`"), isNamed);
+    });
+  }
+});
+
+describe("a verdict says that it matched a report by the order of lines", () => {
+  const leansOn = (store: string) =>
+    judge("C2", "terms", [
+      "write lsn=1 pg=p0 prev=0 cpl vepoch=1",
+      "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit vepoch=2",
+      ...forEachSegment("store", "a1 b1", store),
+      "commit-acked txn=t1",
+    ]).leansOn!.some((line) => line.includes("its epoch is not shown"));
+
+  it("unless that tells its epoch", () => {
+    assertEquals([leansOn("lsn=1"), leansOn("lsn=1 vepoch=2")], [true, false]);
+  });
+});

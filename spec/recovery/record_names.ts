@@ -172,40 +172,56 @@ function recordOn(
   const here = terms.nameOf(lsn);
   const names = terms.absentAt(lsn);
   const own = names.findLast((name) => terms.absent(name)!.holders.has(segment));
-  const absent = isInLog(view, here) ? undefined : own ?? names.at(-1);
-  if (terms.areInLsns) return absent ?? here;
-  const { vepoch } = event as Partial<EventOf<"store">>;
-  const fromLeader = () => {
-    if (vepoch === undefined && terms.leader !== "replaced") return absent ?? here;
-    const question = vepoch === undefined ? `on ${segment} ${terms.takeovers}` : `in ${vepoch}`;
-    const chosen = recordOfNewLeader(view, question, absent ?? here);
+  const likeliest = isInLog(view, here) ? here : own ?? names.at(-1) ?? here;
+  if (terms.areInLsns) return likeliest;
+  const fromNewLeader = (question: string) => {
+    const chosen = recordOfNewLeader(view, question, likeliest);
     return chosen === here ? here : terms.continuing(segment, lsn) ?? chosen;
   };
-  if (vepoch !== undefined) return vepoch > terms.vepoch ? fromLeader() : terms.nameIn(vepoch, lsn);
-  // A segment whose truncations are recorded still has every record that it did not truncate.
-  if (own !== undefined && terms.tellTruncations) return own;
-  // One that is cut off from the leader cannot have replaced its record.
-  const { partitioned } = view.faults;
-  if (
-    own !== undefined && partitioned.has(segment) && !partitioned.has(view.lastWriteBy ?? segment)
-  ) {
-    return own;
+  const { vepoch } = event as Partial<EventOf<"store">>;
+  if (vepoch !== undefined) {
+    if (vepoch <= terms.vepoch) return terms.nameIn(vepoch, lsn);
+    const { writer = "", vepoch: opened } = view.instances;
+    const isWriterKnown = vepoch === opened && view.config.wasSegment(writer);
+    return heldAt(view, lsn, isWriterKnown ? [writer] : [])[0] ?? fromNewLeader(`in ${vepoch}`);
   }
   // Where stores are recorded, one of them would have replaced the record.
   if (own !== undefined && event.kind === "scl" && view.isVisible("store")) return own;
+  const old = recordOfLateSegment(view, segment, lsn, own);
+  if (old !== undefined) return old;
+  terms.hasMatchedByOrder ||= names.length > 0 && likeliest === here &&
+    view.points.epoch(`volume on ${segment}`) === 0;
+  return terms.leader === "replaced"
+    ? fromNewLeader(`on ${segment} ${terms.takeovers}`)
+    : likeliest;
+}
+
+/**
+ * The record with this LSN of a segment that is shown not to follow the present leader yet. `own` is
+ * the absent one that it holds.
+ */
+function recordOfLateSegment(
+  view: View,
+  segment: SegmentId,
+  lsn: Lsn,
+  own: Lsn | undefined,
+): Lsn | undefined {
+  const terms = view.terms!;
+  const { partitioned } = view.faults;
+  const isCutOff = partitioned.has(segment) && !partitioned.has(view.lastWriteBy ?? segment);
+  // A segment whose truncations are recorded still has every record that it did not truncate.
+  if (own !== undefined && (terms.tellTruncations || isCutOff)) return own;
+  const names = terms.absentAt(lsn);
   const installed = view.points.epoch(`volume on ${segment}`);
-  const isBehind = terms.tellTruncations || installed === 0 && view.isVisible("volume-epoch");
+  const isInFirstEpoch = installed === 0 && view.isVisible("volume-epoch");
+  const isBehind = terms.tellTruncations || isInFirstEpoch;
   const next = isBehind && names.length > 0 ? terms.continuing(segment, lsn) : undefined;
   if (next) return next;
   if (installed > 0 && installed < terms.vepoch) return terms.nameIn(installed, lsn);
   // A deposed leader that has entered no later epoch reports its own log.
-  const led = view.isVisible("volume-epoch") ? terms.epochOf(segment) : undefined;
-  if (led !== undefined && installed <= led && names.includes(terms.nameIn(led, lsn))) {
-    return terms.nameIn(led, lsn);
-  }
-  if (own !== undefined && installed === 0 && view.isVisible("volume-epoch")) return own;
-  terms.hasMatchedByOrder ||= installed === 0 && names.length > 0 && absent === undefined;
-  return fromLeader();
+  const led = isCutOff || view.isVisible("volume-epoch") ? terms.epochOf(segment) : undefined;
+  const written = led !== undefined && installed <= led ? terms.nameIn(led, lsn) : undefined;
+  return names.find((name) => name === written) ?? (isInFirstEpoch ? own : undefined);
 }
 
 /** The records with an LSN that any of these segments holds: the present one, then the latest. */

@@ -292,3 +292,24 @@ describe("by wall clocks, too, it is known that", () => {
     );
   });
 });
+
+describe("a violation that rests on a guessed term", () => {
+  it("is in doubt by wall clocks, too", () => {
+    const { verdict, unjudged } = verdictByClocks(
+      "C2",
+      `trace version=1 clock=order error=300 terms
+      declares kinds=write,ack,commit-acked
+      group pg=g members=a,b,c write=2/all read=2/all
+      write lsn=8 pg=g prev=0 cpl by=p t=0
+      write lsn=8 pg=g prev=0 txn=t1 cpl commit by=b t=1000
+      ack seg=a lsn=8 scl=8 vepoch=2 by=b t=2000
+      commit-acked txn=t1 scn=8 by=b t=3000
+      write lsn=16 pg=g prev=8 txn=t2 cpl commit by=b t=4000
+      ack seg=a lsn=16 scl=16 vepoch=2 by=b t=5000
+      ack seg=c lsn=16 scl=16 vepoch=2 by=b t=6000
+      commit-acked txn=t2 scn=16 by=b t=7000`,
+    );
+    assertEquals(verdict, "unjudged");
+    assertMatch(unjudged!, /line 7 violates it unless writers have other terms/);
+  });
+});

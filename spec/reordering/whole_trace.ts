@@ -133,9 +133,11 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   }
 
   /** Where the orders disagree, and how exact the clocks would have to be. */
-  doubt({ invariant: { code }, verdict }: Verdict): string | undefined {
+  doubt({ invariant: { code }, verdict, inDoubt }: Verdict): string | undefined {
     const found = this.#found.get(code);
     if (found === undefined || verdict === "violated") return undefined;
+    // Where the orders agree, the clocks are not what is in doubt.
+    if (found.isAgreed && inDoubt) return undefined;
     return disagreementAt(found.line) + (found.isAgreed ? "" : this.#hint(code, found.line));
   }
 
@@ -368,8 +370,8 @@ function brokenIn(
     checker.take(event, line);
     cost += 1 + (checker.view.reading?.others.length ?? 0);
   }
-  const shown = new Set(checker.violations.map(({ invariant }) => invariant.code));
-  for (const [code, lines] of broken) if (!shown.has(code)) lines.clear();
+  const { suspected } = checker;
+  for (const [code, lines] of broken) if (!suspected.has(code)) lines.clear();
   return { broken, cost };
 }
 
