@@ -104,6 +104,18 @@ export interface ConfigFacts {
   readonly declared?: readonly string[];
 }
 
+/** How the members of one membership are spread over AZs. */
+function placementOf(members: readonly Member[]) {
+  const byAz = segmentsByAz(members);
+  let [fewest, mostInOneAz] = [Infinity, 0];
+  for (const { length } of byAz.values()) {
+    [fewest, mostInOneAz] = [Math.min(fewest, length), Math.max(mostInOneAz, length)];
+  }
+  // Of seven in three AZs, no rules can write without an AZ and read without one more.
+  const isTooUneven = members.length > 6 && members.length <= 2 * mostInOneAz + 1;
+  return { azs: byAz.size, mostInOneAz, allowsAzPlusOne: fewest > 1 && !isTooUneven };
+}
+
 /** One group, and what follows from its members and rules. */
 export class GroupConfig implements Group {
   readonly pg: PgId;
@@ -179,24 +191,18 @@ export class GroupConfig implements Group {
     this.fullSegments = fullSegments;
     this.azs = segmentsByAz(members);
     this.memberships = possibleMemberships({ members, write, read });
-    const placements = this.memberships.map((each) =>
-      [...segmentsByAz(each).values()].map(({ length }) => length)
-    );
-    const hasTwoInEachAz = placements.flat().every((count) => count > 1);
-    this.azsAtMost = Math.max(...placements.map(({ length }) => length), azsAtMost);
-    const widest = placements.filter(({ length }) => length === this.azsAtMost).flat();
-    this.mostInOneAz = widest.length > 0 ? Math.max(...widest) : mostInOneAz;
+    const placements = this.memberships.map(placementOf);
+    for (const { azs, mostInOneAz: most } of placements) {
+      if (azs >= azsAtMost) [azsAtMost, mostInOneAz] = [azs, most];
+    }
+    this.azsAtMost = azsAtMost;
+    this.mostInOneAz = mostInOneAz;
     this.areAzsKnown = (areAzsKnown || this.azs.size > 1) && hasAllAzs;
-    this.isDegraded = placements.some((counts) =>
-      counts.length === this.azsAtMost - 1 && Math.max(...counts) <= this.mostInOneAz
+    this.isDegraded = placements.some((each) =>
+      each.azs === azsAtMost - 1 && each.mostInOneAz <= mostInOneAz
     );
-    // Of seven in three AZs, no rules can write without an AZ and read without one more.
-    const isTooUneven = placements.some((counts) => {
-      const size = counts.reduce((sum, count) => sum + count, 0);
-      return size > 6 && size <= 2 * Math.max(...counts) + 1;
-    });
-    this.mustSurviveAzPlusOne = this.areAzsKnown && !this.isDegraded && hasTwoInEachAz &&
-      !isTooUneven;
+    this.mustSurviveAzPlusOne = this.areAzsKnown && !this.isDegraded &&
+      placements.every(({ allowsAzPlusOne }) => allowsAzPlusOne);
   }
 
   /** Do the members, or those that pass a test, meet the write rule? */
