@@ -28,7 +28,7 @@ import {
 } from "./history.ts";
 import { applyToNeighbours } from "./neighbours/view.ts";
 import { noteOlderTermStored } from "./quorum/losses.ts";
-import { applyRead } from "./reads/apply.ts";
+import { applyRead, noteCutOfSeen } from "./reads/apply.ts";
 import { withoutSeen } from "./reads/view.ts";
 import {
   absentRecord,
@@ -470,7 +470,7 @@ function recover(view: View, event: EventOf<"recovery">): void {
     if (view.branches.discard()) discardUndone(view);
     view.branches.dropSettled(from);
   }
-  view.mayHaveLostSeen ||= view.perhapsSeen > from;
+  noteCutOfSeen(view, from);
   cutHistory(view, { from, to, vdl });
   beginTerm(view, event);
   view.transactions.cut(from, "toRollBack");

@@ -69,8 +69,8 @@ export class View extends ViewParts {
   lastSeen: SeenRecord | undefined;
   /** The highest LSN read in a page whose transaction is unknown. */
   perhapsSeen: Lsn = NO_LSN;
-  /** Did a recovery take that LSN back? */
-  mayHaveLostSeen = false;
+  /** Why something that a client has read may be lost, though no line is to blame. */
+  whySeenMayBeLost: string | undefined;
   /** Why acknowledged commits may have been lost when an SCL fell, or a record was replaced. */
   whyTakenBack: string | undefined;
   /** Up to two volume epochs that acks were sent in, where no `write` is shown. */

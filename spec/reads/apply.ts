@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { NO_LSN } from "../../model/basics.ts";
+import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import type { View } from "../view.ts";
 import type { LogRecord } from "../writer/log.ts";
@@ -46,6 +46,13 @@ function noteSeen(
   // Only a commit that has no answer yet can turn out to be asynchronous.
   const room = Math.min(view.commits.open.size + 2, MAX_SEEN);
   view.lastSeen = withSeen(view.lastSeen, { lsn: seen, page, txn }, room);
+}
+
+/** A recovery takes back what lies above a point. */
+export function noteCutOfSeen(view: View, above: Lsn): void {
+  if (view.perhapsSeen <= above) return;
+  view.whySeenMayBeLost ??=
+    "a change that a transaction had read is gone, and no `write` tells whether it was committed";
 }
 
 /** Limit on the seen records that are remembered. */

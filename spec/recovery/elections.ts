@@ -364,6 +364,7 @@ export function followTerms(
   named: TraceEvent,
 ): void {
   terms.announced.take(named);
+  if (named.kind === "read") noteReadOfAbsent(view, terms, named);
   // A backtrack gives commits up on purpose, and the link within a group passes by those of others.
   if (view.mayHaveBranched || view.config.size > 1) return;
   if (recorded.kind === "write") terms.forked.write(recorded);
@@ -371,6 +372,14 @@ export function followTerms(
   if (recorded.kind === "commit-acked" && lastAcked !== undefined) {
     terms.forked.acknowledge({ txn: lastAcked.txn, scn: plainLsn(lastAcked.scn) });
   }
+}
+
+/** A deposed leader shows a commit that the present one lacks, and that only another could bring back. */
+function noteReadOfAbsent(view: View, terms: Terms, { lsn, txn }: EventOf<"read">): void {
+  const { commits: shown } = terms.absent(lsn ?? NO_LSN)?.record ?? {};
+  if (shown === undefined || shown === txn || view.commits.isAsync(shown)) return;
+  view.whySeenMayBeLost ??=
+    `a client has read the commit of ${shown}, which the leader then lacked`;
 }
 
 /** Another writer takes over: its first record may go on from another one than the last. */

@@ -196,10 +196,7 @@ export const recoveryKeepsWhatWasExposed = defineInvariant({
     "read before; what a client has read is lost in no other way either.",
   source: "S18 §2.4, S17 §4.3 (the comparison is derived)",
   needs: [["recovery", "read"], ["group", "vdl", "commit-acked", "read"]],
-  whyInDoubt: (view) =>
-    view.mayHaveLostSeen
-      ? "a change that a transaction had read is gone, and no `write` tells whether it was committed"
-      : whyPerhapsLost(view, view.lastSeen?.lsn),
+  whyInDoubt: (view) => view.whySeenMayBeLost ?? whyPerhapsLost(view, view.lastSeen?.lsn),
   example: `
     declares kinds=vdl,recovery
     ${SIX_COPIES}

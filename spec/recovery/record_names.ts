@@ -76,8 +76,15 @@ function namerOf(view: View, terms: Terms, event: TraceEvent): Namer {
     default:
       return "seg" in event && event.seg !== undefined
         ? (lsn) => recordOn(event.seg!, event, view, terms, lsn)
-        : (lsn) => likeliestRecord(view, terms, lsn);
+        : (lsn) => recordOfOldReader(event, terms, lsn) ?? likeliestRecord(view, terms, lsn);
   }
+}
+
+/** A deposed leader reads pages of its own log. */
+function recordOfOldReader(event: TraceEvent, terms: Terms, lsn: Lsn): Lsn | undefined {
+  if (event.kind !== "read") return undefined;
+  const { instance = event.by ?? "", vepoch = terms.formerEpochOf(instance, false) } = event;
+  return terms.absentAt(lsn).find((name) => name === terms.nameIn(vepoch ?? terms.vepoch, lsn));
 }
 
 /** May the `vepoch` of a line be the term of an old record that the present leader passes on? */
