@@ -116,6 +116,10 @@ export function doubtAbout({ code }: Invariant, view: View, event: TraceEvent): 
   const isLikeAurora = view.config.lal !== undefined ||
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
   if (isLikeAurora && mayRestOnHoles(code, view, event)) return () => HOLES;
+  if (OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event)) {
+    const why = "a leader counts its own copy: then record a `store` or an `ack` of its own";
+    return () => view.hasOwnAck ? undefined : why;
+  }
   if (
     terms?.hasMatchedByOrder &&
     (OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl")
@@ -134,6 +138,23 @@ export function doubtAbout({ code }: Invariant, view: View, event: TraceEvent): 
 
 /** The invariants that compare what a segment says with what it was taken to hold. */
 const OF_ONE_SEGMENT = ["L2", "L8", "L9", "R1", "P3"];
+
+/** Those that count the segments that hold a record. */
+const OF_QUORUMS = ["C1", "C2", "D1", "L3", "L4", "L5", "M3", "Q1", "Q3", "R7", "V1"];
+
+/** Would the quorum be met with the writer, which is a member and sends no acks to itself? */
+function mayRestOnOwnCopy(view: View, recorded: TraceEvent): boolean {
+  const { config, commits, instances } = view;
+  const writer = view.lastWriteBy ?? instances.writer ?? "";
+  const group = config.groupOf(writer);
+  if (group === undefined || view.hasOwnAck || view.isHydrationVisible()) return false;
+  const event = nameRecords(view, recorded);
+  // These tell by themselves what they leave behind.
+  if (event.kind === "write" || event.kind === "recovery") return false;
+  const lsn = event.kind === "commit-acked" ? event.scn ?? commits.scnOf(event.txn) : undefined;
+  return view.isVisible("ack") &&
+    (lsn === undefined || group.isWriteQuorum((seg) => seg === writer || view.everHeld(seg, lsn)));
+}
 
 const KINDS_OF_AURORA = ["gossip", "recovery", "pgcl", "vcl"] as const;
 

@@ -79,6 +79,8 @@ export class View extends ViewParts {
   followsUndo = false;
   /** The node that recorded the last `write`, if that is recorded. */
   lastWriteBy: string | undefined;
+  /** Has a writer that is a segment acknowledged a record to itself? */
+  hasOwnAck = false;
   /** Undefined unless the last recovery names a node that may have replaced the writer. */
   takeover: Takeover | undefined;
   /** The highest volume epoch that was raised, installed or told with a truncation. */

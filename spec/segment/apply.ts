@@ -73,6 +73,7 @@ export function applyAck(view: View, event: EventOf<"ack">): void {
   acked.add(lsn);
   view.reportedScls.report(seg, scl, lsn);
   view.segments.get(seg)?.acknowledge(scl);
+  if (seg === (view.lastWriteBy ?? view.instances.writer)) view.hasOwnAck = true;
   if (view.hasForgotten) view.trustReportedScl(seg, scl);
   if (view.writes > 0) return;
   countUnwritten(view);

@@ -409,6 +409,14 @@ function checkRecoveryKeepsAcked(view: View, event: EventOf<"recovery">): Findin
   if (scn <= from) return 1;
   const cut = scn <= to || to === from ? scn : firstLsnBetween(view, from, to);
   if (cut === undefined) return 0;
+  if (view.terms?.areUsed) {
+    return violation("from")`
+      A leader is elected without LSN ${cut}, and ${txn} was acknowledged with SCN ${scn}
+      given: ${txn} was acknowledged with SCN ${scn} on an earlier line
+      given: the log of the new leader agrees with the last one up to LSN ${from} only
+      so: the new leader writes over what was committed above that, ${txn} included
+      so: the client of ${txn} was told that its commit is durable`;
+  }
   return violation("from")`
     The recovery annuls LSN ${cut}, ${cut === scn ? "the" : "below the"} SCN of ${txn}, which was
       acknowledged
