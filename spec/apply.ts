@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Lsn, SegmentId } from "../model/basics.ts";
+import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import { type EventKind, type EventOf, NEIGHBOUR_EVENTS, type TraceEvent } from "../traces/mod.ts";
 import { applyCloneEvent } from "./clones/view.ts";
 import {
@@ -328,9 +328,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     cluster.choices.clear();
     commits.abandon();
   },
-  apply({ log, replicas }, { instance, lsn }) {
-    replicas.get(instance).apply({ lsn, page: log.record(lsn)?.page });
-  },
+  apply: ({ log, replicas }, { instance, lsn }) => replicas.get(instance).apply(lsn, log),
   "commit-noted"(view, event) {
     const scn = scnOfNotedCommit(view, event);
     if (scn !== undefined) view.replicas.get(event.instance).note(scn, view.log);
@@ -381,7 +379,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
   switch (event.kind) {
     case "write":
       view.commits.writtenLate(event);
-      if (terms?.areUsed) terms.setAside(absentRecord(event));
+      if (terms?.areUsed && event.lsn !== NO_LSN) terms.setAside(absentRecord(event));
       break;
     case "recovery":
       noteLateElection(view, event);

@@ -102,10 +102,11 @@ export class TraceChecker {
     const views = this.#viewsFor(event);
     for (const view of views) {
       noteTerms(view, event);
-      if (view.terms?.areUsed) this.#addReadings(view, event, line);
+      if (view.terms?.areUsed) this.#addReadings(view, event);
       if (!view.terms?.areUsed && !isLateEvent(view, event)) view.timely = event;
       this.#check(view, event, line);
       applyEvent(view, event);
+      if (view.reading !== undefined) view.reading.line ??= line;
     }
     this.#note(event, views);
   }
@@ -138,11 +139,10 @@ export class TraceChecker {
   }
 
   /** Adds a view for each other record that the event may mean, in any reading. */
-  #addReadings(view: View, event: TraceEvent, line?: number): void {
+  #addReadings(view: View, event: TraceEvent): void {
     nameRecords(view, event);
     const first = view.reading;
     if (first === undefined) return;
-    if (line !== undefined) first.line ??= line;
     const views = [view, ...first.others];
     for (const each of views) {
       noteTerms(each, event);

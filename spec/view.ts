@@ -351,7 +351,7 @@ export function packOldRecords(view: View): void {
   log.pack(run);
 }
 
-/** How far the slowest segment, replica or PGCL of a group is; undefined where none can be seen. */
+/** How far the slowest segment, replica, client or PGCL of a group is; undefined if none is seen. */
 function slowestFollower(view: View, pg: PgId, chain: GroupLog): Lsn | undefined {
   let least: Lsn | undefined;
   const bound = (lsn: Lsn) => {
@@ -367,5 +367,9 @@ function slowestFollower(view: View, pg: PgId, chain: GroupLog): Lsn | undefined
   const { slowest } = view.replicas;
   if (slowest !== undefined && view.isVisible("apply")) bound(slowest);
   if (view.isVisible("pgcl") && view.points.pgcl(pg) < chain.end) bound(view.points.pgcl(pg));
+  // Where nothing else shows what is durable, one leader may lack any later record and the next have it.
+  if (view.terms?.areUsed && least === undefined && !view.isVisible("vdl")) {
+    bound(view.commits.lastAcked?.scn ?? NO_LSN);
+  }
   return least;
 }

@@ -451,6 +451,8 @@ export function cutOf(view: View, event: EventOf<"recovery">): EventOf<"recovery
     before = record.lsn;
   }
   if (!terms.areUsed) return event;
+  // Forgotten records cannot be set aside, so later lines about them would be matched to others.
+  if (view.log.hasForgotten && from < view.log.floor) abandonReadings(view);
   const exposed = highestExposedVdl(view);
   return { ...event, from, to: from, vdl: exposed < from ? exposed : from };
 }
@@ -482,6 +484,6 @@ export function absentRecord(event: EventOf<"write">): AbsentRecord {
   const { lsn, pg, prev, vprev = prev, page, cpl = false, commit, txn } = event;
   const facts = { lsn, pg, prev, cpl, ...commit && txn !== undefined && { commits: txn } };
   // L7 does not judge a deposed writer, whose links could otherwise form a circle.
-  const before = plainLsn(vprev) < plainLsn(lsn) ? vprev : NO_LSN;
+  const before = vprev < lsn && plainLsn(vprev) < plainLsn(lsn) ? vprev : NO_LSN;
   return { record: new LogRecord(facts, page), before, holders: new Set() };
 }

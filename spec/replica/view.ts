@@ -81,7 +81,10 @@ export class Replica {
   }
 
   /** It applied a record. */
-  apply({ lsn, page }: { readonly lsn: Lsn; readonly page?: string | undefined }): void {
+  apply(lsn: Lsn, log: Log): void {
+    // A forgotten record may have changed any of its pages.
+    if (lsn > log.start && lsn <= log.floor) this.#forgetPages();
+    const page = log.record(lsn)?.page;
     if (page !== undefined) {
       this.keep(page, lsn);
       this.#fresh.delete(page);
@@ -158,10 +161,15 @@ export class Replica {
    */
   rewind(to: Lsn): void {
     this.cut(to);
+    this.#forgetPages();
+    this.vdl = undefined;
+  }
+
+  /** What its cache holds is unknown from here on. */
+  #forgetPages(): void {
     this.#pages.clear();
     this.#fresh.clear();
     this.isKnown = false;
-    this.vdl = undefined;
   }
 
   facts(): ReplicaFacts {

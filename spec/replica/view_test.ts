@@ -7,6 +7,7 @@ import { systemOfScope } from "../scopes.ts";
 import { testPartialTraces } from "../testing/partial_traces.ts";
 import { viewAfter } from "../testing/verdicts.ts";
 import { View } from "../view.ts";
+import { Log } from "../writer/log.ts";
 import { Replica } from "./view.ts";
 
 const KINDS = "write,store,vdl,open,replica-vdl,apply,commit-noted,read,cache,recovery,crash";
@@ -94,7 +95,7 @@ it("each cut takes from a cache the pages that are above it then", () => {
   replica.keep("lowered", 3n);
   replica.cut(3n);
   replica.keep("lowered", 1n);
-  replica.apply({ lsn: 5n, page: "new" });
+  replica.apply(5n, new Log({ records: [{ lsn: 5n, pg: "p", prev: 0n, cpl: true, page: "new" }] }));
   replica.cut(2n);
   assertEquals(replica.facts().pages, { lowered: 1n });
 });

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId } from "../../model/basics.ts";
+import { type Lsn, maxLsn, NO_LSN, type PgId } from "../../model/basics.ts";
 import { countWhile, LsnIndex } from "../sorted.ts";
 import {
   lastInVolumeUpto,
@@ -28,6 +28,9 @@ export interface LogFacts {
 
 const beforeInGroup = ({ before }: LogRecord) => unpacked(before);
 const beforeInVolume = ({ vbefore }: LogRecord) => unpacked(vbefore);
+
+/** Where a list starts if the back-link of its first record leads forward. */
+const justBelow = (first: Lsn) => maxLsn(first - 1n, NO_LSN);
 
 /** The records of the volume or of a group. */
 interface RecordList {
@@ -309,7 +312,7 @@ export class Log {
   }
 
   #begin(first: Lsn, before: Lsn): void {
-    this.start = this.floor = before;
+    this.start = this.floor = before < first ? before : justBelow(first);
     this.#opening = first;
     this.isStarted = true;
   }
@@ -512,10 +515,10 @@ export class Log {
     this.#records.delete(record.lsn);
   }
 
-  #chainOf({ pg, prev }: LogRecord): GroupLog {
+  #chainOf({ pg, lsn, prev }: LogRecord): GroupLog {
     const known = this.#chains.get(pg);
     if (known !== undefined) return known;
-    const chain = new GroupLog(prev, () => this.#shortcuts);
+    const chain = new GroupLog(prev < lsn ? prev : justBelow(lsn), () => this.#shortcuts);
     this.#chains.set(pg, chain);
     return chain;
   }
