@@ -225,9 +225,8 @@ export function everySegment({ config, segments, acks }: View): Set<SegmentId> {
 export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"truncate">): void {
   const chain = view.chainOf(seg);
   const annulled = chain?.between(from, to) ?? [];
-  // Each recovery may tell all earlier ranges again. The log has gone on, and has no record there.
-  const isOld = chain !== undefined && annulled.length === 0 && from >= chain.floor &&
-    to < chain.end;
+  // Each recovery may tell all earlier ranges again. The log has no record there any more.
+  const isOld = chain !== undefined && annulled.length === 0 && from >= chain.floor;
   view.durability.rememberDurable(isOld ? {} : { above: from });
   if (!isOld) view.durability.lookAgain(from);
   const segment = view.segment(seg);

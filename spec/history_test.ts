@@ -9,7 +9,7 @@ import {
   THREE_COPIES,
 } from "./example_traces.ts";
 import { invariants } from "./invariants.ts";
-import { checkLines, viewAfter } from "./testing/verdicts.ts";
+import { checkLines, forEachSegment, viewAfter } from "./testing/verdicts.ts";
 
 const KINDS = "write,store,ack,stage,baseline,recovery,backtrack";
 const after = (...lines: string[]) => viewAfter(exampleTrace(KINDS, THREE_COPIES, ...lines));
@@ -64,5 +64,26 @@ describe("events that a program hands over without a declares line", () => {
   it("do not test a new membership before they show who holds a record", () => {
     const lines = [FIRST_RECORD, JOINT_MEMBERSHIP, recovery(2, 1, 11), "store seg=a1 lsn=1"];
     assertEquals(verdictOf("M3", ...lines), "unjudged");
+  });
+});
+
+describe("how far the log is durable", () => {
+  const durable = (lsn: number, prev: number) => [
+    `write lsn=${lsn} pg=p0 prev=${prev} cpl`,
+    ...forEachSegment("store", "a1 b1", `lsn=${lsn}`),
+  ];
+  const three = [THREE_COPIES, ...durable(1, 0), ...durable(2, 1), ...durable(3, 2)];
+  const backtrack = (to: number) => `backtrack target=${to} actual=${to}`;
+
+  it("goes back with a backtrack, before anything is written", () => {
+    const view = viewAfter(exampleTrace(KINDS, ...three));
+    assertEquals(view.durableCpl(), 3n);
+    assertEquals(viewAfter(exampleTrace(KINDS, backtrack(1)), view).durableCpl(), 1n);
+  });
+
+  it("is the point that a backtrack leads to, on a branch that was left", () => {
+    const view = viewAfter(exampleTrace(KINDS, ...three, backtrack(1), ...durable(4, 1)));
+    assertEquals(view.durablePoint(), 4n);
+    assertEquals(viewAfter(exampleTrace(KINDS, backtrack(3)), view).durablePoint(), 3n);
   });
 });

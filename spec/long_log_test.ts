@@ -1,8 +1,9 @@
 import { assertEquals, assertGreater, assertLess } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { parseLine } from "../traces/mod.ts";
-import { THREE_COPIES } from "./example_traces.ts";
+import { exampleTrace, THREE_COPIES } from "./example_traces.ts";
 import { invariants, TraceChecker } from "./mod.ts";
+import { viewAfter } from "./testing/verdicts.ts";
 import { View } from "./view.ts";
 
 /** While a segment lags the log is long, and what happens again and again must not pass over it. */
@@ -105,4 +106,15 @@ describe("members that are replaced while another one lags", () => {
   it("are not kept with each record for acks, where none is shown", () => {
     assertEquals(view.log.record(200n)!.heldBy, undefined);
   });
+});
+
+it("of the discarded segments that are no members, only the last 16 are kept", () => {
+  const strays = Array.from({ length: 20 }, (_, nth) => `x${nth}`);
+  const view = viewAfter(exampleTrace(
+    "store,disk-loss,discard",
+    ...[THREE_COPIES, "disk-loss node=a1", "store seg=joining lsn=1"],
+    ...strays.map((seg) => `discard seg=${seg}`),
+  ));
+  const kept = ["a1", "joining", ...strays].filter((seg) => view.segments.has(seg));
+  assertEquals(kept, ["a1", "joining", ...strays.slice(4)]);
 });

@@ -250,10 +250,13 @@ function heldBeforeFirstWrite(view: View, pg: PgId, lsn: Lsn): LogRecord | undef
  * The first record of a group above a point. One record stands for all that are forgotten or from
  * before the trace: that at `upto`, on which somebody relies, or else the last of them.
  */
-function firstAbove({ log }: View, chain: GroupLog, point: Lsn, upto: Lsn): LogRecord | undefined {
+function firstAbove(view: View, chain: GroupLog, point: Lsn, upto: Lsn): LogRecord | undefined {
+  const { log, config } = view;
   const { lastForgotten, floor, first, start } = chain;
-  if (point < upto && upto <= start && log.chains.size === 1 && chain.last !== undefined) {
-    return new LogRecord({ lsn: upto, pg: chain.last.pg, prev: point, cpl: true });
+  if (upto <= start) {
+    // Any of several groups may have had the LSN, even one that is not written to since.
+    if (config.size !== 1) return undefined;
+    return new LogRecord({ lsn: upto, pg: config.groups[0]!.pg, prev: point, cpl: true });
   }
   if (point > floor) {
     const record = log.record(point);
@@ -261,7 +264,7 @@ function firstAbove({ log }: View, chain: GroupLog, point: Lsn, upto: Lsn): LogR
   }
   if (point === floor || lastForgotten === undefined) return first;
   // Of several groups it is not remembered which one had the LSN.
-  if (upto >= floor || upto <= start || log.chains.size > 1) return lastForgotten;
+  if (upto >= floor || log.chains.size > 1) return lastForgotten;
   return new LogRecord({ lsn: upto, pg: lastForgotten.pg, prev: point, cpl: true });
 }
 

@@ -8,7 +8,6 @@ import {
   isAnnulled,
   type Lsn,
   meets,
-  NO_LSN,
   type PgId,
   type QuorumRule,
   type SegmentId,
@@ -41,7 +40,7 @@ export function* segmentsWithoutRecord(
   } else if (chain === undefined && !view.isVisible("scl") && !view.isVisible("ack")) {
     // Stores alone do not tell in which order records were written: ask for the last of each segment.
     for (const lsn of group.segments.map((segment) => view.held(segment).ceiling)) {
-      if (lsn !== NO_LSN && group.isWriteQuorum((seg) => view.holds(seg, lsn))) yield without(lsn);
+      if (group.isWriteQuorum((seg) => view.holds(seg, lsn))) yield without(lsn);
     }
   } else if (chain === undefined) {
     const point = pgclByScls(view, group);
