@@ -121,7 +121,10 @@ export const ALLOWED: readonly Allowance[] = [
   },
   {
     reason: "A record that stands in for an unknown one must say if it is a CPL, and nobody asks.",
-    pattern: inSpec(/true → false/, "firstAbove unseenRecord lostByTruncation"),
+    pattern: inSpec(
+      /true → false/,
+      "firstAbove firstOnNone heldBeforeFirstWrite lostByTruncation",
+    ),
   },
   {
     reason: "A shortcut: the code after it comes to the same result, only more slowly.",
@@ -132,7 +135,9 @@ export const ALLOWED: readonly Allowance[] = [
         "defineInvariant.check",
       ),
       inSpec(/(disjointQuorums|!meets)\(.* → false/, "checkReadsAfterChange"),
-      inSpec(/prev === chain\.end → false/, "writtenOver"),
+      inSpec(/prev === chain\?\.end → false/, "writtenOver"),
+      inSpec(/from >= chain\.floor → from > chain\.floor/, "truncateSegment"),
+      inSpec(/!isStray\(segment\) → false/, "discardSegment"),
       inSpec(/record !== undefined && record\.pg .* → false/, "firstAbove"),
       inSpec(/missing !== chain\.lastForgotten && .* → false/, "firstOnNone"),
       inSpec(/!first\.acked && .* → false/, "firstUnreadable"),
