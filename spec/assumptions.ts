@@ -110,31 +110,29 @@ const HOLES =
 export type Doubt = () => string | undefined;
 
 /** What speaks against a violation by this event, now or once later lines are known. */
-export function doubtAbout({ code }: Invariant, view: View, event: TraceEvent): Doubt | undefined {
+export function doubtAbout({ code }: Invariant, view: View, event: TraceEvent): Doubt {
   const { terms } = view;
   // A store that streams its log leaves no holes: its SCLs are repeated by whoever polls them.
   const isLikeAurora = view.config.lal !== undefined ||
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
   if (isLikeAurora && mayRestOnHoles(code, view, event)) return () => HOLES;
-  if (OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event)) {
-    const why = "a leader counts its own copy: then record a `store` or an `ack` of its own";
-    return () => view.hasOwnAck ? undefined : why;
-  }
-  if (
-    terms?.hasMatchedByOrder &&
-    (OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl")
-  ) {
-    return () =>
-      "a segment was sent a record by a deposed leader: then record `store` with its `vepoch`";
-  }
-  if (!terms?.hasGuessedTerm || code === "C3") return undefined;
-  // The epoch of a request cannot be compared with a term that is guessed.
-  const isGuessWeak = () =>
-    terms.isGuessContested || view.reading?.isAbandoned ||
-    terms.hasUnmatchedEpoch && event.kind !== "write";
-  return () =>
-    isGuessWeak() ? `writers have other terms than it seems: ${WRITE_VEPOCH}` : undefined;
+  const isOfSegment = OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl";
+  if (isOfSegment && terms?.hasMatchedByOrder) return () => DEPOSED_SENDER;
+  const needsOwnCopy = OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event);
+  const followsGuess = terms?.hasGuessedTerm && code !== "C3";
+  return () => {
+    if (needsOwnCopy && !view.hasOwnAck) return OWN_COPY;
+    // A record tells by itself what it leaves behind, whatever the epochs of requests are.
+    const isGuessWeak = terms?.isGuessContested || view.reading?.isAbandoned ||
+      terms?.hasUnmatchedEpoch && event.kind !== "write";
+    return followsGuess && isGuessWeak ? OTHER_TERMS : undefined;
+  };
 }
+
+const DEPOSED_SENDER =
+  "a segment was sent a record by a deposed leader: then record `store` with its `vepoch`";
+const OWN_COPY = "a leader counts its own copy: then record a `store` or an `ack` of its own";
+const OTHER_TERMS = `writers have other terms than it seems: ${WRITE_VEPOCH}`;
 
 /** The invariants that compare what a segment says with what it was taken to hold. */
 const OF_ONE_SEGMENT = ["L2", "L8", "L9", "R1", "P3"];

@@ -306,7 +306,7 @@ describe("a violation that rests on a guessed term", () => {
       commit-acked txn=t1 scn=8 by=b t=3000
       write lsn=16 pg=g prev=8 txn=t2 cpl commit by=b t=4000
       ack seg=a lsn=16 scl=16 vepoch=2 by=b t=5000
-      ack seg=c lsn=16 scl=16 vepoch=2 by=b t=6000
+      ack seg=b lsn=16 scl=16 vepoch=2 by=b t=6000
       commit-acked txn=t2 scn=16 by=b t=7000`,
     );
     assertEquals(verdict, "unjudged");
