@@ -20,6 +20,7 @@ import {
 import { isSystemError, UsageError } from "./command.ts";
 import { type InputTrace, MERGED } from "./files.ts";
 import { type Batches, type Survey, surveyOf, Trust } from "./merge_trust.ts";
+import type { InvariantReport } from "./report.ts";
 import { printable } from "./terminal.ts";
 import { hasHexLsns } from "./violation_context.ts";
 
@@ -30,9 +31,17 @@ export function mergedTrace(
 ): InputTrace {
   const logs: NodeLog[] = [];
   let trust: Trust | undefined;
-  const placeOf = (line: string) => logs.flatMap((log) => log.placeOf(Number(line)) ?? [])[0];
+  const placeOf = (line: number) => logs.flatMap((log) => log.placeOf(line) ?? [])[0];
   const placed = (text: string, place: RegExp) =>
-    text.replace(place, (all, line) => placeOf(line) ?? all);
+    text.replace(place, (all, line) => placeOf(Number(line)) ?? all);
+  const placedInvariant = (one: InvariantReport): InvariantReport => {
+    const { unjudged, violation } = one;
+    if (unjudged !== undefined) {
+      return { ...one, unjudged: placed(unjudged, /\bline (\d+)/g) + trust!.hint(unjudged) };
+    }
+    const origin = violation && placeOf(violation.line);
+    return origin === undefined ? one : { ...one, violation: { ...violation!, origin } };
+  };
   async function* text(): AsyncGenerator<string> {
     const shared = sharedFolder(sources.map(({ name }) => name)).length;
     const surveyed = await Array.fromAsync(sources, async (source) => {
@@ -52,11 +61,7 @@ export function mergedTrace(
     placed: ({ error, invariants, ...report }) => ({
       ...report,
       ...trust?.isLogical && report.clock && { clock: "logical" },
-      invariants: invariants.map((one) =>
-        one.unjudged === undefined
-          ? one
-          : { ...one, unjudged: placed(one.unjudged, /\bline (\d+)/g) + trust!.hint(one.unjudged) }
-      ),
+      invariants: invariants.map(placedInvariant),
       ...error &&
         { error: { ...error, message: placed(error.message, RegExp(`^${MERGED}:(\\d+):\\d+`)) } },
     }),
@@ -101,8 +106,6 @@ async function* mergedText(logs: readonly NodeLog[], trust: Trust): AsyncGenerat
       yield `${lines.join("\n")}\n`;
       lines = [];
     }
-    // Messages may be in flight until the last node has ended.
-    if (logs.every(({ hasEnded }) => hasEnded)) lines.push("end");
     yield `${lines.join("\n")}\n`;
   } finally {
     for (const log of logs) await log.close();
@@ -120,6 +123,10 @@ async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGene
     yield log.line(++count);
     await log.next();
   }
+  // Messages may be in flight until the last node has ended.
+  if (logs.some(({ end }) => end === undefined)) return;
+  logs.at(-1)!.place(count + 1, logs.at(-1)!.end!);
+  yield "end";
 }
 
 /**
@@ -162,8 +169,8 @@ const STAGES: ReadonlyMap<string, bigint> = new Map([
 class NodeLog {
   /** The next line; undefined at the end. */
   head: Located | undefined;
-  /** Does it say that nothing is missing at its end? */
-  hasEnded = false;
+  /** The line that says that nothing is missing at its end, if it has one. */
+  end: number | undefined;
   /** The latest time so far; undefined if it has none. */
   time: bigint | undefined;
   readonly file: string;
@@ -195,7 +202,7 @@ class NodeLog {
     this.head = this.#batch[this.#at++]!;
     const { event } = this.head;
     if (event.kind === "end") {
-      this.hasEnded = true;
+      this.end = this.head.line;
       return await this.next();
     }
     if (event.t !== undefined && event.t > (this.time ?? -1n)) this.time = event.t;
@@ -218,11 +225,16 @@ class NodeLog {
   /** The next line with its node, and with its place for the reader; `number` is its place in the merged trace. */
   line(number: number): string {
     const { event, line, text } = this.head!;
-    this.#merged.push(number);
-    this.#own.push(line);
+    this.place(number, line);
     const lsn = hasHexLsns(text) ? "hex" : "decimal";
     const told = print({ ...event, by: event.by ?? this.#node }, { lsn });
     return `${told}  # ${this.#shownAs}:${line}`;
+  }
+
+  /** Notes that line `merged` of the merged trace is line `own` of this log. */
+  place(merged: number, own: number): void {
+    this.#merged.push(merged);
+    this.#own.push(own);
   }
 
   /** Where a line of the merged trace stands, if it is one of this log. */
@@ -238,7 +250,8 @@ class NodeLog {
 
 /** Reads the headers, and gives one for all: what they can be trusted with, and what any describes. */
 async function mergedHeader(logs: readonly NodeLog[], trust: Trust): Promise<string[]> {
-  const described = new Descriptions();
+  const { header } = trust;
+  const described = new Descriptions(header.length);
   for (const log of logs) await log.next();
   // By time, so that a description comes before the one that changes it.
   for (const open = [...logs]; open.length > 0;) {
@@ -247,12 +260,17 @@ async function mergedHeader(logs: readonly NodeLog[], trust: Trust): Promise<str
     if (kind === "trace" || kind === "declares" || described.take(log)) await log.next();
     else open.shift();
   }
-  return [...trust.header.map((event) => print(event)), ...described.lines];
+  return [...header.map((event) => print(event)), ...described.lines];
 }
 
 /** The groups, instances and limits that headers describe. */
 class Descriptions {
   readonly #known = new Map<string, { readonly line: string; readonly logs: NodeLog[] }>();
+  readonly #linesBefore: number;
+
+  constructor(linesBefore: number) {
+    this.#linesBefore = linesBefore;
+  }
 
   /** Each of them once. */
   get lines(): string[] {
@@ -273,6 +291,7 @@ class Descriptions {
     const known = this.#known.get(name) ?? { line: shown, logs: [] };
     if (known.line === shown) {
       this.#known.set(name, { line: shown, logs: [...known.logs, log] });
+      if (known.logs.length === 0) log.place(this.#linesBefore + this.#known.size, line);
       return true;
     }
     if (t !== undefined || known.logs.includes(log)) return false;

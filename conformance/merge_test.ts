@@ -1,4 +1,4 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { locate, print, recorderOf } from "../traces/mod.ts";
 import { checkTrace } from "./judge.ts";
@@ -253,6 +253,32 @@ describe("check --merge", () => {
     const { code, out } = await check({ ...logs, b: header("store") }, "--merge", "--only", "D1");
     assertEquals(code, 1, out);
     assertStringIncludes(out, "commit-acked txn=t1 scn=1 by=client  # ");
+  });
+
+  it("says where each line of an argument comes from, however long it is", async () => {
+    const txn = "t".repeat(70);
+    const long = Object.entries({ ...logs, b: header("store") })
+      .map(([node, lines]) => [node, lines.map((line) => line.replace("t1", txn))]);
+    const { out } = await check(Object.fromEntries(long), "--merge", "--only", "D1");
+    assertMatch(out, /^ {2}\S*logs\/client\.trace:3\n.*# \w+\.trace:\d\n.*# \w+\.trace:\d\n/m);
+    assertMatch(out, /^ {2}> .*\.\.\..* {2}# client\.trace:3$/m);
+    assertMatch(out, /first on\s+\S*logs\/client\.trace:3/);
+  });
+
+  it("says where an accused line of the header comes from, or an accused end", async () => {
+    const originOf = async (code: string, nodes: Readonly<Record<string, readonly string[]>>) => {
+      const { out } = await check(nodes, "--merge", "--only", code, "--json");
+      return JSON.parse(out).files[0].invariants[0].violation.origin.replace(/.*logs\//, "");
+    };
+    const weak = [...header("vdl"), GROUP.replace("write=2", "write=1")];
+    assertEquals(await originOf("Q1", { a: header("vdl"), b: weak, c: weak }), "b.trace:3");
+    const unanswered = [
+      ...header("write", "ack", "vdl", "commit-requested", "commit-acked", "crash"),
+      ...["commit-requested txn=t1", "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit"],
+      ...["ack seg=a lsn=1 scl=1", "ack seg=b lsn=1 scl=1", "vdl lsn=1", "end"],
+    ];
+    const nodes = { a: [...header("crash"), GROUP, "end"], w: unanswered };
+    assertEquals(await originOf("C4", nodes), "w.trace:8");
   });
 
   it("names the log that cannot be read, or that describes a group in another way", async () => {

@@ -34,6 +34,8 @@ export interface FactChange {
 
 /** The first violation of an invariant in a trace, with what an argument needs. */
 export interface ReportedViolation extends TraceLine {
+  /** In merged logs: the file and line that it comes from, such as `logs/a.trace:7`. */
+  readonly origin?: string;
   /** The lines just before. */
   readonly before: readonly TraceLine[];
   /** The lines just after. */

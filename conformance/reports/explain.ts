@@ -32,8 +32,8 @@ export function explain(
     ...wrap(statement, width - 2).map((line) => `  ${line}`),
     ...wrap(`Source: ${source}`, width - 2).map((line) => `  ${style.faint(line)}`),
     "",
-    `  ${printable(file.file)}:${violation.line}`,
-    ...excerpt(violation, page),
+    `  ${violation.origin ?? `${printable(file.file)}:${violation.line}`}`,
+    ...excerpt(violation, page, { isMerged: file.file === MERGED }),
     "",
     ...row(
       "Changed",
@@ -108,27 +108,40 @@ export interface MarkedLine extends TraceLine {
   readonly why: string;
 }
 
+/** So many characters of a line are shown, however narrow the page is. */
+const MIN_ROOM = 40;
+
 /**
  * The line of a finding with those around it, the marked part underlined and explained. Lines
- * longer than the page are cut, the marked part kept in sight.
+ * longer than the page are cut, the marked part kept in sight, and in merged logs the comment that
+ * says where each line comes from.
  */
 export function excerpt(
   { line, text, before, after, field, why }: MarkedLine,
   page: Page,
+  { isMerged = false } = {},
 ): string[] {
   const { style, width } = page;
   const gutter = `${after.at(-1)?.line ?? line}`.length;
-  const room = Math.max(40, width - gutter - 7);
+  const room = Math.max(MIN_ROOM, width - gutter - 7);
   const number = (line: number) => `${line}`.padStart(gutter);
-  const row = (at: TraceLine) =>
-    style.faint(`    ${number(at.line)} | ${cutLine(at.text, 0, room).text}`);
+  const cut = (text: string, { start, length }: TextRange = { start: 0, length: 0 }) => {
+    const [, event = text, origin = ""] = isMerged && /^(.*)( {2}# .*)$/.exec(text) || [];
+    // A line is rather too wide than without its first word.
+    const left = Math.max(MIN_ROOM, room - origin.length, Math.min(room, start + length + 6));
+    return { ...cutLine(event, start + Math.min(length, left), left), origin };
+  };
+  const row = (at: TraceLine) => {
+    const { text, origin } = cut(at.text);
+    return style.faint(`    ${number(at.line)} | ${text}${origin}`);
+  };
   const span = fieldRange(text, field);
-  const shown = cutLine(text, span.start + Math.min(span.length, room), room);
+  const shown = cut(text, span);
   const start = Math.max(0, span.start - shown.skipped);
   const mark = "^".padEnd(Math.min(span.length, shown.text.length - start), "~");
   return [
     ...before.map(row),
-    `  ${style.bad(">")} ${style.strong(number(line))} | ${shown.text}`,
+    `  ${style.bad(">")} ${style.strong(number(line))} | ${shown.text}${shown.origin}`,
     ...markWithNote(mark, printable(why), start, room)
       .map((note) => `${" ".repeat(gutter + 7)}${colored(note, style)}`),
     ...after.map(row),

@@ -5,7 +5,14 @@
  */
 import type { Invariant } from "../../spec/mod.ts";
 import { KINDS } from "../../traces/mod.ts";
-import type { FileReport, InvariantReport, Outcome, Report, Verdict } from "../report.ts";
+import type {
+  FileReport,
+  InvariantReport,
+  Outcome,
+  Report,
+  ReportedViolation,
+  Verdict,
+} from "../report.ts";
 import {
   countOf,
   formatCount,
@@ -57,8 +64,8 @@ export function violationsText(file: FileReport, page: Page, { all }: TextOption
 }
 
 /** Only the first violation of each invariant is reported. */
-function firstLineText({ line }: { readonly line: number }): string {
-  return `first on line ${formatCount(line)}`;
+function firstLineText({ line, origin }: ReportedViolation): string {
+  return origin === undefined ? `first on line ${formatCount(line)}` : `first on ${origin}`;
 }
 
 /** Invariants about what clients see: commits, pages, replicas, endpoints. */
@@ -236,7 +243,7 @@ function violatedCodes(rows: readonly InvariantRow[]): string {
   if (rows.some(({ where }) => where !== undefined)) return codes(rows);
   return [...Map.groupBy(rows, ({ violation }) => violation!.line)]
     .sort(([one], [other]) => one - other)
-    .map(([line, same]) => `${codes(same)} ${firstLineText({ line })}`).join("; ");
+    .map(([, same]) => `${codes(same)} ${firstLineText(same[0]!.violation!)}`).join("; ");
 }
 
 /** A sentence for each reason to doubt, with its invariants. */
