@@ -1,6 +1,6 @@
 /**
  * A first mapping for logs that nobody has mapped yet: it shows their columns, guesses by their names
- * which of them are fields, and runs as it is.
+ * and values which of them are fields, and says what is left to fill in.
  *
  * @module
  */
@@ -13,35 +13,41 @@ import { identifier, quoted, rowsOf } from "./logs.ts";
 const ROLES = {
   event: /^(event|msg|message|op|operation|type|kind|action)$/i,
   lsn:
-    /^(lsn|zxid|(raft|log|applied|entry)?_?index|offset|pos(ition)?|seq(uence)?(_?n(o|umber))?)$/i,
-  prev: /^prev(?!.*(term|epoch))/i,
-  term: /^((raft|log|entry|leader)_?)?(term|epoch)$/i,
-  prevTerm: /^prev.*(term|epoch)/i,
+    /^(lsn|zxid|(raft|log|applied|entry)?_?(index|idx|offset|slot|pos(ition)?)|seq(uence)?(_?n(o|umber))?)$/i,
+  prev: /^prev(?!.*(term|epoch|view))/i,
+  term: /^((raft|log|entry|leader|current)_?)?(term|epoch|view)$/i,
+  entryTerm: /^(log|entry)_?(term|epoch|view)$/i,
+  prevTerm: /^prev.*(term|epoch|view)/i,
   outcome: /^(status|result|outcome)$/i,
-  seg: /^(node|member|host|server|replica|peer|copy|seg(ment)?|instance)/i,
-  txn: /^(tx|xid|cxid|transaction|req(uest)?(_?id|$))/i,
+  seg: /^(node|member|host|server|replica|copy|seg(ment)?|instance)/i,
+  peer: /^(peer|follower)/i,
+  txn: /^(tx|xid|cxid|rid$|transaction|req(uest)?(_?id|$)|(op|cmd|command)_?id)/i,
 } as const;
 
 type Role = keyof typeof ROLES;
 
-/** Words for what happened, by the kind of event that they are likely to be. */
+/** Words for what happened, by the kind of event that they are likely to be. The first kind counts. */
 const EVENT_WORDS = {
+  "commit-unknown": /unknown|time.*out|deadline/i,
+  ack: /replicated|(peer|follower|append).*(ok|(?<!n)ack)/i,
   write: /append|propos|writ|alloc/i,
-  store: /stor|persist|flush|sync/i,
-  "commit-acked": /^(?!.*(peer|follower)).*(commit|(?<![a-z])ack|appl|repl(y|ied))/i,
+  store: /stor|persist|flush|sync|disk|durable/i,
+  "commit-acked": /^(?!.*(peer|follower)).*(commit|(?<![a-z])ack|appl|repl(y|ied)|respon)/i,
 } as const;
 
-/** The same for the outcomes in the log of a client. */
-const OUTCOME_WORDS = {
+type Kind = keyof typeof EVENT_WORDS;
+
+/** A word for what did not happen is none of these kinds. */
+const FAILURE_WORDS = /fail|err|reject|abort|refus|denied|loss|lost/i;
+
+/** Words for the outcomes in the log of a client. */
+const OUTCOME_WORDS: Partial<Record<Kind, RegExp>> = {
   "commit-acked": /^(ok|success|committed|acked|200)$/i,
   "commit-unknown": /time.*out|unknown|deadline|connection/i,
-} as const;
+};
 
 const LSN_MACRO = "-- A record is named by its term and its index, both hexadecimal.\n" +
   "CREATE MACRO lsn_of(term, index) AS printf('%X/%X', term, index);\n";
-
-const WALL_CLOCKS =
-  "'wall' AS clock, NULL AS error; -- fill in: by how many microseconds clocks may differ";
 
 const QUICK_COMMITS =
   "-- Clocks cannot order a commit that is quicker than their error. Then take it from the leader's\n" +
@@ -52,6 +58,10 @@ interface Column {
   readonly type: string;
   /** Some of its values. */
   readonly examples: readonly string[];
+  /** Has it a few texts that recur? */
+  readonly hasWords: boolean;
+  /** In how many rows it has a value. */
+  readonly filled: number;
 }
 
 /** How many values of a column are shown, and how much of them. */
@@ -73,13 +83,15 @@ export async function suggestedMapping(
   const shown = columns.map(({ name, type, examples }) =>
     `  ${name.padEnd(width)}  ${type.padEnd(typeWidth)}  ${examples.join(", ")}`.trimEnd()
   );
+  const guess = await guessColumns(connection, columns);
   return [
     `-- The table log holds ${printable(files.join(", "))}: ${countOf(Number(count), "row")}.`,
     ...shown.map((text) => `-- ${printable(text)}`), // no name of a column may end the comment
     "-- Each query gives the events that the comment above it names; its columns are their fields.",
-    "-- Which rows those are is guessed: set it right where a query ends.",
+    "-- All of it is guessed: check the members, the quorums, and which rows each query takes.",
+    ...gapsOf(guess, files.length > 1).map((gap) => `-- Fill in: ${printable(gap)}.`),
     "",
-    printableLines(queriesFor(await guessColumns(connection, columns), files.length > 1)),
+    printableLines(queriesFor(guess, files.length > 1)),
   ].join("\n");
 }
 
@@ -90,19 +102,23 @@ async function columnsOf(connection: DuckDBConnection, table = "log"): Promise<C
   const values = names.map((name) => {
     const column = identifier(name);
     const count = `approx_count_distinct(${column})`;
+    const hasWords = `typeof(any_value(${column})) = 'VARCHAR' AND ${count} <= 50
+      AND 2 * ${count} <= count(${column})`;
     return `CASE WHEN ${count} > 50 THEN arg_min(${column}, row, ${EXAMPLES})
-      WHEN typeof(any_value(${column})) = 'VARCHAR' AND 2 * ${count} <= count(${column})
-      THEN approx_top_k(${column}, ${MOST_WORDS})
-      ELSE approx_top_k(${column}, ${EXAMPLES}) END::VARCHAR[]`;
+      WHEN ${hasWords} THEN approx_top_k(${column}, ${MOST_WORDS})
+      ELSE approx_top_k(${column}, ${EXAMPLES}) END::VARCHAR[], ${hasWords}, count(${column})`;
   });
   const { rows: [found = []] } = await rowsOf(connection, `SELECT ${values.join()} FROM ${table}`);
-  return described.map(([, type], i) => ({
-    name: names[i]!,
-    type: `${type}`,
-    examples: (found[i] as string[] | null ?? []).map((text) =>
-      text.replace(/\s+/g, " ").slice(0, EXAMPLE_WIDTH)
-    ),
-  }));
+  return described.map(([, type], i) => {
+    const [examples, hasWords, filled] = found.slice(3 * i) as [string[] | null, boolean, bigint];
+    return {
+      name: names[i]!,
+      type: `${type}`,
+      examples: (examples ?? []).map((text) => text.replace(/\s+/g, " ").slice(0, EXAMPLE_WIDTH)),
+      hasWords,
+      filled: Number(filled),
+    };
+  });
 }
 
 /** Writes the name of a column, in quotes only where SQL needs them. */
@@ -113,10 +129,12 @@ async function nameWriter(connection: DuckDBConnection): Promise<(name: string) 
     /^[a-z_]\w*$/i.test(name) && !reserved.includes(name.toLowerCase()) ? name : identifier(name);
 }
 
-/** SQL for the column of each role, and the values that three of them have. */
-interface Guess extends Partial<Record<Role | "time", string | undefined>> {
-  readonly events: readonly string[];
-  readonly outcomes: readonly string[];
+/** SQL for the column of each role. */
+type Roles = Partial<Record<Role | "time", string | undefined>>;
+
+interface Guess extends Roles {
+  /** For each kind that was found, the condition on its rows. */
+  readonly rows: Partial<Record<Kind, string | undefined>>;
   readonly members: readonly string[];
 }
 
@@ -124,12 +142,29 @@ async function guessColumns(
   connection: DuckDBConnection,
   columns: readonly Column[],
 ): Promise<Guess> {
-  const fields = await fieldsOf(connection, columns);
-  const roles: Partial<Record<Role, string>> = {};
+  const roles = rolesOf(await fieldsOf(connection, columns));
+  const { event, seg } = roles;
+  // A log in which no row names an event is that of a client, and of no copy.
+  const ofServers = seg || !event ? "true" : `${event} IS NOT NULL`;
+  const members = await distinct(connection, seg ?? "file", ofServers);
+  return { ...roles, members, rows: await guessRows(connection, roles) };
+}
+
+async function distinct(connection: DuckDBConnection, column = "NULL", rows = "true") {
+  const sql =
+    `SELECT DISTINCT ${column}::VARCHAR FROM log WHERE ${column} IS NOT NULL AND ${rows} ORDER BY 1 LIMIT 100`;
+  return (await rowsOf(connection, sql)).rows.flat().map(String);
+}
+
+function rolesOf(fields: readonly Field[]): Roles {
+  const roles: Roles = {};
   const integers = new Set<Role>();
+  const unnamed = fields.filter(({ name }) =>
+    name !== "file" && !Object.values(ROLES).some((names) => names.test(name))
+  );
   for (const role of Object.keys(ROLES) as Role[]) {
-    const found = role === "event" && fields.find(namesEvents) ||
-      fields.find(({ name }) => ROLES[role].test(name));
+    const named = fields.find(({ name }) => ROLES[role].test(name));
+    const found = role === "event" ? fields.find(namesEvents) ?? named ?? wordiest(unnamed) : named;
     if (found === undefined) continue;
     // One log may have at the top what another has within an object.
     const same = fields.filter(({ name, type }) => name === found.name && type === found.type);
@@ -139,31 +174,64 @@ async function guessColumns(
   // An LSN or a zxid is unique without its term.
   if (!integers.has("term") || !integers.has("lsn") || /lsn|zxid/i.test(roles.lsn!)) {
     delete roles.term;
+  } else if (integers.has("entryTerm")) {
+    // A node in a later term may store an entry of an earlier one.
+    const own = fields.find(({ name }) => ROLES.term.test(name) && !ROLES.entryTerm.test(name));
+    roles.term = firstOf([roles.entryTerm!, ...own ? [own.sql] : []]);
   }
-  const distinct = async (column = "NULL", rows = "true") => {
-    const sql =
-      `SELECT DISTINCT ${column}::VARCHAR FROM log WHERE ${column} IS NOT NULL AND ${rows} ORDER BY 1 LIMIT 100`;
-    return (await rowsOf(connection, sql)).rows.flat().map(String);
-  };
+  if (roles.seg === undefined) [roles.seg, roles.peer] = [roles.peer, undefined];
   // Each log may have its own name for the time. A request is answered at its end, not its start.
-  const isStart = ({ name }: Field) => Number(/start|begin|sent|invo/i.test(name));
-  const times = fields.toSorted((a, b) => isStart(a) - isStart(b))
-    .flatMap((field) => timestampOf(field) ?? []);
-  // A log in which no row names an event is that of a client, and of no copy.
-  const ofServers = roles.seg || !roles.event ? "true" : `${roles.event} IS NOT NULL`;
-  return {
-    ...roles,
-    time: firstOf(times),
-    events: await distinct(roles.event),
-    outcomes: await distinct(roles.outcome, `${roles.event ?? "NULL"} IS NULL`),
-    members: await distinct(roles.seg ?? "file", ofServers),
+  const rank = ({ name }: Field) =>
+    /start|begin|sent|invo/i.test(name) ? 2 : TIME_NAME.test(name) ? 0 : 1;
+  const times = fields.filter((field) => TIME_NAME.test(field.name) || unnamed.includes(field))
+    .sort((a, b) => rank(a) - rank(b)).flatMap((field) => timestampOf(field) ?? []);
+  return { ...roles, time: firstOf(times) };
+}
+
+/** Which rows are of which kind: by their word, and by the fields that they have. */
+async function guessRows(connection: DuckDBConnection, roles: Roles): Promise<Guess["rows"]> {
+  const { event, outcome, lsn, peer, txn } = roles;
+  const wordsWith = (column = "NULL") => distinct(connection, event, `${column} IS NOT NULL`);
+  const [placed, asked] = [await wordsWith(lsn ?? event), await wordsWith(txn)];
+  const candidates: Record<Kind, readonly string[]> = {
+    write: placed,
+    store: placed,
+    ack: (await wordsWith(peer)).filter((word) => placed.includes(word)),
+    // An answer names its request; a commit index that moves does not.
+    "commit-acked": [...asked.filter((word) => placed.includes(word)), ...placed],
+    "commit-unknown": asked,
   };
+  // A row that names an event is one of a server.
+  const outcomes = await distinct(connection, outcome, `${event ?? "NULL"} IS NULL`);
+  const rows: Guess["rows"] = {};
+  for (const kind of Object.keys(EVENT_WORDS) as Kind[]) {
+    const told = outcomes.filter((word) => OUTCOME_WORDS[kind]?.test(word)).map(quoted).join(", ");
+    const word = candidates[kind].find((word) => kindOf(word) === kind);
+    rows[kind] = told
+      ? `${outcome} IN (${told})${event ? ` AND ${event} IS NULL` : ""}`
+      : word && `${event} = ${quoted(word)}`;
+  }
+  // Commits without the rows that show their records would all look lost.
+  if (!rows.write || !rows.store) delete rows["commit-acked"];
+  if (txn === undefined) delete rows["commit-unknown"];
+  return rows;
+}
+
+function kindOf(word: string): string | undefined {
+  if (FAILURE_WORDS.test(word)) return undefined;
+  return Object.entries(EVENT_WORDS).find(([, words]) => words.test(word))?.[0];
 }
 
 /** Whatever a column is called: has it words for records that are written and stored? */
 function namesEvents({ examples }: Column): boolean {
-  const words = examples.filter((text) => /^[\w.-]+$/.test(text));
-  return [EVENT_WORDS.write, EVENT_WORDS.store].every((kind) => words.some((it) => kind.test(it)));
+  const kinds = examples.filter((text) => /^[\w.-]+$/.test(text)).map(kindOf);
+  return kinds.includes("write") && kinds.includes("store");
+}
+
+/** Of the columns with a few texts, the one that most rows have, and then the one with the most. */
+function wordiest(fields: readonly Field[]): Field | undefined {
+  return fields.filter(({ hasWords, examples }) => hasWords && examples.length > 1)
+    .sort((a, b) => b.filled - a.filled || b.examples.length - a.examples.length)[0];
 }
 
 /** SQL for the first of these values that is not NULL. */
@@ -195,8 +263,12 @@ async function fieldsOf(
 
 const TIME_NAME = /^(t|ts|at|start|end)$|time|stamp|_(at|ts)$|^ts_/i;
 
+/** Numbers that are further apart, in seconds, are no times of one run: checksums, perhaps. */
+const LONGEST_RUN = 30 * 24 * 3600;
+
 /** SQL for the timestamp that a field holds, if it seems to hold one. */
-function timestampOf({ name, type, sql, examples: [example = ""] }: Field): string | undefined {
+function timestampOf({ name, type, sql, examples }: Field): string | undefined {
+  const [example = ""] = examples;
   if (type.startsWith("TIMESTAMP")) return sql;
   if (type === "VARCHAR" && /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:[\d.]+(Z|[+-][\d:]+)?$/.test(example)) {
     return `${sql}::TIMESTAMPTZ`;
@@ -206,12 +278,16 @@ function timestampOf({ name, type, sql, examples: [example = ""] }: Field): stri
     const seconds = Number(example) / 10 ** zeros;
     return seconds >= 1e9 && seconds < 4e9;
   });
-  if (zeros === undefined || !TIME_NAME.test(name)) return undefined;
+  if (zeros === undefined) return undefined;
+  const span = (Math.max(...examples.map(Number)) - Math.min(...examples.map(Number))) /
+    10 ** zeros;
+  if (!TIME_NAME.test(name) && !(span > 0 && span < LONGEST_RUN)) return undefined;
   return `to_timestamp(${sql}::DOUBLE${zeros > 0 ? ` / 1e${zeros}` : ""})`;
 }
 
 /** SQL for the LSN of a record, and for that of the record before it. */
-function positionsOf({ lsn = "row", term, prev, prevTerm }: Guess): { lsn: string; prev: string } {
+function positionsOf({ lsn, term, prev, prevTerm }: Guess): { lsn: string; prev: string } {
+  if (lsn === undefined) return { lsn: "NULL", prev: "NULL" };
   if (term === undefined) return { lsn, prev: prev ?? `lag(${lsn}, 1, 0) OVER (ORDER BY ${lsn})` };
   const latestTerm = "(SELECT coalesce(max(its_term), 0) FROM written " +
     `WHERE its_index = ${lsn} - 1 AND its_term <= ${term})`;
@@ -221,8 +297,32 @@ function positionsOf({ lsn = "row", term, prev, prevTerm }: Guess): { lsn: strin
   };
 }
 
+/** The kinds without which no commit can be judged, and what their rows say. */
+const NEEDED_KINDS = {
+  write: "a record is given its position",
+  store: "a record is on the disk of a copy",
+  "commit-acked": "a client is told of its commit",
+} as const;
+
+/** What could not be guessed. */
+function gapsOf({ lsn, time, event = "...", rows }: Guess, areSeveral: boolean): string[] {
+  const kinds = (Object.keys(NEEDED_KINDS) as (keyof typeof NEEDED_KINDS)[])
+    .filter((kind) => !rows[kind])
+    .map((kind) =>
+      `under ${kind}, for false, the rows in which ${NEEDED_KINDS[kind]}: ${event} = '...'`
+    );
+  return [
+    ...kinds,
+    ...lsn ? [] : ["for NULL, the position of a record (lsn, scn) and of the one before (prev)"],
+    ...areSeveral && !time
+      ? ["a time, t, in each query: else the logs may interleave in any way"]
+      : [],
+    ...areSeveral ? ["under trace, as error, by how many microseconds clocks may differ"] : [],
+  ];
+}
+
 function queriesFor(guess: Guess, areSeveral: boolean): string {
-  const { event, events, outcome, outcomes, members, time, term, seg = "file" } = guess;
+  const { rows, members, time, term, peer, seg = "file" } = guess;
   const selected = new Set<string>();
   const query = (kind: string, fields: Readonly<Record<string, string>>, rows = "false") => {
     selected.add(rows);
@@ -239,15 +339,6 @@ function queriesFor(guess: Guess, areSeveral: boolean): string {
     );
     return `-- ${kind}\nSELECT ${lists.join(",\n  ")}\nFROM log WHERE ${rows};\n`;
   };
-  const [writes, stores, commits] = Object.values(EVENT_WORDS).map((words) => {
-    const word = events.find((word) => words.test(word));
-    return word && `${event} = ${quoted(word)}`;
-  });
-  const [answers, timeouts] = Object.values(OUTCOME_WORDS).map((words) => {
-    const found = outcomes.filter((word) => words.test(word)).map(quoted).join(", ");
-    // A row that names an event is one of a server.
-    return found ? `${outcome} IN (${found})${event ? ` AND ${event} IS NULL` : ""}` : undefined;
-  });
   const { lsn, prev } = positionsOf(guess);
   const txn = guess.txn === undefined ? lsn : `coalesce(${guess.txn}::VARCHAR, ${lsn}::VARCHAR)`;
   const majority = `'${Math.floor(members.length / 2) + 1}/all'`;
@@ -255,18 +346,17 @@ function queriesFor(guess: Guess, areSeveral: boolean): string {
     term && LSN_MACRO,
     term && !guess.prevTerm &&
     `CREATE VIEW written AS SELECT ${term} AS its_term, ${guess.lsn} AS its_index\n` +
-      `FROM log WHERE ${writes ?? "false"};\n`,
+      `FROM log WHERE ${rows.write ?? "false"};\n`,
     `-- trace\nSELECT ${term ? "true AS terms, " : ""}${
-      areSeveral ? WALL_CLOCKS : "'order' AS clock;"
-    }\n`,
+      areSeveral ? "'wall' AS clock, NULL AS error" : "'order' AS clock"
+    };\n`,
     `-- group\nSELECT 'p0' AS pg, ${quoted(members.join())} AS members,\n` +
     `  ${majority} AS write, ${majority} AS read;\n`,
-    query("write", { lsn, pg: "'p0'", prev, txn, cpl: "true", commit: "true" }, writes),
-    query("store", { seg, lsn }, stores),
-    areSeveral && QUICK_COMMITS,
-    // Commits without the rows that show their records would all look lost.
-    query("commit-acked", { txn, scn: lsn }, writes && stores && (answers ?? commits)),
-    timeouts && guess.txn && query("commit-unknown", { txn }, timeouts),
+    query("write", { lsn, pg: "'p0'", prev, txn, cpl: "true", commit: "true" }, rows.write),
+    query("store", { seg, lsn }, rows.store),
+    rows.ack ? query("ack", { seg: peer!, lsn, scl: lsn }, rows.ack) : areSeveral && QUICK_COMMITS,
+    query("commit-acked", { txn, scn: lsn }, rows["commit-acked"]),
+    rows["commit-unknown"] && query("commit-unknown", { txn: guess.txn! }, rows["commit-unknown"]),
     "-- ignore\n-- All other rows. Narrow it to those that you know, so that a new kind is an error.\n" +
     `SELECT file, row FROM log\nWHERE (${[...selected].join("\n  OR ")}) IS NOT TRUE;\n`,
   ].filter(Boolean).join("\n");
