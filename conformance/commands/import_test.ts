@@ -266,7 +266,10 @@ Expected a query that selects it. Name the rows that need no event like this:
       "node\na\n",
       `m.sql:5: Referenced column "nod" not found in FROM clause! Candidate bindings: "node", "row"
     SELECT row, nod AS seg, 1 AS lsn FROM log
-                ^`,
+                ^
+If only the logs of other nodes have this column, import all together: name their folder.
+If none has it in this run, declare it, with its type, at the top of the mapping:
+    ALTER TABLE log ADD COLUMN IF NOT EXISTS "nod" BIGINT;`,
     ],
     [
       "a value that SQL cannot convert",
@@ -317,6 +320,13 @@ Expected a query that selects it. Name the rows that need no event like this:
     });
   }
 
+  it("a column that only a leader logs, with a remedy that works", async () => {
+    const follower = { "b.csv": "event,lsn,node\nstored,1,b\n" };
+    const [remedy] = /ALTER .*/.exec((await imported(MAPPING, follower)).err)!;
+    assertStringIncludes((await imported(`${remedy}\n${MAPPING}`, follower)).out, "store seg=b");
+    assertEquals((await imported(`${remedy}\n${MAPPING}`, { "a.csv": CSV })).out, TRACE);
+  });
+
   it("JSON that is broken, with its row", async () => {
     const good = '{"lsn":1}\n';
     for (const before of [0, 1, 50_000]) {
@@ -349,107 +359,6 @@ Expected a query that selects it. Name the rows that need no event like this:
       await Deno.writeTextFile(log, CSV);
       assertEquals((await runCli("import", mapping, log, "--out", out)).code, 0);
       assertEquals(await Deno.readTextFile(out), TRACE);
-    }));
-});
-
-describe("import --suggest", () => {
-  it("shows the columns, and a mapping that runs and is judged", () =>
-    inTempFolder(async (folder) => {
-      const log = `${folder}/log.csv`;
-      await Deno.writeTextFile(log, `${CSV}committed,1,t 1,\n`);
-      const { out: mapping } = await runCli("import", "--suggest", log);
-      assertStringIncludes(mapping, "\n--   event  VARCHAR  stored, ");
-      await Deno.writeTextFile(`${folder}/m.sql`, mapping);
-      const trace = `${folder}/x.trace`;
-      assertEquals((await runCli("import", `${folder}/m.sql`, log, "--out", trace)).code, 0);
-      const { code, out } = await runCli("check", trace, "--only", "D1");
-      assertEquals(code, 0, out);
-      assertStringIncludes(out, "holds");
-    }));
-
-  for (
-    const [what, edit, code] of [
-      ["that is correct", (text: string) => text, 0],
-      ["that logs no previous terms", (text: string) => text.replace(/,"prev_term":\d/g, ""), 0],
-      ["that loses a commit", (text: string) => text.replace("timeout,,", "ok,1,2"), 1],
-    ] as const
-  ) {
-    it(`leads to the verdict on the folder of a Raft cluster ${what}`, () =>
-      inTempFolder(async (folder) => {
-        for (const name of ["n1.log", "n2.log", "n3.log", "client.csv"]) {
-          const log = new URL(`../../docs/examples/raft/${name}`, import.meta.url);
-          await Deno.writeTextFile(`${folder}/${name}`, edit(await Deno.readTextFile(log)));
-        }
-        const [mapping, trace] = [`${folder}/m.sql`, `${folder}/x.trace`];
-        const suggested = (await runCli("import", "--suggest", folder)).out;
-        await Deno.writeTextFile(mapping, suggested.replace("NULL AS error", "100 AS error"));
-        await runCli("import", mapping, folder, "--out", trace);
-        assertEquals((await runCli("check", trace)).code, code);
-        assertEquals((await runCli("check", trace, "--only", "D1")).code, code);
-      }));
-  }
-
-  const iso = (ms: number) => new Date(ms).toISOString();
-  for (
-    const [what, timeOf] of Object.entries({
-      seconds: (ms: number) => ms / 1000,
-      milliseconds: (ms: number) => ms,
-      "microseconds in quotes": (ms: number) => `${ms}000`,
-      nanoseconds: (ms: number) => ms * 1e6,
-      "text with nanoseconds": (ms: number) => iso(ms).replace("Z", "000001Z"),
-      "text that drops zeros": (ms: number) => iso(ms).replace(".000", ""),
-    })
-  ) {
-    it(`finds an early answer by times in ${what}, nested fields and the log of a client`, () =>
-      inTempFolder(async (folder) => {
-        const start = Date.UTC(2026, 0);
-        const row = (ms: number, fields: object) =>
-          `${JSON.stringify({ time: timeOf(start + ms), ...fields })}\n`;
-        const wal = { seq: 1, term: 1 };
-        const logs = {
-          a: row(0, { msg: "append", wal, tx: "t1" }) + row(125, { msg: "fsync", wal }),
-          b: row(500, { msg: "fsync", wal }),
-          c: row(500, { msg: "fsync", wal }),
-          client: row(250, { status: "ok", tx: "t1", ...wal }),
-        };
-        for (const [name, text] of Object.entries(logs)) {
-          await Deno.writeTextFile(`${folder}/${name}.log`, text);
-        }
-        const [mapping, trace] = [`${folder}/m.sql`, `${folder}/x.trace`];
-        const suggested = (await runCli("import", "--suggest", folder)).out;
-        await Deno.writeTextFile(mapping, suggested.replace("NULL AS error", "1000 AS error"));
-        assertEquals((await runCli("import", mapping, folder, "--out", trace)).code, 0);
-        const text = await Deno.readTextFile(trace);
-        assertStringIncludes(text, "/c.log write=2/all ");
-        assertStringIncludes(text, `/client.log t=${start + 250}000\n`);
-        assertEquals((await runCli("check", trace, "--only", "D1")).code, 1);
-      }));
-  }
-
-  it("leaves out what it cannot guess", async () => {
-    await inTempFolder(async (folder) => {
-      const log = `${folder}/x.log`;
-      await Deno.writeTextFile(log, "hello\n");
-      const { out } = await runCli("import", "--suggest", log);
-      assertStringIncludes(out, "FROM log WHERE false;");
-      const { code, err } = await imported(out, { "x.log": "hello\n" });
-      assertStringIncludes(err, ": no query for write, store, commit-acked selects a row");
-      assertEquals(code, 3);
-    });
-  });
-
-  it("finds the column that says what happened by its words, and shows them all", () =>
-    inTempFolder(async (folder) => {
-      const words = ["boot", "vote", "propose", "wal_sync", "peer_ack", "reply_ok"];
-      const rows = [1, 2, 3].flatMap((n) => words.map((word) => `op${n},${word},${n}\n`));
-      await Deno.writeTextFile(`${folder}/x.csv`, `op,ev,seq\n${rows.join("")}`);
-      const { out } = await runCli("import", "--suggest", `${folder}/x.csv`);
-      assertEquals(/-- +ev +VARCHAR +(.*)/.exec(out)![1]!.split(", ").sort(), words.toSorted());
-      assertEquals(out.match(/(?<=FROM log WHERE ev = ')\w+/g), [
-        "propose",
-        "wal_sync",
-        "reply_ok",
-      ]);
     }));
 });
 

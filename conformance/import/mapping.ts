@@ -242,7 +242,16 @@ function sqlError(
   // Lines further in are lists of functions, and advice.
   const [what, ...more] = says.replace(/^\w+ Error: /, "").split(/\n(?:\s.*)?/);
   const place = `${file}:${line + Number(at) - 1 - before}`;
-  return new UsageError([`${place}: ${[what, ...more].join(" ")}`, ...lines].join("\n").trimEnd());
+  const message = [`${place}: ${[what, ...more].join(" ")}`, ...lines].join("\n").trimEnd();
+  const lacking = /^Referenced column (".+?") (was )?not found/.exec(what!)?.[1];
+  return new UsageError(lacking === undefined ? message : `${message}\n${columnAdvice(lacking)}`);
+}
+
+/** A node that never led has none of the fields that only a leader logs. */
+function columnAdvice(column: string): string {
+  return "If only the logs of other nodes have this column, import all together: name their folder.\n" +
+    "If none has it in this run, declare it, with its type, at the top of the mapping:\n" +
+    `    ALTER TABLE log ADD COLUMN IF NOT EXISTS ${column} BIGINT;`;
 }
 
 interface Column {
