@@ -46,6 +46,26 @@ describe("exit code 2", () => {
   });
 });
 
+describe("an invariant in doubt, asked for alone,", () => {
+  const TESTDATA = `${import.meta.dirname}/testdata`;
+  const check = (...more: string[]) =>
+    runCli("check", `${TESTDATA}/wall_clocks.trace`, "--only", "D1", ...more);
+
+  it("has exit code 0 and a warning, or 2 with --strict", async () => {
+    const { code, out, err } = await check();
+    assertStringIncludes(out, "No violation is proved, but D1 may be violated.");
+    assertEquals([code, err, (await check("--strict")).code], [0, "", 2]);
+    assertEquals((await check(`${TESTDATA}/nothing_to_judge.trace`, "--separate")).code, 0);
+  });
+
+  it("is no error in TAP, nor for --shrink", async () => {
+    assertEquals((await check("--tap")).out.includes("not ok"), false);
+    const { code, err } = await check("--shrink");
+    assertStringIncludes(err, "no violation is proved");
+    assertEquals(code, 0);
+  });
+});
+
 describe("exit code 3, with the old file left as it was,", () => {
   const OLD = "trace version=1 clock=order\n";
   const assertFails = (write: (out: string) => Promise<number>) =>

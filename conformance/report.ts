@@ -184,6 +184,24 @@ export function reportOf(
   return { version: 2, verdict, files, totals };
 }
 
+/** Can nothing in a trace be judged? An invariant that is in doubt was put to the test. */
+export function showsNothing({ verdict, invariants }: FileReport): boolean {
+  return verdict === "unjudged" && !invariants.some(({ inDoubt }) => inDoubt);
+}
+
+/** The traces that make a run an error, because nothing in them can be judged. */
+export function emptyTraces(
+  { verdict, files }: Report,
+  { some = false }: {
+    /** Were only some invariants asked? A file need not show them then if another does. */
+    readonly some?: boolean;
+  } = {},
+): FileReport[] {
+  if (verdict !== "unjudged") return [];
+  const empty = files.filter(showsNothing);
+  return some && empty.length < files.length ? [] : empty;
+}
+
 /** The verdict on a trace: violated if one invariant is, unjudged if none could be judged. */
 export function traceVerdict(invariants: readonly InvariantReport[]): Verdict {
   const found = new Set(invariants.map(({ verdict }) => verdict));

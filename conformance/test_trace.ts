@@ -9,7 +9,7 @@ import { MERGED, tracesAt } from "./files.ts";
 import { redoubt } from "./installation.ts";
 import { checkTrace, type InvariantSelection, type TraceSource } from "./judge.ts";
 import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
-import type { FileReport, InvariantReport } from "./report.ts";
+import { type FileReport, type InvariantReport, showsNothing } from "./report.ts";
 import { explain, shellQuoted } from "./reports/explain.ts";
 import { assumptionsOf, doubtsOf, nothingJudgedText } from "./reports/text.ts";
 import { countOf, PLAIN, printable } from "./terminal.ts";
@@ -101,7 +101,7 @@ async function judged(source: TraceSource | URL, options: ConformsOptions) {
     ? await judgedPath(trace, options)
     : (await checkTrace(trace, options)).files[0]!;
   if (file.error !== undefined) throw new Error(file.error.message);
-  if (file.verdict === "unjudged") throw new Error(nothingJudgedText(file));
+  if (showsNothing(file)) throw new Error(nothingJudgedText(file));
   const mustBeJudged = options.strict || options.only !== undefined;
   const asked = file.invariants.filter(({ verdict }) => mustBeJudged || verdict !== "unjudged");
   return { file, asked, doubts: mustBeJudged ? [] : doubtsOf(file.invariants), isFile };

@@ -33,7 +33,7 @@ import {
 import { redoubt, shipped } from "../installation.ts";
 import { judgeBatches, selectInvariants } from "../judge.ts";
 import { areLogsOfOneRun, mergedTrace } from "../merge.ts";
-import { type FileReport, type Report, reportOf } from "../report.ts";
+import { emptyTraces, type FileReport, type Report, reportOf } from "../report.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import {
   fileRow,
@@ -160,24 +160,26 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     printFile(file, { ...values, some, isOnly: found.length === 1 }, io);
   }
   const report = reportOf(files, { some });
+  const empty = report.verdict === "unjudged" ? emptyTraces(report, { some }) : [];
+  const isEmpty = empty.length > 0;
   if (values.json) io.out(`${JSON.stringify(report, null, 2)}\n`);
-  else if (!values.quiet && !values.tap) printSummary(report, args, values, io);
+  else if (!values.quiet && !values.tap) printSummary(report, args, { ...values, isEmpty }, io);
   if (values.tap || junit !== undefined) await writeTestCases(report, values, some, io);
   await page?.write(files, io);
-  if (report.verdict === "unjudged") {
-    for (const file of files.filter(({ verdict }) => verdict === "unjudged")) {
-      io.err(`error: ${nothingJudgedText(file, pageFor(io).width)}\n`);
-    }
-  }
-  return checkExitCode(report, values.strict ?? false);
+  for (const file of empty) io.err(`error: ${nothingJudgedText(file, pageFor(io).width)}\n`);
+  return checkExitCode(report, values.strict ?? false, some);
 }
 
 /**
  * The exit code: unreadable outranks violated, which outranks unjudged. A trace in which nothing
- * can be judged is a usage error, except with `strict`.
+ * can be judged is a usage error, except with `strict`. `some`: were only some invariants asked?
  */
-export function checkExitCode({ verdict, totals }: Report, strict: boolean): ExitCode {
-  if (verdict === "unjudged") return strict ? EXIT.unjudged : EXIT.unreadable;
+export function checkExitCode(report: Report, strict: boolean, some = false): ExitCode {
+  const { verdict, totals } = report;
+  if (verdict === "unjudged") {
+    if (strict) return EXIT.unjudged;
+    return emptyTraces(report, { some }).length > 0 ? EXIT.unreadable : EXIT.holds;
+  }
   if (verdict !== "holds") return EXIT[verdict];
   return strict && totals.unjudged > 0 ? EXIT.unjudged : EXIT.holds;
 }
@@ -242,18 +244,19 @@ function printFile(file: FileReport, how: PrintedFile, io: Io): void {
 function printSummary(
   report: Report,
   args: readonly string[],
-  values: CheckValues,
+  values: CheckValues & { readonly isEmpty: boolean },
   io: Io,
 ): void {
   const page = pageFor(io);
   const { files, verdict } = report;
   if (files.every(({ error }) => error !== undefined)) return;
   if (files.length > 1) io.out(`${values.all ? "\n" : ""}${runText(report, page, values)}`);
-  if (verdict === "unjudged") return;
-  if (verdict === "holds") io.out(`\n${lastWord(files, page)}\n`);
+  if (values.isEmpty) return;
+  const passes = verdict === "holds" || verdict === "unjudged";
+  if (passes) io.out(`\n${lastWord(files, page)}\n`);
   if (values.all || !files.some((file) => isSummedUp(file.invariants))) return;
   const next = [redoubt("check"), ...args.map(shellQuoted), "--all"].join(" ");
-  io.out(`${verdict === "holds" ? "" : "\n"}${page.style.strong("Next")}  ${next}\n`);
+  io.out(`${passes ? "" : "\n"}${page.style.strong("Next")}  ${next}\n`);
 }
 
 /** A doubt may hide a lost commit, so it is not passed over in green. */
@@ -299,9 +302,13 @@ async function printShrunk(
 ): Promise<ExitCode> {
   if (source === undefined || others.length > 0) throw new UsageError("--shrink takes one trace");
   try {
-    const { events, violated, form, isJudged } = await readUpToViolation(source, asked);
+    const { events, violated, form, isJudged, isInDoubt } = await readUpToViolation(source, asked);
     if (violated === undefined) {
-      const none = isJudged ? "no invariant is violated" : "nothing in it can be judged";
+      const none = isInDoubt
+        ? "no violation is proved"
+        : isJudged
+        ? "no invariant is violated"
+        : "nothing in it can be judged";
       const lead = isJudged ? "" : "error: ";
       io.err(`${lead}${printable(source.name)}: ${none}, so there is nothing to shrink\n`);
       return isJudged ? EXIT.holds : EXIT.unreadable;
@@ -327,6 +334,8 @@ interface TraceUpToViolation {
   readonly violated?: Invariant;
   /** Did the trace put any invariant to the test? */
   readonly isJudged: boolean;
+  /** May one be violated, though none is proved to be? */
+  readonly isInDoubt?: boolean;
   /** How the trace writes its LSNs. */
   readonly form: "hex" | "decimal";
 }
@@ -362,5 +371,7 @@ async function readUpToViolation(
   const verdicts = checker.finish().map((verdict) => orders?.verdict(verdict) ?? verdict);
   const first = checker.violations.find((one) => verdicts.some(({ found }) => found === one));
   if (first !== undefined) return upTo(first);
-  return { events, form, isJudged: verdicts.some(({ verdict }) => verdict === "holds") };
+  const isInDoubt = verdicts.some(({ inDoubt }) => inDoubt);
+  const isJudged = isInDoubt || verdicts.some(({ verdict }) => verdict === "holds");
+  return { events, form, isJudged, isInDoubt };
 }

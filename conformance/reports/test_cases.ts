@@ -4,7 +4,13 @@
  *
  * @module
  */
-import type { FileReport, InvariantReport, Report } from "../report.ts";
+import {
+  emptyTraces,
+  type FileReport,
+  type InvariantReport,
+  type Report,
+  showsNothing,
+} from "../report.ts";
 import { PLAIN, printable } from "../terminal.ts";
 import { explain } from "./explain.ts";
 import { nothingJudgedText } from "./text.ts";
@@ -40,7 +46,7 @@ export interface TestCaseOptions {
 
 /** The cases of a run, trace by trace. */
 export function testCasesOf(report: Report, options: TestCaseOptions): TestCase[][] {
-  const mayBeSilent = options.some && report.verdict !== "unjudged";
+  const mayBeSilent = options.some && emptyTraces(report, options).length === 0;
   return report.files.map((file) => [
     ...readingCases(file, mayBeSilent),
     ...file.invariants.map((invariant) => invariantCase(file, invariant, options)),
@@ -62,7 +68,7 @@ function readingCases({ error, ...file }: FileReport, mayBeSilent: boolean): Tes
     };
   };
   if (error !== undefined) return [failed("can be read", error.message)];
-  if (file.verdict !== "unjudged" || mayBeSilent) return [];
+  if (!showsNothing(file) || mayBeSilent) return [];
   return [failed("shows what can be judged", nothingJudgedText(file))];
 }
 
