@@ -104,7 +104,7 @@ describe("Redis", () => {
   const furthest = ["orders.csv", "second/redis2.txt", "second/redis3.txt"];
 
   it("loses what it has confirmed where a replica is promoted that is behind", async () => {
-    assertStringIncludes(await judge("redis", stale), "the SCN of order:8, which was acknowledged");
+    assertStringIncludes(await judge("redis", stale), "and order:8 was acknowledged with");
     assertStringIncludes(await judge("redis", furthest), HOLDS);
   });
 
@@ -128,7 +128,7 @@ describe("Redis", () => {
     const behind: Edit = [/redis2/, /second_repl_offset:\d+/, "second_repl_offset:600"];
     assertStringIncludes(
       await judge("redis", furthest, [behind]),
-      "the SCN of order:8, which was acknowledged",
+      "and order:8 was acknowledged with",
     );
   });
 });
