@@ -7,6 +7,7 @@
  */
 import type { Lsn } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import { countWhile } from "../sorted.ts";
 
 /** A line: what happened, on which node, and when by the clock of that node. */
 export interface TimedLine {
@@ -27,6 +28,9 @@ const EARLY_IN = Array.from({ length: 64 }, (_, bits) => bits)
 /** How many orders {@link AllowedOrders.skewed} has. */
 export const SKEWS = 6;
 
+/** Is it a line about a copy, other than what the writer hears of it? */
+export const isOfCopy = ({ event }: TimedLine): boolean => "seg" in event && event.kind !== "ack";
+
 /** Some lines of a trace, in the orders in which they may have happened. */
 export class AllowedOrders<L extends TimedLine> {
   readonly #lines: readonly L[];
@@ -40,8 +44,8 @@ export class AllowedOrders<L extends TimedLine> {
   readonly #to: Float64Array;
   readonly #byEnd: readonly number[];
   readonly #causes: Causes;
-  /** What {@link around} keeps between calls: it is asked about one line in order after order. */
   #places: ReadonlyMap<L, number> | undefined;
+  /** What {@link around} keeps between calls: it is asked about one line in order after order. */
   #asked: { readonly line: L; readonly isEarlier: Uint8Array } | undefined;
 
   /** `error`: by how many microseconds the clocks of two nodes may differ. */
@@ -113,20 +117,42 @@ export class AllowedOrders<L extends TimedLine> {
     return this.#arrange([...held.map(({ at }) => at), ...this.#lines.keys()], isTaken);
   }
 
+  /** Does {@link causesFirst} differ from the other orders, and is it quick enough? */
+  get hasRivalCauses(): boolean {
+    return this.#causes.isAnyLsnReused && this.canBeChosen;
+  }
+
+  /**
+   * An order in which a line waits for all that may have caused it, and the copies are early otherwise.
+   * Where an LSN is reused, other orders put it behind the first record with that LSN only.
+   */
+  causesFirst(isTaken?: (line: L) => boolean): L[] {
+    const order = new Set<L>();
+    const isOut = (line: L) => order.has(line) || isTaken?.(line);
+    const isFree = (line: L) => {
+      const at = this.#placeOf(line);
+      return this.#causes.candidates(at).flat()
+        .every((cause) => isOut(this.#lines[cause]!) || this.#isBefore(at, cause));
+    };
+    const choose = (next: readonly L[]) =>
+      next.find((line) => isOfCopy(line) && isFree(line)) ?? next.find(isFree) ?? next[0]!;
+    for (const line of this.chosen(choose, isTaken)) order.add(line);
+    return [...order];
+  }
+
   /** The lines of an order that must come before this one, and those that may come on either side. */
   around(line: L, order: readonly L[]): { before: L[]; concurrent: L[] } {
-    const places = this.#places ??= new Map(this.#lines.map((line, at) => [line, at]));
-    const own = places.get(line)!;
+    const own = this.#placeOf(line);
     if (this.#asked?.line !== line) {
-      this.#asked = { line, isEarlier: new Uint8Array(places.size) };
-      for (const other of this.#arrange([own])) this.#asked.isEarlier[places.get(other)!] = 1;
+      this.#asked = { line, isEarlier: new Uint8Array(this.#lines.length) };
+      for (const other of this.#arrange([own])) this.#asked.isEarlier[this.#placeOf(other)] = 1;
     }
     const { isEarlier } = this.#asked;
-    const isLater = new Uint8Array(places.size).fill(1, own, own + 1);
+    const isLater = new Uint8Array(this.#lines.length).fill(1, own, own + 1);
     const [before, concurrent]: [L[], L[]] = [[], []];
     let end = this.#to[own]!;
     for (const other of order) {
-      const at = places.get(other)!;
+      const at = this.#placeOf(other);
       if (at === own) continue;
       if (isEarlier[at] === 1) before.push(other);
       else if (
@@ -181,6 +207,11 @@ export class AllowedOrders<L extends TimedLine> {
       isOut[ready.find((at) => this.#lines[at] === line)!] = 1;
       yield line;
     }
+  }
+
+  #placeOf(line: L): number {
+    this.#places ??= new Map(this.#lines.map((line, at) => [line, at]));
+    return this.#places.get(line)!;
   }
 
   /** A line without a time happened between those around it on its node. */
@@ -261,64 +292,83 @@ export class AllowedOrders<L extends TimedLine> {
 // What caused an event of a trace: the write of its record, the store at the peer, the request that it
 // answers.
 
-interface WrittenRecord {
+interface WrittenLsn {
   readonly lsn: Lsn;
-  readonly at: number;
+  /** The lines that write it. */
+  readonly places: readonly number[];
 }
 
 /** The causal dependencies among some lines, which are identified by index. */
 class Causes {
+  /** Is an LSN written more than once? */
+  readonly isAnyLsnReused: boolean;
   readonly #lines: readonly { readonly event: TraceEvent }[];
   readonly #known: (readonly number[])[] = [];
-  /** The first line of each name. */
-  readonly #named = new Map<string, number>();
-  /** By volume, in the order of LSNs; where an LSN was given again, its first write comes last. */
-  readonly #writes: ReadonlyMap<string, readonly WrittenRecord[]>;
+  /** The lines of each name. */
+  readonly #named = new Map<string, number[]>();
+  /** By {@link logName}, in the order of LSNs. */
+  readonly #writes = new Map<string, WrittenLsn[]>();
 
   constructor(lines: readonly { readonly event: TraceEvent }[]) {
     this.#lines = lines;
-    const writes = new Map<string, WrittenRecord[]>();
+    const writes = new Map<string, Map<Lsn, number[]>>();
     for (const [at, { event }] of lines.entries()) {
       const name = nameAsCause(event);
-      if (name !== undefined && !this.#named.has(name)) this.#named.set(name, at);
+      if (name !== undefined) append(this.#named, name, at);
       if (event.kind !== "write") continue;
-      const { lsn, volume = "" } = event;
-      const known = writes.get(volume);
-      if (known === undefined) writes.set(volume, [{ lsn, at }]);
-      else known.push({ lsn, at });
+      for (const log of new Set([logName(event), logName(event, event.vepoch)])) {
+        if (!writes.has(log)) writes.set(log, new Map());
+        append(writes.get(log)!, event.lsn, at);
+      }
     }
-    for (const some of writes.values()) {
-      some.sort((one, other) => Number(one.lsn - other.lsn) || other.at - one.at);
+    for (const [log, byLsn] of writes) {
+      const written = Array.from(byLsn, ([lsn, places]) => ({ lsn, places }));
+      this.#writes.set(log, written.sort((one, other) => Number(one.lsn - other.lsn)));
     }
-    this.#writes = writes;
+    this.isAnyLsnReused = this.#writes.values()
+      .some((log) => log.some(({ places }) => places.length > 1));
   }
 
-  /** The lines that caused the one at this place. */
+  /** The lines that caused the one at this place: of several that may have, the first. */
   of(at: number): readonly number[] {
-    return this.#known[at] ??= this.#find(at);
+    return this.#known[at] ??= this.candidates(at).flatMap(([first = at]) =>
+      first === at ? [] : first
+    );
   }
 
-  #find(at: number): number[] {
+  /** For each cause of a line, the lines that may be it. */
+  candidates(at: number): (readonly number[])[] {
     const { event } = this.#lines[at]!;
     if (event.kind === "write") return [];
-    const causes = namesOfCauses(event).flatMap((name) => this.#named.get(name) ?? []);
-    const lsn = highestLsnOf(event);
-    const write = lsn === undefined ? undefined : this.#writeUpTo(event.volume ?? "", lsn);
-    if (write !== undefined) causes.push(write);
-    return causes.filter((cause) => cause !== at);
+    const named = namesOfCauses(event).map((name) => this.#named.get(name) ?? []);
+    const [lsn, term] = [highestLsnOf(event), termOf(event)];
+    if (lsn === undefined) return named;
+    const own = term === undefined ? undefined : this.#writesUpTo(logName(event, term), lsn);
+    if (own === undefined) return [...named, this.#writesUpTo(logName(event), lsn) ?? []];
+    // The leader of this term wrote the record, so lines of earlier terms speak of another one.
+    const isOfRecord = (cause: number) => (termOf(this.#lines[cause]!.event) ?? term!) >= term!;
+    return [...named.map((places) => places.filter(isOfRecord)), own];
   }
 
-  /** The write of the highest LSN up to this one: its node wrote what is below before. */
-  #writeUpTo(volume: string, lsn: Lsn): number | undefined {
-    const writes = this.#writes.get(volume) ?? [];
-    let [low, high] = [0, writes.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (writes[middle]!.lsn <= lsn) low = middle + 1;
-      else high = middle;
-    }
-    return writes[low - 1]?.at;
+  /** The writes of the highest LSN up to this one: their nodes wrote what is below before. */
+  #writesUpTo(log: string, lsn: Lsn): readonly number[] | undefined {
+    const writes = this.#writes.get(log) ?? [];
+    return writes[countWhile(writes, (written) => written.lsn <= lsn) - 1]?.places;
   }
+}
+
+function append<K>(lists: Map<K, number[]>, key: K, at: number): void {
+  if (lists.get(key)?.push(at) === undefined) lists.set(key, [at]);
+}
+
+/** Names the records of a volume: all, or those that were written in one term. */
+function logName({ volume = "" }: TraceEvent, term?: number): string {
+  return term === undefined ? volume : `${volume} in term ${term}`;
+}
+
+/** The term of the leader that wrote or sent what an event speaks of. */
+function termOf(event: TraceEvent): number | undefined {
+  return "vepoch" in event ? event.vepoch : undefined;
 }
 
 /** The highest record that an event speaks of. */

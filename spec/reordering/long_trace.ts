@@ -7,7 +7,7 @@
  */
 import type { Finding, Invariant, Violation } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
-import { AllowedOrders, SKEWS } from "./allowed_orders.ts";
+import { AllowedOrders, isOfCopy, SKEWS } from "./allowed_orders.ts";
 import { AROUND, conclusionOf, type Excerpt, NOT_SHOWN, RecentLines } from "./excerpts.ts";
 import { FaultRaces } from "./fault_races.ts";
 import { LateLines, REMEDY } from "./late_lines.ts";
@@ -129,7 +129,9 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
             return lines.earliest(({ event }) => event.kind === "commit-acked", isTaken);
           }
           if (which === 1) {
-            return lines.earliest(({ event }) => "seg" in event && event.kind !== "ack", isTaken);
+            return lines.hasRivalCauses
+              ? lines.causesFirst(isTaken)
+              : lines.earliest(isOfCopy, isTaken);
           }
           if (which === AS_WRITTEN) return lines.asWritten(isTaken);
           if (which < OTHER_ORDERS - 1) return lines.skewed(which - 3, isTaken);

@@ -277,6 +277,14 @@ class OrderSearch<L extends MovableLine> {
     return this.#allowed.flatMap((part) => part.copiesFirst());
   }
 
+  /** The order in which lines wait for all that may have caused them; none unless LSNs are reused. */
+  #causesFirst(): Order<L>[] {
+    if (!this.#allowed.some((part) => part.hasRivalCauses)) return [];
+    return [
+      this.#allowed.flatMap((part) => part.hasRivalCauses ? part.causesFirst() : part.asWritten()),
+    ];
+  }
+
   #earliest(isEarly: (line: L) => boolean): L[] {
     return this.#allowed.flatMap((part) => part.earliest(isEarly));
   }
@@ -289,11 +297,14 @@ class OrderSearch<L extends MovableLine> {
     broken: ReadonlySet<number>,
     orders: readonly Order<L>[],
   ): ReadonlySet<number> {
-    const kind = this.#leastViolating(invariant, broken);
-    const left = brokenIn(kind, [invariant], () => broken).broken.get(invariant.code)!;
+    const kindest = [this.#leastViolating(invariant, broken), ...this.#causesFirst()];
+    const left = kindest.reduce(
+      (lines, order) => brokenIn(order, [invariant], () => lines).broken.get(invariant.code)!,
+      broken,
+    );
     const suspects = this.asWritten.filter(({ of }) => left.has(of.line));
     const first = suspects.slice(0, MOST_SUSPECTS).findIndex((line) =>
-      ![kind, ...orders].some((order) => this.#isRightSomewhere(line, invariant, order))
+      ![...kindest, ...orders].some((order) => this.#isRightSomewhere(line, invariant, order))
     );
     return new Set(first < 0 ? [] : suspects.slice(first).map(({ of }) => of.line));
   }
