@@ -160,7 +160,7 @@ describe("check --merge", () => {
     // The clocks of all differ by what one log says.
     const unsure = await check(timed(11), "--merge", "--only", "D1", "--json");
     assertStringIncludes(unsure.out, "logs/client.trace:3 breaks it in some orders");
-    assertStringIncludes(unsure.out, "it holds if they differ by less than 11 us");
+    assertStringIncludes(unsure.out, "the invariant holds if the clocks differ by less than 11 us");
   });
 
   it("is not needed where the logs are clearly of one run, and asked for where they may be", async () => {

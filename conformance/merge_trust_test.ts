@@ -134,7 +134,10 @@ describe("the clocks of merged logs", () => {
     for (const clock of ["wall", "order"]) {
       const { violated, unjudged } = await judged({ ...run(WALL, 0), b: run(clock, 1000).b! });
       assertEquals(violated, []);
-      assertMatch(unjudged, /if they differ by less than 500 us; no `error` is told by b.trace$/);
+      assertMatch(
+        unjudged,
+        /if the clocks differ by less than 500 us; no `error` is told by b.trace$/,
+      );
     }
     const withoutTimes = { ...run(WALL, 1000), c: log("wall", "store") };
     assertEquals((await judged(withoutTimes)).d1, "violated");

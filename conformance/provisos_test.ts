@@ -77,7 +77,7 @@ describe("an invariant that the clocks leave in doubt", () => {
     const { code, out } = await check(LOST);
     assertMatch(
       out.replace(/\s+/g, " "),
-      / in doubt C1, C2, D1: line 7 .* it is violated on line 10 if they differ by less than 670 us /,
+      / in doubt C1, C2, D1: line 7 .* the invariant is violated on line 10 if the clocks differ by less than 670 us /,
     );
     assertStringIncludes(out, "\nNo violation is proved, but C1, C2, D1 may be violated.\n");
     assertEquals(code, 0);

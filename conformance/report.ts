@@ -48,7 +48,7 @@ export interface ReportedViolation extends TraceLine {
   readonly so: readonly string[];
   /** The field of the event that is wrong. */
   readonly field?: string;
-  /** The flag or event that would excuse it, in case the recorder left that out. */
+  /** What would excuse it: a flag or event that the recorder left out, or clocks that differ more. */
   readonly unless?: string;
   /** What the event changed. */
   readonly changed: readonly FactChange[];

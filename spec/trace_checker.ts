@@ -23,7 +23,7 @@ export interface FirstViolation {
   readonly event: TraceEvent;
   /** Why it is a violation. */
   readonly violation: Violation;
-  /** The flag or event that would excuse it, in case the recorder left that out. */
+  /** What would excuse it: a flag or event that the recorder left out, or clocks that differ more. */
   readonly unless?: string;
 }
 

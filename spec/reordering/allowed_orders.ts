@@ -140,6 +140,19 @@ export class AllowedOrders<L extends TimedLine> {
     return [...order];
   }
 
+  /** The lines that the clocks put before a cause on another node, and by how many microseconds. */
+  beforeTheirCauses(): { effect: L; cause: L; lead: number }[] {
+    return this.#lines.flatMap((effect, at) =>
+      this.#causes.of(at)
+        .filter((cause) => this.#nodeAt[cause] !== this.#nodeAt[at] && this.#isBefore(at, cause))
+        .map((cause) => ({
+          effect,
+          cause: this.#lines[cause]!,
+          lead: this.#from[cause]! - this.#to[at]!,
+        }))
+    );
+  }
+
   /** The lines of an order that must come before this one, and those that may come on either side. */
   around(line: L, order: readonly L[]): { before: L[]; concurrent: L[] } {
     const own = this.#placeOf(line);

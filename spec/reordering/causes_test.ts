@@ -73,3 +73,26 @@ describe("where a new leader gives an LSN again", () => {
     assertEquals(judged("L2", without).verdict, "violated");
   });
 });
+
+describe("a violation by wall clocks", () => {
+  const unless = (...stores: readonly string[]) =>
+    judged("L9", [
+      "write lsn=1 pg=p0 prev=0 cpl by=a t=1000",
+      "ack seg=b lsn=1 scl=1 by=a t=2000",
+      "ack seg=c lsn=1 scl=1 by=a t=2000",
+      ...stores,
+    ]).found!.unless;
+
+  it("names the line that is furthest before its cause, for `error` may be too small", () => {
+    assertEquals(
+      unless("store seg=b lsn=1 by=b t=9000", "store seg=c lsn=1 by=c t=30000"),
+      "the clocks differ by more than `error` says: the `ack` of a on line 6 is 28 ms before its " +
+        "cause, the `store` of c on line 8",
+    );
+  });
+
+  it("does not blame the clocks for what is within `error`, or on one node", () => {
+    assertEquals(unless("store seg=b lsn=1 by=b t=4000"), undefined);
+    assertEquals(unless("store seg=b lsn=1 by=a t=9000"), undefined);
+  });
+});

@@ -114,7 +114,7 @@ export class Excerpt {
     // Where all orders of these lines agree, only lines beyond them can make a difference.
     const below = Math.min(settled.below, this.#reach);
     if (!(below > 0 && below <= error && below < Infinity)) return "";
-    const bound = `if they differ by less than ${formatMicros(below)}`;
+    const bound = `if the clocks differ by less than ${formatMicros(below)}`;
     return settled.line !== undefined
       ? `; by the lines around it, that line breaks it ${bound}`
       : `; by the lines around it, that line is right ${bound}, but others may need less`;

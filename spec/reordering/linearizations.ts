@@ -49,6 +49,14 @@ export function ordersOf<L extends Line>(
     : { invariants: asked, take: release, end: () => {}, verdict: (verdict) => verdict };
 }
 
+/** Adds to what may excuse a violation. */
+function withUnless(verdict: Verdict, excuse: string | undefined): Verdict {
+  const { found } = verdict;
+  if (found === undefined || excuse === undefined) return verdict;
+  const unless = found.unless === undefined ? excuse : `${excuse}; or ${found.unless}`;
+  return { ...verdict, found: { ...found, unless } };
+}
+
 /** A trace whose lines may have happened in other orders. */
 export class Linearizations<L extends Line> implements LineOrders<L> {
   readonly invariants: readonly Invariant[];
@@ -105,7 +113,8 @@ export class Linearizations<L extends Line> implements LineOrders<L> {
     const unjudged = this.#judge.doubt(verdict);
     if (unjudged === undefined) {
       const isSure = verdict.verdict === "unjudged" || this.#judge.isExhaustive;
-      return isSure ? verdict : { ...verdict, leansOn: [...leansOn, ORDERS_NOT_TRIED] };
+      const hinted = withUnless(verdict, this.#judge.signOfSkew);
+      return isSure ? hinted : { ...hinted, leansOn: [...leansOn, ORDERS_NOT_TRIED] };
     }
     // It was put to the test at that line, if at no other.
     return {

@@ -125,7 +125,11 @@ const CASES: readonly {
     it: "a commit is acknowledged after the second copy stored it",
     code: "C2",
     lines: [WRITTEN, STORED, "store seg=b1 lsn=1 by=b1 t=130", "commit-acked txn=t1 by=c t=144"],
-    says: { 13: /^holds$/, 14: CLOCKS, none: /it holds if they differ by less than 14 us$/ },
+    says: {
+      13: /^holds$/,
+      14: CLOCKS,
+      none: /the invariant holds if the clocks differ by less than 14 us$/,
+    },
   },
   {
     it: "a commit is acknowledged before the second copy stored it",
@@ -134,7 +138,7 @@ const CASES: readonly {
     says: {
       13: /durable on a1 only/,
       14: CLOCKS,
-      none: /it is violated if they differ by less than 14 us$/,
+      none: /the invariant is violated if the clocks differ by less than 14 us$/,
     },
   },
   {
@@ -152,7 +156,10 @@ const CASES: readonly {
       "commit-acked txn=t1 by=c t=131",
       "store seg=b1 lsn=1 by=b1 t=900000131",
     ],
-    says: { 2000: /while VDL is 0/, none: /it is violated if they differ by less than 900 s$/ },
+    says: {
+      2000: /while VDL is 0/,
+      none: /the invariant is violated if the clocks differ by less than 900 s$/,
+    },
   },
   {
     it: "one node tells of all",
@@ -266,7 +273,7 @@ const CASES: readonly {
       "store seg=b1 lsn=1 by=b1 t=135",
       "commit-acked txn=t1 by=c t=148",
     ],
-    says: { 10: /^holds$/, none: /it holds if they differ by less than 13 us$/ },
+    says: { 10: /^holds$/, none: /the invariant holds if the clocks differ by less than 13 us$/ },
   },
 ];
 
@@ -416,7 +423,10 @@ describe("a trace with more orders than can be tried", () => {
   });
 
   it("says which error would decide it", () => {
-    assertMatch(verdictText(judged(logs(0))), /it holds if they differ by less than 100 us$/);
+    assertMatch(
+      verdictText(judged(logs(0))),
+      /the invariant holds if the clocks differ by less than 100 us$/,
+    );
   });
 
   /** In how many orders a trace is judged, with its hint: each has the first answer once. */

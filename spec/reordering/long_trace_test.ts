@@ -199,7 +199,10 @@ describe("a trace that is too long to be kept", () => {
       verdictText(verdictAsLong("C2", mergedTrace(lines, error), 64));
 
     it("that is right", () => {
-      assertMatch(judged(commits(200)), /that line is right if they differ by less than 100 us/);
+      assertMatch(
+        judged(commits(200)),
+        /that line is right if the clocks differ by less than 100 us/,
+      );
       assertEquals(judged(commits(200), 99), "holds");
     });
 
@@ -208,16 +211,19 @@ describe("a trace that is too long to be kept", () => {
       const kept = (count: number, late?: number) =>
         verdictText(verdictsOn(mergedTrace(commits(count, late)), asked)[0]!);
       const count = MOST_LINES_FOR_HINTS / 4;
-      assertMatch(kept(100), /; it holds if they differ by less than 100 us/);
-      assertMatch(kept(count), /that line is right if they differ by less than 100 us/);
-      assertMatch(kept(count, 100), /^line 402 .* that line breaks it if they differ by less/);
+      assertMatch(kept(100), /; the invariant holds if the clocks differ by less than 100 us/);
+      assertMatch(kept(count), /that line is right if the clocks differ by less than 100 us/);
+      assertMatch(
+        kept(count, 100),
+        /^line 402 .* that line breaks it if the clocks differ by less/,
+      );
     });
 
     it("that is wrong, rather than an earlier one that is right", () => {
       const lines = commits(200, 100);
       assertMatch(
         judged(lines),
-        /^line 402 .* that line breaks it if they differ by less than 100 us/,
+        /^line 402 .* that line breaks it if the clocks differ by less than 100 us/,
       );
       assertMatch(judged(lines, 99), /^t100 /);
     });
@@ -226,7 +232,7 @@ describe("a trace that is too long to be kept", () => {
       const lines = commits(200).filter((line) => !line.startsWith("store seg=b1 lsn=100 "));
       assertMatch(
         judged(lines),
-        /^line 402 .* that line breaks it if they differ by less than 64 ms/,
+        /^line 402 .* that line breaks it if the clocks differ by less than 64 ms/,
       );
       assertMatch(judged(lines, 63_999), /^t100 /);
     });

@@ -31,6 +31,8 @@ export interface OrderJudge<L extends Line> {
   compare(code: string, finding: Finding): Finding;
   /** Why the verdict on the lines that were released does not stand for all orders, if it does not. */
   doubt(verdict: Verdict): string | undefined;
+  /** What speaks for clocks that differ by more than the trace says, if anything does. */
+  readonly signOfSkew?: string | undefined;
   /** Was every order tried? */
   readonly isExhaustive: boolean;
 }

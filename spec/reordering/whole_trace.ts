@@ -69,6 +69,7 @@ interface Disagreement {
 /** Judges a trace once it is complete. */
 export class WholeTrace<L extends Line> implements OrderJudge<L> {
   isExhaustive = true;
+  signOfSkew: string | undefined;
   readonly #asked: readonly Invariant[];
   readonly #error: number;
   readonly #release: LineSink<L>;
@@ -103,6 +104,7 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
     const parts = partsOf(this.#lines);
     const orders = new OrderSearch(parts, this.#error);
     this.isExhaustive = orders.all !== undefined;
+    this.signOfSkew = orders.signOfSkew();
     const found = this.#found = new Map(orders.judge(this.#asked));
     const doubtful = () => this.#asked.filter(({ code }) => found.get(code)?.isAgreed === false);
     for (const settle of [blamedForRivals, blamedByProof]) {
@@ -272,6 +274,16 @@ class OrderSearch<L extends MovableLine> {
     }
   }
 
+  /** Names the line that the clocks put furthest before its cause: a fault, or `error` is too small. */
+  signOfSkew(): string | undefined {
+    const [worst] = this.#allowed.flatMap((part) => part.beforeTheirCauses())
+      .sort((one, other) => other.lead - one.lead);
+    if (worst === undefined) return undefined;
+    const named = ({ event, node, of }: L) => `the \`${event.kind}\` of ${node} on line ${of.line}`;
+    return `the clocks differ by more than \`error\` says: ${named(worst.effect)} is ` +
+      `${formatMicros(worst.lead)} before its cause, ${named(worst.cause)}`;
+  }
+
   /** The order in which records reach the copies as early as they can. */
   copiesFirst(): L[] {
     return this.#allowed.flatMap((part) => part.copiesFirst());
@@ -437,7 +449,8 @@ export class Settlement {
     const verdict = line === undefined
       ? "holds"
       : `is violated${line === named ? "" : ` on line ${line}`}`;
-    return `; it ${verdict} if they differ by less than ${formatMicros(settled.below)}`;
+    const bound = formatMicros(settled.below);
+    return `; the invariant ${verdict} if the clocks differ by less than ${bound}`;
   }
 
   /**
