@@ -228,7 +228,7 @@ describe("check --merge", () => {
     const { c: _, ...rest } = logs;
     assertStringIncludes(
       (await check(rest)).err,
-      "note: the store lines of all copies are left out",
+      "note: no log shows all that c (no log) holds",
     );
     assertEquals((await check(logs)).err, "");
   });

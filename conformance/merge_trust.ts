@@ -97,6 +97,8 @@ export class Trust {
   readonly #timed: readonly Survey[];
   /** The kinds that some log declares and that cannot be relied on, each with the reason. */
   readonly #leftOut = new Map<string, string>();
+  /** The members of which no log shows what they hold, where that of the others is kept. */
+  readonly #unseen = new Set<string>();
 
   constructor(logs: readonly Survey[]) {
     this.#logs = logs;
@@ -105,13 +107,19 @@ export class Trust {
     this.#timed = this.isLogical ? timed : timed.filter((log) => !isLogical(log));
     const members = [...new Set(logs.flatMap(({ members }) => [...members]))];
     for (const kind of OWN_KINDS) {
-      const declaring = logs.filter(({ kinds }) => kinds.has(kind));
-      const blind = members.filter((member) => !declaring.some(({ owners }) => owners.has(member)));
-      if (declaring.length === 0 || blind.length === 0) continue;
+      const blind = this.#blindTo(kind, members);
+      if (blind.length === 0) continue;
       const whose = blind.map((member) => this.#described(member)).join(", ");
       this.#leftOut.set(kind, `they are not declared for ${whose}`);
     }
     this.#leaveOutDependents(members);
+  }
+
+  /** The members whose logs do not declare a kind, though another does. */
+  #blindTo(kind: string, members: readonly string[]): string[] {
+    const declaring = this.#logs.filter(({ kinds }) => kinds.has(kind));
+    if (declaring.length === 0) return [];
+    return members.filter((member) => !declaring.some(({ owners }) => owners.has(member)));
   }
 
   /** Some kinds do not tell all that a copy holds once others are left out. */
@@ -122,12 +130,14 @@ export class Trust {
     if (["gossip", "baseline"].some(isLeftOut) && isKept("store")) {
       this.#leftOut.set("store", "a copy may fetch records that its log does not show");
     }
-    const holdings = ["store", "scl"];
-    if (!holdings.some(isLeftOut) || holdings.some(isKept) || !isKept("ack")) return;
-    if (logs.some((log) => leadsUnacked(log, members))) {
-      this.#leftOut.set("ack", "they do not show the copy of the leader");
-    } else if (this.#hasLineWithoutCopy("disk-loss")) {
-      this.#leftOut.set("ack", "they do not show how a lost disk is filled again");
+    const partial = ["store", "scl"].find(isLeftOut);
+    if (partial === undefined || isKept("store") || isKept("scl")) return;
+    // Acks show neither the copy of a leader that sends itself none, nor how a lost disk is filled.
+    const doAcksTell = isKept("ack") && !logs.some((log) => leadsUnacked(log, members)) &&
+      !this.#hasLineWithoutCopy("disk-loss");
+    for (const kind of doAcksTell ? [] : [partial, "gossip", "baseline"]) {
+      this.#leftOut.delete(kind);
+      for (const member of this.#blindTo(kind, members)) this.#unseen.add(member);
     }
   }
 
@@ -136,6 +146,7 @@ export class Trust {
     const headers = this.#logs.flatMap(({ header }) => header ?? []);
     const system = headers.find(({ system }) => system !== undefined)?.system;
     const error = this.#error;
+    const except = this.#unseen.size > 0 && { except: [...this.#unseen] };
     // An epoch is also raised, and learned of, by nodes that are no copies.
     const kinds = [...new Set(this.#logs.flatMap(({ kinds }) => [...kinds]))]
       .filter((kind) => !this.#leftOut.has(kind) || this.#hasLineWithoutCopy(kind));
@@ -146,7 +157,7 @@ export class Trust {
       ...error !== undefined && { error },
       ...system !== undefined && { system },
       terms: headers.some(({ terms }) => terms),
-    }, ...kinds.length > 0 ? [{ kind: "declares", kinds } as const] : []];
+    }, ...kinds.length > 0 ? [{ kind: "declares", kinds, ...except } as const] : []];
   }
 
   /** The lines of a log without the kinds that are left out, and without times that do not count. */
@@ -162,6 +173,10 @@ export class Trust {
   get notes(): string[] {
     const alike = Map.groupBy(this.#leftOut.keys(), (kind) => this.#leftOut.get(kind)!);
     return [
+      ...Array.from(
+        this.#unseen,
+        (member) => `no log shows all that ${this.#described(member)} holds`,
+      ),
       ...Array.from(alike, ([why, kinds]) => leftOutText(kinds, why)),
       ...this.#logs.filter((log) => log.hasTimes && !this.#timed.includes(log)).map(({ shownAs }) =>
         `the times of ${shownAs} are left out: its clock is logical, and others are not`

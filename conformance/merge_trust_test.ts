@@ -67,28 +67,34 @@ describe("a kind that copies record about themselves", () => {
     }
   });
 
-  it("blames no copy for what another one declares, and says why nothing is left", async () => {
+  it("is kept where nothing else tells, and the others decide if they can", async () => {
+    const { w, b } = run(WALL, 100) as Record<"w" | "b", string[]>;
+    const enough = await judged({ w, a, b });
+    assertEquals([enough.d1, enough.notes], ["holds", ["no log shows all that c (no log) holds"]]);
+    assertEquals((await judged({ w, b: c, c })).d1, "violated");
     const { violated, unjudged } = await judged({
-      ...run(WALL, 0),
+      w,
+      a,
+      c,
       b: log(WALL, "scl", "scl seg=b lsn=1 t=100"),
     });
     assertEquals(violated, []);
-    assertStringIncludes(unjudged, "left out: they are not declared for b (b.trace)");
+    assertStringIncludes(unjudged, "unless it is set right by b, of which nothing is shown");
   });
 
-  it("is left out for a member that joins later without a log", async () => {
+  it("is not shown of a member that joins later without a log", async () => {
     const change = "group pg=p members=a,b,d write=2/all read=2/all t=600";
     const { notes } = await judged({ ...run(WALL, 100), w: [...writer(WALL), change] });
-    assertMatch(notes.join(), /not declared for d \(no log\)$/);
+    assertMatch(notes.join(), /all that d \(no log\) holds$/);
   });
 
-  it("takes `store` with it where a copy may have fetched records unseen", async () => {
+  it("does not blame a copy that may have fetched records unseen", async () => {
     const logs = { ...run(WALL, 0), a: log(WALL, "store,gossip", a[2]!), b: c };
     assertEquals((await judged(logs)).violated, []);
     assertEquals((await judged({ ...logs, a })).d1, "violated");
   });
 
-  it("takes `ack` with it where the leader is a member that does not acknowledge to itself", async () => {
+  it("is not replaced by acks where the leader is a member that sends itself none", async () => {
     const leader = (...acks: string[]) =>
       [
         ...writer(WALL, acks).with(1, "declares kinds=write,commit-acked,ack,store"),
@@ -99,7 +105,7 @@ describe("a kind that copies record about themselves", () => {
     assertEquals((await judged({ a: leader("a", "b"), c })).d1, "holds");
   });
 
-  it("takes `ack` with it where lost disks may have been filled again unseen", async () => {
+  it("is not replaced by acks where lost disks may have been filled again unseen", async () => {
     const losses = log(WALL, "disk-loss", "disk-loss node=a t=600", "disk-loss node=b t=700");
     assertEquals((await judged({ w: writer(WALL, ["a", "b"]), a, losses })).violated, []);
   });

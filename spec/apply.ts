@@ -81,7 +81,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   trace(view, { terms }) {
     if (terms) view.terms = new Terms("declared");
   },
-  declares: ({ config }, { kinds }) => config.declare(kinds),
+  declares: ({ config }, { kinds, except }) => config.declare(kinds, except),
   group: changeGroup,
   lal({ config }, { records }) {
     config.lal = records;

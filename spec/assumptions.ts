@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import { highestExposedVdl } from "./history.ts";
 import type { Invariant } from "./invariant.ts";
@@ -110,8 +111,12 @@ const HOLES =
 export type Doubt = () => string | undefined;
 
 /** What speaks against a violation by this event, now or once later lines are known. */
-export function doubtAbout({ code }: Invariant, view: View, event: TraceEvent): Doubt {
-  const { terms } = view;
+export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent): Doubt {
+  const { code } = invariant;
+  const { terms, config: { unseen } } = view;
+  if (unseen.length > 0 && mayRestOnUnseen(invariant, view, event)) {
+    return () => `it is set right by ${unseen.join(" or ")}, of which nothing is shown`;
+  }
   // A store that streams its log leaves no holes: its SCLs are repeated by whoever polls them.
   const isLikeAurora = view.config.lal !== undefined ||
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
@@ -141,17 +146,32 @@ const OF_ONE_SEGMENT = ["L2", "L8", "L9", "R1", "P3"];
 const OF_QUORUMS = ["C1", "C2", "D1", "L3", "L4", "L5", "M3", "Q1", "Q3", "R7", "V1"];
 
 /** Would the quorum be met with the writer, which is a member and sends no acks to itself? */
-function mayRestOnOwnCopy(view: View, recorded: TraceEvent): boolean {
-  const { config, commits, instances } = view;
-  const writer = view.lastWriteBy ?? instances.writer ?? "";
-  const group = config.groupOf(writer);
-  if (group === undefined || view.hasOwnAck || view.isHydrationVisible()) return false;
+function mayRestOnOwnCopy(view: View, event: TraceEvent): boolean {
+  const writer = view.lastWriteBy ?? view.instances.writer ?? "";
+  return view.config.groupOf(writer) !== undefined && !view.hasOwnAck && view.isVisible("ack") &&
+    !view.isHydrationVisible() && mayBeRightWith([writer], view, event);
+}
+
+/** Does a violation depend on what the segments hold that the trace does not show? */
+function mayRestOnUnseen({ code, needs }: Invariant, view: View, event: TraceEvent): boolean {
+  const { unseen } = view.config;
+  if ("seg" in event && unseen.includes(event.seg!)) return true;
+  if (code === "C1" && view.isVisible("vdl")) return false;
+  const asksOfHolders = OF_QUORUMS.includes(code) || needs.some((kinds) => kinds.includes("store"));
+  return asksOfHolders && mayBeRightWith(unseen, view, event);
+}
+
+/** May an event be right if these segments have every record? */
+function mayBeRightWith(segments: readonly SegmentId[], view: View, recorded: TraceEvent): boolean {
   const event = nameRecords(view, recorded);
-  // These tell by themselves what they leave behind.
-  if (event.kind === "write" || event.kind === "recovery") return false;
-  const lsn = event.kind === "commit-acked" ? event.scn ?? commits.scnOf(event.txn) : undefined;
-  return view.isVisible("ack") &&
-    (lsn === undefined || group.isWriteQuorum((seg) => seg === writer || view.everHeld(seg, lsn)));
+  // A record tells by itself what it leaves behind, and so does a recovery of a commit.
+  if (event.kind === "write") return false;
+  if (event.kind === "recovery") return event.vdl >= highestPromised(view);
+  const lsn = event.kind === "commit-acked"
+    ? event.scn ?? view.commits.scnOf(event.txn)
+    : undefined;
+  const group = view.config.group(view.log.record(lsn ?? NO_LSN)?.pg ?? "");
+  return group?.isWriteQuorum((seg) => segments.includes(seg) || view.everHeld(seg, lsn!)) ?? true;
 }
 
 const KINDS_OF_AURORA = ["gossip", "recovery", "pgcl", "vcl"] as const;

@@ -73,8 +73,10 @@ export class View extends ViewParts {
   whySeenMayBeLost: string | undefined;
   /** Why acknowledged commits may have been lost when an SCL fell, or a record was replaced. */
   whyTakenBack: string | undefined;
-  /** Up to two volume epochs that acks were sent in, where no `write` is shown. */
-  readonly ackEpochs = new Set<number>();
+  /** The volume epoch of the first ack that tells one, where no `write` is shown. */
+  firstAckEpoch: number | undefined;
+  /** Have acks or SCLs been of two volume epochs or terms, where no `write` is shown? */
+  hasReportsOfTwoTerms = false;
   /** Did a record say what it undoes, though no `rolled-back` is shown? */
   followsUndo = false;
   /** The node that recorded the last `write`, if that is recorded. */

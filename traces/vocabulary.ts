@@ -143,7 +143,10 @@ export const EVENTS = {
   ],
   declares: [
     "The event kinds that the recorder can see.",
-    { kinds: ["names", "The kinds. Those of the header need no mention."] },
+    {
+      kinds: ["names", "The kinds. Those of the header need no mention."],
+      except: ["names?", "The copies of which it cannot see what they hold."],
+    },
   ],
   setting: [
     "A setting of the recorded system, for information only.",

@@ -358,7 +358,7 @@ export function whyRecordsUnknown(view: View): string | undefined {
   const { terms, recoveries } = view;
   const mayBeReused = terms?.areUsed
     ? recoveries.vepoch > 0 || terms.hasLeaderChanged || !areLeadersTold(view)
-    : view.ackEpochs.size > 1 && !view.isVisible("recovery") && view.config.lal === undefined;
+    : view.hasReportsOfTwoTerms && !view.isVisible("recovery") && view.config.lal === undefined;
   return mayBeReused
     ? "a new leader may have written over a commit, and the trace does not show `write`"
     : undefined;

@@ -264,6 +264,8 @@ export class VolumeConfig {
   lal: Lsn | undefined;
   /** How many groups there may be, if that was recorded. */
   sizeLimit: number | undefined;
+  /** The segments of which the trace does not show what they hold. */
+  unseen: readonly SegmentId[] = [];
   #declared: Set<string> | undefined;
   readonly #groups = new Map<PgId, GroupConfig>();
   readonly #homes = new Map<SegmentId, GroupConfig>();
@@ -390,8 +392,9 @@ export class VolumeConfig {
     }
   }
 
-  /** These kinds, too, can be seen. */
-  declare(kinds: readonly string[]): void {
+  /** These kinds, too, can be seen; but not what the segments `except` hold. */
+  declare(kinds: readonly string[], except: readonly SegmentId[] = []): void {
+    this.unseen = [...this.unseen, ...except];
     this.#declared = new Set([...this.#declared ?? [], ...kinds]);
   }
 

@@ -3,9 +3,10 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, minLsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { noteLoweredScl } from "../quorum/losses.ts";
+import { MAX_INDEX, termIn } from "../recovery/record_names.ts";
 import { countUnwritten, type View } from "../view.ts";
 
 /** A record is in the memory of a segment. Only a `store` or an SCL takes it out of that queue. */
@@ -24,6 +25,7 @@ export function applyScl(view: View, event: EventOf<"scl">): void {
   const { seg, lsn } = event;
   const copy = view.segment(seg);
   view.terms?.replace(event);
+  if (view.writes === 0) noteTermInScl(view, lsn);
   if (copy.incoming.size > 0 && showsSclsOnly(view)) {
     const isStuck = lsn === copy.scl && !view.isVisible("write");
     for (const received of copy.incoming) {
@@ -37,6 +39,15 @@ export function applyScl(view: View, event: EventOf<"scl">): void {
   copy.announce(lsn);
   view.reportedScls.report(seg, lsn);
   if (isLower) noteLoweredScl(view);
+}
+
+/** Two LSNs such as `2/5` and `3/1` are of two terms, unless the lower half has run over. */
+function noteTermInScl(view: View, lsn: Lsn): void {
+  if (lsn <= MAX_INDEX) return;
+  const { highest } = view.reportedScls;
+  const lower = minLsn(lsn, highest);
+  if (lower <= MAX_INDEX || termIn(lsn) === termIn(highest)) return;
+  view.hasReportsOfTwoTerms ||= (lower & MAX_INDEX) < MAX_INDEX / 2n;
 }
 
 /** Are SCLs all that a trace tells of what is on the disks? */
@@ -77,5 +88,6 @@ export function applyAck(view: View, event: EventOf<"ack">): void {
   if (view.hasForgotten) view.trustReportedScl(seg, scl);
   if (view.writes > 0) return;
   countUnwritten(view);
-  if (event.vepoch !== undefined && view.ackEpochs.size < 2) view.ackEpochs.add(event.vepoch);
+  if (event.vepoch === undefined) return;
+  view.hasReportsOfTwoTerms ||= event.vepoch !== (view.firstAckEpoch ??= event.vepoch);
 }

@@ -48,7 +48,7 @@ store seg=b1 lsn=1
 const SOUND = EARLY.replace("\ncommit-acked", "\nstore seg=c1 lsn=1$&");
 const LOGS = {
   "primary.trace":
-    `${HEADER}write lsn=1 pg=p0 prev=0 txn=t1 cpl commit\ncommit-acked txn=t1 scn=1\nend\n`,
+    `${HEADER}write lsn=1 pg=p0 prev=0 cpl\nwrite lsn=2 pg=p0 prev=1 txn=t1 cpl commit\ncommit-acked txn=t1\nend\n`,
   "a1.trace": `${HEADER}store seg=a1 lsn=1\nend\n`,
   "b1.trace": `${HEADER}end\n`,
   "notes.txt": "No trace.",
@@ -356,8 +356,8 @@ const TRACES: Tests = {
   },
   async "a folder of node logs is one run, told by file and line"(page, { folderOf }) {
     await drop(page, [folderOf(LOGS)], "and 2 more");
-    await sees(page, LIT, "✕ primary.trace:5 commit-acked");
-    await sees(page, ".narration", /at primary.trace:5.*no log is of c1/);
+    await sees(page, LIT, "✕ primary.trace:6 commit-acked");
+    await sees(page, ".narration", /at primary.trace:6.*no log shows all that c1 \(no log\) holds/);
     assertEquals(await page.locator(".diagram li").allTextContents(), [
       "clients",
       "primary",
@@ -386,7 +386,7 @@ const TRACES: Tests = {
     await served.goto(`http://127.0.0.1:${server.addr.port}/#trace=none`);
     await served.evaluate("delete DataTransferItem.prototype.getAsFileSystemHandle");
     await drop(served, [folderOf(LOGS)], "logs/a1.trace and 2 more");
-    await sees(served, LIT, "primary.trace:5");
+    await sees(served, LIT, "primary.trace:6");
   },
   async "the reader decides about a folder that is neither"(page, { folderOf }) {
     await drop(
