@@ -422,7 +422,8 @@ async function main(only: readonly string[], events: number, other?: string): Pr
     const [short, long] = [await measure(history, events), await measure(history, 3 * events)];
     const growth = `x ${(long.seconds / short.seconds).toFixed(1)}`;
     const cells = [name.padEnd(34), short.text, long.text, growth];
-    if (other !== undefined) {
+    // Older revisions do not know the word `terms`.
+    if (other !== undefined && !name.startsWith("elections")) {
       const length = name.startsWith("a member") ? 0.4 * events : 3 * events;
       const { seconds } = length < events ? await measure(history, length) : long;
       const ratio = await timeToJudge(other, file, MAX_RATIO * seconds) / seconds;
