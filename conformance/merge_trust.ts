@@ -30,6 +30,7 @@ export interface Survey {
   readonly node: string;
   header?: EventOf<"trace">;
   hasTimes: boolean;
+  hasTruncations: boolean;
   /** The kinds that it declares. */
   readonly kinds: Set<string>;
   /** The kinds of its lines without `seg`. */
@@ -50,6 +51,7 @@ export async function surveyOf(name: string, batches: Batches): Promise<Survey> 
     shownAs: printable(name),
     node,
     hasTimes: false,
+    hasTruncations: false,
     kinds: new Set(),
     kindsWithoutCopy: new Set(),
     writers: new Set(),
@@ -68,6 +70,7 @@ export async function surveyOf(name: string, batches: Batches): Promise<Survey> 
       if (event.by !== undefined) log.owners.add(event.by);
       if (!isOfCopy(event)) log.kindsWithoutCopy.add(event.kind);
       log.hasTimes ||= event.t !== undefined;
+      log.hasTruncations ||= event.kind === "truncate";
     }
   }
   return log;
@@ -113,6 +116,8 @@ export class Trust {
       this.#leftOut.set(kind, `they are not declared for ${whose}`);
     }
     this.#leaveOutDependents(members);
+    // A truncation may lose a commit, whoever else records none.
+    if (logs.some(({ hasTruncations }) => hasTruncations)) this.#keepInPart("truncate", members);
   }
 
   /** The members whose logs do not declare a kind, though another does. */
@@ -135,10 +140,14 @@ export class Trust {
     // Acks show neither the copy of a leader that sends itself none, nor how a lost disk is filled.
     const doAcksTell = isKept("ack") && !logs.some((log) => leadsUnacked(log, members)) &&
       !this.#hasLineWithoutCopy("disk-loss");
-    for (const kind of doAcksTell ? [] : [partial, "gossip", "baseline"]) {
-      this.#leftOut.delete(kind);
-      for (const member of this.#blindTo(kind, members)) this.#unseen.add(member);
-    }
+    if (doAcksTell) return;
+    for (const kind of [partial, "gossip", "baseline"]) this.#keepInPart(kind, members);
+  }
+
+  /** Keeps the lines of a kind, and tells the judge of the members that do not record it. */
+  #keepInPart(kind: string, members: readonly string[]): void {
+    this.#leftOut.delete(kind);
+    for (const member of this.#blindTo(kind, members)) this.#unseen.add(member);
   }
 
   /** The first line, and `declares`. */

@@ -82,6 +82,20 @@ describe("a kind that copies record about themselves", () => {
     assertStringIncludes(unjudged, "unless it is set right by b, of which nothing is shown");
   });
 
+  it("is kept where it is a truncation, which may lose a commit", async () => {
+    const [a, b] = ["a", "b"].map((seg) =>
+      log(
+        WALL,
+        "store,truncate",
+        `store seg=${seg} lsn=1 t=100`,
+        `truncate seg=${seg} vepoch=2 from=0 to=9 t=900`,
+      )
+    );
+    for (const w of [writer(WALL), writer(WALL, ["a", "b"])]) {
+      assertEquals((await judged({ w, a: a!, b: b! })).d1, "violated");
+    }
+  });
+
   it("is not shown of a member that joins later without a log", async () => {
     const change = "group pg=p members=a,b,d write=2/all read=2/all t=600";
     const { notes } = await judged({ ...run(WALL, 100), w: [...writer(WALL), change] });

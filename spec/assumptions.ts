@@ -5,10 +5,11 @@
  *
  * @module
  */
-import { NO_LSN, type SegmentId } from "../model/basics.ts";
+import type { SegmentId } from "../model/basics.ts";
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import { highestExposedVdl } from "./history.ts";
 import type { Invariant } from "./invariant.ts";
+import { unseenRecord } from "./quorum/durability.ts";
 import { highestPromised } from "./recovery/elections.ts";
 import { hasLsn, nameRecords } from "./recovery/record_names.ts";
 import { showsSclsOnly } from "./segment/apply.ts";
@@ -152,12 +153,22 @@ function mayRestOnOwnCopy(view: View, event: TraceEvent): boolean {
     !view.isHydrationVisible() && mayBeRightWith([writer], view, event);
 }
 
+const KINDS_OF_LOSSES: readonly string[] = ["disk-loss", "discard", "truncate", "scl"];
+
+/** What segments record about themselves, and quorums are counted by. */
+const KINDS_OF_OWN: readonly string[] = ["store", "truncate", "volume-epoch"];
+
 /** Does a violation depend on what the segments hold that the trace does not show? */
 function mayRestOnUnseen({ code, needs }: Invariant, view: View, event: TraceEvent): boolean {
   const { unseen } = view.config;
+  // A loss is found only where they cannot have the record.
+  if (["D1", "R7"].includes(code) && KINDS_OF_LOSSES.includes(event.kind)) return false;
   if ("seg" in event && unseen.includes(event.seg!)) return true;
   if (code === "C1" && view.isVisible("vdl")) return false;
-  const asksOfHolders = OF_QUORUMS.includes(code) || needs.some((kinds) => kinds.includes("store"));
+  // These count the segments that know of a recovery.
+  if (code === "R4" || code === "R9") return true;
+  const asksOfHolders = OF_QUORUMS.includes(code) ||
+    needs.flat().some((kind) => KINDS_OF_OWN.includes(kind));
   return asksOfHolders && mayBeRightWith(unseen, view, event);
 }
 
@@ -170,7 +181,8 @@ function mayBeRightWith(segments: readonly SegmentId[], view: View, recorded: Tr
   const lsn = event.kind === "commit-acked"
     ? event.scn ?? view.commits.scnOf(event.txn)
     : undefined;
-  const group = view.config.group(view.log.record(lsn ?? NO_LSN)?.pg ?? "");
+  const record = lsn === undefined ? undefined : view.log.record(lsn) ?? unseenRecord(view, lsn);
+  const group = record && view.config.group(record.pg);
   return group?.isWriteQuorum((seg) => segments.includes(seg) || view.everHeld(seg, lsn!)) ?? true;
 }
 

@@ -145,7 +145,10 @@ export const EVENTS = {
     "The event kinds that the recorder can see.",
     {
       kinds: ["names", "The kinds. Those of the header need no mention."],
-      except: ["names?", "The copies of which it cannot see what they hold."],
+      except: [
+        "names?",
+        "The copies of which it cannot see what they hold, or which epochs they know.",
+      ],
     },
   ],
   setting: [

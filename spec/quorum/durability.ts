@@ -462,7 +462,9 @@ export function knownScl(view: ViewParts, segment: SegmentId): Lsn {
  */
 export function mayHold(view: ViewParts, segment: SegmentId, lsn: Lsn): boolean {
   if (view.holds(segment, lsn)) return true;
-  if (!view.areHoldersVisible()) return !view.segment(segment).knowsAnnulled(lsn);
+  if (!view.areHoldersVisible() || view.config.unseen.includes(segment)) {
+    return !view.segment(segment).knowsAnnulled(lsn);
+  }
   if (lsn > view.recoveries.vdl || view.isVisible("store") || view.terms?.areUsed) return false;
   const [copy, group] = [view.segment(segment), view.config.groupOf(segment)];
   const isReported = view.isVisible("scl") && group !== undefined &&

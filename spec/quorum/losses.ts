@@ -282,8 +282,12 @@ function firstOnNone(
   const isHeld = (lsn: Lsn) => segments.some((segment) => mayHold(view, segment, lsn));
   if (chain === undefined) return isHeld(upto) ? undefined : unseenRecord(view, upto);
   if (upto <= chain.start && view.config.size === 1) {
-    // Every disk that is left may have what was written before the trace began.
-    const isGone = segments.every((segment) => view.segment(segment).beganEmpty && !isHeld(upto));
+    // A disk has what was written before the trace began, unless it is new or reports less.
+    const isGone = segments.every((segment) =>
+      view.segment(segment).beganEmpty
+        ? !mayHold(view, segment, upto)
+        : !view.isVisible("store") && view.reportedScls.highestReported(segment)! < upto
+    );
     return isGone ? new LogRecord({ lsn: upto, pg, prev: NO_LSN, cpl: true }) : undefined;
   }
   let at = firstAbove(view, chain, above, upto);
