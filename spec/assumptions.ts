@@ -1,18 +1,15 @@
 /**
  * Assumptions behind a verdict: that reports are true where no `store` is recorded, that records
- * from before the trace are durable, that no flag was left out. A violation that rests on a shaky
- * one is no violation, but a doubt.
+ * from before the trace are durable, that no flag was left out.
  *
  * @module
  */
-import type { SegmentId } from "../model/basics.ts";
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
+import { HOLES, mayRestOnHoles, WRITE_VEPOCH } from "./doubts.ts";
 import { highestExposedVdl } from "./history.ts";
 import type { Invariant } from "./invariant.ts";
-import { unseenRecord } from "./quorum/durability.ts";
 import { highestPromised } from "./recovery/elections.ts";
 import { hasLsn, nameRecords } from "./recovery/record_names.ts";
-import { showsSclsOnly } from "./segment/apply.ts";
 import type { View } from "./view.ts";
 
 /** What a verdict on the invariant takes for granted in one view, each in a sentence. */
@@ -104,105 +101,3 @@ function mayBeOfOldLeader(
 }
 
 const WRITE_TERMS = "leaders are elected: then write `terms` in the first line";
-const WRITE_VEPOCH = "then write the term of each record as its `vepoch`";
-const HOLES =
-  "segments store records out of order, which no SCL shows: then record `store` or `ack`";
-
-/** Why a violation may be none, by the lines so far; undefined as long as it stands. */
-export type Doubt = () => string | undefined;
-
-/** What speaks against a violation by this event, now or once later lines are known. */
-export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent): Doubt {
-  const { code } = invariant;
-  const { terms, config: { unseen } } = view;
-  if (unseen.length > 0 && mayRestOnUnseen(invariant, view, event)) {
-    return () => `it is set right by ${unseen.join(" or ")}, of which nothing is shown`;
-  }
-  // A store that streams its log leaves no holes: its SCLs are repeated by whoever polls them.
-  const isLikeAurora = view.config.lal !== undefined ||
-    KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
-  if (isLikeAurora && mayRestOnHoles(code, view, event)) return () => HOLES;
-  const isOfSegment = OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl";
-  if (isOfSegment && terms?.hasMatchedByOrder) return () => DEPOSED_SENDER;
-  const needsOwnCopy = OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event);
-  const followsGuess = terms?.hasGuessedTerm && code !== "C3";
-  return () => {
-    if (needsOwnCopy && !view.hasOwnAck) return OWN_COPY;
-    // A record tells by itself what it leaves behind, whatever the epochs of requests are.
-    const isGuessWeak = terms?.isGuessContested || view.reading?.isAbandoned ||
-      terms?.hasUnmatchedEpoch && event.kind !== "write";
-    return followsGuess && isGuessWeak ? OTHER_TERMS : undefined;
-  };
-}
-
-const DEPOSED_SENDER =
-  "a segment was sent a record by a deposed leader: then record `store` with its `vepoch`";
-const OWN_COPY = "a leader counts its own copy: then record a `store` or an `ack` of its own";
-const OTHER_TERMS = `writers have other terms than it seems: ${WRITE_VEPOCH}`;
-
-/** The invariants that compare what a segment says with what it was taken to hold. */
-const OF_ONE_SEGMENT = ["L2", "L8", "L9", "R1", "P3"];
-
-/** Those that count the segments that hold a record. */
-const OF_QUORUMS = ["C1", "C2", "D1", "L3", "L4", "L5", "M3", "Q1", "Q3", "R7", "V1"];
-
-/** Would the quorum be met with the writer, which is a member and sends no acks to itself? */
-function mayRestOnOwnCopy(view: View, event: TraceEvent): boolean {
-  const writer = view.lastWriteBy ?? view.instances.writer ?? "";
-  return view.config.groupOf(writer) !== undefined && !view.hasOwnAck && view.isVisible("ack") &&
-    !view.isHydrationVisible() && mayBeRightWith([writer], view, event);
-}
-
-const KINDS_OF_LOSSES: readonly string[] = ["disk-loss", "discard", "truncate", "scl"];
-
-/** What segments record about themselves, and quorums are counted by. */
-const KINDS_OF_OWN: readonly string[] = ["store", "truncate", "volume-epoch"];
-
-/** Does a violation depend on what the segments hold that the trace does not show? */
-function mayRestOnUnseen({ code, needs }: Invariant, view: View, event: TraceEvent): boolean {
-  const { unseen } = view.config;
-  // A loss is found only where they cannot have the record.
-  if (["D1", "R7"].includes(code) && KINDS_OF_LOSSES.includes(event.kind)) return false;
-  if ("seg" in event && unseen.includes(event.seg!)) return true;
-  if (code === "C1" && view.isVisible("vdl")) return false;
-  // These count the segments that know of a recovery.
-  if (code === "R4" || code === "R9") return true;
-  const asksOfHolders = OF_QUORUMS.includes(code) ||
-    needs.flat().some((kind) => KINDS_OF_OWN.includes(kind));
-  return asksOfHolders && mayBeRightWith(unseen, view, event);
-}
-
-/** May an event be right if these segments have every record? */
-function mayBeRightWith(segments: readonly SegmentId[], view: View, recorded: TraceEvent): boolean {
-  const event = nameRecords(view, recorded);
-  // A record tells by itself what it leaves behind, and so does a recovery of a commit.
-  if (event.kind === "write") return false;
-  if (event.kind === "recovery") return event.vdl >= highestPromised(view);
-  const lsn = event.kind === "commit-acked"
-    ? event.scn ?? view.commits.scnOf(event.txn)
-    : undefined;
-  const record = lsn === undefined ? undefined : view.log.record(lsn) ?? unseenRecord(view, lsn);
-  const group = record && view.config.group(record.pg);
-  return group?.isWriteQuorum((seg) => segments.includes(seg) || view.everHeld(seg, lsn!)) ?? true;
-}
-
-const KINDS_OF_AURORA = ["gossip", "recovery", "pgcl", "vcl"] as const;
-
-/** The events that say that records are on a write quorum. */
-const KINDS_OF_DURABLE: readonly string[] = ["commit-acked", "pgcl", "vcl", "vdl", "replica-vdl"];
-
-/**
- * Would all be right if segments had records behind holes? The only sign of holes is an SCL that is
- * reported again. A leader sends its records in order.
- */
-function mayRestOnHoles(code: string, view: View, event: TraceEvent): boolean {
-  if (!showsSclsOnly(view) || view.terms?.areUsed) return false;
-  if (!view.segments.values().some(({ hasRepeatedScl }) => hasRepeatedScl)) return false;
-  if (code === "M3") return true;
-  if (!KINDS_OF_DURABLE.includes(event.kind)) return false;
-  const record = view.firstNotDurable(event.kind === "pgcl" ? event.pg : undefined);
-  if (record === undefined) return !view.isVisible("write");
-  return view.config.group(record.pg)?.isWriteQuorum((segment) =>
-    view.everHeld(segment, record.lsn) || !view.holds(segment, record.prev)
-  ) ?? false;
-}

@@ -6,7 +6,8 @@
  */
 import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
-import { assumptionsOf, type Doubt, doubtAbout, missingWord } from "./assumptions.ts";
+import { assumptionsOf, missingWord } from "./assumptions.ts";
+import { type Doubt, doubtAbout } from "./doubts.ts";
 import { isLateEvent } from "./history.ts";
 import { type Invariant, type Needs, needsAreMet, type Violation } from "./invariant.ts";
 import { noteTerms } from "./recovery/elections.ts";
