@@ -406,7 +406,8 @@ function applyLateEvent(view: View, event: TraceEvent): void {
       const copy = view.segment(event.seg);
       copy.held.raise(from);
       copy.held.raiseAside(event.lsn);
-      if (!view.log.isStarted && view.config.size === 1 && from > copy.scl) copy.scl = from;
+      const kept = lastValidLsn(view, from);
+      if (!view.log.isStarted && view.config.size === 1 && kept > copy.scl) copy.scl = kept;
       view.reportedScls.report(event.seg, from);
       break;
     }
