@@ -7,6 +7,7 @@
 import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import { type EventKind, type EventOf, NEIGHBOUR_EVENTS, type TraceEvent } from "../traces/mod.ts";
 import { applyCloneEvent } from "./clones/view.ts";
+import { forgetOldRecords, grantForgotten, packOldRecords } from "./forgetting.ts";
 import {
   applyBacktrack,
   beginEmpty,
@@ -45,14 +46,7 @@ import { noteRecovery, noteTruncation } from "./recovery/old_commits.ts";
 import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
 import { applyAck, applyReceive, applyScl, applyStore } from "./segment/apply.ts";
-import {
-  failoverChoice,
-  forgetOldRecords,
-  isFailingOver,
-  mayBeWriter,
-  packOldRecords,
-  type View,
-} from "./view.ts";
+import { failoverChoice, isFailingOver, mayBeWriter, type View } from "./view.ts";
 import { noteUnprovedAck } from "./writer/unproved_acks.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
@@ -114,8 +108,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     view.log.mtrs.take(mtr, cpl);
     if (view.hasRecovered) view.recoveries.isOpen = true;
     if (commits !== undefined) view.commits.written(commits, lsn);
-    const owner = txn ??
-      (event.undoes === undefined ? undefined : view.log.record(event.undoes)?.txn);
+    const owner = view.ownerOf(event);
     if (owner !== undefined && (view.followsUndo || view.isVisible("rolled-back"))) {
       view.transactions.written(owner, event);
     }
@@ -286,7 +279,8 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     view.backups.takeSnapshot(event.name, event.at);
     view.lifecycle.takeSnapshot(event);
   },
-  restore({ backups, volumes, log }, event) {
+  restore({ backups, volumes, log, incompleteKinds }, event) {
+    if (backups.isForgotten(event.at)) incompleteKinds.add("restore");
     volumes.restore(event, backups.imageFor(event));
     backups.restoredAt = log.highest;
   },
@@ -328,7 +322,10 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     cluster.choices.clear();
     commits.abandon();
   },
-  apply: ({ log, replicas }, { instance, lsn }) => replicas.get(instance).apply(lsn, log),
+  apply({ log, replicas, incompleteKinds }, { instance, lsn }) {
+    if (log.isForgotten(lsn)) incompleteKinds.add("apply");
+    replicas.get(instance).apply(lsn, log);
+  },
   "commit-noted"(view, event) {
     const scn = scnOfNotedCommit(view, event);
     if (scn !== undefined) view.replicas.get(event.instance).note(scn, view.log);
@@ -482,6 +479,7 @@ function changeGroup(view: View, event: EventOf<"group">): void {
   const { config, points } = view;
   const { pg } = event;
   const before = config.group(pg);
+  if (config.size === 0) grantForgotten(view, event);
   if (before !== undefined) view.durability.rememberDurable({ rulesChange: true });
   else if (view.isVisible("geometry-epoch")) view.geometry.since = points.epoch("geometry");
   for (const { segment } of before === undefined ? [] : event.members) {

@@ -20,7 +20,7 @@ describe("at the edge of an invariant", () => {
     it(title!, () => {
       const header = /^trace /m.test(text) ? "" : "trace version=1 clock=order\n";
       const asked = invariants.filter((invariant) => invariant.code === code);
-      const view = new View(undefined, /^# forgets /m.test(text) ? { every: 1 } : {});
+      const view = new View(undefined, /^# forgets /m.test(text) ? { recent: 0 } : {});
       const { verdict, checks, violations, found, unjudged } = checkText(
         `${header}${text}\n`,
         asked,

@@ -227,6 +227,9 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
   const annulled = chain?.between(from, to) ?? [];
   // Each recovery may tell all earlier ranges again. The log has no record there any more.
   const isOld = chain !== undefined && annulled.length === 0 && from >= chain.floor;
+  if (view.log.isForgotten(from + 1n) && !view.recoveries.annulling(from + 1n)) {
+    view.incompleteKinds.add("store");
+  }
   view.durability.rememberDurable(isOld ? {} : { above: from });
   if (!isOld) view.durability.lookAgain(from);
   const segment = view.segment(seg);

@@ -47,7 +47,7 @@ it("the judge gives its verdicts on senseless traces: it ends, and does not thro
   for (let seed = 1; seed <= 500; seed++) {
     const dice = new Dice(seed);
     const trace = senselessTrace(dice);
-    const view = new View(undefined, dice.pick([{}, { every: 1, run: 2 }]));
+    const view = new View(undefined, dice.pick([{}, { recent: 0, run: 2 }]));
     try {
       assertEquals(checkText(trace, invariants, view).finish().length, invariants.length);
     } catch (error) {

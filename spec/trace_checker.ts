@@ -8,6 +8,7 @@ import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
 import { assumptionsOf, missingWord } from "./assumptions.ts";
 import { type Doubt, doubtAbout } from "./doubts.ts";
+import { OLD_RECORDS, ONLY_OLD_RECORDS, restsOnForgotten } from "./forgetting.ts";
 import { isLateEvent } from "./history.ts";
 import { type Invariant, type Needs, needsAreMet, type Violation } from "./invariant.ts";
 import { noteTerms } from "./recovery/elections.ts";
@@ -57,6 +58,8 @@ interface InvariantResult {
   readonly check: Invariant["check"];
   checks: number;
   violations: number;
+  /** Did a check ask for a record that is forgotten? */
+  hasMissedRecords: boolean;
   found?: FirstViolation;
   /** May that one be no violation after all? */
   doubt?: Doubt | undefined;
@@ -94,6 +97,7 @@ export class TraceChecker {
       check: invariant.check,
       checks: 0,
       violations: 0,
+      hasMissedRecords: false,
     }));
     this.#byKind = this.#resultsByKind();
   }
@@ -230,9 +234,12 @@ export class TraceChecker {
   }
 
   #check(view: View, event: TraceEvent, line: number): void {
+    const { log } = view;
     for (const result of this.#byKind.get(event.kind) ?? []) {
       const { invariant, check } = result;
+      const { misses } = log;
       const finding = check(view, event);
+      if (log.misses !== misses) result.hasMissedRecords = true;
       if (typeof finding === "number") {
         result.checks += finding;
         this.checks += finding;
@@ -296,7 +303,8 @@ export class TraceChecker {
     return needs.filter((kinds) => !kinds.some(isShown));
   }
 
-  #verdict({ invariant, check: _, found, doubt, ...counts }: InvariantResult): Verdict {
+  #verdict(result: InvariantResult): Verdict {
+    const { invariant, check: _, found, doubt, hasMissedRecords, ...counts } = result;
     const lacks = this.#lacking(invariant);
     if (lacks.length > 0) {
       const unjudged = this.#whyNotShown(lacks[0]!);
@@ -323,8 +331,11 @@ export class TraceChecker {
         invariant.whyInDoubt?.(view);
       if (unjudged !== undefined) return { ...inDoubt, unjudged };
     }
+    const hasMissed = hasMissedRecords ||
+      this.#allViews().some((view) => restsOnForgotten(invariant, view));
+    if (hasMissed) leansOn.push(OLD_RECORDS);
     if (counts.checks > 0) return { invariant, ...counts, verdict: "holds", leansOn };
-    const unjudged = this.#whyNeverChecked(invariant);
+    const unjudged = hasMissed ? ONLY_OLD_RECORDS : this.#whyNeverChecked(invariant);
     return { invariant, ...counts, verdict: "unjudged", unjudged };
   }
 

@@ -15,23 +15,27 @@ import {
   type PageId,
   type PgId,
   type SegmentId,
+  type TxnId,
 } from "../model/basics.ts";
+import type { EventKind, EventOf } from "../traces/mod.ts";
 import type { BacktrackOutcome } from "./backtrack/view.ts";
 import type { CloneFamilies } from "./clones/view.ts";
 import type { FailoverChoice } from "./cluster/view.ts";
 import { Durability, pgclByScls } from "./quorum/durability.ts";
 import type { AnsweredPage, SeenRecord } from "./reads/view.ts";
 import type { Takeover } from "./recovery/view.ts";
-import type { RecordSet } from "./segment/record_set.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
+
+/** A trace with no more records than this is judged with all of them at hand. */
+export const RECENT_RECORDS = 1024;
 
 /** How much a view keeps, and what it shares with other views. */
 export interface ViewOptions {
   /** The clones of all volumes, for the view of one of several volumes. */
   readonly clones?: CloneFamilies | undefined;
-  /** Old records are forgotten after so many writes at least. Default 64. */
-  readonly every?: number;
+  /** So many of the last records are never forgotten. Default {@link RECENT_RECORDS}. */
+  readonly recent?: number;
   /**
    * How many records are kept for segments that lag behind. Beyond that only records that are not
    * durable are kept, and the segments are not judged until they report an SCL. Default 2^20.
@@ -79,6 +83,8 @@ export class View extends ViewParts {
   hasReportsOfTwoTerms = false;
   /** Did a record say what it undoes, though no `rolled-back` is shown? */
   followsUndo = false;
+  /** The kinds of events whose effect on the view depended on a forgotten record. */
+  readonly incompleteKinds = new Set<EventKind>();
   /** The node that recorded the last `write`, if that is recorded. */
   lastWriteBy: string | undefined;
   /** Has a writer that is a segment acknowledged a record to itself? */
@@ -92,7 +98,7 @@ export class View extends ViewParts {
   /** Is it the view of one volume of several? */
   readonly isOneOfSeveral: boolean;
   /** When old records are forgotten or packed; see {@link ViewOptions}. */
-  readonly limits: { readonly every: number; readonly most: number; readonly run: number };
+  readonly limits: { readonly recent: number; readonly most: number; readonly run: number };
   /** Old records are forgotten when this reaches 0. */
   writesUntilForgetting: number;
   /** How many records were written. */
@@ -104,12 +110,12 @@ export class View extends ViewParts {
   /** A view of what the source shows. Default: empty, as at the start of a trace. */
   constructor(
     source: ViewSource = EMPTY_SOURCE,
-    { clones, every = 64, most = 2 ** 20, run = 1024 }: ViewOptions = {},
+    { clones, recent = RECENT_RECORDS, most = 2 ** 20, run = 1024 }: ViewOptions = {},
   ) {
     super(source, clones);
     this.isOneOfSeveral = clones !== undefined;
-    this.limits = { every, most, run };
-    this.writesUntilForgetting = every;
+    this.limits = { recent, most, run };
+    this.writesUntilForgetting = recent;
   }
 
   /** Which records are durable. */
@@ -152,6 +158,19 @@ export class View extends ViewParts {
   firstMissing(segment: SegmentId): LogRecord | undefined {
     const chain = this.chainOf(segment);
     return chain && this.segment(segment).held.firstMissing(chain);
+  }
+
+  /**
+   * The last forgotten record of its group, if a segment lacks it and it is at or below a point. Of the
+   * others it is not known whether it has them: that counts as a miss.
+   */
+  oldMissing(segment: SegmentId, upto: Lsn): LogRecord | undefined {
+    const chain = this.chainOf(segment);
+    const last = chain?.lastForgotten;
+    if (last === undefined || this.held(segment).isKnown(chain!)) return undefined;
+    if (last.lsn <= upto && !this.holds(segment, last.lsn)) return last;
+    this.log.miss();
+    return undefined;
   }
 
   /** The LSN up to which a segment holds every record of its group; undefined if not known. */
@@ -233,6 +252,12 @@ export class View extends ViewParts {
     }
   }
 
+  /** The transaction that a record belongs to: its own `txn`, or that of the change that it undoes. */
+  ownerOf({ txn, undoes }: EventOf<"write">): TxnId | undefined {
+    if (txn !== undefined || undoes === undefined) return txn;
+    return this.log.record(undoes)?.txn ?? this.transactions.ownerOf(undoes);
+  }
+
   /** Takes the SCL of a segment as given if the records that it would need to prove are forgotten. */
   trustReportedScl(segment: SegmentId, scl: Lsn): void {
     if (!this.hasForgotten) return;
@@ -303,75 +328,4 @@ export function failoverChoice(view: View, instance: string): FailoverChoice {
     isServing(view, name)
   );
   return { isDown: isUnavailable(view, instance), ready };
-}
-
-// Forgetting: memory follows what is in flight, not the length of the trace.
-
-/**
- * Forgets the records that every segment holds and every announced point has passed. It runs rarely
- * enough for the amortized cost of a write to be constant.
- */
-export function forgetOldRecords(view: View): void {
-  const { log, limits: { every, most } } = view;
-  // Where no event shows what is durable, no record has to wait for that.
-  const canTell = view.config.size > 0 && view.areHoldersVisible();
-  let point = canTell ? view.durablePoint() ?? log.floor : log.highest;
-  if (view.isVisible("vcl") && view.points.vcl < point) point = view.points.vcl;
-  if (view.isVisible("vdl") && view.points.vdl < point) point = view.points.vdl;
-  const ends = new Map<PgId, Lsn | undefined>();
-  for (const [pg, chain] of log.chains) ends.set(pg, slowestFollower(view, pg, chain));
-  for (let first = log.first; first !== undefined; first = log.first) {
-    if (first.lsn > point) break;
-    const end = ends.get(first.pg);
-    if (end !== undefined && first.lsn > end && log.size <= most) break;
-    log.forgetFirst();
-  }
-  view.commits.forget(log.floor);
-  view.transactions.forget(log.floor, view.isVisible("rolled-back"));
-  tidyRecordSets(view);
-  log.dropOldLinks();
-  view.writesUntilForgetting = Math.max(every, log.size);
-}
-
-/** Counts a record that is stored or acknowledged before any write: without writes, these set the pace. */
-export function countUnwritten(view: View): void {
-  if (++view.unwritten % view.limits.run === 0) tidyRecordSets(view);
-}
-
-function tidyRecordSets({ segments, acks, reportedScls, log }: View): void {
-  for (const segment of segments.values()) segment.tidy(log);
-  acks.tidy(log);
-  for (const records of reportedScls.recordSets()) records.tidy(log);
-}
-
-/** Packs the old records that cannot be forgotten yet. */
-export function packOldRecords(view: View): void {
-  const { log, limits: { run } } = view;
-  if (log.size <= run) return;
-  // Moves the cursors of the segments on: one that caught up later would unpack all that it passes.
-  for (const [pg, chain] of log.chains) slowestFollower(view, pg, chain);
-  log.pack(run);
-}
-
-/** How far the slowest segment, replica, client or PGCL of a group is; undefined if none is seen. */
-function slowestFollower(view: View, pg: PgId, chain: GroupLog): Lsn | undefined {
-  let least: Lsn | undefined;
-  const bound = (lsn: Lsn) => {
-    if (least === undefined || lsn < least) least = lsn;
-  };
-  const follow = (records: RecordSet) => {
-    if (records.isKnown(chain)) bound(records.end(chain)!);
-  };
-  for (const { segment } of view.config.group(pg)?.members ?? []) {
-    if (view.areHoldersVisible()) follow(view.held(segment));
-    if (view.isVisible("coalesce")) follow(view.segment(segment).applied);
-  }
-  const { slowest } = view.replicas;
-  if (slowest !== undefined && view.isVisible("apply")) bound(slowest);
-  if (view.isVisible("pgcl") && view.points.pgcl(pg) < chain.end) bound(view.points.pgcl(pg));
-  // Where nothing else shows what is durable, one leader may lack any later record and the next have it.
-  if (view.terms?.areUsed && least === undefined && !view.isVisible("vdl")) {
-    bound(view.commits.lastAcked?.scn ?? NO_LSN);
-  }
-  return least;
 }

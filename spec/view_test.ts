@@ -143,10 +143,10 @@ interface Judged extends RandomTraceOptions {
 
 function judged(
   { blind = [], ...options }: Judged,
-  every: number,
+  recent: number,
   limits?: ViewOptions,
 ): TraceChecker {
-  const checker = new TraceChecker(invariants, new View(undefined, { every, ...limits }));
+  const checker = new TraceChecker(invariants, new View(undefined, { recent, ...limits }));
   let line = 0;
   for (const event of randomTrace(options)) {
     if (blind.includes(event.kind)) continue;
@@ -190,7 +190,7 @@ describe("what is forgotten", () => {
     fc.assert(
       fc.property(fc.nat(), fc.constantFrom(0, 40, 400), blindness, (seed, wrongEvery, blind) => {
         const options = { seed, length: 1200, wrongEvery, blind };
-        assertEquals(verdicts(judged(options, 1)), verdicts(judged(options, Infinity)));
+        assertEquals(verdicts(judged(options, 0)), verdicts(judged(options, Infinity)));
       }),
       { seed: 2017, numRuns: 60 },
     );
@@ -204,7 +204,7 @@ describe("what is forgotten", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const options = { seed, length: 1200, losses: 300 };
-        const [often, never] = [judged(options, 1), judged(options, Infinity)];
+        const [often, never] = [judged(options, 0), judged(options, Infinity)];
         assertEquals(unnamed(often), unnamed(never));
       }),
       { seed: 2017, numRuns: 60 },
@@ -212,7 +212,7 @@ describe("what is forgotten", () => {
   });
 
   it("leaves a window that does not grow in 100,000 events", () => {
-    const checker = new TraceChecker(invariants, new View(undefined, { every: 256 }));
+    const checker = new TraceChecker(invariants, new View(undefined, { recent: 256 }));
     const peaks: number[][] = [];
     let line = 0;
     for (const event of randomTrace({ seed: 1, length: 100_000 })) {
@@ -252,7 +252,7 @@ describe("what is forgotten", () => {
   });
 
   it("lets the durable points go on from a record that was packed since", () => {
-    const view = new View(undefined, { run: 8 });
+    const view = new View(undefined, { recent: 4, run: 8 });
     applyEvent(view, parseLine(group("c"))!);
     for (const lsn of upTo(40)) {
       for (const line of written(lsn, "a b")) applyEvent(view, parseLine(line)!);

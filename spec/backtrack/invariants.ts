@@ -43,8 +43,8 @@ export const backtrackEndsAtThePointAskedFor = defineInvariant({
         so: it never was as of LSN ${actual}`;
     }
     const last = lastRecordAt(view, actual);
-    if (last === undefined) return 0;
-    if (knowsCpls && !last.cpl) {
+    if (last === undefined && !isForgottenPoint(view, actual)) return 0;
+    if (knowsCpls && last?.cpl === false) {
       return noCpl(`The volume is rewound to LSN ${actual}`, last.lsn, "actual");
     }
     return checkNearestPoint(view, target, actual);
@@ -55,6 +55,11 @@ export const backtrackEndsAtThePointAskedFor = defineInvariant({
 /** The last record at or below a point of the reachable history; undefined where it is not known. */
 function lastRecordAt({ log, branches }: View, lsn: Lsn): LogRecord | undefined {
   return branches.discardedAt(lsn) === undefined ? log.lastWrittenUpto(lsn) : undefined;
+}
+
+/** The commits of the reachable history are remembered for longer than their records. */
+function isForgottenPoint({ log, branches }: View, lsn: Lsn): boolean {
+  return branches.discardedAt(lsn) === undefined && log.isForgotten(lsn);
 }
 
 /** Was there no nearer point, between the requested and the actual one, without open transactions? */

@@ -96,7 +96,7 @@ describe("no violation is reported", () => {
   it("for forgotten records that a forward backtrack restores", () => {
     const reads = ["read page=y at=4 lsn=4", "read page=x at=4 lsn=3"];
     const lines = [...FIVE, back(2), back(4), ...reads, ...written(6, 4, "y"), ...reads];
-    const { violations, view } = judged(lines, new View(undefined, { every: 1 }));
+    const { violations, view } = judged(lines, new View(undefined, { recent: 0 }));
     assertEquals(violations, []);
     assertEquals(view.branches.lastBacktrack?.direction, "away");
   });

@@ -173,6 +173,11 @@ export class Backups {
     return { last: this.#points[at], next: this.#points[nth] };
   }
 
+  /** Was what the volume had at this LSN dropped to save memory? */
+  isForgotten(lsn: Lsn): boolean {
+    return this.#blind > 0n && lsn <= this.start;
+  }
+
   /** Is the record at this LSN a CPL? Undefined where it is not known. */
   isCpl(lsn: Lsn): boolean | undefined {
     if (lsn <= this.start) return undefined;

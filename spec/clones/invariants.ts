@@ -53,15 +53,20 @@ export const volumesOfAFamilyAreApart = defineInvariant({
 
 /** Is the last record of a page one of its volume? Undefined where that is not about clones. */
 function checkOwnRecord(
-  { clones }: View,
+  { clones, log }: View,
   { kind, page, lsn, volume }: EventOf<"page"> | EventOf<"read">,
 ): Finding | undefined {
   if (clones === undefined || volume === undefined || lsn === undefined) return undefined;
   if (!clones.hasRelatives(volume)) return undefined;
   const isOwn = clones.of(volume).has(page, lsn);
+  if (isOwn === undefined && clones.of(volume).hasForgotten(page, lsn)) log.miss();
   if (isOwn !== false) return isOwn ? 1 : 0;
-  const author = clones.relatives(volume).find((other) => clones.of(other).wrote(page, lsn));
-  if (author === undefined) return undefined;
+  const relatives = clones.relatives(volume);
+  const author = relatives.find((other) => clones.of(other).wrote(page, lsn));
+  if (author === undefined) {
+    if (relatives.some((other) => clones.of(other).hasForgotten(page, lsn))) log.miss();
+    return undefined;
+  }
   return violation("lsn")`
     Page ${page} of ${volume} ${kind === "read" ? "is read with" : "holds"} LSN ${lsn}, which was
       written to ${author}
@@ -101,6 +106,7 @@ export const cloneBeginsAsItsSourceWas = defineInvariant({
     const what = `${as} is cloned from ${of} at LSN ${at}`;
     if (at < vdl) {
       const endsMtr = source.endsMtr(at);
+      if (source.isTooOld(at)) view.log.miss();
       return endsMtr === false ? noCpl(what, at, "at") : endsMtr ? 1 : 0;
     }
     return violation("at")`
@@ -128,11 +134,12 @@ export const cloneBeginsAsItsSourceWas = defineInvariant({
 
 /** Is a page that a clone has not written to what it was in the source? */
 function checkInherited(
-  { clones }: View,
+  { clones, log }: View,
   { kind, page, lsn, volume }: EventOf<"page"> | EventOf<"read">,
 ): Finding {
   const clone = clones!.of(volume!);
   const was = clone.inheritedOf(page);
+  if (was === undefined && clone.hasForgotten(page, clone.fork!.at)) log.miss();
   if (was === undefined || lsn === undefined) return 0;
   // What is applied to a physical page may be behind what was written.
   if (lsn === was || kind === "page" && lsn < was) return 1;
@@ -327,10 +334,11 @@ export const clonesAreNotRewound = defineInvariant({
       so: below LSN ${fork.at} there was no ${volume}, only ${fork.of}
       so: ${volume} is said to be as it was then`;
   },
-  read({ clones }, { volume, page, at, lsn }) {
+  read({ clones, log }, { volume, page, at, lsn }) {
     if (clones === undefined || volume === undefined || lsn === undefined) return 0;
     const rewound = clones.rewoundRelative(volume);
     const last = rewound && clones.of(volume).lastAt(page, at);
+    if (rewound && clones.of(volume).hasForgotten(page, at)) log.miss();
     if (!last || lsn > last) return 0;
     if (lsn === last) return 1;
     return violation("lsn")`

@@ -237,6 +237,12 @@ export class ClonedVolume {
     return own === "none" ? this.inheritedOf(page) : own;
   }
 
+  /** Is it forgotten which record of a page was the last at a point? */
+  hasForgotten(page: PageId, at: Lsn): boolean {
+    const own = this.#pages.written(page)?.lastAt(at) ?? "none";
+    return (own === "none" ? this.#pages.inherited(page) : own) === "forgotten";
+  }
+
   /** Did it write anything to a page itself, up to a point, as far as known? */
   hasWritten(page: PageId, upto: Lsn): boolean {
     const last = this.#pages.written(page)?.lastAt(upto) ?? "none";
@@ -248,6 +254,11 @@ export class ClonedVolume {
     const last = this.#pages.inherited(page);
     if (last !== "none") return last === "forgotten" ? undefined : last;
     return this.#isWhole ? NO_LSN : undefined;
+  }
+
+  /** Does a point lie before the records that are remembered? */
+  isTooOld(at: Lsn): boolean {
+    return this.#last.length >= MIN_LAST_RECORDS && at < this.#last[0]!.lsn;
   }
 
   /**

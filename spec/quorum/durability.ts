@@ -43,6 +43,8 @@ export class Durability {
   mayRestOnReports = false;
   /** The first record that counted as durable only with segments that received it behind a hole. */
   #firstBehindHole: Lsn | undefined;
+  /** The first forgotten record that nothing but such reports showed to be durable. */
+  #firstUnprovedOld: Lsn | undefined;
   /** How far the volume was durable when the recovery of each volume epoch cut it. Traces only. */
   readonly pointAtRecovery = new Map<number, Lsn>();
 
@@ -72,7 +74,7 @@ export class Durability {
 
   /** Why the records up to a point, which `was` acknowledged or announced, may not have been durable. */
   whyUnproved(upto: Lsn, was: string): string | undefined {
-    const isOnReports = this.firstOnReports(upto) !== undefined;
+    const isOnReports = this.firstOnReports(upto) !== undefined || this.#firstUnprovedOld! <= upto;
     if (this.#firstBehindHole !== undefined && this.#firstBehindHole <= upto) {
       return `what was ${was} had reached a segment behind a hole, where no SCL shows whether it ` +
         "was stored: record `store` or `ack`";
@@ -80,6 +82,11 @@ export class Durability {
     return isOnReports
       ? `what was ${was} is reported by segments that came back empty, and nothing shows how they got it`
       : undefined;
+  }
+
+  /** The log is about to forget a record. */
+  forget(record: LogRecord): void {
+    if (record.restsOnReports && !this.#isProved(record)) this.#firstUnprovedOld ??= record.lsn;
   }
 
   /** Must run before the recovery of a volume epoch cuts the log. An election annuls nothing. */
@@ -236,6 +243,7 @@ export class Durability {
     while (cpl !== undefined && !cpl.cpl) cpl = cpl.vbefore;
     this.#cpl = cpl?.lsn;
     if ((this.#firstBehindHole ?? above) > above) this.#firstBehindHole = undefined;
+    if ((this.#firstUnprovedOld ?? above) > above) this.#firstUnprovedOld = undefined;
   }
 
   /** Forgets how far each search has come above a point. */
@@ -255,16 +263,21 @@ export class Durability {
     if (this.#unknownFrom !== undefined && this.#unknownFrom > above) this.#unknownFrom = undefined;
   }
 
-  /** Forgotten records are judged together, by the last of them. */
+  /** Forgotten records are judged by the last of them, and by the first that each segment lacks. */
   #firstForgottenAtRisk(): RecordAtRisk | undefined {
-    for (const chain of this.#view.log.chains.values()) {
-      const { lastForgotten } = chain;
-      if (lastForgotten === undefined) continue;
-      const atRisk = this.atRisk(lastForgotten, (segment) => {
-        const end = this.#view.held(segment).end(chain);
-        return end !== undefined && end >= lastForgotten.lsn;
-      });
-      if (atRisk !== undefined) return atRisk;
+    const view = this.#view;
+    for (const [pg, chain] of view.log.chains) {
+      const { lastForgotten: last } = chain;
+      if (last === undefined) continue;
+      const hasAll = (segment: SegmentId) => view.held(segment).end(chain)! >= last.lsn;
+      if (this.atRisk(last, hasAll) === undefined) continue;
+      const sets = view.config.group(pg)!.segments.map((segment) => view.held(segment));
+      for (const held of sets) held.tidy(view.log);
+      const gaps = sets.flatMap((held) => held.gapsBetween(chain.start, last.lsn));
+      for (const lsn of [last.lsn, ...gaps]) {
+        const atRisk = this.atRisk(last, (segment) => view.holds(segment, lsn));
+        if (atRisk !== undefined) return atRisk;
+      }
     }
     return undefined;
   }

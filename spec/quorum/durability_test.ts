@@ -111,7 +111,7 @@ describe("how far the log is durable", () => {
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 9 }), (seed, every) => {
         const events = [...randomTrace({ seed, length: 250, losses: 60 })];
-        const view = new View(undefined, { every: 20 });
+        const view = new View(undefined, { recent: 20 });
         events.forEach((event, i) => {
           applyEvent(view, event);
           // Asking only now and then must not make a difference: what is lost meanwhile counts.

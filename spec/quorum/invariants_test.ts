@@ -99,7 +99,7 @@ describe("a change of members", () => {
 
   it("looks at records that were forgotten since", () => {
     const [q1] = invariants.filter(({ code }) => code === "Q1");
-    const checker = new TraceChecker([q1!], new View(undefined, { every: 1 }));
+    const checker = new TraceChecker([q1!], new View(undefined, { recent: 0 }));
     const next = ["write lsn=2 pg=p0 prev=1 cpl", "write lsn=3 pg=p0 prev=2 cpl"];
     const wiped = ["disk-loss node=a1", "disk-loss node=a2"];
     const all = forEachSegment("store", "a1 a2 b1 b2 c1 c2", "lsn=1");

@@ -264,7 +264,7 @@ function firstAbove(view: View, chain: GroupLog, point: Lsn, upto: Lsn): LogReco
   }
   if (point === floor || lastForgotten === undefined) return first;
   // Of several groups it is not remembered which one had the LSN.
-  if (upto >= floor || log.chains.size > 1) return lastForgotten;
+  if (upto >= floor || log.chains.size > 1 && log.isForgotten(upto)) return lastForgotten;
   return new LogRecord({ lsn: upto, pg: lastForgotten.pg, prev: point, cpl: true });
 }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN } from "../../model/basics.ts";
+import { type Lsn, maxLsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import type { View } from "../view.ts";
 import type { LogRecord } from "../writer/log.ts";
@@ -36,6 +36,7 @@ function noteSeen(
     : seg !== undefined || txn === undefined;
   const record: Partial<LogRecord> | undefined = view.log.record(lsn) ??
     (isSettled ? { lsn } : undefined);
+  if (record === undefined && view.log.isForgotten(lsn)) view.incompleteKinds.add("read");
   if (record === undefined && lsn > view.perhapsSeen) view.perhapsSeen = lsn;
   if (record === undefined || txn !== undefined && record.txn === txn) return;
   if (record.txn !== undefined && view.commits.isAsync(record.txn)) return;
@@ -65,5 +66,7 @@ function cacheReplicaRead(view: View, { instance, page, at, seg }: EventOf<"read
   if (level !== undefined && level >= at) return;
   // Read from the cache; where evictions cannot be seen, the page may have been fetched again.
   if (seg === undefined && level !== undefined && view.isVisible("cache")) return;
-  replica?.arrive(page, at, view.log);
+  // A page that was in the cache unseen has got all records that were applied.
+  const wasCached = seg === undefined && replica?.isKnown === false;
+  replica?.arrive(page, wasCached ? maxLsn(at, replica.applied) : at, view.log);
 }

@@ -39,7 +39,8 @@ export const pageIsTheFoldOfItsRecords = defineInvariant({
   coalesce(view, { seg, lsn }) {
     const chain = view.chainOf(seg);
     const { applied } = view.segment(seg);
-    if (chain === undefined || !view.areHoldersVisible() || !applied.isKnown(chain)) return 0;
+    if (chain === undefined || !view.areHoldersVisible()) return 0;
+    if (!applied.isKnown(chain)) return view.hasForgotten ? view.log.miss() : 0;
     if (applied.has(lsn) && lsn > chain.start) {
       // When a volume went forward again, blocks may be rebuilt.
       return view.lastBacktrack?.direction === "forward" ? 0 : violation("lsn")`
@@ -48,7 +49,7 @@ export const pageIsTheFoldOfItsRecords = defineInvariant({
         so: a block is made of its records, each applied once
         so: ${seg} applies one of them twice`;
     }
-    if (lsn <= chain.floor) return 0;
+    if (lsn <= chain.floor) return lsn > chain.start ? view.log.miss() : 0;
     const record = view.log.record(lsn);
     if (record?.pg !== view.config.groupOf(seg)!.pg || !view.holds(seg, lsn)) {
       return violation("lsn")`
@@ -195,7 +196,7 @@ export const whoAnswersAReadHasItAll = defineInvariant({
     }
     const chain = view.log.chain(home.pg);
     const held = view.held(seg);
-    if (chain === undefined || !held.isKnown(chain)) return 0;
+    if (chain === undefined || !held.isKnown(chain) && !view.oldMissing(seg, at)) return 0;
     const missing = held.firstMissing(chain);
     if (missing === undefined || missing.lsn > at) return 1;
     return violation("seg")`

@@ -110,7 +110,7 @@ describe("a history of crashes and recoveries", () => {
       fc.property(steps, fc.constantFrom([], ...unseen), shapes, (choices, unseen, shape) => {
         const events = told(shape, choices, { unseen });
         assertEquals(broken(events), [], unseen.join());
-        assertEquals(broken(events, new View(undefined, { every: 1 })), [], unseen.join());
+        assertEquals(broken(events, new View(undefined, { recent: 0 })), [], unseen.join());
       }),
       { seed: 20188, numRuns: examples(300) },
     );

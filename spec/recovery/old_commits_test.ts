@@ -48,7 +48,7 @@ describe("D1, where the log has given up on records that members lack,", () => {
       verdictOn(
         "write,store,commit-acked,disk-loss",
         [...lines, ...lost.map((node) => `disk-loss node=${node}`)],
-        new View(undefined, { every: 1, most: 2 }),
+        new View(undefined, { recent: 0, most: 2 }),
       );
     assertEquals(after("a1").verdict, "holds");
     assertStringIncludes(after("a1", "b1").unjudged!, "too old to be remembered");

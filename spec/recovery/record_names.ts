@@ -100,8 +100,10 @@ export function likeliestRecord(view: View, terms: Terms, lsn: Lsn): Lsn {
 }
 
 /** Does the present leader have the record? */
-export function isInLog({ log }: View, name: Lsn): boolean {
-  return log.record(name) !== undefined || name <= log.floor;
+export function isInLog({ log, terms }: View, name: Lsn): boolean {
+  // An LSN that holds its term is given once, however old it is.
+  if (name <= log.floor) return !terms?.areInLsns || terms.absentAt(plainLsn(name)).length === 0;
+  return log.record(name) !== undefined;
 }
 
 function anyNameOf(terms: Terms, lsn: Lsn): Lsn {

@@ -91,7 +91,7 @@ describe("what is seen after a recovery", () => {
     const { violations, view } = checkText(
       trace,
       invariants,
-      new View(undefined, { every: 1 }),
+      new View(undefined, { recent: 0 }),
     );
     assertEquals(violations, []);
     assertEquals([view.log.start, view.log.floor], [1n, 1n]);

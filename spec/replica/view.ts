@@ -83,7 +83,7 @@ export class Replica {
   /** It applied a record. */
   apply(lsn: Lsn, log: Log): void {
     // A forgotten record may have changed any of its pages.
-    if (lsn > log.start && lsn <= log.floor) this.#forgetPages();
+    if (log.isForgotten(lsn)) this.#forgetPages();
     const page = log.record(lsn)?.page;
     if (page !== undefined) {
       this.keep(page, lsn);

@@ -14,7 +14,7 @@ const KINDS = "write,store,vdl,open,replica-vdl,apply,commit-noted,read,cache,re
 
 /** A view of these lines, in which nothing is kept that need not be. */
 const seen = (...lines: readonly string[]) =>
-  viewAfter(exampleTrace(KINDS, THREE_COPIES, ...lines), new View(undefined, { every: 1 }));
+  viewAfter(exampleTrace(KINDS, THREE_COPIES, ...lines), new View(undefined, { recent: 0 }));
 
 const write = (lsn: number) => [
   `write lsn=${lsn} pg=p0 prev=${lsn - 1} page=7 txn=t${lsn} cpl commit`,

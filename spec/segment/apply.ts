@@ -7,7 +7,8 @@ import { type Lsn, minLsn, NO_LSN, type SegmentId } from "../../model/basics.ts"
 import type { EventOf } from "../../traces/mod.ts";
 import { noteLoweredScl } from "../quorum/losses.ts";
 import { MAX_INDEX, termIn } from "../recovery/record_names.ts";
-import { countUnwritten, type View } from "../view.ts";
+import { countUnwritten } from "../forgetting.ts";
+import type { View } from "../view.ts";
 
 /** A record is in the memory of a segment. Only a `store` or an SCL takes it out of that queue. */
 export function applyReceive(view: View, { seg, lsn }: EventOf<"receive">): void {

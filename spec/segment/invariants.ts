@@ -60,10 +60,11 @@ function checkReportedScl(
   field: string,
 ): Finding {
   const end = comparableChainEnd(view, seg, scl);
-  if (end === undefined) return 0;
+  const old = end === undefined && scl !== NO_LSN ? view.oldMissing(seg, scl) : undefined;
+  if (end === undefined && old === undefined) return 0;
   // A report that another node recorded may have been sent before the disk was lost.
   const mayBeOld = kind === "ack" || by !== seg;
-  if (scl <= end || mayBeOld && view.segment(seg).lostRecords?.has(scl)) return 1;
+  if (scl <= end! || mayBeOld && view.segment(seg).lostRecords?.has(scl)) return 1;
   const missing = view.firstMissing(seg);
   if (missing === undefined || missing.lsn > scl) {
     return violation(field)`
@@ -77,7 +78,7 @@ function checkReportedScl(
     ${seg} reports SCL ${scl}, but does not hold LSN ${missing.lsn}
     given: R is LSN ${missing.lsn}, a record of group ${missing.pg} with back-link ${missing.prev}
     given: ${above && above !== missing && `S is LSN ${scl}, with back-link ${lsnText(above.prev)}`}
-    given: ${seg} holds its chain up to LSN ${end}
+    given: ${end !== undefined && `${seg} holds its chain up to LSN ${lsnText(end)}`}
     so: SCL ${scl} says that ${seg} holds every record of its group up to ${scl}
     so: R is one of them, and is not durable on ${seg}`;
 }
@@ -350,8 +351,10 @@ function firstUnapplied(view: View, seg: SegmentId): Lsn | undefined {
   const chain = view.chainOf(seg);
   const { applied } = view.segment(seg);
   const keepsBlocks = view.config.member(seg)?.kind === "full";
-  if (!keepsBlocks || chain === undefined || !applied.isKnown(chain)) return undefined;
-  return applied.firstMissing(chain)?.lsn;
+  if (!keepsBlocks || chain === undefined) return undefined;
+  if (applied.isKnown(chain)) return applied.firstMissing(chain)?.lsn;
+  if (view.hasForgotten) view.log.miss();
+  return undefined;
 }
 
 /** Only full segments keep blocks, so a record on tail segments alone reaches no block. */
@@ -480,7 +483,11 @@ function firstMissingOnSource(
   { from, upto }: EventOf<"baseline">,
 ): LogRecord | undefined {
   const chain = view.chainOf(from);
-  if (chain === undefined || !view.held(from).isKnown(chain)) return undefined;
+  if (chain === undefined) return undefined;
+  if (!view.held(from).isKnown(chain)) {
+    const old = view.oldMissing(from, upto);
+    return old && view.everHeld(from, old.lsn) ? undefined : old;
+  }
   let at = view.held(from).firstMissing(chain);
   // It may have lost since what it had when it was asked.
   while (at !== undefined && view.everHeld(from, at.lsn)) at = at.next;

@@ -173,6 +173,12 @@ export class RecordSet {
     return this.#upto;
   }
 
+  /** The LSN at which each gap begins, above one point and up to another. Call {@link tidy} first. */
+  gapsBetween(above: Lsn, upto: Lsn): Lsn[] {
+    const ends = [maxLsn(this.#upto, above), ...(this.#ranges ?? []).map((range) => range.upto)];
+    return ends.filter((end) => end >= above && end < upto).map((end) => end + 1n);
+  }
+
   /**
    * Drops what the LSN covers, and joins the records that the log does not keep into ranges.
    */

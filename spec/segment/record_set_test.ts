@@ -39,7 +39,7 @@ describe("a set of records", () => {
 describe("the records behind a gap that is never filled", () => {
   /** c1 lacks the second of 2,000 records, and gets each of the others `delay` records late. */
   function viewWithGap(kinds: string, step: number, delay = 0): View {
-    const view = new View(undefined, { every: 8, most: 32, run: 16 });
+    const view = new View(undefined, { recent: 8, most: 32, run: 16 });
     const take = (line: string) => {
       if (`declares,group,${kinds}`.includes(line.split(" ")[0]!)) {
         applyEvent(view, parseLine(line)!);

@@ -83,7 +83,7 @@ function violationsOf(
   events: readonly TraceEvent[],
   unseen: readonly EventKind[],
 ): string[] {
-  const checker = new TraceChecker(asked, new View(undefined, { every: 1 }));
+  const checker = new TraceChecker(asked, new View(undefined, { recent: 0 }));
   const kinds = all.filter((kind) => !unseen.includes(kind));
   const seen = events.filter(({ kind }) => (kinds as readonly string[]).includes(kind));
   [{ kind: "declares", kinds } as const, ...seen].forEach((event, at) =>

@@ -93,7 +93,7 @@ export function judgeScenarios(table: string): void {
         const withoutScns = !trace.includes("\nwrite ")
           ? trace
           : trace.replace(/(?<=commit-acked \S+) scn=\S+/g, "");
-        assertVerdicts(expected!, withoutScns, new View(undefined, { every: 1 }));
+        assertVerdicts(expected!, withoutScns, new View(undefined, { recent: 0 }));
       }
     });
   }

@@ -34,7 +34,8 @@ export const commitIsAnsweredOnce = defineInvariant({
 }, {
   "commit-acked"(view, { txn, scn }) {
     const finding = checkOneAnswer(view, txn, "acknowledged");
-    const known = view.commits.scnOf(txn);
+    const old = view.log.wentBackToForgotten ? undefined : view.commits.forgottenScnOf(txn);
+    const known = view.commits.scnOf(txn) ?? old;
     if (finding !== 1 || scn === undefined || known === undefined || scn === known) return finding;
     return violation("scn")`
       ${txn} is acknowledged with SCN ${scn}, but its SCN is ${known}

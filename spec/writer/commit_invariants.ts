@@ -396,7 +396,7 @@ function checkNotCutOff(
 
 /** Was an LSN given to no record, though those above and below it can be seen? */
 function isInNoRecord({ log, config }: View, lsn: Lsn): boolean {
-  return lsn > log.floor && lsn <= log.highest && log.record(lsn) === undefined &&
+  return log.record(lsn) === undefined && lsn > log.floor && lsn <= log.highest &&
     !config.groups.some(({ pg }) => log.mayPrecede(lsn, pg));
 }
 

@@ -186,6 +186,10 @@ export class Log {
   knowsCpls = false;
   /** Has a record been seen? */
   isStarted = false;
+  /** How often a record was asked for that is forgotten. */
+  misses = 0;
+  /** Did a recovery or a backtrack go back to a forgotten record? All was forgotten then. */
+  wentBackToForgotten = false;
   /** Its mini-transactions, where they are named. */
   readonly mtrs: MiniTransactions = new MiniTransactions();
   readonly #chains = new Map<PgId, GroupLog>();
@@ -247,6 +251,19 @@ export class Log {
   /** Was a record forgotten? */
   get hasForgotten(): boolean {
     return this.floor !== this.start;
+  }
+
+  /** A check needs a forgotten record, so it passes no condition: its verdict will say so. */
+  miss(): 0 {
+    this.misses++;
+    return 0;
+  }
+
+  /** Is the record with this LSN forgotten? If so, that counts as a miss. */
+  isForgotten(lsn: Lsn): boolean {
+    if (lsn > this.floor || lsn <= this.start) return false;
+    this.miss();
+    return true;
   }
 
   chain(pg: PgId): GroupLog | undefined {
@@ -344,7 +361,9 @@ export class Log {
   }
 
   #find(lsn: Lsn): LogRecord | undefined {
-    return this.#records.get(lsn) ?? (lsn < this.#packedUpto ? this.#unpack(lsn) : undefined);
+    const record = this.#records.get(lsn);
+    if (record !== undefined || this.isForgotten(lsn)) return record;
+    return lsn < this.#packedUpto ? this.#unpack(lsn) : undefined;
   }
 
   #unpack(lsn: Lsn): LogRecord | undefined {
@@ -387,6 +406,7 @@ export class Log {
   annul(from: Lsn, upto: Lsn): void {
     this.dropUndone();
     this.#removeAbove(from);
+    this.wentBackToForgotten ||= this.hasForgotten && this.floor >= from;
     if (this.floor > from) this.#annulForgotten(from);
     this.#noteAnnulled(upto);
   }

@@ -323,7 +323,7 @@ export const vdlIsACplAtOrBelowVcl = defineInvariant({
         so: ${lsn} is above ${vcl}`;
     }
     if (!view.log.isStarted) return 0;
-    if (lsn <= view.log.floor) return 1;
+    if (lsn <= view.log.start || view.log.isForgotten(lsn)) return 1;
     if (!view.log.record(lsn)?.cpl) return noCpl(`VDL is LSN ${lsn}`, lsn, "lsn");
     return vcl === undefined ? 0 : 1;
   },

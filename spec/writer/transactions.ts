@@ -6,6 +6,7 @@
 import { type Lsn, maxLsn, NO_LSN, type PageId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { LsnIndex } from "../sorted.ts";
+import { RecentNames } from "./view.ts";
 
 /** A transaction with changes in the log, as far as its end is not sure yet. */
 export interface TransactionFacts {
@@ -135,6 +136,8 @@ export class Transactions {
   tellsUndo: boolean;
   /** Does any of their records say which page it changes? */
   tellsPages: boolean;
+  /** Those whose commit records are forgotten. */
+  readonly oldCommits: RecentNames = new RecentNames();
 
   constructor(facts: Readonly<Record<TxnId, TransactionFacts>> = {}) {
     const known = Object.entries(facts);
@@ -151,6 +154,12 @@ export class Transactions {
   /** A transaction that has changed something. */
   get(txn: TxnId): Transaction | undefined {
     return this.#known.get(txn);
+  }
+
+  /** The transaction that made a change, if its end is not forgotten. `likely` saves the search. */
+  ownerOf(lsn: Lsn, likely?: TxnId): TxnId | undefined {
+    if (likely !== undefined && this.#known.get(likely)?.change(lsn)) return likely;
+    return this.#known.entries().find(([, one]) => one.change(lsn))?.[0];
   }
 
   /** The first that a recovery found under way and that was not rolled back since. */

@@ -6,6 +6,7 @@
 import { type Lsn, NO_LSN, type TxnId } from "../../model/basics.ts";
 import { SIX_COPIES } from "../example_traces.ts";
 import { defineInvariant, type Finding, type Violation, violation } from "../invariant.ts";
+import { lsnText } from "../lsn_text.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
 import type { Transaction } from "./transactions.ts";
 
@@ -39,16 +40,19 @@ export const uncommittedChangesAreUndone = defineInvariant({
     view.followUndo();
     const { transactions } = view;
     const { lsn, undoes } = event;
-    const record = view.log.record(undoes);
-    const txn = record?.txn ?? event.txn;
+    // The changes of a transaction that is under way are known, however old their records are.
+    const owner = undoes <= view.log.floor ? transactions.ownerOf(undoes, event.txn) : undefined;
+    const record = owner === undefined ? view.log.record(undoes) : undefined;
+    const txn = owner ?? record?.txn ?? event.txn;
     if (record?.commits !== undefined) {
       return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, undoes);
     }
-    const known = txn === undefined ? undefined : transactions.get(txn);
-    if (known === undefined) return 0;
-    if (known.commit !== undefined) {
-      return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known.commit);
+    if (txn === undefined) return 0;
+    const known = transactions.get(txn);
+    if (known?.commit !== undefined || hasOldCommit(view, txn)) {
+      return undoneAfterCommit(txn, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known?.commit);
     }
+    if (known === undefined) return 0;
     if (event.txn !== undefined && event.txn !== txn) {
       return violation("undoes")`
         LSN ${lsn} of ${event.txn} undoes LSN ${undoes}, a change of ${txn}
@@ -65,14 +69,17 @@ export const uncommittedChangesAreUndone = defineInvariant({
         so: to undo a change brings back what was there before it
         so: what was written or undone since LSN ${undone} is overwritten`;
     }
-    return checkUndoGoesBackwards(transactions, known, { lsn, txn: txn!, undoes });
+    return checkUndoGoesBackwards(transactions, known, { lsn, txn, undoes });
   },
-  "rolled-back"({ transactions, commits, log }, { txn }) {
+  "rolled-back"(view, { txn }) {
+    const { transactions, commits, log } = view;
     const known = transactions.get(txn);
     // A transaction of one record has no change but its commit record.
     const record = log.record(commits.scnOf(txn) ?? NO_LSN);
     const commit = record?.commits === txn ? record.lsn : known?.commit;
-    if (commit !== undefined) return undoneAfterCommit(txn, `${txn} is rolled back`, commit);
+    if (commit !== undefined || hasOldCommit(view, txn)) {
+      return undoneAfterCommit(txn, `${txn} is rolled back`, commit);
+    }
     if (known === undefined) return 0;
     const left = known.firstLeft(transactions.tellsPages);
     if (left === undefined || !transactions.tellsUndo) return 1;
@@ -108,10 +115,19 @@ function checkUndoGoesBackwards(
     so: when LSN ${later} is undone, what LSN ${undoes} had written is back`;
 }
 
-function undoneAfterCommit(txn: TxnId, what: string, scn: Lsn): Violation {
+/** Is its commit record forgotten, and surely still in the volume? */
+function hasOldCommit({ transactions, log }: View, txn: TxnId): boolean {
+  return transactions.oldCommits.has(txn) && !log.wentBackToForgotten;
+}
+
+/** Without `scn`: its commit record is forgotten. */
+function undoneAfterCommit(txn: TxnId, what: string, scn?: Lsn): Violation {
+  const [when, record] = scn === undefined
+    ? ["long before", "an old record"]
+    : [`with SCN ${lsnText(scn)}`, `LSN ${lsnText(scn)}`];
   return violation("txn")`
-    ${what}, which committed with SCN ${scn}
-    given: LSN ${scn} is the commit record of ${txn}, and no recovery annulled it
+    ${what}, which committed ${when}
+    given: ${record} is the commit record of ${txn}, and no recovery annulled it
     so: others may have seen what ${txn} did, and its client may know that it is durable
     so: it is undone all the same`;
 }

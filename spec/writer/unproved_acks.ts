@@ -53,7 +53,8 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
 /** What was written before the trace begins is taken to be durable, unless SCLs say otherwise. */
 function noteAckOfEarlierRecord(view: View, { txn, scn }: CommitRecord): void {
   if (view.log.isStarted && scn > view.log.start || view.config.size !== 1) return;
-  if (view.config.groups[0]!.isWriteQuorum((segment) => mayHaveHeld(view, segment, scn))) return;
+  const mayHaveHad = (seg: SegmentId) => hasReported(view, seg, scn) || isSilent(view, seg);
+  if (view.config.groups[0]!.isWriteQuorum(mayHaveHad)) return;
   view.commits.whyDoubted ??=
     `${txn} is acknowledged with an SCN from before the first \`write\`, ` +
     "and too many segments report a lower SCL";

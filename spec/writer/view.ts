@@ -297,6 +297,8 @@ export class Commits {
   readonly recent: AckedCommits = new AckedCommits();
   /** The first annulled range of which it cannot be told whether it had an acknowledged commit. */
   perhapsAnnulled: Annulment | undefined;
+  /** Was the SCN of a commit dropped that had no answer, or was reported as failed? */
+  hasDroppedScns = false;
   #pastScns = new Map<TxnId, PastScn>();
   #olderScns = new Map<TxnId, PastScn>();
   readonly #failedEarly = new Map<TxnId, Lsn>();
@@ -438,7 +440,7 @@ export class Commits {
 
   /** Its client was told that it did not commit. */
   refused(txn: TxnId): void {
-    const scn = this.scnOf(txn);
+    const scn = this.scnOf(txn) ?? this.forgottenScnOf(txn);
     if (scn !== undefined) this.#noteEarlyFailure(txn, scn);
     this.#open.delete(txn);
     this.#index?.update(txn);
@@ -490,6 +492,7 @@ export class Commits {
 
   #notePastScn(txn: TxnId, scn: PastScn): void {
     if (this.#pastScns.set(txn, scn).size < MIN_PAST_SCNS) return;
+    this.hasDroppedScns ||= this.#olderScns.size > 0;
     [this.#olderScns, this.#pastScns] = [this.#pastScns, new Map()];
   }
 
@@ -498,6 +501,7 @@ export class Commits {
     if (this.#failedEarly.size <= MAX_EARLY_FAILURES) return;
     const [oldest] = this.#failedEarly.keys();
     this.#failedEarly.delete(oldest!);
+    this.hasDroppedScns = true;
   }
 }
 

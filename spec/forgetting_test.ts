@@ -1,0 +1,147 @@
+import { assertEquals, assertGreater, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { locate } from "../traces/mod.ts";
+import { exampleTrace, THREE_COPIES } from "./example_traces.ts";
+import { OLD_RECORDS, ONLY_OLD_RECORDS } from "./forgetting.ts";
+import { invariants } from "./invariants.ts";
+import cases from "./testing/edge_cases.txt" with { type: "text" };
+import { examples } from "./testing/runs.ts";
+import { STORES, Trial } from "./testing/simulators/trials.ts";
+import { assertVerdict, forEachSegment, verdictOn } from "./testing/verdicts.ts";
+import { TraceChecker, type Verdict } from "./trace_checker.ts";
+import { RECENT_RECORDS, View } from "./view.ts";
+
+/** The verdicts of a judge that forgets all it may at each write, or nothing. */
+function verdictsOn(trace: string, recent: number): Verdict[] {
+  const checker = new TraceChecker(invariants, new View(undefined, { recent }));
+  for (const { event, line } of locate(trace)) {
+    checker.view.writesUntilForgetting = recent;
+    checker.take(event, line);
+  }
+  return checker.finish();
+}
+
+const admitsForgetting = ({ leansOn, unjudged }: Verdict) =>
+  leansOn?.includes(OLD_RECORDS) || unjudged === ONLY_OLD_RECORDS;
+
+/** Forgetting may cost a verdict if the report says so. It turns none into its opposite. */
+function assertOnlyAdmittedLosses(traces: readonly string[]): void {
+  let admitted = 0;
+  for (const trace of traces) {
+    const whole = verdictsOn(trace, Infinity);
+    for (const [nth, forgetful] of verdictsOn(trace, 0).entries()) {
+      const { verdict, inDoubt, invariant: { code } } = whole[nth]!;
+      if (admitsForgetting(forgetful)) admitted++;
+      if (forgetful.inDoubt || admitsForgetting(forgetful)) continue;
+      if (verdict !== "violated" && !inDoubt && forgetful.verdict !== "violated") continue;
+      assertEquals(forgetful.verdict, verdict, `${code} on\n${trace}`);
+    }
+  }
+  assertGreater(admitted, 0);
+}
+
+describe("a judge that forgets at once has the same verdicts, or says what it has forgotten", () => {
+  it("on the examples of the invariants, and on the edge cases", () => {
+    assertOnlyAdmittedLosses([
+      ...invariants.flatMap(({ validTrace, violatingTrace }) => [validTrace, violatingTrace]),
+      ...cases.split("\n\n").map((text) =>
+        `${/^trace /m.test(text) ? "" : "trace version=1 clock=order\n"}${text}\n`
+      ),
+    ]);
+  });
+
+  it("on simulated runs, with and without faults", () => {
+    assertOnlyAdmittedLosses(
+      Object.values(STORES).flatMap((store) =>
+        [undefined, ...store.faults].flatMap((fault) =>
+          Array.from(
+            { length: examples(50, 3) },
+            (_, seed) => new Trial({ store, seed: seed + 1, clock: "order", fault }).trace,
+          )
+        )
+      ),
+    );
+  });
+});
+
+describe("after thousands of commits", () => {
+  const LAST = 3 * RECENT_RECORDS;
+  const commits = (holders = "a1 b1 c1", report = "store", first = 1) =>
+    Array.from({ length: LAST - first + 1 }, (_, nth) => nth + first).flatMap((lsn) => [
+      `write lsn=${lsn} pg=p0 prev=${lsn - 1} page=x txn=t${lsn} cpl commit`,
+      ...forEachSegment(report, holders, `lsn=${lsn}`),
+    ]);
+  const writes = commits().filter((line) => line.startsWith("write"));
+  const next = `write lsn=${LAST + 1} pg=p0 prev=${LAST}`;
+  const check = (expected: string, code: string, kinds: string, ...lines: string[]) =>
+    assertVerdict(expected, code, `write,store,${kinds}`, THREE_COPIES, ...commits(), ...lines);
+
+  it("the first of them is not rolled back", () => {
+    check(
+      "t1 is rolled back, which committed long before",
+      "U1",
+      "rolled-back",
+      "rolled-back txn=t1",
+    );
+    check("which committed long before", "U1", "rolled-back", `${next} txn=t1 undoes=1`);
+  });
+
+  it("a change from before them is undone by a record that names no transaction", () => {
+    const change = ["write lsn=1 pg=p0 prev=0 page=y txn=long cpl"];
+    const { verdict, leansOn } = verdictOn(
+      "U1",
+      "write,store,rolled-back",
+      ...[THREE_COPIES, ...change, ...forEachSegment("store", "a1 b1 c1", "lsn=1")],
+      ...commits("a1 b1 c1", "store", 2),
+      ...[`${next} page=y undoes=1`, "rolled-back txn=long"],
+    );
+    assertEquals([verdict, leansOn], ["holds", []]);
+  });
+
+  it("a backtrack to the first ones does not pass its target", () => {
+    check("past LSN 2", "B1", "backtrack", "backtrack target=2 actual=1");
+  });
+
+  it("a copy that came back empty neither reports the old SCL, nor answers, nor is a source", () => {
+    const lost = "disk-loss node=a1";
+    check("does not hold LSN", "L2", "scl,disk-loss", lost, `scl seg=a1 lsn=${LAST}`);
+    check("does not hold LSN", "P3", "read,disk-loss", lost, `read page=x at=${LAST} seg=a1`);
+    const joined = "group pg=p0 members=a1@A,b1@B,c1@C,d1@C write=3/all read=2/all";
+    check("does not hold", "G4", "baseline", joined, `baseline seg=a1 from=d1 upto=${LAST}`);
+  });
+
+  it("one that only emptied copies had reported is still in doubt", () => {
+    const first = [
+      ...["write lsn=1 pg=p0 prev=0 txn=t1 cpl commit", "scl seg=a1 lsn=1"],
+      ...["group pg=p0 members=a1@A,b2@B,c2@C write=2/all read=2/all", "scl seg=b2 lsn=1"],
+      "commit-acked txn=t1",
+    ];
+    const lines = [THREE_COPIES, ...first, ...commits("a1 b2 c2", "scl", 2)];
+    const { unjudged } = verdictOn("C2", "write,scl,commit-acked", ...lines);
+    assertStringIncludes(unjudged!, "came back empty");
+  });
+
+  it("old records that are spread over the copies that are left are not lost", () => {
+    const refill = writes.map((_, nth) =>
+      `gossip seg=${nth === 0 ? "a1" : "b1"} from=c1 lsn=${nth + 1}`
+    );
+    const losses = ["disk-loss node=a1", "disk-loss node=b1", ...refill, "disk-loss node=c1"];
+    const trace = exampleTrace(
+      "write,store,gossip,disk-loss,commit-acked",
+      ...[THREE_COPIES, ...commits(), ...losses, `commit-acked txn=t${LAST}`],
+    );
+    const d1 = (recent: number) =>
+      verdictsOn(trace, recent).find(({ invariant }) => invariant.code === "D1")!.violations;
+    assertEquals([d1(0), d1(Infinity)], [0, 0]);
+  });
+
+  it("a clone that is read as of an old point holds, provided that the line is right", () => {
+    const source = writes.flatMap((
+      line,
+      nth,
+    ) => [`${line} volume=v1`, `vdl lsn=${nth + 1} volume=v1`]);
+    const clones = [`clone of=v1 as=v2 at=${LAST}`, "clone of=v1 as=v3 at=2"];
+    const { verdict, leansOn } = verdictOn("K2", "write,vdl,clone", ...source, ...clones);
+    assertEquals([verdict, leansOn], ["holds", [OLD_RECORDS]]);
+  });
+});
