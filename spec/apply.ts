@@ -18,10 +18,10 @@ import {
   highestExposedVdl,
   invalidRangeAt,
   invalidRangeOf,
-  isDroppedSince,
   isFormerWriter,
   isFromOldMembership,
   isLateEvent,
+  isOvertaken,
   lastValidLsn,
   loseDisk,
   noteTakeover,
@@ -368,8 +368,8 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
 function applyLateEvent(view: View, event: TraceEvent): void {
   const { terms } = view;
   if (terms !== undefined && "seg" in event && "lsn" in event) {
-    const isDropped = event.kind === "ack" && isDroppedSince(view, event);
-    const isNews = !isDropped && terms.hold(event.seg!, event.lsn!);
+    const isNews = !(event.kind === "ack" && isOvertaken(view, event)) &&
+      terms.hold(event.seg!, event.lsn!);
     // The segment has already reported an SCL up to where the logs diverge.
     if (terms.areUsed && !isNews && (event.kind === "scl" || event.kind === "ack")) return;
   }

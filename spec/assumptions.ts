@@ -12,6 +12,18 @@ import { highestPromised } from "./recovery/elections.ts";
 import { hasLsn, nameRecords } from "./recovery/record_names.ts";
 import type { View } from "./view.ts";
 
+/** What is taken for granted where a report fits several records. */
+export const MATCHED_BY_ORDER =
+  "of several records with one LSN, a copy reports that of the latest leader: its epoch is not shown";
+
+/** The same where a record tells no term. */
+export const GUESSED_TERM =
+  "a writer that goes on from an earlier record is a new leader: its `write` tells no `vepoch`";
+
+/** The same where nothing tells which group has a commit. */
+export const GROUPS_UNSEEN =
+  "commits of a volume of several groups wait for their quorums: no `write` is shown";
+
 /** What a verdict on the invariant takes for granted in one view, each in a sentence. */
 function* assumptionsIn(view: View, { code, needs, on }: Invariant): Generator<string> {
   const seesVdl = view.isVisible("vdl");
@@ -34,9 +46,13 @@ function* assumptionsIn(view: View, { code, needs, on }: Invariant): Generator<s
   if (assumesLatest && on.some(hasLsn) || holdsWithStaleLeader) {
     yield "a new leader has the latest record of its voters: a `recovery` has no `by`";
   }
-  if (looksAtCopies && view.terms?.hasMatchedByOrder) {
-    yield "of several records with one LSN, a copy reports that of the latest leader: its epoch is not shown";
+  if (looksAtCopies && view.terms?.matchedByOrder.size) {
+    yield MATCHED_BY_ORDER;
   }
+  if (view.terms?.hasGuessedTerm && needs.flat().includes("write")) yield GUESSED_TERM;
+  const isOfGroups = view.config.size > 1 && view.commits.ackedCount > 0 &&
+    !view.isVisible("write");
+  if (looksAtCopies && on.includes("commit-acked") && isOfGroups) yield GROUPS_UNSEEN;
   if (code === "D1" && view.config.groups.some(({ isDegraded }) => isDegraded)) {
     yield "no further AZ is lost: a group has given up one";
   }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { SegmentId } from "../model/basics.ts";
+import { NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 import type { Invariant } from "./invariant.ts";
 import { unseenRecord } from "./quorum/durability.ts";
@@ -58,7 +58,8 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
   if (isLikeAurora && mayRestOnHoles(code, view, event)) return () => HOLES;
   const isOfSegment = OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl";
-  if (isOfSegment && terms?.hasMatchedByOrder) return () => DEPOSED_SENDER;
+  if (isOfSegment && terms?.matchedByOrder.size) return () => DEPOSED_SENDER;
+  if (OF_QUORUMS.includes(code) && mayRestOnMismatch(view, event)) return () => DEPOSED_SENDER;
   const needsOwnCopy = OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event);
   const followsGuess = terms?.hasGuessedTerm && code !== "C3";
   return () => {
@@ -68,6 +69,14 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
       terms?.hasUnmatchedEpoch && event.kind !== "write";
     return followsGuess && isGuessWeak ? OTHER_TERMS : undefined;
   };
+}
+
+/** Would the quorum be met with segments that only seem to have the records of another leader? */
+function mayRestOnMismatch(view: View, event: TraceEvent): boolean {
+  const { terms } = view;
+  const diverged = [...terms?.matchedByOrder ?? []].filter((seg) => terms!.divergedAt(seg));
+  return diverged.length > 0 && KINDS_OF_DURABLE.includes(event.kind) &&
+    mayBeRightWith(diverged, view, event);
 }
 
 /** Would the quorum be met with the writer, which is a member and sends no acks to itself? */
@@ -117,6 +126,6 @@ export function mayRestOnHoles(code: string, view: View, event: TraceEvent): boo
   const record = view.firstNotDurable(event.kind === "pgcl" ? event.pg : undefined);
   if (record === undefined) return !view.isVisible("write");
   return view.config.group(record.pg)?.isWriteQuorum((segment) =>
-    view.everHeld(segment, record.lsn) || !view.holds(segment, record.prev)
+    view.everHeld(segment, record.lsn) || (view.chainEnd(segment) ?? NO_LSN) < record.prev
   ) ?? false;
 }

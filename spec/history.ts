@@ -14,13 +14,14 @@ import { LSN_BITS, plainLsn, type PointEvent } from "./recovery/terms.ts";
 import type { AnnulledRange, Takeover } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/record_set.ts";
 import type { View } from "./view.ts";
+import type { LogRecord } from "./writer/log.ts";
 
 /** Does an event come too late to change anything? */
 export function isLateEvent(view: View, event: TraceEvent): boolean {
   switch (event.kind) {
     case "write":
-      return isFromFormerWriter(view, event) ||
-        view.terms?.election === undefined && view.terms?.isAbsent(event.lsn) === true;
+      return view.terms?.election === undefined &&
+        (isFromFormerWriter(view, event) || view.terms?.isAbsent(event.lsn) === true);
     case "ack":
       return isLateAck(view, event) ||
         isFromOldMembership(view, event) ||
@@ -126,8 +127,9 @@ export function isLateAck(view: View, event: EventOf<"ack">): boolean {
   return vepoch !== undefined && vepoch < view.recoveries.vepoch || isFromFormerWriter(view, event);
 }
 
-/** Has a segment truncated or replaced a record since it sent this ack of it? */
-export function isDroppedSince(view: View, { seg, lsn }: EventOf<"ack">): boolean {
+/** Is more known of a segment than this ack tells: that it has the record, or has dropped it since? */
+export function isOvertaken(view: View, { seg, lsn }: EventOf<"ack">): boolean {
+  if (view.terms?.absent(lsn)?.holders.has(seg)) return true;
   const { vepoch = 0 } = view.segment(seg).knownAnnulments ?? {};
   const absent = view.terms?.absentRangeAt(lsn);
   if (absent === undefined) return vepoch >= (view.recoveries.annulling(lsn)?.vepoch ?? Infinity);
@@ -237,15 +239,20 @@ export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"
   if (view.terms !== undefined) {
     view.terms.tellTruncations = true;
     view.terms.follow(seg, plainLsn(from));
-    // A truncation ordered by an earlier leader drops no record of the current leader.
-    if (view.terms.areUsed && vepoch < view.recoveries.vepoch) {
+    // A leader truncates no record of its own term or a later one.
+    const isOlder = ({ lsn }: LogRecord) => lsn >> LSN_BITS < vepoch && view.holds(seg, lsn);
+    if (view.terms.areUsed && vepoch < view.recoveries.vepoch && !annulled.some(isOlder)) {
       // Its last SCL may have been taken for one, though.
       segment.mayReportLess ||= segment.scl > from;
       return;
     }
   }
   const dropped = annulled.map(({ lsn }) => lsn).filter((lsn) => segment.held.has(lsn));
-  segment.truncate({ from, to }, dropped, chain?.endUpto(from) ?? NO_LSN);
+  segment.truncate(
+    { from, to },
+    dropped,
+    chain?.endUpto(from) ?? endWithoutLog(view, from) ?? NO_LSN,
+  );
   view.reportedScls.truncate(seg, { from, to });
   // An SCL above the range covered the records within it, too: now there is a gap.
   const held = view.held(seg);
@@ -383,13 +390,17 @@ function rewindToUnknown(view: View, actual: Lsn, top: Lsn): BacktrackResult {
 }
 
 function cutSegments(view: View, above: Lsn): void {
-  // Where no record is shown, the point is one of the only group.
-  const end = view.config.size === 1 && !view.log.isStarted ? above : undefined;
+  const end = endWithoutLog(view, above);
   for (const segment of everySegment(view)) {
     view.segment(segment).cut(above, view.chainOf(segment)?.end ?? end);
     view.acks.of(segment).cut(above);
   }
   view.reportedScls.cut(above);
+}
+
+/** Where no record is shown, a point is the LSN of a record of the only group. */
+function endWithoutLog({ config, log }: View, point: Lsn): Lsn | undefined {
+  return config.size === 1 && !log.isStarted ? point : undefined;
 }
 
 /** The records that segments reported to hold, to the writer or to anyone. */

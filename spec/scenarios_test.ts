@@ -202,7 +202,7 @@ describe("a new leader may go on from an earlier record", () => {
       commit 1/1 0 t; hold a 1/1; recover b,c 2 0 1/FFFF; recover a,c 3 1/1 2/FFFF
       record 3/2 1/1; hold a,c 3/2; acked t 1/1
 
-    that it holds itself, though the leader before it gave that LSN again: no violation, D1 holds
+    that it holds itself, though the leader before it gave that LSN again: no violation
       terms; commit 1 0 t by=a; hold a 1; epoch b,c 2; commit 1 0 u by=c; hold c 1; epoch a,b 3
       commit 2 1 v by=a; hold a,b 2; acked t 1; acked v 2
 

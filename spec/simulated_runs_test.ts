@@ -1,7 +1,12 @@
 import { assert, assertEquals, fail } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { invariants } from "./invariants.ts";
+import { CLOCKS as CLOCKS_DISAGREE } from "./testing/clock_verdicts.ts";
+import { findsKindOrder } from "./testing/kind_orders.ts";
 import { examples } from "./testing/runs.ts";
+import { Dice } from "./testing/simulators/run.ts";
 import { type Plan, STORES, Trial } from "./testing/simulators/trials.ts";
+import type { Verdict } from "./trace_checker.ts";
 
 /** So many runs of each store, and of each fault. By wall clocks, many orders are tried for each. */
 const RUNS = {
@@ -68,6 +73,21 @@ for (const [name, store] of Object.entries(STORES)) {
     it("are not called violated without a fault", () => assertNoFalseVerdict(correct()));
 
     it("are not said to keep what a fault broke", () => assertNoFalseVerdict(faulty()));
+
+    it("are called violated by wall clocks only where a search finds no order to excuse it", () => {
+      const trials = store.faults.flatMap((fault) =>
+        trialsOf({ store, clock: "wall", fault, steps: 20 }, examples(6, 2))
+      );
+      const excused = (isAsked: (verdict: Verdict) => boolean) =>
+        trials.values().flatMap(({ trace, verdicts, plan }) =>
+          invariants.filter((invariant, nth) =>
+            isAsked(verdicts[nth]!) && findsKindOrder(trace, invariant, new Dice(plan.seed))
+          ).map(({ code }) => `${code} with seed ${plan.seed}, ${plan.fault}`)
+        );
+      assertEquals([...excused(({ verdict }) => verdict === "violated")], []);
+      // The search is no blind one: it finds such orders where the judge has.
+      assert(excused(({ unjudged }) => CLOCKS_DISAGREE.test(unjudged ?? "")).some(Boolean));
+    });
 
     it("are said to lose no commit in 40% or more of the correct ones", () => {
       assertShare(correct(), 0.4, (trial) => trial.verdictOn("D1") === "holds");

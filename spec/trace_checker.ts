@@ -213,9 +213,14 @@ export class TraceChecker {
     return this.#shownViolated().flatMap(({ found, doubt }) => doubt?.() ? [] : found!);
   }
 
-  /** The codes of those invariants, and of the ones whose violation is in doubt. */
-  get suspected(): ReadonlySet<string> {
-    return new Set(this.#shownViolated().map(({ invariant }) => invariant.code));
+  /** The invariants that are violated unless something unrecorded sets them right: why, by code. */
+  get doubts(): ReadonlyMap<string, string> {
+    return new Map(
+      this.#shownViolated().flatMap((result) => {
+        const why = doubtText(result);
+        return why === undefined ? [] : [[result.invariant.code, why]];
+      }),
+    );
   }
 
   #shownViolated(): InvariantResult[] {
@@ -304,7 +309,8 @@ export class TraceChecker {
   }
 
   #verdict(result: InvariantResult): Verdict {
-    const { invariant, check: _, found, doubt, hasMissedRecords, ...counts } = result;
+    const { invariant, found, hasMissedRecords, checks, violations } = result;
+    const counts = { checks, violations };
     const lacks = this.#lacking(invariant);
     if (lacks.length > 0) {
       const unjudged = this.#whyNotShown(lacks[0]!);
@@ -314,14 +320,8 @@ export class TraceChecker {
     }
     const leansOn = assumptionsOf(invariant, this.#allViews());
     const inDoubt = { invariant, ...counts, verdict: "unjudged", inDoubt: true } as const;
-    const why = doubt?.();
-    if (why !== undefined) {
-      return {
-        ...inDoubt,
-        violations: 0,
-        unjudged: `line ${found!.line} violates it unless ${why}`,
-      };
-    }
+    const why = doubtText(result);
+    if (why !== undefined) return { ...inDoubt, violations: 0, unjudged: why };
     if (found !== undefined) return { invariant, ...counts, verdict: "violated", found, leansOn };
     if (invariant.assumesNewLsns && this.#isInDoubt) {
       return { ...inDoubt, unjudged: TERMS_NOT_TOLD };
@@ -377,6 +377,11 @@ export class TraceChecker {
       ? `the trace has no ${on.join(" or ")}`
       : `no ${shown.join(" or ")} of the trace put it to the test`;
   }
+}
+
+function doubtText({ found, doubt }: InvariantResult): string | undefined {
+  const why = doubt?.();
+  return why && `line ${found!.line} violates it unless ${why}`;
 }
 
 /** Why an invariant that some reading does not violate cannot be said to hold in all. */

@@ -20,6 +20,7 @@ import { abandonReadings, chooseRecord } from "./readings.ts";
 import {
   heldAt,
   isInLog,
+  isWritten,
   likeliestRecord,
   MAX_INDEX,
   nameRecords,
@@ -54,8 +55,7 @@ function noteRequestEpoch(view: View, terms: Terms, event: TraceEvent): void {
     // By the guess, the leader of that epoch sends a record that only another one wrote.
     const name = terms.nameIn(vepoch, lsn);
     const isOfAnother = terms.isAbsent(name) || terms.absentAt(lsn).length > 0;
-    const isWritten = terms.isAbsent(name) ? terms.absent(name) !== undefined : isInLog(view, name);
-    terms.hasUnmatchedEpoch ||= isOfAnother && !isWritten;
+    terms.hasUnmatchedEpoch ||= isOfAnother && !isWritten(view, name);
   }
   const { requestEpochs } = terms;
   if (terms.hasGuessedTerm && !view.isVisible("volume-epoch") && !view.isVisible("recovery")) {
@@ -140,6 +140,10 @@ function noteLeader(view: View, event: EventOf<"write">): void {
   if (!view.terms?.areUsed && hasOtherTermInLsn(view, event) && view.recoveries.vepoch === 0) {
     view.terms = new Terms("declared", true);
   }
+  if (!view.log.isStarted && !view.isVisible("recovery") && isFromFormerWriter(view, event)) {
+    // Its successor came before there was a log to take over.
+    (view.terms ??= new Terms("undeclared")).replaceLeader();
+  }
   const { terms } = view;
   if (terms === undefined) return;
   if (terms.use === "undeclared") {
@@ -182,7 +186,10 @@ function noteLeader(view: View, event: EventOf<"write">): void {
 
 /** Does another writer go on from a record that was set aside, or is it the one that was promoted? */
 function contestsGuess(view: View, terms: Terms, { by, prev }: EventOf<"write">): boolean {
-  if (by === undefined || by === view.lastWriteBy) return false;
+  if (by === undefined) {
+    return terms.absentAt(prev).length > 0 && !isInLog(view, terms.nameOf(prev));
+  }
+  if (by === view.lastWriteBy) return false;
   const wasDeposed = (terms.epochOf(by) ?? terms.vepoch) < terms.vepoch;
   return terms.absentAt(prev).length > 0 || wasDeposed && by === view.instances.writer;
 }
@@ -198,6 +205,11 @@ function ownEpochOf(view: View, terms: Terms, event: EventOf<"write">): number |
   if (vepoch !== undefined || by === undefined || view.isVisible("recovery")) return vepoch;
   const opened = view.instances.vepoch > 0 ? terms.epochOf(by) ?? 0 : 0;
   const entered = view.config.wasSegment(by) ? view.points.epoch(`volume on ${by}`) : 0;
+  // A writer that has entered no epoch, while another leads in the latest, is the first leader.
+  const isFirst = opened + entered === 0 && terms.vepoch > 1 &&
+    terms.vepoch === view.highestEpoch && terms.wasLedByAnother(by, terms.vepoch) &&
+    view.isVisible("volume-epoch");
+  if (isFirst) return 1;
   return Math.max(opened, terms.wasLedByAnother(by, entered) ? 0 : entered) || undefined;
 }
 
@@ -297,10 +309,13 @@ function predecessorOf(view: View, terms: Terms, event: EventOf<"write">): Lsn {
   }
   const [own] = by !== undefined && view.config.wasSegment(by) ? heldAt(view, prev, [by]) : [];
   const latest = likeliestRecord(view, terms, prev);
-  const possible = view.areHoldersVisible()
+  // Acks may still be on their way, so they do not tell what a segment has now.
+  const isUpToDate = view.isVisible("store") || view.isVisible("scl");
+  if (own !== undefined && isUpToDate) return own;
+  const possible = isUpToDate
     ? heldAt(view, prev, view.config.group(pg)?.segments ?? [])
-    : terms.absentAt(prev);
-  return own ?? chooseRecord(view, `write ${terms.vepoch} ${terms.takeovers}`, latest, possible);
+    : [latest, ...terms.absentAt(prev)];
+  return chooseRecord(view, `write ${terms.vepoch} ${terms.takeovers}`, own ?? latest, possible);
 }
 
 const KINDS_TELLING_OF_LEADERS = ["recovery", "volume-epoch", "open", "promote"] as const;

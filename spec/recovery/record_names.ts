@@ -106,6 +106,12 @@ export function isInLog({ log, terms }: View, name: Lsn): boolean {
   return log.record(name) !== undefined;
 }
 
+/** Is it the name of a record, whether the present leader has it or not? */
+export function isWritten(view: View, name: Lsn): boolean {
+  const terms = view.terms!;
+  return terms.isAbsent(name) ? terms.absent(name) !== undefined : isInLog(view, name);
+}
+
 function anyNameOf(terms: Terms, lsn: Lsn): Lsn {
   return terms.absentAt(lsn).at(-1) ?? terms.nameOf(lsn);
 }
@@ -189,7 +195,11 @@ function recordOn(
   };
   const { vepoch } = event as Partial<EventOf<"store">>;
   if (vepoch !== undefined) {
-    if (vepoch <= terms.vepoch) return terms.nameIn(vepoch, lsn);
+    if (vepoch <= terms.vepoch) {
+      const name = terms.nameIn(vepoch, lsn);
+      // Of a leader that never wrote, it is not known which log it had.
+      return terms.hasBegun(vepoch) || isWritten(view, name) ? name : own ?? names.at(-1) ?? name;
+    }
     const { writer = "", vepoch: opened } = view.instances;
     const isWriterKnown = vepoch === opened && view.config.wasSegment(writer);
     return heldAt(view, lsn, isWriterKnown ? [writer] : [])[0] ?? fromNewLeader(`in ${vepoch}`);
@@ -198,8 +208,9 @@ function recordOn(
   if (own !== undefined && event.kind === "scl" && view.isVisible("store")) return own;
   const old = recordOfLateSegment(view, segment, lsn, own);
   if (old !== undefined) return old;
-  terms.hasMatchedByOrder ||= names.length > 0 && likeliest === here &&
-    view.points.epoch(`volume on ${segment}`) === 0;
+  if (names.length > 0 && likeliest === here && view.points.epoch(`volume on ${segment}`) === 0) {
+    terms.matchedByOrder.add(segment);
+  }
   return terms.leader === "replaced"
     ? fromNewLeader(`on ${segment} ${terms.takeovers}`)
     : likeliest;

@@ -112,8 +112,8 @@ export class Terms {
   inferredEpoch: number | undefined = undefined;
   /** Are truncations recorded? Where LSNs hold their term: has one been seen? */
   tellTruncations = false;
-  /** Did only the order of lines tell which of several records a segment means? */
-  hasMatchedByOrder = false;
+  /** The segments of which only the order of lines told which of several records they mean. */
+  readonly matchedByOrder = new Set<SegmentId>();
   /** The points that each node has announced under the present leader. */
   readonly announced = new AnnouncedPoints();
   /** Was a writer taken for a new leader, though no line tells its term? */
@@ -177,6 +177,11 @@ export class Terms {
     let part = this.#beginnings.findLast((each) => each.vepoch <= vepoch)?.part;
     while (part !== undefined && part.from >= lsn) part = part.below;
     return part === undefined ? lsn : part.term | lsn;
+  }
+
+  /** Is it known with which log the leader of a volume epoch began? */
+  hasBegun(vepoch: number): boolean {
+    return vepoch <= 1 || this.#beginnings.some((each) => each.vepoch === vepoch);
   }
 
   /** The volume epoch of the present leader; 0 before the first election. */

@@ -312,4 +312,21 @@ describe("a violation that rests on a guessed term", () => {
     assertEquals(verdict, "unjudged");
     assertMatch(unjudged!, /line 7 violates it unless writers have other terms/);
   });
+
+  it("is in doubt if it is so in one order, be the trace kept whole or not", () => {
+    const trace = mergedTrace([
+      "group pg=g members=a,b write=2/all read=1/all",
+      "write lsn=24 pg=g prev=0 txn=t1 cpl commit by=a t=0",
+      ...["a", "b"].map((seg) => `scl seg=${seg} lsn=24 by=${seg} t=1000`),
+      "commit-acked txn=t1 scn=24 by=a t=2000",
+      "write lsn=48 pg=g prev=24 cpl by=a t=3000",
+      // If this is before the line above, `a` writes on: `old` may be the deposed one.
+      "write lsn=16 pg=g prev=0 cpl by=old t=3100",
+    ], 300).replace("error=300", "error=300 terms");
+    const d1 = invariants.filter(({ code }) => code === "D1");
+    for (const kept of [undefined, 2]) {
+      assertMatch(verdictsOn(trace, d1, kept)[0]!.unjudged!, /unless writers have other terms/);
+    }
+    assertEquals(verdictsOn(trace.replace("t=3100", "t=3400"), d1)[0]!.verdict, "violated");
+  });
 });

@@ -170,7 +170,9 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** A verdict stands unless a line came too late to be tried where it may have happened. */
   doubt({ invariant: { code }, found }: Verdict): string | undefined {
     const late = this.#late.doubt(found);
-    if (found !== undefined && late === undefined) return undefined;
+    if (found !== undefined && late === undefined) {
+      return this.#checkers.map(({ doubts }) => doubts.get(code)).find(Boolean);
+    }
     const own = this.#doubts.get(code);
     const hint = found && this.#violated.get(code)?.hint(true, this.#error) || "";
     const doubt = own === undefined || hint !== ""

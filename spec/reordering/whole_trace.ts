@@ -64,6 +64,8 @@ interface Disagreement {
   readonly isAgreed: boolean;
   /** The lines that break it in every order; none if each breaks it at another line. */
   readonly always: ReadonlySet<number>;
+  /** Why the violation is in doubt in one of the orders. */
+  readonly doubt?: string | undefined;
 }
 
 /** Judges a trace once it is complete. */
@@ -109,7 +111,7 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
     const doubtful = () => this.#asked.filter(({ code }) => found.get(code)?.isAgreed === false);
     for (const settle of [blamedForRivals, blamedByProof]) {
       for (const [code, always] of settle(doubtful(), orders)) {
-        found.set(code, { ...found.get(code)!, isAgreed: true, always });
+        found.set(code, { ...found.get(code)!, isAgreed: true, always, doubt: undefined });
       }
     }
     this.#settlement = new Settlement(parts, doubtful(), { upto: this.#error });
@@ -137,7 +139,7 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
   /** Where the orders disagree, and how exact the clocks would have to be. */
   doubt({ invariant: { code }, verdict, inDoubt }: Verdict): string | undefined {
     const found = this.#found.get(code);
-    if (found === undefined || verdict === "violated") return undefined;
+    if (found === undefined || verdict === "violated") return found?.doubt;
     // Where the orders agree, the clocks are not what is in doubt.
     if (found.isAgreed && inDoubt) return undefined;
     return disagreementAt(found.line) + (found.isAgreed ? "" : this.#hint(code, found.line));
@@ -236,14 +238,15 @@ class OrderSearch<L extends MovableLine> {
       const open = asked.filter(({ code }) => found.get(code)?.isAgreed ?? turn < count);
       if (open.length === 0) break;
       const suspects = (code: string) => this.all ? undefined : found.get(code)?.always;
-      const { broken, cost } = brokenIn(order, open, suspects);
+      const { broken, doubts, cost } = brokenIn(order, open, suspects);
       spent += cost;
       for (const [code, lines] of broken) {
         const known = found.get(code);
         const [line] = known ? [known.line] : lines;
         if (line === undefined) continue;
         const isAgreed = lines.size > 0 && (turn === 0 || known !== undefined);
-        found.set(code, { line, isAgreed, always: known?.always.intersection(lines) ?? lines });
+        const always = known?.always.intersection(lines) ?? lines;
+        found.set(code, { line, isAgreed, always, doubt: known?.doubt ?? doubts.get(code) });
       }
     }
     for (const invariant of this.all ? [] : asked) {
@@ -372,7 +375,7 @@ function brokenIn(
   order: Order,
   asked: readonly Invariant[],
   suspects?: (code: string) => ReadonlySet<number> | undefined,
-): { broken: Blamed; cost: number } {
+): { broken: Blamed; doubts: ReadonlyMap<string, string>; cost: number } {
   const broken = new Map(asked.map(({ code }) => [code, new Set<number>()]));
   let [now, cost] = [0, 0];
   const checker = new TraceChecker(asked.map((invariant) => {
@@ -393,9 +396,10 @@ function brokenIn(
     checker.take(event, line);
     cost += 1 + (checker.view.reading?.others.length ?? 0);
   }
-  const { suspected } = checker;
-  for (const [code, lines] of broken) if (!suspected.has(code)) lines.clear();
-  return { broken, cost };
+  const { violations, doubts } = checker;
+  const violated = new Set(violations.map(({ invariant }) => invariant.code));
+  for (const [code, lines] of broken) if (!violated.has(code) && !doubts.has(code)) lines.clear();
+  return { broken, doubts, cost };
 }
 
 /** Every order of the whole trace, or undefined if these are too many. */

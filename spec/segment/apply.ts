@@ -36,7 +36,7 @@ export function applyScl(view: View, event: EventOf<"scl">): void {
   }
   const isLower = lsn < copy.scl;
   // Before it has any record, its SCL is 0 without a line.
-  copy.hasRepeatedScl ||= lsn === NO_LSN && !isLower && view.log.isStarted;
+  copy.hasRepeatedScl ||= lsn === NO_LSN && !isLower && view.highestLsn > NO_LSN;
   copy.announce(lsn);
   view.reportedScls.report(seg, lsn);
   if (isLower) noteLoweredScl(view);

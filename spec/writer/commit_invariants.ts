@@ -55,8 +55,8 @@ export const ackWaitsForVdl = defineInvariant({
     const vdl = view.knownVdl();
     if (scn === undefined || vdl === undefined || async) return 0;
     // What a replaced writer announces is not kept: its VDL may be as high as the segments allow.
-    if (scn > vdl && isFromFormerWriter(view, event) && scn <= (view.durableCpl() ?? NO_LSN)) {
-      return 0;
+    if (scn > vdl && isFromFormerWriter(view, event)) {
+      if (!view.isVisible("write") || scn <= (view.durableCpl() ?? NO_LSN)) return 0;
     }
     // What lies before the first record is only taken to be durable.
     if (scn <= view.log.start && !view.isVisible("vdl")) return 0;

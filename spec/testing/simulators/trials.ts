@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { GROUPS_UNSEEN, GUESSED_TERM, MATCHED_BY_ORDER } from "../../assumptions.ts";
 import type { Verdict } from "../../trace_checker.ts";
 import { verdictsOn } from "../clock_verdicts.ts";
 import { auroraRun } from "./aurora_store.ts";
@@ -77,13 +78,24 @@ export class Trial {
   }
 
   verdictOn(code: string): Verdict["verdict"] {
-    return this.verdicts.find(({ invariant }) => invariant.code === code)!.verdict;
+    return this.#find(code).verdict;
+  }
+
+  #find(code: string): Verdict {
+    return this.verdicts.find(({ invariant }) => invariant.code === code)!;
+  }
+
+  /** Is it said to hold, without a word of what the trace leaves open about that? */
+  #holdsOutright(code: string): boolean {
+    const { verdict, leansOn = [] } = this.#find(code);
+    return verdict === "holds" &&
+      ![MATCHED_BY_ORDER, GUESSED_TERM, GROUPS_UNSEEN].some((it) => leansOn.includes(it));
   }
 
   /** Where the judge is wrong. A planted fault may break more than the ground truth names. */
   get falseVerdicts(): string[] {
     if (this.plan.fault !== undefined) {
-      return [...this.run.broken].filter(([code]) => this.verdictOn(code) === "holds")
+      return [...this.run.broken].filter(([code]) => this.#holdsOutright(code))
         .map(([code, how]) => `${code} holds, but ${how}`);
     }
     return this.verdicts.flatMap(({ invariant, found }) =>
