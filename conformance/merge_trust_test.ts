@@ -79,7 +79,7 @@ describe("a kind that copies record about themselves", () => {
       b: log(WALL, "scl", "scl seg=b lsn=1 t=100"),
     });
     assertEquals(violated, []);
-    assertStringIncludes(unjudged, "unless it is set right by b, of which nothing is shown");
+    assertStringIncludes(unjudged, "unless b did what is missing: the trace shows nothing of it");
   });
 
   it("is kept where it is a truncation, which may lose a commit", async () => {

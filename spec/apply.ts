@@ -21,9 +21,9 @@ import {
   isFormerWriter,
   isFromOldMembership,
   isLateEvent,
-  isOvertaken,
   lastValidLsn,
   loseDisk,
+  noteAbsentHeld,
   noteTakeover,
   truncateSegment,
 } from "./history.ts";
@@ -367,12 +367,9 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
  */
 function applyLateEvent(view: View, event: TraceEvent): void {
   const { terms } = view;
-  if (terms !== undefined && "seg" in event && "lsn" in event) {
-    const isNews = !(event.kind === "ack" && isOvertaken(view, event)) &&
-      terms.hold(event.seg!, event.lsn!);
-    // The segment has already reported an SCL up to where the logs diverge.
-    if (terms.areUsed && !isNews && (event.kind === "scl" || event.kind === "ack")) return;
-  }
+  const isKnown = terms !== undefined && !noteAbsentHeld(view, terms, event);
+  // The segment has already reported an SCL up to where the logs diverge.
+  if (isKnown && terms.areUsed && (event.kind === "scl" || event.kind === "ack")) return;
   switch (event.kind) {
     case "write":
       view.commits.writtenLate(event);

@@ -46,10 +46,10 @@ function* assumptionsIn(view: View, { code, needs, on }: Invariant): Generator<s
   if (assumesLatest && on.some(hasLsn) || holdsWithStaleLeader) {
     yield "a new leader has the latest record of its voters: a `recovery` has no `by`";
   }
-  if (looksAtCopies && view.terms?.matchedByOrder.size) {
+  if (looksAtCopies && view.terms?.guesses.ofSegments.size) {
     yield MATCHED_BY_ORDER;
   }
-  if (view.terms?.hasGuessedTerm && needs.flat().includes("write")) yield GUESSED_TERM;
+  if (view.terms?.guesses.ofLeader && needs.flat().includes("write")) yield GUESSED_TERM;
   const isOfGroups = view.config.size > 1 && view.commits.ackedCount > 0 &&
     !view.isVisible("write");
   if (looksAtCopies && on.includes("commit-acked") && isOfGroups) yield GROUPS_UNSEEN;
@@ -112,7 +112,7 @@ function mayBeOfOldLeader(
   { by, vepoch }: EventOf<"write">,
 ): boolean {
   if (!terms?.areUsed || terms.areInLsns || vepoch !== undefined) return false;
-  if (terms.election !== undefined) return terms.hasGuessedTerm;
+  if (terms.election !== undefined) return terms.guesses.ofLeader;
   return by === undefined && terms.vepoch > 0 && (code === "L1" || code === "L7");
 }
 

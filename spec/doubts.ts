@@ -51,22 +51,25 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
   const { code } = invariant;
   const { terms, config: { unseen } } = view;
   if (unseen.length > 0 && mayRestOnUnseen(invariant, view, event)) {
-    return () => `it is set right by ${unseen.join(" or ")}, of which nothing is shown`;
+    return () =>
+      `${unseen.join(" or ")} did what is missing: the trace shows nothing of ${
+        unseen.length > 1 ? "them" : "it"
+      }`;
   }
   // A store that streams its log leaves no holes: its SCLs are repeated by whoever polls them.
   const isLikeAurora = view.config.lal !== undefined ||
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
   if (isLikeAurora && mayRestOnHoles(code, view, event)) return () => HOLES;
   const isOfSegment = OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl";
-  if (isOfSegment && terms?.matchedByOrder.size) return () => DEPOSED_SENDER;
+  if (isOfSegment && terms?.guesses.ofSegments.size) return () => DEPOSED_SENDER;
   if (OF_QUORUMS.includes(code) && mayRestOnMismatch(view, event)) return () => DEPOSED_SENDER;
   const needsOwnCopy = OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event);
-  const followsGuess = terms?.hasGuessedTerm && code !== "C3";
+  const followsGuess = terms?.guesses.ofLeader && code !== "C3";
   return () => {
     if (needsOwnCopy && !view.hasOwnAck) return OWN_COPY;
     // A record tells by itself what it leaves behind, whatever the epochs of requests are.
-    const isGuessWeak = terms?.isGuessContested || view.reading?.isAbandoned ||
-      terms?.hasUnmatchedEpoch && event.kind !== "write";
+    const isGuessWeak = terms?.guesses.isContested || view.reading?.isAbandoned ||
+      terms?.guesses.hasUnmatchedEpoch && event.kind !== "write";
     return followsGuess && isGuessWeak ? OTHER_TERMS : undefined;
   };
 }
@@ -74,8 +77,12 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
 /** Would the quorum be met with segments that only seem to have the records of another leader? */
 function mayRestOnMismatch(view: View, event: TraceEvent): boolean {
   const { terms } = view;
-  const diverged = [...terms?.matchedByOrder ?? []].filter((seg) => terms!.divergedAt(seg));
-  return diverged.length > 0 && KINDS_OF_DURABLE.includes(event.kind) &&
+  if (!terms?.guesses.ofSegments.size) return false;
+  // A leader passes the mistake on: those that differ from it may be the ones that agree.
+  const hasLed = terms.guesses.ofSegments.values().some((seg) => terms.epochOf(seg) !== undefined);
+  const diverged = [...hasLed ? view.config.segments : terms.guesses.ofSegments]
+    .filter((seg) => terms.divergedAt(seg) && !view.faults.partitioned.has(seg));
+  return diverged.length > 0 && (event.kind === "group" || KINDS_OF_DURABLE.includes(event.kind)) &&
     mayBeRightWith(diverged, view, event);
 }
 

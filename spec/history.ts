@@ -10,7 +10,7 @@ import { type Lsn, maxLsn, minLsn, NO_LSN, type SegmentId } from "../model/basic
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
 import { floorOfHeld } from "./quorum/durability.ts";
-import { LSN_BITS, plainLsn, type PointEvent } from "./recovery/terms.ts";
+import { LSN_BITS, plainLsn, type PointEvent, type Terms } from "./recovery/terms.ts";
 import type { AnnulledRange, Takeover } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/record_set.ts";
 import type { View } from "./view.ts";
@@ -127,9 +127,19 @@ export function isLateAck(view: View, event: EventOf<"ack">): boolean {
   return vepoch !== undefined && vepoch < view.recoveries.vepoch || isFromFormerWriter(view, event);
 }
 
-/** Is more known of a segment than this ack tells: that it has the record, or has dropped it since? */
-export function isOvertaken(view: View, { seg, lsn }: EventOf<"ack">): boolean {
-  if (view.terms?.absent(lsn)?.holders.has(seg)) return true;
+/** A late line may show that a segment has a record which the leader lacks. False if that was known. */
+export function noteAbsentHeld(view: View, terms: Terms, event: TraceEvent): boolean {
+  if (!("seg" in event && "lsn" in event)) return true;
+  if (event.kind === "ack") {
+    // An ack that was overtaken must not move the end of what the segment has.
+    if (terms.absent(event.lsn)?.holders.has(event.seg)) return false;
+    if (isDroppedSince(view, event)) return true;
+  }
+  return terms.hold(event.seg!, event.lsn!);
+}
+
+/** Has a segment truncated or replaced a record since it sent this ack of it? */
+function isDroppedSince(view: View, { seg, lsn }: EventOf<"ack">): boolean {
   const { vepoch = 0 } = view.segment(seg).knownAnnulments ?? {};
   const absent = view.terms?.absentRangeAt(lsn);
   if (absent === undefined) return vepoch >= (view.recoveries.annulling(lsn)?.vepoch ?? Infinity);

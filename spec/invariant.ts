@@ -99,7 +99,7 @@ export function defineInvariant(
   const checkInEachReading = (view: View, event: TraceEvent) =>
     checkReadings(view, definition.code, (each) => check(each, event, true));
   const check = (view: View, recorded: TraceEvent, inOneReading = false): Finding => {
-    if (withoutTerms && !inOneReading && (view.reading || view.terms?.hasGuessedTerm)) {
+    if (withoutTerms && !inOneReading && (view.reading || view.terms?.guesses.ofLeader)) {
       const found = withoutTerms(view, recorded);
       if (found !== undefined) return { ...withLsnsOf(view, found), needsNoTerms: true };
     }

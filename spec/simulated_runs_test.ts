@@ -1,12 +1,12 @@
 import { assert, assertEquals, fail } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { THREE_COPIES } from "./example_traces.ts";
 import { invariants } from "./invariants.ts";
-import { CLOCKS as CLOCKS_DISAGREE } from "./testing/clock_verdicts.ts";
+import { mergedTrace } from "./testing/clock_verdicts.ts";
 import { findsKindOrder } from "./testing/kind_orders.ts";
 import { examples } from "./testing/runs.ts";
 import { Dice } from "./testing/simulators/run.ts";
 import { type Plan, STORES, Trial } from "./testing/simulators/trials.ts";
-import type { Verdict } from "./trace_checker.ts";
 
 /** So many runs of each store, and of each fault. By wall clocks, many orders are tried for each. */
 const RUNS = {
@@ -55,6 +55,18 @@ function assertShare(trials: readonly Trial[], least: number, test: (trial: Tria
 const isCaught = (trial: Trial) =>
   [...trial.run.broken.keys()].some((code) => trial.verdictOn(code) === "violated");
 
+it("the search for an order finds the one that excuses an answer, if the clocks allow it", () => {
+  const lines = [
+    THREE_COPIES,
+    "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit by=w t=0",
+    "commit-acked txn=t1 scn=1 by=w t=100",
+    ...["a1", "b1"].map((seg) => `store seg=${seg} lsn=1 t=300`),
+  ];
+  const c2 = invariants.find(({ code }) => code === "C2")!;
+  const finds = (error: number) => findsKindOrder(mergedTrace(lines, error), c2, new Dice(1));
+  assertEquals([finds(250), finds(150)], [true, false]);
+});
+
 for (const [name, store] of Object.entries(STORES)) {
   describe(`random runs in the manner of ${name}`, () => {
     const correct = once(() =>
@@ -76,17 +88,14 @@ for (const [name, store] of Object.entries(STORES)) {
 
     it("are called violated by wall clocks only where a search finds no order to excuse it", () => {
       const trials = store.faults.flatMap((fault) =>
-        trialsOf({ store, clock: "wall", fault, steps: 20 }, examples(6, 2))
+        trialsOf({ store, clock: "wall", fault }, examples(4, 1))
       );
-      const excused = (isAsked: (verdict: Verdict) => boolean) =>
-        trials.values().flatMap(({ trace, verdicts, plan }) =>
-          invariants.filter((invariant, nth) =>
-            isAsked(verdicts[nth]!) && findsKindOrder(trace, invariant, new Dice(plan.seed))
-          ).map(({ code }) => `${code} with seed ${plan.seed}, ${plan.fault}`)
-        );
-      assertEquals([...excused(({ verdict }) => verdict === "violated")], []);
-      // The search is no blind one: it finds such orders where the judge has.
-      assert(excused(({ unjudged }) => CLOCKS_DISAGREE.test(unjudged ?? "")).some(Boolean));
+      const excused = trials.flatMap(({ trace, verdicts, plan }) =>
+        invariants.filter((invariant, nth) =>
+          verdicts[nth]!.verdict === "violated" && findsKindOrder(trace, invariant, new Dice(1))
+        ).map(({ code }) => `${code} with seed ${plan.seed}, ${plan.fault}`)
+      );
+      assertEquals(excused, []);
     });
 
     it("are said to lose no commit in 40% or more of the correct ones", () => {

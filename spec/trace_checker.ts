@@ -253,7 +253,7 @@ export class TraceChecker {
         if (result.found !== undefined && !result.doubt?.()) continue;
         const doubt = finding.needsNoTerms ? undefined : doubtAbout(invariant, view, event);
         if (result.found !== undefined && doubt?.()) continue;
-        const unless = missingWord(invariant, view, event);
+        const unless = finding.needsNoTerms ? undefined : missingWord(invariant, view, event);
         result.found = { invariant, line, event, violation: finding, ...unless && { unless } };
         result.doubt = doubt;
         this.#violated.delete(result);

@@ -16,11 +16,11 @@ import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { everySegment, highestExposedVdl, isFromFormerWriter } from "../history.ts";
 import type { View } from "../view.ts";
 import { LogRecord } from "../writer/log.ts";
+import { guessLeader, testGuessByRecord, testGuessByRequest } from "./guesses.ts";
 import { abandonReadings, chooseRecord } from "./readings.ts";
 import {
   heldAt,
   isInLog,
-  isWritten,
   likeliestRecord,
   MAX_INDEX,
   nameRecords,
@@ -50,23 +50,10 @@ export function noteTerms(view: View, event: TraceEvent): void {
 
 /** Where no line tells of leaders, the epoch of a request to a segment shows a new one. */
 function noteRequestEpoch(view: View, terms: Terms, event: TraceEvent): void {
-  const { vepoch = 0, lsn = NO_LSN } = event as Partial<EventOf<"store">>;
-  if (terms.hasGuessedTerm) {
-    // By the guess, the leader of that epoch sends a record that only another one wrote.
-    const name = terms.nameIn(vepoch, lsn);
-    const isOfAnother = terms.isAbsent(name) || terms.absentAt(lsn).length > 0;
-    terms.hasUnmatchedEpoch ||= isOfAnother && !isWritten(view, name);
-  }
-  const { requestEpochs } = terms;
-  if (terms.hasGuessedTerm && !view.isVisible("volume-epoch") && !view.isVisible("recovery")) {
-    // Only the epoch of the writer before the guess, and later ones, are surely told apart.
-    const { atGuess } = requestEpochs;
-    const fits = vepoch < terms.vepoch ? vepoch === atGuess : vepoch > atGuess;
-    terms.hasUnmatchedEpoch ||= !fits && terms.absentAt(lsn).length > 0;
-  }
-  requestEpochs.highest = Math.max(requestEpochs.highest, vepoch);
+  testGuessByRequest(view, terms, event);
+  const { vepoch = 0 } = event as Partial<EventOf<"store">>;
   const isNew = terms.vepoch > 0 && vepoch > terms.vepoch;
-  if (isNew && !areLeadersTold(view) && !terms.hasGuessedTerm) terms.replaceLeader();
+  if (isNew && !areLeadersTold(view) && !terms.guesses.ofLeader) terms.replaceLeader();
 }
 
 /** So does the crash of the leader, which may be any node where no `write` names it. */
@@ -76,13 +63,12 @@ function noteCrash(view: View, terms: Terms, node: string): void {
   terms.crash(node);
 }
 
-/** So does an SCL that falls. Nothing tells which of several records with that LSN the leader has. */
+/** So does an SCL that falls. */
 function noteFallenScl(view: View, terms: Terms, { seg, lsn }: EventOf<"scl">): void {
   const { scl, mayReportLess } = view.segment(seg);
   if (lsn >= plainLsn(scl) || mayReportLess || view.isVisible("truncate")) return;
   if (areLeadersTold(view) || lsn < plainLsn(highestExposedVdl(view))) return;
   terms.replaceLeader();
-  if (terms.absentAt(lsn).length > 0) abandonReadings(view);
 }
 
 /** Without `write` events, an SCL among the annulled LSNs may show that they are reused. */
@@ -137,61 +123,51 @@ function isElection(
 
 /** Is this the first record of a leader whose recovery was not recorded? */
 function noteLeader(view: View, event: EventOf<"write">): void {
-  if (!view.terms?.areUsed && hasOtherTermInLsn(view, event) && view.recoveries.vepoch === 0) {
+  const terms = termsShownBy(view, event);
+  if (terms === undefined || view.named?.event === event) return;
+  terms.areInLsns ||= hasOtherTermInLsn(view, event);
+  // An LSN that holds its term is given once.
+  if (terms.leader === "elected" && terms.absentAt(event.lsn).length > 0) terms.areInLsns = false;
+  testGuessByRecord(view, terms, event);
+  const own = ownEpochOf(view, terms, event);
+  if (own === undefined) noteUntoldEpoch(view, terms, event);
+  else noteOwnEpoch(view, terms, event, own);
+}
+
+/** The terms of the log, if it is known to have some, or this record shows that it has. */
+function termsShownBy(view: View, event: EventOf<"write">): Terms | undefined {
+  const { recoveries, log } = view;
+  if (!view.terms?.areUsed && hasOtherTermInLsn(view, event) && recoveries.vepoch === 0) {
     view.terms = new Terms("declared", true);
   }
-  if (!view.log.isStarted && !view.isVisible("recovery") && isFromFormerWriter(view, event)) {
+  if (!log.isStarted && !view.isVisible("recovery") && isFromFormerWriter(view, event)) {
     // Its successor came before there was a log to take over.
     (view.terms ??= new Terms("undeclared")).replaceLeader();
   }
   const { terms } = view;
-  if (terms === undefined) return;
-  if (terms.use === "undeclared") {
-    if (!isGivenAgain(view, event)) return;
-    presumeTerms(view, terms);
-    if (view.recoveries.vepoch > 0) terms.begin(view.recoveries.vepoch, view.recoveries.vdl);
-  }
-  if (view.named?.event === event) return;
-  terms.areInLsns ||= hasOtherTermInLsn(view, event);
-  // An LSN that holds its term is given once.
-  if (terms.leader === "elected" && terms.absentAt(event.lsn).length > 0) terms.areInLsns = false;
-  terms.isGuessContested ||= terms.hasGuessedTerm && contestsGuess(view, terms, event);
-  const own = ownEpochOf(view, terms, event);
-  if (own !== undefined) return noteOwnEpoch(view, terms, event, own);
-  const { end = event.prev } = view.log.chain(event.pg) ?? {};
-  // Where one record has that LSN, an old leader cannot go on from it unless it leads again.
-  const isInOneLog = terms.nameOf(event.prev) === end && terms.absentAt(event.prev).length === 0;
-  if (isInOneLog && event.by !== undefined && !areLeadersTold(view) && !terms.areInLsns) {
-    terms.lead(event.by);
-  }
-  terms.election = electionBefore(view, terms, event);
-  if (isUntoldRival(view, terms, event, end)) abandonReadings(view);
-  if (terms.election !== undefined && !terms.areInLsns) {
-    const { requestEpochs } = terms;
-    // A writer of which no epoch was told may have had any.
-    requestEpochs.atGuess = requestEpochs.highest > requestEpochs.atGuess
-      ? requestEpochs.highest
-      : Infinity;
-    terms.hasGuessedTerm = true;
-    terms.isGuessContested ||= event.by !== undefined && terms.isAbsent(terms.election.from);
-  }
-  if (event.by === undefined || terms.nameOf(event.prev) !== end) return;
-  const isFormer = isFromFormerWriter(view, event);
-  if (terms.formerEpochOf(event.by, isFormer) !== undefined) return;
-  // The node that told of the election may be a voter, or the leader.
-  terms.hasGuessedTerm ||= terms.leader === "elected" && !terms.areInLsns &&
-    terms.wasLedByAnother(event.by, terms.vepoch);
-  terms.lead(event.by);
+  if (terms === undefined || terms.areUsed) return terms;
+  if (!isGivenAgain(view, event)) return undefined;
+  presumeTerms(view, terms);
+  if (recoveries.vepoch > 0) terms.begin(recoveries.vepoch, recoveries.vdl);
+  return terms;
 }
 
-/** Does another writer go on from a record that was set aside, or is it the one that was promoted? */
-function contestsGuess(view: View, terms: Terms, { by, prev }: EventOf<"write">): boolean {
-  if (by === undefined) {
-    return terms.absentAt(prev).length > 0 && !isInLog(view, terms.nameOf(prev));
-  }
-  if (by === view.lastWriteBy) return false;
-  const wasDeposed = (terms.epochOf(by) ?? terms.vepoch) < terms.vepoch;
-  return terms.absentAt(prev).length > 0 || wasDeposed && by === view.instances.writer;
+/** Where no line tells the term of a record, its link and its writer show whether a new one begins. */
+function noteUntoldEpoch(view: View, terms: Terms, event: EventOf<"write">): void {
+  const { by, prev } = event;
+  const { end = prev } = view.log.chain(event.pg) ?? {};
+  const extendsLog = by !== undefined && terms.nameOf(prev) === end;
+  // Where one record has that LSN, an old leader cannot go on from it unless it leads again.
+  const isInOneLog = extendsLog && terms.absentAt(prev).length === 0;
+  if (isInOneLog && !areLeadersTold(view) && !terms.areInLsns) terms.lead(by);
+  terms.election = electionBefore(view, terms, event);
+  if (isUntoldRival(view, terms, event, end)) abandonReadings(view);
+  if (terms.election !== undefined && !terms.areInLsns) guessLeader(terms, terms.election);
+  if (!extendsLog || terms.formerEpochOf(by, isFromFormerWriter(view, event)) !== undefined) return;
+  // The node that told of the election may be a voter, or the leader.
+  terms.guesses.ofLeader ||= terms.leader === "elected" && !terms.areInLsns &&
+    terms.wasLedByAnother(by, terms.vepoch);
+  terms.lead(by);
 }
 
 /**
@@ -217,7 +193,7 @@ function ownEpochOf(view: View, terms: Terms, event: EventOf<"write">): number |
 function noteOwnEpoch(view: View, terms: Terms, event: EventOf<"write">, vepoch: number): void {
   const { by = "", prev } = event;
   terms.election = undefined;
-  if (vepoch < terms.vepoch) return terms.leadLate(by, vepoch, prev);
+  if (vepoch < terms.vepoch) return terms.leadLate(by, vepoch, prev, ownRecordAt(view, by, prev));
   // Terms that are presumed from here on: where those before began is not known any more.
   if (terms.use === "presumed" && terms.vepoch === 0 && vepoch < view.highestEpoch) {
     abandonReadings(view);
@@ -307,7 +283,7 @@ function predecessorOf(view: View, terms: Terms, event: EventOf<"write">): Lsn {
   if (config.size > 1 && event.vprev === undefined && isGroupKept) {
     return log.last?.lsn ?? log.floor;
   }
-  const [own] = by !== undefined && view.config.wasSegment(by) ? heldAt(view, prev, [by]) : [];
+  const own = ownRecordAt(view, by, prev);
   const latest = likeliestRecord(view, terms, prev);
   // Acks may still be on their way, so they do not tell what a segment has now.
   const isUpToDate = view.isVisible("store") || view.isVisible("scl");
@@ -316,6 +292,12 @@ function predecessorOf(view: View, terms: Terms, event: EventOf<"write">): Lsn {
     ? heldAt(view, prev, view.config.group(pg)?.segments ?? [])
     : [latest, ...terms.absentAt(prev)];
   return chooseRecord(view, `write ${terms.vepoch} ${terms.takeovers}`, own ?? latest, possible);
+}
+
+/** The record with an LSN that a writer holds as a segment. */
+function ownRecordAt(view: View, writer: string | undefined, lsn: Lsn): Lsn | undefined {
+  const isSegment = writer !== undefined && view.config.wasSegment(writer);
+  return isSegment ? heldAt(view, lsn, [writer])[0] : undefined;
 }
 
 const KINDS_TELLING_OF_LEADERS = ["recovery", "volume-epoch", "open", "promote"] as const;

@@ -209,7 +209,7 @@ function recordOn(
   const old = recordOfLateSegment(view, segment, lsn, own);
   if (old !== undefined) return old;
   if (names.length > 0 && likeliest === here && view.points.epoch(`volume on ${segment}`) === 0) {
-    terms.matchedByOrder.add(segment);
+    terms.guesses.ofSegments.add(segment);
   }
   return terms.leader === "replaced"
     ? fromNewLeader(`on ${segment} ${terms.takeovers}`)

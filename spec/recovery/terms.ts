@@ -83,6 +83,21 @@ class AnnouncedPoints {
 
 const pointName = (event: PointEvent) => event.kind === "pgcl" ? `pgcl ${event.pg}` : event.kind;
 
+/** What no line tells, and what speaks against the guess: see `guesses.ts`. */
+class Guesses {
+  /** Was a writer taken for a new leader? */
+  ofLeader = false;
+  /** The segments of which only the order of lines told which of several records they mean. */
+  readonly ofSegments = new Set<SegmentId>();
+  /** Did a writer go on from a record that such a leader lacks? Then that one may have been older. */
+  isContested = false;
+  /** Did a request to a segment name an LSN of several records, and fit no term that was guessed? */
+  hasUnmatchedEpoch = false;
+  /** The highest volume epoch that a request has told, and what that was at the last guess. */
+  highestEpoch = 0;
+  epochBefore = 0;
+}
+
 /** The terms of a log, and the records that the present leader does not have. */
 export class Terms {
   /**
@@ -112,18 +127,9 @@ export class Terms {
   inferredEpoch: number | undefined = undefined;
   /** Are truncations recorded? Where LSNs hold their term: has one been seen? */
   tellTruncations = false;
-  /** The segments of which only the order of lines told which of several records they mean. */
-  readonly matchedByOrder = new Set<SegmentId>();
   /** The points that each node has announced under the present leader. */
   readonly announced = new AnnouncedPoints();
-  /** Was a writer taken for a new leader, though no line tells its term? */
-  hasGuessedTerm = false;
-  /** Did a writer go on from a record that such a leader lacks? Then that one may have been older. */
-  isGuessContested = false;
-  /** The highest volume epoch that requests to segments told, and what it was at the last guess. */
-  readonly requestEpochs = { highest: 0, atGuess: 0 };
-  /** Did one of them name an LSN of several records, and fit no term that was guessed? */
-  hasUnmatchedEpoch = false;
+  readonly guesses: Guesses = new Guesses();
   /** Has a line told of another leader than the first? */
   hasLeaderChanged = false;
   /** Commits on other branches than an acknowledged one, whatever their terms. */
@@ -241,12 +247,17 @@ export class Terms {
     );
   }
 
-  /** A writer leads in a term that is over already, and does not know. Its log ends at `end`. */
-  leadLate(writer: string, vepoch: number, end: Lsn): void {
+  /**
+   * A writer leads in a term that is over already, and does not know. Its log ends at `end`: with the
+   * record `last` or, where that is not known, with that of the leader before it.
+   */
+  leadLate(writer: string, vepoch: number, end: Lsn, last?: Lsn): void {
     const count = countWhile(this.#beginnings, (each) => each.vepoch <= vepoch);
     const before = this.#beginnings[count - 1];
     if (before?.vepoch !== vepoch) {
-      const part = { from: plainLsn(end), term: termBits(vepoch), below: before?.part };
+      const base = last === undefined ? vepoch : Math.min(vepoch, Number(last >> LSN_BITS));
+      const below = this.#beginnings.findLast((each) => each.vepoch <= base)?.part;
+      const part = { from: plainLsn(end), term: termBits(vepoch), below };
       this.#beginnings.splice(count, 0, { vepoch, part });
     }
     this.lead(writer, vepoch);
