@@ -279,6 +279,8 @@ describe("check --merge", () => {
     ];
     const nodes = { a: [...header("crash"), GROUP, "end"], w: unanswered };
     assertEquals(await originOf("C4", nodes), "w.trace:8");
+    const { out } = await check(nodes, "--merge", "--only", "C4", "--tap");
+    assertMatch(out, /^ {2}at: ".*w\.trace:8"\n {2}\.\.\.$/m);
   });
 
   it("names the log that cannot be read, or that describes a group in another way", async () => {

@@ -104,6 +104,8 @@ export interface Lamp {
   readonly source?: string;
   readonly verdict: Verdict;
   readonly checks: number;
+  /** Is it unjudged because it may be violated? */
+  readonly inDoubt?: true;
   /** Why it is unjudged, or what it takes for granted. */
   readonly note?: string | undefined;
   readonly violation?: {

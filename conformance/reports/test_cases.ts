@@ -35,6 +35,8 @@ export interface TestCase {
   readonly leansOn?: readonly string[];
   /** The line that breaks the invariant. */
   readonly line?: number;
+  /** In its place, where it is in the logs that were merged: `logs/a.trace:3`. */
+  readonly origin?: string;
 }
 
 export interface TestCaseOptions {
@@ -85,8 +87,9 @@ function invariantCase(
     return { ...base, outcome, type: "unjudged", message: unjudged, text: [unjudged] };
   }
   const text = explain(file, invariant, { style: PLAIN, width: 80 });
-  const [message, line] = [violation.why, violation.line];
-  return { ...base, outcome: "failed", type: "violated", message, text, line };
+  const { why: message, line, origin } = violation;
+  const place = origin === undefined ? { line } : { origin };
+  return { ...base, outcome: "failed", type: "violated", message, text, ...place };
 }
 
 function assumptionLines({ leansOn = [] }: TestCase): string[] {
@@ -179,7 +182,7 @@ export function toTap(files: readonly (readonly TestCase[])[]): string {
 }
 
 function tapLines(
-  { file, name, outcome, message, text, line }: TestCase,
+  { file, name, outcome, message, text, line, origin }: TestCase,
   number: number,
 ): string[] {
   const isOk = outcome === "passed" || outcome === "skipped";
@@ -192,6 +195,7 @@ function tapLines(
     `  message: ${yamlQuoted(message)}`,
     `  file: ${yamlQuoted(file)}`,
     ...line === undefined ? [] : [`  line: ${line}`],
+    ...origin === undefined ? [] : [`  at: ${yamlQuoted(origin)}`],
     "  ...",
     ...text.map((line) => `# ${printable(line)}`.trimEnd()),
   ];

@@ -176,7 +176,9 @@ function Player(
     () => <Lamps lamps={lamps} featured={featured?.code} folds goTo={goTo} />,
     [lamps, featured],
   );
-  const verdict = lamps.some(({ verdict }) => verdict === "holds")
+  const verdict = lamps.some(({ inDoubt }) => inDoubt)
+    ? "No violation is proved."
+    : lamps.some(({ verdict }) => verdict === "holds")
     ? "No violation was found."
     : "Nothing could be judged.";
   return (

@@ -354,6 +354,12 @@ const TRACES: Tests = {
       await sees(page, LIT, lit);
     }
   },
+  async "a trace in doubt is not called free of violations"(page, { folderOf }) {
+    await visit(page, "trace=");
+    const doubtful = EARLY.replace("clock=order", "clock=wall");
+    await drop(page, [`${folderOf({ doubtful })}/doubtful`], "doubtful");
+    await sees(page, ".sentence", "No violation is proved.");
+  },
   async "a folder of node logs is one run, told by file and line"(page, { folderOf }) {
     await drop(page, [folderOf(LOGS)], "and 2 more");
     await sees(page, LIT, "✕ primary.trace:6 commit-acked");
