@@ -7,7 +7,7 @@
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import { HOLES, mayRestOnHoles, WRITE_VEPOCH } from "./doubts.ts";
 import { highestExposedVdl } from "./history.ts";
-import type { Invariant } from "./invariant.ts";
+import { type Invariant, listNames } from "./invariant.ts";
 import { highestPromised } from "./recovery/elections.ts";
 import { hasLsn, nameRecords } from "./recovery/record_names.ts";
 import type { View } from "./view.ts";
@@ -53,6 +53,9 @@ function* assumptionsIn(view: View, { code, needs, on }: Invariant): Generator<s
   const isOfGroups = view.config.size > 1 && view.commits.ackedCount > 0 &&
     !view.isVisible("write");
   if (looksAtCopies && on.includes("commit-acked") && isOfGroups) yield GROUPS_UNSEEN;
+  if (on.includes("disk-loss") && view.config.unseen.length > 0) {
+    yield `each record is on ${listNames(view.config.unseen)}, of which nothing is shown`;
+  }
   if (code === "D1" && view.config.groups.some(({ isDegraded }) => isDegraded)) {
     yield "no further AZ is lost: a group has given up one";
   }
@@ -80,6 +83,7 @@ export function missingWord(
   if (code === "C4" || code === "C6") {
     return "its client was cut off or timed out: then write `commit-unknown`";
   }
+  if (mayReuseName(view, event)) return "another transaction had this name: then give each its own";
   if (event.kind === "write" && mayBeOfOldLeader(code, view, event)) {
     return `the record is one of an old leader that writes on: ${WRITE_VEPOCH}`;
   }
@@ -103,6 +107,12 @@ export function missingWord(
     code === "R2" && event.kind === "recovery" &&
       (event.from > event.vdl || view.terms?.absent(event.from));
   return isOfLeader && mayLackTerms ? WRITE_TERMS : undefined;
+}
+
+/** Does a transaction that was acknowledged commit again? */
+function mayReuseName({ commits }: View, event: TraceEvent): boolean {
+  if (event.kind === "write") return event.commit === true && commits.isAcked(event.txn ?? "");
+  return event.kind === "commit-acked" && commits.isAcked(event.txn) && commits.open.has(event.txn);
 }
 
 /** Was the writer of a record only taken for a new leader or, for lack of a name, for the present one? */

@@ -98,6 +98,8 @@ function mayRestOnUnseen({ code, needs }: Invariant, view: View, event: TraceEve
   const { unseen } = view.config;
   // A loss is found only where they cannot have the record.
   if (["D1", "R7"].includes(code) && KINDS_OF_LOSSES.includes(event.kind)) return false;
+  // More copies only make it surer that a commit stays.
+  if (code === "C6" || event.kind === "rolled-back") return false;
   if ("seg" in event && unseen.includes(event.seg!)) return true;
   if (code === "C1" && view.isVisible("vdl")) return false;
   // These count the segments that know of a recovery.

@@ -20,6 +20,9 @@ export const OLD_RECORDS = `lines are right about ${FORGOTTEN}`;
 /** Why there is no verdict, where each check needed one. */
 export const ONLY_OLD_RECORDS = `what would put it to the test is about ${FORGOTTEN}`;
 
+/** Why nothing about records is judged after an election. */
+export const ELECTED_TOO_FAR_BACK = `a leader is elected that lacks ${FORGOTTEN}`;
+
 /** Does the view lack a part of what the invariant is judged by, because something was forgotten? */
 export function restsOnForgotten({ on, needs }: Invariant, view: View): boolean {
   const isIncomplete = (kind: EventKind) =>
@@ -48,6 +51,10 @@ export function forgetOldRecords(view: View): void {
     const end = ends.get(first.pg);
     if (end !== undefined && first.lsn > end && log.size <= most) break;
     if (first.commits !== undefined && followsUndo) view.transactions.oldCommits.add(first.commits);
+    if (first.page !== undefined && view.isVisible("read")) {
+      const { lsn, txn, commits, pprev } = first;
+      view.oldPages.set(first.page, { lsn, txn, commits, pprev });
+    }
     view.durability.forget(first);
     log.forgetFirst();
   }

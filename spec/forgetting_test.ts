@@ -135,6 +135,60 @@ describe("after thousands of commits", () => {
     assertEquals([d1(0), d1(Infinity)], [0, 0]);
   });
 
+  describe("an emptied copy that takes thousands of new records", () => {
+    const refill = (except?: number) =>
+      writes.flatMap((_, nth) => nth + 1 === except ? [] : `store seg=b1 lsn=${nth + 1}`);
+    const more = Array.from({ length: LAST }, (_, nth) => LAST + nth + 1).flatMap((lsn) => [
+      `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit`,
+      ...forEachSegment("store", "a1 b1 c1", `lsn=${lsn}`),
+      `ack seg=b1 lsn=${lsn} scl=${lsn}`,
+    ]);
+    const after = (expected: string, code: string, refilled: string[], ...last: string[]) =>
+      assertVerdict(
+        expected,
+        code,
+        "write,store,ack,disk-loss,commit-acked",
+        ...[THREE_COPIES, ...commits(), "disk-loss node=b1", ...refilled, ...more],
+        ...["commit-acked txn=t7 scn=7", ...last],
+      );
+    const losses = ["disk-loss node=a1", "disk-loss node=c1"];
+
+    it("still lacks the old one that it was not given, whatever its acks say", () => {
+      after("does not hold LSN 7", "L2", refill(7));
+      after("c1 was the last with LSN 7", "D1", refill(7), ...losses);
+      after(
+        "may miss LSN 7",
+        "M3",
+        refill(7),
+        "group pg=p0 members=a1@A,b1@B write=2/all read=1/all",
+      );
+    });
+
+    it("has them all once it was given each", () => after("holds", "D1", refill(), ...losses));
+
+    it("does not help the old ones to survive if it is a new member", () => {
+      const members = (names: string) => `group pg=p0 members=${names} write=2/all read=1/all`;
+      const lines = [members("a1,c1"), ...commits("a1 c1"), members("a1,b1"), ...more];
+      const kinds = "write,store,ack,commit-acked";
+      const answer = `commit-acked txn=t${2 * LAST}`;
+      assertVerdict("the loss of a1 takes LSN 1 away", "D1", kinds, ...lines, answer);
+    });
+  });
+
+  it("a reader sees an old change once its commit is written, and not before", () => {
+    const read = [
+      ...[THREE_COPIES, "write lsn=1 pg=p0 prev=0 page=y txn=long cpl"],
+      ...[...forEachSegment("store", "a1 b1 c1", "lsn=1"), ...commits("a1 b1 c1", "store", 2)],
+    ];
+    const kinds = "write,store,read,recovery,disk-loss";
+    const cut = `recovery vepoch=2 responders=b1,c1 vcl=${LAST} vdl=${LAST} from=${LAST} to=9999`;
+    const seen = [`${next} txn=long cpl commit`, `read page=y at=${LAST + 1} lsn=1`, cut];
+    assertVerdict(/a client/, "R7", kinds, ...read, ...seen);
+    const losses = ["a1", "b1", "c1"].map((node) => `disk-loss node=${node}`);
+    const own = `read page=y at=${LAST} txn=long lsn=1`;
+    assertVerdict("unjudged", "R7", kinds, ...read, own, ...losses);
+  });
+
   it("a clone that is read as of an old point holds, provided that the line is right", () => {
     const source = writes.flatMap((
       line,

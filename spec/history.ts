@@ -10,6 +10,7 @@ import { type Lsn, maxLsn, minLsn, NO_LSN, type SegmentId } from "../model/basic
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import type { BacktrackOutcome, LsnRange, UndoneRecords } from "./backtrack/view.ts";
 import { floorOfHeld } from "./quorum/durability.ts";
+import { seenUpto } from "./reads/view.ts";
 import { LSN_BITS, plainLsn, type PointEvent, type Terms } from "./recovery/terms.ts";
 import type { AnnulledRange, Takeover } from "./recovery/view.ts";
 import type { RecordSet } from "./segment/record_set.ts";
@@ -333,7 +334,11 @@ export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): vo
   view.points.rewind(actual);
   view.replicas.rewind(actual);
   view.readViews.clear();
+  const { commits, lastSeen } = view;
   cutExposed(view, actual);
+  // What a backtrack keeps is still relied on.
+  commits.lastAcked ??= commits.recent.last;
+  view.lastSeen = seenUpto(lastSeen, actual);
   view.commits.abandon();
   if (direction === "back") view.transactions.cut(actual, "toRollBack");
   else view.transactions.clear();

@@ -278,7 +278,7 @@ describe("where a trace leaves kinds of lines out", () => {
     acks do not tell what newcomers have: D1 unjudged: ack
       members a,b,c 2/all 2/all; ${ACKED}; members d,e,c 2/all 2/all
 
-    until they acknowledge a later commit: D1 holds: ack
+    nor do those of a later commit: D1 unjudged: ack
       members a,b,c 2/all 2/all; ${ACKED}; members d,e,c 2/all 2/all; commit 2 1 u; hold d,e 2
       acked u 2
 

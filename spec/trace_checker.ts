@@ -8,7 +8,12 @@ import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
 import { assumptionsOf, missingWord } from "./assumptions.ts";
 import { type Doubt, doubtAbout } from "./doubts.ts";
-import { OLD_RECORDS, ONLY_OLD_RECORDS, restsOnForgotten } from "./forgetting.ts";
+import {
+  ELECTED_TOO_FAR_BACK,
+  OLD_RECORDS,
+  ONLY_OLD_RECORDS,
+  restsOnForgotten,
+} from "./forgetting.ts";
 import { isLateEvent } from "./history.ts";
 import { type Invariant, type Needs, needsAreMet, type Violation } from "./invariant.ts";
 import { noteTerms } from "./recovery/elections.ts";
@@ -391,6 +396,7 @@ function whyAmbiguous({ code, on, whyInDoubt }: Invariant, view: View): string |
     [view, ...others].some(({ reading }) => reading!.violated.has(code)) ||
     !whyInDoubt?.(view) && others.some((other) => whyInDoubt?.(other));
   if (!isOpen) return undefined;
+  if (isAbandoned && view.log.wentBackToForgotten) return ELECTED_TOO_FAR_BACK;
   return `it depends on which of several records with one LSN a new leader has, first at line ${line}: ` +
     "write the term of each record as its `vepoch`, and a `recovery` line for each election, with " +
     "the leader's copy as `by`";

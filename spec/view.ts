@@ -22,7 +22,7 @@ import type { BacktrackOutcome } from "./backtrack/view.ts";
 import type { CloneFamilies } from "./clones/view.ts";
 import type { FailoverChoice } from "./cluster/view.ts";
 import { Durability, pgclByScls } from "./quorum/durability.ts";
-import type { AnsweredPage, SeenRecord } from "./reads/view.ts";
+import type { AnsweredPage, SeenChange, SeenRecord } from "./reads/view.ts";
 import type { Takeover } from "./recovery/view.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
@@ -69,6 +69,8 @@ export interface Reading {
 export class View extends ViewParts {
   /** What segments answered to the last read of each page. */
   readonly answeredPages = new Map<PageId, AnsweredPage>();
+  /** The last record of each page, once the log has forgotten it: whose change a reader sees. */
+  readonly oldPages = new Map<PageId, SeenChange>();
   /** The highest record that a client has seen in a page, of those that must still be there. */
   lastSeen: SeenRecord | undefined;
   /** The highest LSN read in a page whose transaction is unknown. */
@@ -160,17 +162,10 @@ export class View extends ViewParts {
     return chain && this.segment(segment).held.firstMissing(chain);
   }
 
-  /**
-   * The last forgotten record of its group, if a segment lacks it and it is at or below a point. Of the
-   * others it is not known whether it has them: that counts as a miss.
-   */
+  /** The first forgotten record of its group, up to a point, that a segment is known to lack. */
   oldMissing(segment: SegmentId, upto: Lsn): LogRecord | undefined {
-    const chain = this.chainOf(segment);
-    const last = chain?.lastForgotten;
-    if (last === undefined || this.held(segment).isKnown(chain!)) return undefined;
-    if (last.lsn <= upto && !this.holds(segment, last.lsn)) return last;
-    this.log.miss();
-    return undefined;
+    const group = this.config.groupOf(segment);
+    return group && this.oldRecordsLacked(group.pg, [segment], upto).next().value;
   }
 
   /** The LSN up to which a segment holds every record of its group; undefined if not known. */
@@ -263,7 +258,9 @@ export class View extends ViewParts {
     if (!this.hasForgotten) return;
     const chain = this.chainOf(segment);
     const { held } = this.segment(segment);
-    if (chain !== undefined && !held.isKnown(chain)) held.raise(scl);
+    if (chain === undefined || held.isKnown(chain)) return;
+    // One that came back empty has to show how it got them, as in a short trace.
+    if (!this.segment(segment).beganEmpty) held.raise(scl);
   }
 
   #members(pg: PgId): SegmentId[] {

@@ -4,7 +4,14 @@
  *
  * @module
  */
-import { type Annulment, type Lsn, NO_LSN, type SegmentId, type TxnId } from "../model/basics.ts";
+import {
+  type Annulment,
+  type Lsn,
+  NO_LSN,
+  type PgId,
+  type SegmentId,
+  type TxnId,
+} from "../model/basics.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 import { Branches, type BranchFacts } from "./backtrack/view.ts";
 import { type BackupFacts, Backups, Volumes } from "./backup/view.ts";
@@ -21,7 +28,7 @@ import type { Terms } from "./recovery/terms.ts";
 import { type ReplicaFacts, Replicas } from "./replica/view.ts";
 import { NO_RECORDS, RecordSet, type RecordSetFacts } from "./segment/record_set.ts";
 import { type SegmentFacts, SegmentView } from "./segment/view.ts";
-import { Log, type LogFacts } from "./writer/log.ts";
+import { Log, type LogFacts, LogRecord } from "./writer/log.ts";
 import { type CommitFacts, Commits, type PointFacts, Points, WriterAcks } from "./writer/view.ts";
 import { type TransactionFacts, Transactions } from "./writer/transactions.ts";
 
@@ -374,6 +381,24 @@ export class ViewParts {
   /** Has the log forgotten old records? */
   get hasForgotten(): boolean {
     return this.#log?.hasForgotten ?? false;
+  }
+
+  /**
+   * Stands in for the forgotten records of a group, up to a point, that these segments lack: the first
+   * of each gap. What is on none of them, or on too few, begins with one of these.
+   */
+  *oldRecordsLacked(pg: PgId, segments: readonly SegmentId[], upto?: Lsn): Generator<LogRecord> {
+    const { log } = this;
+    const chain = log.chain(pg);
+    if (chain?.lastForgotten === undefined) return;
+    for (const segment of segments) {
+      for (const prev of this.held(segment).oldGaps(log, chain)) {
+        const lsn = log.forgottenAfter(pg, prev);
+        if (prev >= upto! || lsn! > upto!) break;
+        if (lsn === undefined) log.miss();
+        else yield new LogRecord({ lsn, pg, prev, cpl: true, wasDurable: true });
+      }
+    }
   }
 
   /** An event of this kind was seen. */

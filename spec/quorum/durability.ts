@@ -173,7 +173,7 @@ export class Durability {
   firstAtRisk(upto: Lsn): RecordAtRisk | undefined {
     let at = this.#safe;
     if (at === undefined) {
-      const forgotten = this.#firstForgottenAtRisk();
+      const forgotten = this.#firstForgottenAtRisk(upto);
       if (forgotten !== undefined) return forgotten;
       if (this.#view.log.size > SHORT_LOG) at = this.#lastSurelySafe();
     }
@@ -263,19 +263,15 @@ export class Durability {
     if (this.#unknownFrom !== undefined && this.#unknownFrom > above) this.#unknownFrom = undefined;
   }
 
-  /** Forgotten records are judged by the last of them, and by the first that each segment lacks. */
-  #firstForgottenAtRisk(): RecordAtRisk | undefined {
+  /** Forgotten records were on all segments: one is at risk only if a segment lacks it now. */
+  #firstForgottenAtRisk(upto: Lsn): RecordAtRisk | undefined {
     const view = this.#view;
     for (const [pg, chain] of view.log.chains) {
-      const { lastForgotten: last } = chain;
-      if (last === undefined) continue;
-      const hasAll = (segment: SegmentId) => view.held(segment).end(chain)! >= last.lsn;
-      if (this.atRisk(last, hasAll) === undefined) continue;
-      const sets = view.config.group(pg)!.segments.map((segment) => view.held(segment));
-      for (const held of sets) held.tidy(view.log);
-      const gaps = sets.flatMap((held) => held.gapsBetween(chain.start, last.lsn));
-      for (const lsn of [last.lsn, ...gaps]) {
-        const atRisk = this.atRisk(last, (segment) => view.holds(segment, lsn));
+      const group = chain.lastForgotten && view.config.group(pg);
+      const complete = group?.readable.filter((segment) => view.held(segment).isKnown(chain));
+      if (group?.lossOfAll(complete!) === undefined) continue;
+      for (const record of view.oldRecordsLacked(pg, group.segments, upto)) {
+        const atRisk = this.atRisk(record);
         if (atRisk !== undefined) return atRisk;
       }
     }

@@ -290,6 +290,11 @@ function firstOnNone(
     );
     return isGone ? new LogRecord({ lsn: upto, pg, prev: NO_LSN, cpl: true }) : undefined;
   }
+  if (!segments.some((segment) => view.held(segment).isKnown(chain))) {
+    const old = view.oldRecordsLacked(pg, segments, upto)
+      .find(({ lsn }) => lsn > above && !isHeld(lsn));
+    if (old !== undefined) return old;
+  }
   let at = firstAbove(view, chain, above, upto);
   if (at === undefined) return undefined;
   for (const segment of segments) {
@@ -328,17 +333,22 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
     const lsn = chain?.endUpto(upto) ?? unseenRecord(view, upto)?.lsn;
     if (lsn === undefined || lsn <= (chain?.start ?? NO_LSN)) continue;
     const isInDoubt = view.areHoldersVisible()
-      ? !segments.some((segment) => surelyHolds(view, segment, lsn))
+      ? [lsn, ...notRefilled(view, group, lsn)].some((old) =>
+        !segments.some((segment) => surelyHolds(view, segment, old))
+      )
       : segments.every((segment) => view.segment(segment).merelyReports(lsn));
     if (isInDoubt) {
       return `no read quorum of group ${pg} is shown to have all that clients rely on: members that came ` +
         "back empty or fell behind may have got it in a way that the trace does not show";
     }
-    if (
-      chain && !segments.some((segment) => view.held(segment).isKnown(chain)) &&
-      view.areHoldersVisible()
-    ) {
-      return `each member of group ${pg} lacks some record that is too old to be remembered`;
+    const hasOld = (seg: SegmentId) => view.held(seg).oldGaps(log, chain!).next().done;
+    if (chain && view.areHoldersVisible() && !segments.some(hasOld)) {
+      return `no member of group ${pg} is shown to have all the records that the judge has forgotten`;
+    }
+    if (config.unseen.length > 0 && isOnUnseenOnly(view, group, lsn)) {
+      return `a read quorum of group ${pg} lacks what clients rely on, unless ${
+        listNames(config.unseen)
+      } has it, of which nothing is shown`;
     }
     if (!group.fullSegments.some((full) => hasBlocks(view, full, lsn)) && hasTails(group)) {
       return `each full segment of group ${pg} came back empty, and none is shown to have its blocks ` +
@@ -354,6 +364,32 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
     }
   }
   return undefined;
+}
+
+/**
+ * Of each member that began empty, the first record up to a point that it is not shown to have got
+ * again; without `write` lines, the last one that it may lack.
+ */
+function notRefilled(view: View, { pg, segments }: GroupConfig, upto: Lsn): Lsn[] {
+  const { log } = view;
+  const chain = log.chain(pg);
+  return segments.flatMap((segment) => {
+    const { refilled, emptySince } = view.segment(segment);
+    const last = minLsn(upto, emptySince);
+    if (refilled === undefined || last <= (chain?.start ?? NO_LSN)) return [];
+    if (chain === undefined) return last;
+    const [gap] = refilled.oldGaps(log, chain);
+    const first = gap === undefined
+      ? chain.between(chain.floor, last).find(({ lsn }) => !refilled.has(lsn))?.lsn
+      : log.forgottenAfter(pg, gap);
+    return first !== undefined && first <= last ? first : [];
+  });
+}
+
+/** Would a read quorum miss a record, if the segments that are not shown lacked it? */
+function isOnUnseenOnly(view: View, group: GroupConfig, lsn: Lsn): boolean {
+  return view.areHoldersVisible() &&
+    group.isReadQuorum((seg) => !view.holds(seg, lsn) && !view.segment(seg).beganEmpty);
 }
 
 /** Where a new leader may give an LSN again, only `write` lines tell which record a report means. */

@@ -47,6 +47,7 @@ export function* segmentsWithoutRecord(
     yield copies.filter((copy) => knownScl(view, copy) < point);
   } else {
     if (chain.lastForgotten !== undefined) yield without(chain.lastForgotten.lsn);
+    for (const { lsn } of view.oldRecordsLacked(group.pg, copies)) yield without(lsn);
     let at = firstGapOf(view, chain, copies, (lacking) => meets(read, lacking, members));
     for (; at !== undefined; at = at.next) {
       if (view.durability.isDurable(at)) yield without(at.lsn);
@@ -90,10 +91,8 @@ export function firstUnreadable(
     }
     return { record, holders: names.filter((copy) => !lacking.includes(copy)) };
   };
-  if (chain?.lastForgotten !== undefined) {
-    const old = missed(chain.lastForgotten);
-    if (old !== undefined) return old;
-  }
+  const old = view.oldRecordsLacked(pg, names).map(missed).find(Boolean);
+  if (old !== undefined) return old;
   let first = chain && firstGapOf(view, chain, names, (lacking) => meets(rule, lacking, members));
   while (first !== undefined && missed(first) === undefined) first = first.next;
   if (first === undefined) return undefined;

@@ -3,11 +3,10 @@
  *
  * @module
  */
-import { type Lsn, maxLsn, NO_LSN } from "../../model/basics.ts";
+import { type Lsn, maxLsn, NO_LSN, type PageId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import type { View } from "../view.ts";
-import type { LogRecord } from "../writer/log.ts";
-import { withSeen } from "./view.ts";
+import { type SeenChange, withSeen } from "./view.ts";
 
 export function applyRead(view: View, event: EventOf<"read">): void {
   cacheReplicaRead(view, event);
@@ -28,25 +27,31 @@ function noteSeen(
 ): void {
   if (lsn === undefined) return;
   // A transaction that reads its own change also sees the earlier changes of that page.
-  const last = view.log.record(lsn);
+  const last = changeOf(view, page, lsn);
   if (txn !== undefined && last?.txn === txn) lsn = last.pprev ?? NO_LSN;
   // Without the record, the change may be the reader's own, uncommitted and only in its cache.
   const isSettled = view.isVisible("write")
-    ? lsn <= view.log.floor && view.areHoldersVisible()
+    ? lsn <= view.log.start && view.areHoldersVisible()
     : seg !== undefined || txn === undefined;
-  const record: Partial<LogRecord> | undefined = view.log.record(lsn) ??
-    (isSettled ? { lsn } : undefined);
+  const record = changeOf(view, page, lsn) ?? (isSettled ? { lsn } : undefined);
   if (record === undefined && view.log.isForgotten(lsn)) view.incompleteKinds.add("read");
   if (record === undefined && lsn > view.perhapsSeen) view.perhapsSeen = lsn;
   if (record === undefined || txn !== undefined && record.txn === txn) return;
   if (record.txn !== undefined && view.commits.isAsync(record.txn)) return;
   const seen = record.txn === undefined || record.commits !== undefined
     ? record.lsn
-    : view.commits.scnOf(record.txn);
+    : view.commits.scnOf(record.txn) ?? view.commits.forgottenScnOf(record.txn);
   if (seen === undefined || seen > at || seen === NO_LSN) return;
-  // Only a commit that has no answer yet can turn out to be asynchronous.
-  const room = Math.min(view.commits.open.size + 2, MAX_SEEN);
+  // Only a commit that has no answer yet can turn out to be asynchronous; any can be undone.
+  const room = view.isVisible("backtrack")
+    ? MAX_SEEN
+    : Math.min(view.commits.open.size + 2, MAX_SEEN);
   view.lastSeen = withSeen(view.lastSeen, { lsn: seen, page, txn }, room);
+}
+
+function changeOf({ log, oldPages }: View, page: PageId, lsn: Lsn): SeenChange | undefined {
+  const old = oldPages.get(page);
+  return old?.lsn === lsn && lsn <= log.floor ? old : log.record(lsn);
 }
 
 /** A recovery takes back what lies above a point. */

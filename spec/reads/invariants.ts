@@ -196,8 +196,9 @@ export const whoAnswersAReadHasItAll = defineInvariant({
     }
     const chain = view.log.chain(home.pg);
     const held = view.held(seg);
-    if (chain === undefined || !held.isKnown(chain) && !view.oldMissing(seg, at)) return 0;
-    const missing = held.firstMissing(chain);
+    const old = view.oldMissing(seg, at);
+    if (chain === undefined || !old && !held.isKnown(chain)) return 0;
+    const missing = old ?? held.firstMissing(chain);
     if (missing === undefined || missing.lsn > at) return 1;
     return violation("seg")`
       ${seg} answers with page ${page} as of ${at}, but does not hold LSN ${missing.lsn}

@@ -88,6 +88,14 @@ export interface AnsweredPage {
   readonly value: string;
 }
 
+/** What a reader of a page needs to know of its last record. */
+export interface SeenChange {
+  readonly lsn: Lsn;
+  readonly txn?: TxnId | undefined;
+  readonly commits?: TxnId | undefined;
+  readonly pprev?: Lsn | undefined;
+}
+
 /** A record that a client has seen. */
 export interface SeenRecord {
   /** The record, or the commit record of its transaction. */
@@ -110,6 +118,11 @@ export function withSeen(
   if (last?.lsn === seen.lsn) return last;
   const [{ lsn, page, txn }, lower] = last && last.lsn > seen.lsn ? [last, seen] : [seen, last];
   return { lsn, page, txn, before: lower && withSeen(last!.before, lower, room - 1) };
+}
+
+/** The seen records that are left when those above a point are taken back. */
+export function seenUpto(last: SeenRecord | undefined, point: Lsn): SeenRecord | undefined {
+  return last === undefined || last.lsn <= point ? last : seenUpto(last.before, point);
 }
 
 /** The seen records without the one that has this LSN. */

@@ -38,7 +38,7 @@ describe("D1, where commits are too old to be remembered,", () => {
 });
 
 describe("D1, where the log has given up on records that members lack,", () => {
-  it("is unjudged once the last complete member is lost", () => {
+  it("is violated once the last complete member is lost", () => {
     const lines = Array.from({ length: 12 }, (_, i) => [
       `write lsn=${i + 1} pg=p0 prev=${i} txn=t${i} cpl commit`,
       ...forEachSegment("store", i === 1 ? "a1 b1" : "a1 b1 c1", `lsn=${i + 1}`),
@@ -51,6 +51,6 @@ describe("D1, where the log has given up on records that members lack,", () => {
         new View(undefined, { recent: 0, most: 2 }),
       );
     assertEquals(after("a1").verdict, "holds");
-    assertStringIncludes(after("a1", "b1").unjudged!, "too old to be remembered");
+    assertStringIncludes(after("a1", "b1").found!.violation.why, "was the last with LSN 2");
   });
 });

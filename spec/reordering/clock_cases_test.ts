@@ -293,6 +293,40 @@ describe("by wall clocks, too, it is known that", () => {
   });
 });
 
+describe("a commit that one truncation loses, or the next", () => {
+  const lines = Array.from({ length: 300 }, (_, nth) => nth + 1).flatMap((lsn) => [
+    `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit by=w t=${100 * lsn}`,
+    ...["a1", "b1", "c1"].map((seg) => `store seg=${seg} lsn=${lsn} t=${100 * lsn + 10}`),
+    `commit-acked txn=t${lsn} scn=${lsn} by=w t=${100 * lsn + 20}`,
+  ]);
+  const d1 = (kept: number | undefined, ...truncating: string[]) => {
+    const cuts = truncating.map((seg) => `truncate seg=${seg} vepoch=2 from=1 to=999 t=90000`);
+    const trace = mergedTrace([THREE_COPIES, ...lines, ...cuts], 200);
+    return verdictsOn(trace, invariants.filter(({ code }) => code === "D1"), kept)[0]!.verdict;
+  };
+
+  it("violates D1 in a trace that is too long for a proof, be it kept whole or not", () => {
+    for (const kept of [undefined, 100]) {
+      assertEquals([d1(kept, "a1", "b1", "c1"), d1(kept, "a1")], ["violated", "unjudged"]);
+    }
+  });
+});
+
+it("a hint at exact clocks warns where a line is before its cause by them", () => {
+  const { unjudged } = verdictByClocks(
+    "C2",
+    mergedTrace([
+      THREE_COPIES,
+      "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit by=w t=0",
+      "store seg=a1 lsn=1 t=10",
+      "ack seg=b1 lsn=1 scl=1 by=w t=90",
+      "commit-acked txn=t1 scn=1 by=w t=100",
+      "store seg=b1 lsn=1 t=900",
+    ], 1000),
+  );
+  assertMatch(unjudged!, /is violated if .*, but they may well differ more: the `ack` of w/);
+});
+
 describe("a violation that rests on a guessed term", () => {
   it("is in doubt by wall clocks, too", () => {
     const { verdict, unjudged } = verdictByClocks(

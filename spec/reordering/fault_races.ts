@@ -15,6 +15,11 @@ const FAULTS: ReadonlySet<string> = new Set<EventKind>([
 /** Does a fault begin or end at this line? */
 export const isFault = ({ event }: MovableLine): boolean => FAULTS.has(event.kind);
 
+const LOSSES: ReadonlySet<string> = new Set<EventKind>(["truncate", "disk-loss", "discard"]);
+
+/** Does a segment drop records at this line? Of several such lines, any may be the last straw. */
+export const isLoss = ({ event }: MovableLine): boolean => LOSSES.has(event.kind);
+
 /** The node or AZ that a line is about. */
 function subjectOf({ event }: MovableLine): string | undefined {
   if ("node" in event) return event.node;

@@ -9,7 +9,7 @@ import type { Finding, Invariant, Violation } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders, isOfCopy, SKEWS } from "./allowed_orders.ts";
 import { AROUND, conclusionOf, type Excerpt, NOT_SHOWN, RecentLines } from "./excerpts.ts";
-import { FaultRaces } from "./fault_races.ts";
+import { FaultRaces, isLoss } from "./fault_races.ts";
 import { LateLines, REMEDY } from "./late_lines.ts";
 import {
   disagreementAt,
@@ -19,6 +19,7 @@ import {
   type MovableLine,
   type OrderJudge,
 } from "./order_judge.ts";
+import { PROMISES } from "./rival_commits.ts";
 import { MOST_SUSPECTS } from "./whole_trace.ts";
 
 /** The window of lines that can be reordered grows to so many times its least size. */
@@ -26,6 +27,10 @@ const MOST_WIDENING = 16;
 
 /** How many orders are judged besides the reported one. */
 const OTHER_ORDERS = 4 + SKEWS;
+
+const LOST_IN_ALL =
+  `each of the ${1 + OTHER_ORDERS} orders in which the trace was judged has such a ` +
+  "loss, at this line or one beside it";
 
 /** Which of those is nearest to the order of the file. */
 const AS_WRITTEN = 2;
@@ -81,6 +86,8 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   /** The first violation of each invariant, and how many an excerpt has excused. */
   readonly #violated = new Map<string, Excerpt>();
   readonly #excused = new Map<string, number>();
+  /** For each invariant about promises, when each other order last saw a segment lose one. */
+  readonly #lostAt = new Map<string, number[]>();
   readonly #recent = new RecentLines();
   /** Lines that wait, so that an excerpt can show what follows its suspect. */
   readonly #ahead: MovableLine<L>[] = [];
@@ -201,9 +208,19 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     // A line about several volumes may break an invariant more than once in one order.
     const count = new Set(same.map(({ order }) => order)).size;
     if (count !== (typeof finding === "number" ? 0 : OTHER_ORDERS)) {
+      if (typeof finding !== "number" && this.#isLostInAll(code, this.#judged)) {
+        return { ...finding, given: [...finding.given, LOST_IN_ALL] };
+      }
       return this.#leaveInDoubt(code, disagreementAt(line), this.#judged);
     }
     return typeof finding === "number" ? finding : this.#confirm(code, finding, this.#judged);
+  }
+
+  /** Does each order lose a commit at this line, or at one that may have happened before it? */
+  #isLostInAll(code: string, line: OpenLine<L>): boolean {
+    const isNear = (time: number) => Math.abs(time - line.time!) <= this.#error;
+    return isLoss(line) && this.#lostAt.get(code)?.filter(isNear).length === OTHER_ORDERS &&
+      this.#races.excusing(line) === undefined;
   }
 
   /**
@@ -254,6 +271,10 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
         if (line !== undefined && typeof finding !== "number") {
           const found = { order, code: invariant.code, conclusion: conclusionOf(finding) };
           line.breaks = [...line.breaks, found];
+          if (found.code in PROMISES && isLoss(line)) {
+            if (!this.#lostAt.has(found.code)) this.#lostAt.set(found.code, []);
+            this.#lostAt.get(found.code)![order] = line.time ?? NaN;
+          }
         }
         return finding;
       },

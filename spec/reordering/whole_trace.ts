@@ -7,7 +7,7 @@
 import type { Finding, Invariant } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders, SKEWS } from "./allowed_orders.ts";
-import { isFault } from "./fault_races.ts";
+import { isFault, isLoss } from "./fault_races.ts";
 import {
   disagreementAt,
   leastViolating,
@@ -106,10 +106,11 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
     const parts = partsOf(this.#lines);
     const orders = new OrderSearch(parts, this.#error);
     this.isExhaustive = orders.all !== undefined;
-    this.signOfSkew = orders.signOfSkew();
+    const lead = worstLead(parts, this.#error);
+    this.signOfSkew = lead && `the clocks differ by more than \`error\` says: ${lead}`;
     const found = this.#found = new Map(orders.judge(this.#asked));
     const doubtful = () => this.#asked.filter(({ code }) => found.get(code)?.isAgreed === false);
-    for (const settle of [blamedForRivals, blamedByProof]) {
+    for (const settle of [blamedForRivals, blamedByProof, blamedForLoss]) {
       for (const [code, always] of settle(doubtful(), orders)) {
         found.set(code, { ...found.get(code)!, isAgreed: true, always, doubt: undefined });
       }
@@ -189,6 +190,26 @@ function blamedByProof(doubtful: readonly Invariant[], orders: OrderSearch<Movab
     isProved(invariant, lines)
   );
   return new Map(proved.map(({ code }) => [code, broken.get(code)!]));
+}
+
+/** So does a loss that each chosen order shows, be it at one truncation or at the next. */
+function blamedForLoss(doubtful: readonly Invariant[], orders: OrderSearch<MovableLine>): Blamed {
+  const blamed = new Map<string, ReadonlySet<number>>();
+  const losses = new Set(orders.asWritten.filter(isLoss).map(({ of }) => of.line));
+  if (orders.all !== undefined || losses.size === 0) return blamed;
+  for (const invariant of doubtful.filter(({ code }) => code in PROMISES)) {
+    const { code } = invariant;
+    const lostIn = (order: Order) => {
+      const { broken, doubts } = brokenIn(order, [invariant], () => losses);
+      return doubts.has(code) ? new Set<number>() : broken.get(code)!;
+    };
+    const lines = lostIn(orders.copiesFirst());
+    if (lines.size === 0) continue;
+    const others = [orders.kindest(invariant, lines), orders.extremes().take(ORDERS_WITH_FAULTS)];
+    const isLost = (order: Order) => lostIn(order).size > 0;
+    if (others.every((some) => Iterator.from(some).every(isLost))) blamed.set(code, lines);
+  }
+  return blamed;
 }
 
 /** The lines between those that keep their places. */
@@ -277,19 +298,14 @@ class OrderSearch<L extends MovableLine> {
     }
   }
 
-  /** Names the line that the clocks put furthest before its cause: a fault, or `error` is too small. */
-  signOfSkew(): string | undefined {
-    const [worst] = this.#allowed.flatMap((part) => part.beforeTheirCauses())
-      .sort((one, other) => other.lead - one.lead);
-    if (worst === undefined) return undefined;
-    const named = ({ event, node, of }: L) => `the \`${event.kind}\` of ${node} on line ${of.line}`;
-    return `the clocks differ by more than \`error\` says: ${named(worst.effect)} is ` +
-      `${formatMicros(worst.lead)} before its cause, ${named(worst.cause)}`;
-  }
-
   /** The order in which records reach the copies as early as they can. */
   copiesFirst(): L[] {
     return this.#allowed.flatMap((part) => part.copiesFirst());
+  }
+
+  /** The orders that are most likely to excuse these lines. */
+  kindest(invariant: Invariant, broken: ReadonlySet<number>): Order<L>[] {
+    return [this.#leastViolating(invariant, broken), ...this.#causesFirst()];
   }
 
   /** The order in which lines wait for all that may have caused them; none unless LSNs are reused. */
@@ -312,7 +328,7 @@ class OrderSearch<L extends MovableLine> {
     broken: ReadonlySet<number>,
     orders: readonly Order<L>[],
   ): ReadonlySet<number> {
-    const kindest = [this.#leastViolating(invariant, broken), ...this.#causesFirst()];
+    const kindest = this.kindest(invariant, broken);
     const left = kindest.reduce(
       (lines, order) => brokenIn(order, [invariant], () => lines).broken.get(invariant.code)!,
       broken,
@@ -416,6 +432,16 @@ export function allOrders<L extends MovableLine>(
   return orders;
 }
 
+/** Names the line that the clocks put furthest before its cause: a fault, or `error` is too small. */
+function worstLead(parts: readonly Order[], error: number): string | undefined {
+  const [worst] = parts.flatMap((part) => new AllowedOrders(part, error).beforeTheirCauses())
+    .sort((one, other) => other.lead - one.lead);
+  const named = ({ event, node, of }: MovableLine) =>
+    `the \`${event.kind}\` of ${node} on line ${of.line}`;
+  return worst &&
+    `${named(worst.effect)} is ${formatMicros(worst.lead)} before its cause, ${named(worst.cause)}`;
+}
+
 // Orders disagree less, the less the clocks may differ. From some difference on they agree.
 
 /** Finds by how much clocks may differ for all orders to agree. */
@@ -454,7 +480,9 @@ export class Settlement {
       ? "holds"
       : `is violated${line === named ? "" : ` on line ${line}`}`;
     const bound = formatMicros(settled.below);
-    return `; the invariant ${verdict} if the clocks differ by less than ${bound}`;
+    const hint = `; the invariant ${verdict} if the clocks differ by less than ${bound}`;
+    const lead = line === undefined ? undefined : worstLead(this.#parts, settled.below - 1);
+    return lead === undefined ? hint : `${hint}, but they may well differ more: ${lead}`;
   }
 
   /**

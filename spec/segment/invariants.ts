@@ -65,7 +65,7 @@ function checkReportedScl(
   // A report that another node recorded may have been sent before the disk was lost.
   const mayBeOld = kind === "ack" || by !== seg;
   if (scl <= end! || mayBeOld && view.segment(seg).lostRecords?.has(scl)) return 1;
-  const missing = view.firstMissing(seg);
+  const missing = old ?? view.firstMissing(seg);
   if (missing === undefined || missing.lsn > scl) {
     return violation(field)`
       ${seg} reports SCL ${scl}, but its chain ends at ${end}

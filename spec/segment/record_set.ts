@@ -173,10 +173,13 @@ export class RecordSet {
     return this.#upto;
   }
 
-  /** The LSN at which each gap begins, above one point and up to another. Call {@link tidy} first. */
-  gapsBetween(above: Lsn, upto: Lsn): Lsn[] {
-    const ends = [maxLsn(this.#upto, above), ...(this.#ranges ?? []).map((range) => range.upto)];
-    return ends.filter((end) => end >= above && end < upto).map((end) => end + 1n);
+  /** The points behind which it lacks a forgotten record of its group, lowest first. */
+  *oldGaps(log: Log, chain: GroupLog): Generator<Lsn> {
+    if (this.isKnown(chain)) return;
+    this.tidy(log);
+    const first = maxLsn(this.#upto, chain.start);
+    if (first < chain.floor && !this.has(first + 1n)) yield first;
+    for (const { upto } of this.#ranges ?? []) if (upto > first && upto < chain.floor) yield upto;
   }
 
   /**
@@ -190,6 +193,9 @@ export class RecordSet {
       this.#singles.delete(lsn);
       this.#addRange({ above: log.beforeForgotten(lsn), upto: lsn });
     }
+    // A segment that was filled again has no gap any more.
+    const [lowest] = log.isStarted && this.#ranges || [];
+    if (lowest !== undefined && lowest.above <= this.#upto) this.raise(lowest.upto);
   }
 
   facts(chain: GroupLog | undefined): RecordSetFacts {

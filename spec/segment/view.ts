@@ -294,6 +294,11 @@ export class SegmentView {
     return this.#refill !== undefined;
   }
 
+  /** The older records that it is shown to have got since it last began empty. */
+  get refilled(): RecordSet | undefined {
+    return this.#refill?.records;
+  }
+
   /** The last LSN that had been given when it last began empty; `NO_LSN` if it never did. */
   get emptySince(): Lsn {
     return this.#refill?.from ?? NO_LSN;

@@ -4,7 +4,14 @@
  *
  * @module
  */
-import { type Lsn, maxLsn, minLsn, type SegmentId, type TxnId } from "../../model/basics.ts";
+import {
+  type Lsn,
+  maxLsn,
+  minLsn,
+  NO_LSN,
+  type SegmentId,
+  type TxnId,
+} from "../../model/basics.ts";
 import { countWhile } from "../sorted.ts";
 
 /** A commit whose client was told that it is durable. */
@@ -39,6 +46,17 @@ export class AckedCommits {
   /** Those that are remembered above one LSN and up to another. */
   between(above: Lsn, upto: Lsn): AckedCommit[] {
     return this.#recent.slice(this.#countUpto(above), this.#countUpto(upto));
+  }
+
+  /** The one with the highest SCN; of those that were dropped, only a bound on it is known. */
+  get last(): AckedCommit | undefined {
+    const { low, high = NO_LSN } = this.#dropped ?? {};
+    return this.#recent.at(-1) ?? (low! <= high ? { txn: "an old commit", scn: high } : undefined);
+  }
+
+  /** The SCN of a transaction, if it is remembered and was not taken back. */
+  scnOf(txn: TxnId): Lsn | undefined {
+    return this.#recent.findLast((commit) => commit.txn === txn)?.scn;
   }
 
   /** The highest LSN above one and up to another that a dropped commit may have had, if any. */

@@ -286,7 +286,8 @@ function checkAckedWasWritten({ log, commits }: View, { lsn }: EventOf<"write">)
 function checkNotAcked(view: View, txn: TxnId, what: string, field: string): Finding {
   if (!view.commits.isAcked(txn)) return 0;
   // A backtrack may have taken the commit back.
-  if (view.isVisible("backtrack") && view.transactions.get(txn)?.commit === undefined) return 0;
+  const scn = view.transactions.get(txn)?.commit ?? view.commits.recent.scnOf(txn);
+  if (view.lastBacktrack !== undefined && scn === undefined) return 0;
   return violation(field)`
     ${what} ${txn}, which was acknowledged
     given: ${txn} was acknowledged on an earlier line

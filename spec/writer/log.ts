@@ -58,6 +58,8 @@ function endBefore(list: RecordList, first: LogRecord | undefined, link: "next" 
 export class GroupLog {
   /** What lies at or below this LSN was written before anything was seen. */
   readonly start: Lsn;
+  /** LSN of its first record that was forgotten. */
+  firstForgotten: Lsn | undefined = undefined;
   /** The first record that is kept. */
   first: LogRecord | undefined = undefined;
   /** The last record, kept or not. */
@@ -205,7 +207,9 @@ export class Log {
   /** Undefined until forgotten records are taken back. */
   #blockIndex: LsnIndex<string> | undefined;
   /** Recently forgotten records, in order, whose predecessors in their groups are not the LSN below. */
-  readonly #oldLinks: { readonly lsn: Lsn; readonly before: Lsn }[] = [];
+  readonly #oldLinks: { readonly lsn: Lsn; readonly pg: PgId; readonly before: Lsn }[] = [];
+  /** Links up to here may have been dropped. */
+  #unlinkedUpto: Lsn = NO_LSN;
   /** LSN of the first record that was seen. */
   #opening: Lsn = NO_LSN;
   /** The last record that a backtrack to forgotten ones removed; links lead to the others. */
@@ -376,8 +380,9 @@ export class Log {
     const record = this.first;
     if (record === undefined) return;
     const chain = this.#chainOf(record);
-    const { lsn } = record;
-    if (chain.floor + 1n !== lsn) this.#oldLinks.push({ lsn, before: chain.floor });
+    const { lsn, pg } = record;
+    if (chain.floor + 1n !== lsn) this.#oldLinks.push({ lsn, pg, before: chain.floor });
+    chain.firstForgotten ??= lsn;
     // Otherwise a cursor that stays behind would keep every later record alive.
     if (chain.lastForgotten) chain.lastForgotten.next = chain.lastForgotten.vnext = undefined;
     chain.lastForgotten = record;
@@ -396,10 +401,22 @@ export class Log {
     return link?.lsn === lsn ? link.before : lsn - 1n;
   }
 
+  /** The forgotten record of a group that follows a point; undefined if its link is dropped. */
+  forgottenAfter(pg: PgId, point: Lsn): Lsn | undefined {
+    const { start, firstForgotten } = this.#chains.get(pg)!;
+    if (point <= start) return firstForgotten;
+    if (point < this.#unlinkedUpto) return undefined;
+    const links = this.#oldLinks;
+    let at = countWhile(links, ({ lsn }) => lsn <= point);
+    while (at < links.length && links[at]!.pg !== pg) at++;
+    return at < links.length && links[at]!.before <= point ? links[at]!.lsn : point + 1n;
+  }
+
   /** Drops the links of all but the most recently forgotten records. */
   dropOldLinks(): void {
     if (this.#oldLinks.length < 2 * MAX_OLD_LINKS) return;
-    this.#oldLinks.splice(0, this.#oldLinks.length - MAX_OLD_LINKS);
+    const dropped = this.#oldLinks.splice(0, this.#oldLinks.length - MAX_OLD_LINKS);
+    this.#unlinkedUpto = dropped.at(-1)!.lsn;
   }
 
   /** Removes the records above `from`, and those that are undone; no LSN up to `upto` is reused. */

@@ -75,7 +75,8 @@ export const uncommittedChangesAreUndone = defineInvariant({
     const { transactions, commits, log } = view;
     const known = transactions.get(txn);
     // A transaction of one record has no change but its commit record.
-    const record = log.record(commits.scnOf(txn) ?? NO_LSN);
+    const scn = commits.isAcked(txn) ? commits.recent.scnOf(txn) : commits.scnOf(txn);
+    const record = log.record(scn ?? NO_LSN);
     const commit = record?.commits === txn ? record.lsn : known?.commit;
     if (commit !== undefined || hasOldCommit(view, txn)) {
       return undoneAfterCommit(txn, `${txn} is rolled back`, commit);
