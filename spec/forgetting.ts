@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId } from "../model/basics.ts";
+import { type Lsn, NO_LSN, type PgId, type TxnId } from "../model/basics.ts";
 import type { EventKind, EventOf } from "../traces/mod.ts";
 import type { Invariant } from "./invariant.ts";
 import type { RecordSet } from "./segment/record_set.ts";
@@ -63,6 +63,11 @@ export function forgetOldRecords(view: View): void {
   tidyRecordSets(view);
   log.dropOldLinks();
   view.writesUntilForgetting = Math.max(recent, log.size);
+}
+
+/** Is the commit record of a transaction forgotten, and surely still in the volume? */
+export function hasOldCommit({ transactions, log }: View, txn: TxnId): boolean {
+  return transactions.oldCommits.has(txn) && !log.wentBackToForgotten;
 }
 
 /** Until a group is described, records are forgotten whoever has them: its members are taken to. */

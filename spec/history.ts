@@ -215,6 +215,7 @@ export function cutHistory(
   }
   view.points.restart(vdl);
   view.replicas.cut(from);
+  view.commits.recent.cut(from);
   cutExposed(view, from);
   view.commits.abandon();
 }
@@ -328,27 +329,37 @@ export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): vo
   view.durability.rememberDurable({ above: actual });
   const { direction, undone } = rewindTo(view, actual, highest);
   view.branches.leadTo({ direction, to: actual, highest }, undone);
+  rewindExposed(view, actual);
   if (view.branches.undone === undefined) discardUndone(view);
   view.durability.cut(actual);
   view.recoveries.rewind(actual);
   view.points.rewind(actual);
   view.replicas.rewind(actual);
   view.readViews.clear();
-  const { commits, lastSeen } = view;
-  cutExposed(view, actual);
-  // What a backtrack keeps is still relied on.
-  commits.lastAcked ??= commits.recent.last;
-  view.lastSeen = seenUpto(lastSeen, actual);
   view.commits.abandon();
   if (direction === "back") view.transactions.cut(actual, "toRollBack");
   else view.transactions.clear();
   view.backups.forget(highest);
 }
 
+/** What a backtrack keeps, or brings back, is relied on as it was before. */
+function rewindExposed(view: View, to: Lsn): void {
+  const { commits, lastSeen, undoneSeen } = view;
+  const seen = view.undoneSeen = lastSeen === undefined || undoneSeen?.lsn! > lastSeen.lsn
+    ? undoneSeen
+    : lastSeen;
+  cutExposed(view, to);
+  commits.recent.rewind(to);
+  commits.lastAcked = commits.recent.lastUpto(to) ?? commits.lastAcked;
+  view.lastSeen = seen && seenUpto(seen, to);
+}
+
 /** No record can come back any more: none is undone, another was written, or a recovery came. */
 export function discardUndone(view: View): void {
   const first = view.log.undone?.first;
   view.log.dropUndone();
+  view.commits.recent.dropUndone();
+  view.undoneSeen = undefined;
   if (first !== undefined) view.durability.cut(first.lsn - 1n);
   for (const segment of everySegment(view)) view.segment(segment).forgetAside();
   for (const records of reportedRecords(view)) records.forgetAside();

@@ -73,6 +73,8 @@ export class View extends ViewParts {
   readonly oldPages = new Map<PageId, SeenChange>();
   /** The highest record that a client has seen in a page, of those that must still be there. */
   lastSeen: SeenRecord | undefined;
+  /** What that was before the backtracks that another one may take back. */
+  undoneSeen: SeenRecord | undefined;
   /** The highest LSN read in a page whose transaction is unknown. */
   perhapsSeen: Lsn = NO_LSN;
   /** Why something that a client has read may be lost, though no line is to blame. */

@@ -270,7 +270,13 @@ export class Durability {
       const group = chain.lastForgotten && view.config.group(pg);
       const complete = group?.readable.filter((segment) => view.held(segment).isKnown(chain));
       if (group?.lossOfAll(complete!) === undefined) continue;
-      for (const record of view.oldRecordsLacked(pg, group.segments, upto)) {
+      // A gap may be excused up to what a recovery kept, or a lost disk had, and not behind that.
+      const lost = group.segments.flatMap((seg) => view.segment(seg).lostRecords?.ceiling ?? []);
+      const later = [view.recoveredVdl, ...lost].flatMap((prev) => {
+        const lsn = prev < chain.floor ? view.log.forgottenAfter(pg, prev) : undefined;
+        return lsn! <= upto ? new LogRecord({ lsn: lsn!, pg, prev, cpl: true }) : [];
+      });
+      for (const record of [...view.oldRecordsLacked(pg, group.segments, upto), ...later]) {
         const atRisk = this.atRisk(record);
         if (atRisk !== undefined) return atRisk;
       }

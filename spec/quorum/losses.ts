@@ -4,7 +4,15 @@
  *
  * @module
  */
-import { type Lsn, meets, minLsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
+import {
+  type Annulment,
+  type Lsn,
+  meets,
+  minLsn,
+  NO_LSN,
+  type PgId,
+  type SegmentId,
+} from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
   checkAll,
@@ -19,6 +27,7 @@ import {
 import { areLeadersTold } from "../recovery/elections.ts";
 import { oldCommitsIn } from "../recovery/old_commits.ts";
 import { plainLsn } from "../recovery/terms.ts";
+import type { RecordSet } from "../segment/record_set.ts";
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
 import { floorOfHeld, mayHold, unseenRecord } from "./durability.ts";
@@ -108,7 +117,7 @@ function lostWithDisk(
   const others = group.segments.filter((seg) => seg !== node);
   const record = firstOnNone(view, group.pg, others, { above: floorOfHeld(view, node), upto });
   if (record === undefined) return undefined;
-  const isFromBefore = record.lsn <= (view.log.chain(group.pg)?.start ?? NO_LSN) &&
+  const isFromBefore = record.lsn <= (view.log.chain(group.pg) ?? view.log).start &&
     !view.segment(node).beganEmpty;
   if (!isFromBefore && !mayHold(view, node, record.lsn)) return undefined;
   const why = `no other member of ${group.pg} has R, and no read quorum finds it any more`;
@@ -175,10 +184,21 @@ function lostByTruncation(
     const found = lost(record);
     if (found !== undefined) return found;
   }
-  if (view.config.size > 1) return undefined;
+  const old = chain && firstForgottenIn(view, group.pg, { from, to: upto });
+  const annulledOn = old && group.segments.filter((it) => view.segment(it).knowsAnnulled(old.lsn));
+  const found = old && lost(old, new Set(annulledOn));
+  if (found !== undefined || view.config.size > 1) return found;
   return oldCommitsIn(view, { from, to: upto }).values().map(({ txn, scn, annulledOn }) =>
     lost(new LogRecord({ lsn: scn, pg: group.pg, prev: from, cpl: true, commits: txn }), annulledOn)
   ).find(Boolean);
+}
+
+/** The first forgotten record of a group in a range. With terms, an old range may name other records. */
+function firstForgottenIn({ log, terms }: View, pg: PgId, { from, to }: Annulment) {
+  if (from >= log.chain(pg)!.floor || terms?.areUsed) return undefined;
+  const lsn = log.forgottenAfter(pg, from);
+  if (lsn === undefined && log.hasForgotten) log.miss();
+  return lsn! <= to ? new LogRecord({ lsn: lsn!, pg, prev: from, cpl: true }) : undefined;
 }
 
 /**
@@ -280,8 +300,7 @@ function firstOnNone(
 ): LogRecord | undefined {
   const chain = view.log.chain(pg);
   const isHeld = (lsn: Lsn) => segments.some((segment) => mayHold(view, segment, lsn));
-  if (chain === undefined) return isHeld(upto) ? undefined : unseenRecord(view, upto);
-  if (upto <= chain.start && view.config.size === 1) {
+  if (upto <= (chain ?? view.log).start && view.config.size === 1) {
     // A disk has what was written before the trace began, unless it is new or reports less.
     const isGone = segments.every((segment) =>
       view.segment(segment).beganEmpty
@@ -290,6 +309,7 @@ function firstOnNone(
     );
     return isGone ? new LogRecord({ lsn: upto, pg, prev: NO_LSN, cpl: true }) : undefined;
   }
+  if (chain === undefined) return isHeld(upto) ? undefined : unseenRecord(view, upto);
   if (!segments.some((segment) => view.held(segment).isKnown(chain))) {
     const old = view.oldRecordsLacked(pg, segments, upto)
       .find(({ lsn }) => lsn > above && !isHeld(lsn));
@@ -330,10 +350,14 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
     const { pg } = group;
     const segments = readSegments(group);
     const chain = log.chain(pg);
+    if (lacksEarlierRecords(view, group, upto)) {
+      return `each member of group ${pg} began empty, and none is shown to have got what was written ` +
+        "before the first record that the judge knows";
+    }
     const lsn = chain?.endUpto(upto) ?? unseenRecord(view, upto)?.lsn;
     if (lsn === undefined || lsn <= (chain?.start ?? NO_LSN)) continue;
     const isInDoubt = view.areHoldersVisible()
-      ? [lsn, ...notRefilled(view, group, lsn)].some((old) =>
+      ? [lsn, ...firstUnproved(view, group, lsn)].some((old) =>
         !segments.some((segment) => surelyHolds(view, segment, old))
       )
       : segments.every((segment) => view.segment(segment).merelyReports(lsn));
@@ -367,22 +391,38 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
 }
 
 /**
- * Of each member that began empty, the first record up to a point that it is not shown to have got
- * again; without `write` lines, the last one that it may lack.
+ * Of each member, the first record up to a point that it lacks or, if it began empty, is not shown to
+ * have got again; without `write` lines, the last one that it may lack.
  */
-function notRefilled(view: View, { pg, segments }: GroupConfig, upto: Lsn): Lsn[] {
+function firstUnproved(view: View, { pg, segments }: GroupConfig, upto: Lsn): Lsn[] {
   const { log } = view;
   const chain = log.chain(pg);
-  return segments.flatMap((segment) => {
-    const { refilled, emptySince } = view.segment(segment);
-    const last = minLsn(upto, emptySince);
-    if (refilled === undefined || last <= (chain?.start ?? NO_LSN)) return [];
+  const firstLacked = (records: RecordSet, last: Lsn) => {
+    if (last <= (chain?.start ?? NO_LSN)) return [];
     if (chain === undefined) return last;
-    const [gap] = refilled.oldGaps(log, chain);
+    const [gap] = records.oldGaps(log, chain);
     const first = gap === undefined
-      ? chain.between(chain.floor, last).find(({ lsn }) => !refilled.has(lsn))?.lsn
+      ? chain.between(chain.floor, last).find(({ lsn }) => !records.has(lsn))?.lsn
       : log.forgottenAfter(pg, gap);
     return first !== undefined && first <= last ? first : [];
+  };
+  return segments.flatMap((segment) => {
+    const { refilled, emptySince } = view.segment(segment);
+    return [
+      refilled === undefined ? [] : firstLacked(refilled, minLsn(upto, emptySince)),
+      firstLacked(view.held(segment), upto),
+    ].flat();
+  });
+}
+
+/** Is each disk gone that had the records of a group from before the trace, with no copy shown? */
+function lacksEarlierRecords(view: View, group: GroupConfig, upto: Lsn): boolean {
+  const chain = view.log.chain(group.pg);
+  const last = minLsn(upto, (chain ?? view.log).start);
+  return last > NO_LSN && readSegments(group).every((segment) => {
+    const { refilled } = view.segment(segment);
+    // Of a group that was not written to since, the last record is not known.
+    return refilled !== undefined && (chain ? !refilled.has(last) : refilled.ceiling === NO_LSN);
   });
 }
 

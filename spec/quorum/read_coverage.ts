@@ -35,6 +35,10 @@ export function* segmentsWithoutRecord(
   const copies = members.map(({ segment }) => segment);
   const chain = view.log.chain(group.pg);
   const without = (lsn: Lsn) => copies.filter((copy) => !view.holds(copy, lsn));
+  if (view.log.wentBackToForgotten) {
+    view.log.miss();
+    if (chain === undefined) return;
+  }
   if (!view.areHoldersVisible()) {
     yield copies;
   } else if (chain === undefined && !view.isVisible("scl") && !view.isVisible("ack")) {

@@ -42,10 +42,8 @@ function noteSeen(
     ? record.lsn
     : view.commits.scnOf(record.txn) ?? view.commits.forgottenScnOf(record.txn);
   if (seen === undefined || seen > at || seen === NO_LSN) return;
-  // Only a commit that has no answer yet can turn out to be asynchronous; any can be undone.
-  const room = view.isVisible("backtrack")
-    ? MAX_SEEN
-    : Math.min(view.commits.open.size + 2, MAX_SEEN);
+  // Only a commit that has no answer yet can turn out to be asynchronous.
+  const room = Math.min(view.commits.open.size + 2, MAX_SEEN);
   view.lastSeen = withSeen(view.lastSeen, { lsn: seen, page, txn }, room);
 }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Lsn, PageId, TxnId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type PageId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 
 /** The read views that are open: of each instance, the point of each by its name. */
@@ -104,6 +104,8 @@ export interface SeenRecord {
   readonly page: PageId;
   /** The transaction that has seen it, if known. */
   readonly txn: TxnId | undefined;
+  /** True if a later record was seen, and a backtrack has led to this one since. */
+  readonly isCut?: true | undefined;
   /** The next lower one: it counts again if this commit turns out to have promised nothing. */
   readonly before?: SeenRecord | undefined;
 }
@@ -116,13 +118,16 @@ export function withSeen(
 ): SeenRecord | undefined {
   if (room === 0) return undefined;
   if (last?.lsn === seen.lsn) return last;
-  const [{ lsn, page, txn }, lower] = last && last.lsn > seen.lsn ? [last, seen] : [seen, last];
-  return { lsn, page, txn, before: lower && withSeen(last!.before, lower, room - 1) };
+  const [{ lsn, page, txn, isCut }, lower] = last && last.lsn > seen.lsn
+    ? [last, seen]
+    : [seen, last];
+  return { lsn, page, txn, isCut, before: lower && withSeen(last!.before, lower, room - 1) };
 }
 
-/** The seen records that are left when those above a point are taken back. */
-export function seenUpto(last: SeenRecord | undefined, point: Lsn): SeenRecord | undefined {
-  return last === undefined || last.lsn <= point ? last : seenUpto(last.before, point);
+/** Who has seen a record relies on all below it, so on all that a backtrack to a point keeps. */
+export function seenUpto(last: SeenRecord, point: Lsn): SeenRecord | undefined {
+  if (last.lsn <= point) return last;
+  return point === NO_LSN ? undefined : { lsn: point, page: last.page, txn: last.txn, isCut: true };
 }
 
 /** The seen records without the one that has this LSN. */

@@ -242,8 +242,8 @@ export const recoveryKeepsWhatWasExposed = defineInvariant({
   },
 });
 
-function describeSeen({ lsn, page, txn = "a client" }: SeenRecord): string {
-  return `${txn} has read page ${page} with LSN ${lsn}`;
+function describeSeen({ lsn, page, txn = "a client", isCut }: SeenRecord): string {
+  return `${txn} has read page ${page} with ${isCut ? "a record above " : ""}LSN ${lsn}`;
 }
 
 /** Does an instance open the volume to write, with the epoch of the last recovery? */

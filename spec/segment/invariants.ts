@@ -107,9 +107,14 @@ function checkFinalScls(view: View): Finding {
 
 /** The end of the chain that a segment holds, if it can be determined and compared with an SCL. */
 function comparableChainEnd(view: View, seg: SegmentId, scl: Lsn): Lsn | undefined {
-  if (view.config.groupOf(seg) === undefined) return undefined;
-  const chain = view.chainOf(seg);
-  return chain !== undefined && scl < chain.start ? undefined : view.chainEnd(seg);
+  const pg = view.config.groupOf(seg)?.pg;
+  if (pg === undefined) return undefined;
+  const chain = view.log.chain(pg);
+  const end = view.chainEnd(seg);
+  if (chain !== undefined) return scl < chain.start ? undefined : end;
+  // Where the records of its group begin is not known yet; an emptied disk has only what it got since.
+  const mayHaveIt = !view.segment(seg).beganEmpty || view.holds(seg, scl);
+  return scl > end! && mayHaveIt && view.log.mayPrecede(scl, pg) ? undefined : end;
 }
 
 /** The disk write comes before the answer: step 2 of the storage node. */

@@ -7,6 +7,7 @@
 import { type Lsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { SIX_COPIES, TWO_GROUPS } from "../example_traces.ts";
+import { hasOldCommit } from "../forgetting.ts";
 import { isFromFormerWriter } from "../history.ts";
 import {
   defineInvariant,
@@ -287,7 +288,7 @@ function checkNotAcked(view: View, txn: TxnId, what: string, field: string): Fin
   if (!view.commits.isAcked(txn)) return 0;
   // A backtrack may have taken the commit back.
   const scn = view.transactions.get(txn)?.commit ?? view.commits.recent.scnOf(txn);
-  if (view.lastBacktrack !== undefined && scn === undefined) return 0;
+  if (view.lastBacktrack !== undefined && scn === undefined && !hasOldCommit(view, txn)) return 0;
   return violation(field)`
     ${what} ${txn}, which was acknowledged
     given: ${txn} was acknowledged on an earlier line

@@ -481,6 +481,7 @@ export class Log {
     }
     this.#oldLinks.length = countWhile(this.#oldLinks, ({ lsn }) => lsn <= from);
     this.floor = this.start = from;
+    this.#opening = from + 1n;
   }
 
   /** Appends records that an earlier leader wrote, and the new one has. */

@@ -5,6 +5,7 @@
  */
 import { type Lsn, NO_LSN, type TxnId } from "../../model/basics.ts";
 import { SIX_COPIES } from "../example_traces.ts";
+import { hasOldCommit } from "../forgetting.ts";
 import { defineInvariant, type Finding, type Violation, violation } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
@@ -114,11 +115,6 @@ function checkUndoGoesBackwards(
     given: nothing has undone LSN ${later} yet
     so: to undo a change brings back what was there before it
     so: when LSN ${later} is undone, what LSN ${undoes} had written is back`;
-}
-
-/** Is its commit record forgotten, and surely still in the volume? */
-function hasOldCommit({ transactions, log }: View, txn: TxnId): boolean {
-  return transactions.oldCommits.has(txn) && !log.wentBackToForgotten;
 }
 
 /** Without `scn`: its commit record is forgotten. */

@@ -450,7 +450,6 @@ export class Commits {
   /** A recovery or a backtrack took back what lies above a point. */
   cut(above: Lsn): void {
     if (this.lastAcked !== undefined && this.lastAcked.scn > above) this.lastAcked = undefined;
-    this.recent.cut(above);
     for (const [txn, scn] of this.#failedEarly) if (scn > above) this.#failedEarly.delete(txn);
     if (this.#open.size > FEW_OPEN) this.forget(NO_LSN);
     const index = this.#indexIfMany();
