@@ -367,7 +367,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
  */
 function applyLateEvent(view: View, event: TraceEvent): void {
   const { terms } = view;
-  const isKnown = terms !== undefined && !noteAbsentHeld(view, terms, event);
+  const isKnown = terms && "seg" in event && "lsn" in event && !noteAbsentHeld(view, terms, event);
   // The segment has already reported an SCL up to where the logs diverge.
   if (isKnown && terms.areUsed && (event.kind === "scl" || event.kind === "ack")) return;
   switch (event.kind) {

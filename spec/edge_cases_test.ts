@@ -1,5 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { OLD_RECORDS, ONLY_OLD_RECORDS } from "./forgetting.ts";
 import { invariants } from "./invariants.ts";
 import cases from "./testing/edge_cases.txt" with { type: "text" };
 import neighbourCases from "./testing/neighbour_cases.txt" with { type: "text" };
@@ -10,7 +11,7 @@ import { View } from "./view.ts";
  * Short traces that tell an invariant from a generated mutant of it. Each begins with a comment: the
  * invariant, its verdict, the number of checks if it holds or of violations if they are several, and
  * what the trace is about. `# says:` gives a part of the explanation, and `# forgets` makes the view
- * treat a short trace as it does a long one.
+ * treat a short trace as it does a long one. `# admits` marks a verdict that needed a forgotten record.
  */
 
 describe("at the edge of an invariant", () => {
@@ -21,13 +22,15 @@ describe("at the edge of an invariant", () => {
       const header = /^trace /m.test(text) ? "" : "trace version=1 clock=order\n";
       const asked = invariants.filter((invariant) => invariant.code === code);
       const view = new View(undefined, /^# forgets /m.test(text) ? { recent: 0 } : {});
-      const { verdict, checks, violations, found, unjudged } = checkText(
+      const { verdict, checks, violations, found, unjudged, leansOn } = checkText(
         `${header}${text}\n`,
         asked,
         view,
       ).finish()[0]!;
       const count = verdict === "holds" ? ` ${checks}` : violations > 1 ? ` ${violations}` : "";
       assertEquals(`${verdict}${count}`, expected);
+      const admits = leansOn?.includes(OLD_RECORDS) || unjudged === ONLY_OLD_RECORDS;
+      assertEquals(admits, /^# admits /m.test(text), "does it admit to have forgotten?");
       assertStringIncludes(unjudged ?? JSON.stringify(found?.violation ?? ""), says);
     });
   }

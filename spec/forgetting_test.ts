@@ -1,13 +1,13 @@
 import { assertEquals, assertGreater, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { locate } from "../traces/mod.ts";
+import { locate, parseLine } from "../traces/mod.ts";
 import { exampleTrace, THREE_COPIES } from "./example_traces.ts";
 import { OLD_RECORDS, ONLY_OLD_RECORDS } from "./forgetting.ts";
 import { invariants } from "./invariants.ts";
 import cases from "./testing/edge_cases.txt" with { type: "text" };
 import { examples } from "./testing/runs.ts";
 import { STORES, Trial } from "./testing/simulators/trials.ts";
-import { assertVerdict, forEachSegment, verdictOn } from "./testing/verdicts.ts";
+import { checkText, forEachSegment, viewAfter } from "./testing/verdicts.ts";
 import { TraceChecker, type Verdict } from "./trace_checker.ts";
 import { RECENT_RECORDS, View } from "./view.ts";
 
@@ -64,8 +64,29 @@ describe("a judge that forgets at once has the same verdicts, or says what it ha
   });
 });
 
-describe("after thousands of commits", () => {
-  const LAST = 3 * RECENT_RECORDS;
+it("the last records are never forgotten, and older ones are", () => {
+  const lines = Array.from(
+    { length: 3 * RECENT_RECORDS },
+    (_, nth) => `write lsn=${nth + 1} pg=p0 prev=${nth} cpl`,
+  );
+  const { log } = viewAfter(exampleTrace("write", ...lines));
+  assertEquals([log.record(1n), log.size >= RECENT_RECORDS], [undefined, true]);
+});
+
+/** What a judge that keeps only four old records says of an invariant. */
+function verdictOn(code: string, kinds: string, ...lines: readonly string[]): Verdict {
+  const asked = invariants.filter((invariant) => invariant.code === code);
+  return checkText(exampleTrace(kinds, ...lines), asked, new View(undefined, { recent: 4 }))
+    .finish()[0]!;
+}
+
+function assertVerdict(expected: string, ...trace: Parameters<typeof verdictOn>): void {
+  const { verdict, found } = verdictOn(...trace);
+  assertStringIncludes(found?.violation.why ?? verdict, expected);
+}
+
+describe("after many commits", () => {
+  const LAST = 20;
   const commits = (holders = "a1 b1 c1", report = "store", first = 1) =>
     Array.from({ length: LAST - first + 1 }, (_, nth) => nth + first).flatMap((lsn) => [
       `write lsn=${lsn} pg=p0 prev=${lsn - 1} page=x txn=t${lsn} cpl commit`,
@@ -135,7 +156,7 @@ describe("after thousands of commits", () => {
     assertEquals([d1(0), d1(Infinity)], [0, 0]);
   });
 
-  describe("an emptied copy that takes thousands of new records", () => {
+  describe("an emptied copy that takes many new records", () => {
     const refill = (except?: number) =>
       writes.flatMap((_, nth) => nth + 1 === except ? [] : `store seg=b1 lsn=${nth + 1}`);
     const more = Array.from({ length: LAST }, (_, nth) => LAST + nth + 1).flatMap((lsn) => [
@@ -183,19 +204,25 @@ describe("after thousands of commits", () => {
     const kinds = "write,store,read,recovery,disk-loss";
     const cut = `recovery vepoch=2 responders=b1,c1 vcl=${LAST} vdl=${LAST} from=${LAST} to=9999`;
     const seen = [`${next} txn=long cpl commit`, `read page=y at=${LAST + 1} lsn=1`, cut];
-    assertVerdict(/a client/, "R7", kinds, ...read, ...seen);
+    assertVerdict("a client", "R7", kinds, ...read, ...seen);
     const losses = ["a1", "b1", "c1"].map((node) => `disk-loss node=${node}`);
     const own = `read page=y at=${LAST} txn=long lsn=1`;
     assertVerdict("unjudged", "R7", kinds, ...read, own, ...losses);
   });
+});
 
-  it("a clone that is read as of an old point holds, provided that the line is right", () => {
-    const source = writes.flatMap((
-      line,
-      nth,
-    ) => [`${line} volume=v1`, `vdl lsn=${nth + 1} volume=v1`]);
-    const clones = [`clone of=v1 as=v2 at=${LAST}`, "clone of=v1 as=v3 at=2"];
-    const { verdict, leansOn } = verdictOn("K2", "write,vdl,clone", ...source, ...clones);
-    assertEquals([verdict, leansOn], ["holds", [OLD_RECORDS]]);
-  });
+it("a clone at a point that is too old to tell a CPL holds, provided that it is one", () => {
+  const source = Array.from(
+    { length: 2100 },
+    (_, nth) => `write lsn=${nth + 1} pg=p0 prev=${nth} page=x cpl volume=v1`,
+  );
+  const checker = new TraceChecker(invariants.filter(({ code }) => code === "K2"));
+  const header = locate(exampleTrace("write,vdl,clone", ...source, "vdl lsn=2100 volume=v1"));
+  for (const { event } of header) checker.follow(event);
+  const leansOnAfter = (clone: string) => {
+    checker.take(parseLine(clone)!, 0);
+    return checker.finish()[0]!.leansOn;
+  };
+  assertEquals(leansOnAfter("clone of=v1 as=v2 at=2099"), []);
+  assertEquals(leansOnAfter("clone of=v1 as=v3 at=2"), [OLD_RECORDS]);
 });

@@ -128,9 +128,10 @@ export function isLateAck(view: View, event: EventOf<"ack">): boolean {
   return vepoch !== undefined && vepoch < view.recoveries.vepoch || isFromFormerWriter(view, event);
 }
 
+type Holding = { readonly seg?: SegmentId; readonly lsn?: Lsn };
+
 /** A late line may show that a segment has a record which the leader lacks. False if that was known. */
-export function noteAbsentHeld(view: View, terms: Terms, event: TraceEvent): boolean {
-  if (!("seg" in event && "lsn" in event)) return true;
+export function noteAbsentHeld(view: View, terms: Terms, event: TraceEvent & Holding): boolean {
   if (event.kind === "ack") {
     // An ack that was overtaken must not move the end of what the segment has.
     if (terms.absent(event.lsn)?.holders.has(event.seg)) return false;

@@ -331,13 +331,14 @@ export class TraceChecker {
     if (invariant.assumesNewLsns && this.#isInDoubt) {
       return { ...inDoubt, unjudged: TERMS_NOT_TOLD };
     }
+    let hasMissed = hasMissedRecords;
     for (const view of this.#allViews()) {
+      const { misses } = view.log;
       const unjudged = (view.reading && whyAmbiguous(invariant, view)) ??
         invariant.whyInDoubt?.(view);
       if (unjudged !== undefined) return { ...inDoubt, unjudged };
+      hasMissed ||= view.log.misses !== misses || restsOnForgotten(invariant, view);
     }
-    const hasMissed = hasMissedRecords ||
-      this.#allViews().some((view) => restsOnForgotten(invariant, view));
     if (hasMissed) leansOn.push(OLD_RECORDS);
     if (counts.checks > 0) return { invariant, ...counts, verdict: "holds", leansOn };
     const unjudged = hasMissed ? ONLY_OLD_RECORDS : this.#whyNeverChecked(invariant);

@@ -28,7 +28,7 @@ import type { Terms } from "./recovery/terms.ts";
 import { type ReplicaFacts, Replicas } from "./replica/view.ts";
 import { NO_RECORDS, RecordSet, type RecordSetFacts } from "./segment/record_set.ts";
 import { type SegmentFacts, SegmentView } from "./segment/view.ts";
-import { Log, type LogFacts, LogRecord } from "./writer/log.ts";
+import { Log, type LogFacts, type LogRecord } from "./writer/log.ts";
 import { type CommitFacts, Commits, type PointFacts, Points, WriterAcks } from "./writer/view.ts";
 import { type TransactionFacts, Transactions } from "./writer/transactions.ts";
 
@@ -393,10 +393,8 @@ export class ViewParts {
     if (chain?.lastForgotten === undefined) return;
     for (const segment of segments) {
       for (const prev of this.held(segment).oldGaps(log, chain)) {
-        const lsn = log.forgottenAfter(pg, prev);
-        if (prev >= upto! || lsn! > upto!) break;
-        if (lsn === undefined) log.miss();
-        else yield new LogRecord({ lsn, pg, prev, cpl: true, wasDurable: true });
+        const record = prev >= upto! ? undefined : log.forgottenAfter(pg, prev);
+        if (record !== undefined && !(record.lsn > upto!)) yield record;
       }
     }
   }

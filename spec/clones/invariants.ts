@@ -59,8 +59,8 @@ function checkOwnRecord(
   if (clones === undefined || volume === undefined || lsn === undefined) return undefined;
   if (!clones.hasRelatives(volume)) return undefined;
   const isOwn = clones.of(volume).has(page, lsn);
-  if (isOwn === undefined && clones.of(volume).hasForgotten(page, lsn)) log.miss();
-  if (isOwn !== false) return isOwn ? 1 : 0;
+  if (isOwn === undefined) return clones.of(volume).hasForgotten(page, lsn) ? log.miss() : 0;
+  if (isOwn) return 1;
   const relatives = clones.relatives(volume);
   const author = relatives.find((other) => clones.of(other).wrote(page, lsn));
   if (author === undefined) {
@@ -139,8 +139,8 @@ function checkInherited(
 ): Finding {
   const clone = clones!.of(volume!);
   const was = clone.inheritedOf(page);
-  if (was === undefined && clone.hasForgotten(page, clone.fork!.at)) log.miss();
-  if (was === undefined || lsn === undefined) return 0;
+  if (was === undefined) return clone.hasForgotten(page, clone.fork!.at) ? log.miss() : 0;
+  if (lsn === undefined) return 0;
   // What is applied to a physical page may be behind what was written.
   if (lsn === was || kind === "page" && lsn < was) return 1;
   const { of, at } = clone.fork!;

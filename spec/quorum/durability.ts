@@ -272,10 +272,10 @@ export class Durability {
       if (group?.lossOfAll(complete!) === undefined) continue;
       // A gap may be excused up to what a recovery kept, or a lost disk had, and not behind that.
       const lost = group.segments.flatMap((seg) => view.segment(seg).lostRecords?.ceiling ?? []);
-      const later = [view.recoveredVdl, ...lost].flatMap((prev) => {
-        const lsn = prev < chain.floor ? view.log.forgottenAfter(pg, prev) : undefined;
-        return lsn! <= upto ? new LogRecord({ lsn: lsn!, pg, prev, cpl: true }) : [];
-      });
+      const later = [view.recoveredVdl, ...lost]
+        .flatMap((prev) => view.log.forgottenAfter(pg, prev) ?? []).filter(({ lsn }) =>
+          lsn <= upto
+        );
       for (const record of [...view.oldRecordsLacked(pg, group.segments, upto), ...later]) {
         const atRisk = this.atRisk(record);
         if (atRisk !== undefined) return atRisk;

@@ -4,15 +4,7 @@
  *
  * @module
  */
-import {
-  type Annulment,
-  type Lsn,
-  meets,
-  minLsn,
-  NO_LSN,
-  type PgId,
-  type SegmentId,
-} from "../../model/basics.ts";
+import { type Lsn, meets, minLsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
   checkAll,
@@ -184,21 +176,15 @@ function lostByTruncation(
     const found = lost(record);
     if (found !== undefined) return found;
   }
-  const old = chain && firstForgottenIn(view, group.pg, { from, to: upto });
-  const annulledOn = old && group.segments.filter((it) => view.segment(it).knowsAnnulled(old.lsn));
-  const found = old && lost(old, new Set(annulledOn));
+  // With terms, a range that a segment was told long ago may name other records by now.
+  const old = chain && !view.terms?.areUsed ? view.log.forgottenAfter(group.pg, from) : undefined;
+  const found = old && old.lsn <= upto
+    ? lost(old, new Set(group.segments.filter((it) => view.segment(it).knowsAnnulled(old.lsn))))
+    : undefined;
   if (found !== undefined || view.config.size > 1) return found;
   return oldCommitsIn(view, { from, to: upto }).values().map(({ txn, scn, annulledOn }) =>
     lost(new LogRecord({ lsn: scn, pg: group.pg, prev: from, cpl: true, commits: txn }), annulledOn)
   ).find(Boolean);
-}
-
-/** The first forgotten record of a group in a range. With terms, an old range may name other records. */
-function firstForgottenIn({ log, terms }: View, pg: PgId, { from, to }: Annulment) {
-  if (from >= log.chain(pg)!.floor || terms?.areUsed) return undefined;
-  const lsn = log.forgottenAfter(pg, from);
-  if (lsn === undefined && log.hasForgotten) log.miss();
-  return lsn! <= to ? new LogRecord({ lsn: lsn!, pg, prev: from, cpl: true }) : undefined;
 }
 
 /**
@@ -355,7 +341,7 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
         "before the first record that the judge knows";
     }
     const lsn = chain?.endUpto(upto) ?? unseenRecord(view, upto)?.lsn;
-    if (lsn === undefined || lsn <= (chain?.start ?? NO_LSN)) continue;
+    if (lsn === undefined) continue;
     const isInDoubt = view.areHoldersVisible()
       ? [lsn, ...firstUnproved(view, group, lsn)].some((old) =>
         !segments.some((segment) => surelyHolds(view, segment, old))
@@ -364,10 +350,6 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
     if (isInDoubt) {
       return `no read quorum of group ${pg} is shown to have all that clients rely on: members that came ` +
         "back empty or fell behind may have got it in a way that the trace does not show";
-    }
-    const hasOld = (seg: SegmentId) => view.held(seg).oldGaps(log, chain!).next().done;
-    if (chain && view.areHoldersVisible() && !segments.some(hasOld)) {
-      return `no member of group ${pg} is shown to have all the records that the judge has forgotten`;
     }
     if (config.unseen.length > 0 && isOnUnseenOnly(view, group, lsn)) {
       return `a read quorum of group ${pg} lacks what clients rely on, unless ${
@@ -398,13 +380,12 @@ function firstUnproved(view: View, { pg, segments }: GroupConfig, upto: Lsn): Ls
   const { log } = view;
   const chain = log.chain(pg);
   const firstLacked = (records: RecordSet, last: Lsn) => {
-    if (last <= (chain?.start ?? NO_LSN)) return [];
     if (chain === undefined) return last;
     const [gap] = records.oldGaps(log, chain);
     const first = gap === undefined
-      ? chain.between(chain.floor, last).find(({ lsn }) => !records.has(lsn))?.lsn
+      ? chain.between(chain.floor, last).find(({ lsn }) => !records.has(lsn))
       : log.forgottenAfter(pg, gap);
-    return first !== undefined && first <= last ? first : [];
+    return first && first.lsn <= last ? first.lsn : [];
   };
   return segments.flatMap((segment) => {
     const { refilled, emptySince } = view.segment(segment);
@@ -428,8 +409,9 @@ function lacksEarlierRecords(view: View, group: GroupConfig, upto: Lsn): boolean
 
 /** Would a read quorum miss a record, if the segments that are not shown lacked it? */
 function isOnUnseenOnly(view: View, group: GroupConfig, lsn: Lsn): boolean {
-  return view.areHoldersVisible() &&
-    group.isReadQuorum((seg) => !view.holds(seg, lsn) && !view.segment(seg).beganEmpty);
+  const lacks = (seg: SegmentId) =>
+    view.config.unseen.includes(seg) || !mayHold(view, seg, lsn) && !view.segment(seg).beganEmpty;
+  return group.isReadQuorum(lacks);
 }
 
 /** Where a new leader may give an LSN again, only `write` lines tell which record a report means. */

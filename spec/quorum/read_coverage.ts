@@ -50,7 +50,6 @@ export function* segmentsWithoutRecord(
     const point = pgclByScls(view, group);
     yield copies.filter((copy) => knownScl(view, copy) < point);
   } else {
-    if (chain.lastForgotten !== undefined) yield without(chain.lastForgotten.lsn);
     for (const { lsn } of view.oldRecordsLacked(group.pg, copies)) yield without(lsn);
     let at = firstGapOf(view, chain, copies, (lacking) => meets(read, lacking, members));
     for (; at !== undefined; at = at.next) {

@@ -49,7 +49,7 @@ export const pageIsTheFoldOfItsRecords = defineInvariant({
         so: a block is made of its records, each applied once
         so: ${seg} applies one of them twice`;
     }
-    if (lsn <= chain.floor) return lsn > chain.start ? view.log.miss() : 0;
+    if (lsn <= chain.floor) return 0;
     const record = view.log.record(lsn);
     if (record?.pg !== view.config.groupOf(seg)!.pg || !view.holds(seg, lsn)) {
       return violation("lsn")`

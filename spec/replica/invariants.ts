@@ -242,8 +242,8 @@ export const replicaViewIsAViewOfTheWriter = defineInvariant({
   "commit-noted"(view, event) {
     const { instance, txn } = event;
     const [scn, vdl] = [scnOfNotedCommit(view, event), view.knownReplicaVdl(instance)];
-    if (scn === undefined && view.hasForgotten) view.log.miss();
-    if (scn === undefined || vdl === undefined) return 0;
+    if (scn === undefined) return view.hasForgotten ? view.log.miss() : 0;
+    if (vdl === undefined) return 0;
     if (scn <= vdl) return 1;
     return violation("txn")`
       ${instance} shows the commit of ${txn} with SCN ${scn}, above the VDL ${vdl} of ${instance}

@@ -60,7 +60,7 @@ function checkReportedScl(
   field: string,
 ): Finding {
   const end = comparableChainEnd(view, seg, scl);
-  const old = end === undefined && scl !== NO_LSN ? view.oldMissing(seg, scl) : undefined;
+  const old = end === undefined ? view.oldMissing(seg, scl) : undefined;
   if (end === undefined && old === undefined) return 0;
   // A report that another node recorded may have been sent before the disk was lost.
   const mayBeOld = kind === "ack" || by !== seg;

@@ -401,11 +401,16 @@ export class Log {
     return link?.lsn === lsn ? link.before : lsn - 1n;
   }
 
-  /** The forgotten record of a group that follows a point; undefined if its link is dropped. */
-  forgottenAfter(pg: PgId, point: Lsn): Lsn | undefined {
-    const { start, firstForgotten } = this.#chains.get(pg)!;
-    if (point <= start) return firstForgotten;
-    if (point < this.#unlinkedUpto) return undefined;
+  /** Stands in for the forgotten record of a group that follows a point. A dropped link is a miss. */
+  forgottenAfter(pg: PgId, prev: Lsn): LogRecord | undefined {
+    const { start, floor, firstForgotten } = this.#chains.get(pg)!;
+    if (firstForgotten === undefined || prev >= floor) return undefined;
+    const lsn = prev <= start ? firstForgotten : this.#linkedAfter(pg, prev);
+    return lsn ? new LogRecord({ lsn, pg, prev, cpl: true, wasDurable: true }) : undefined;
+  }
+
+  #linkedAfter(pg: PgId, point: Lsn): Lsn | 0 {
+    if (point < this.#unlinkedUpto) return this.miss();
     const links = this.#oldLinks;
     let at = countWhile(links, ({ lsn }) => lsn <= point);
     while (at < links.length && links[at]!.pg !== pg) at++;
