@@ -103,7 +103,9 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     const mayBeUndone = view.isVisible("backtrack") || view.log.undone !== undefined;
     if (mayBeUndone && view.branches.write(event)) discardUndone(view);
     const commits = commit ? txn : undefined;
-    view.log.append({ lsn, pg, prev, cpl, txn, commits }, page, vprev);
+    // The link within one of several groups does not tell what the others had before the trace.
+    const before = vprev ?? (view.log.isStarted || !prev || view.config.size < 2 ? prev : lsn - 1n);
+    view.log.append({ lsn, pg, prev, cpl, txn, commits }, page, before);
     if (page !== undefined && view.isVisible("geometry-epoch")) view.geometry.pages.set(page, pg);
     view.log.mtrs.take(mtr, cpl);
     if (view.hasRecovered) view.recoveries.isOpen = true;

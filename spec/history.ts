@@ -327,6 +327,8 @@ export function highestExposedVdl({ recoveries, points, commits, lastSeen }: Vie
 /** The volume was rewound to an earlier LSN, or forward again. */
 export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): void {
   const highest = highestKnownLsn(view);
+  // Where no `write` is shown, a higher LSN than all that were undone shows that a branch began.
+  if (highest > view.branches.undone?.to! && view.branches.discard()) discardUndone(view);
   view.durability.rememberDurable({ above: actual });
   const { direction, undone } = rewindTo(view, actual, highest);
   view.branches.leadTo({ direction, to: actual, highest }, undone);
@@ -340,6 +342,7 @@ export function applyBacktrack(view: View, { actual }: EventOf<"backtrack">): vo
   view.commits.abandon();
   if (direction === "back") view.transactions.cut(actual, "toRollBack");
   else view.transactions.clear();
+  view.backups.annul(actual);
   view.backups.forget(highest);
 }
 
@@ -367,8 +370,13 @@ export function discardUndone(view: View): void {
 }
 
 /** The highest LSN that is known to have been allocated. */
-function highestKnownLsn({ log, points, branches }: View): Lsn {
-  return maxLsn(log.highest, points.vdl, points.vcl, branches.undone?.to ?? NO_LSN);
+function highestKnownLsn(view: View): Lsn {
+  const { log, points, branches, commits } = view;
+  const told = log.isStarted ? [] : [
+    ...[commits.lastAcked?.scn ?? NO_LSN, view.highestLsn],
+    ...everySegment(view).values().map((segment) => view.held(segment).ceiling),
+  ];
+  return maxLsn(log.highest, points.vdl, points.vcl, branches.undone?.to ?? NO_LSN, ...told);
 }
 
 interface BacktrackResult extends Pick<BacktrackOutcome, "direction"> {
@@ -400,20 +408,31 @@ function rewindBack(view: View, actual: Lsn, top: Lsn): BacktrackResult {
 
 function rewindForward(view: View, actual: Lsn, undone: UndoneRecords): BacktrackResult {
   view.log.rewind(actual, undone.to);
-  for (const segment of everySegment(view)) {
-    view.segment(segment).bringBack(actual, view.chainOf(segment)?.end);
-  }
-  for (const records of reportedRecords(view)) records.bringBack(actual);
+  bringBackSegments(view, actual);
   return { direction: "forward", undone: { ...undone, from: actual } };
 }
 
 /** Rewinds to a state that was never seen, or that is forgotten. */
 function rewindToUnknown(view: View, actual: Lsn, top: Lsn): BacktrackResult {
   view.branches.forget();
-  view.log.startAt(actual, top);
+  if (view.log.isStarted) view.log.startAt(actual, top);
   view.durability.cutCursors(NO_LSN);
+  bringBackSegments(view, actual);
+  // As at the start of a trace, what lies below is on each segment that was there all the time.
+  for (const segment of view.config.segments) {
+    if (view.segment(segment).beganEmpty && !view.holds(segment, actual)) continue;
+    view.held(segment).raise(actual);
+    view.reportedScls.report(segment, actual);
+  }
   cutSegments(view, actual);
   return { direction: "away", undone: { from: actual, to: top, isWhole: false } };
+}
+
+function bringBackSegments(view: View, upto: Lsn): void {
+  for (const segment of everySegment(view)) {
+    view.segment(segment).bringBack(upto, view.chainOf(segment)?.end ?? endWithoutLog(view, upto));
+  }
+  for (const records of reportedRecords(view)) records.bringBack(upto);
 }
 
 function cutSegments(view: View, above: Lsn): void {

@@ -295,7 +295,10 @@ function firstOnNone(
     );
     return isGone ? new LogRecord({ lsn: upto, pg, prev: NO_LSN, cpl: true }) : undefined;
   }
-  if (chain === undefined) return isHeld(upto) ? undefined : unseenRecord(view, upto);
+  if (chain === undefined) {
+    const isLeft = isHeld(upto) || mayBeFromBefore(view, pg, segments, upto);
+    return isLeft ? undefined : unseenRecord(view, upto);
+  }
   if (!segments.some((segment) => view.held(segment).isKnown(chain))) {
     const old = view.oldRecordsLacked(pg, segments, upto)
       .find(({ lsn }) => lsn > above && !isHeld(lsn));
@@ -312,6 +315,14 @@ function firstOnNone(
     if (!isHeld(at.lsn)) return at;
   }
   return undefined;
+}
+
+/** Where no write quorum is shown to have had a record, the rest may have it from before the trace. */
+function mayBeFromBefore(view: View, pg: PgId, segments: readonly SegmentId[], lsn: Lsn): boolean {
+  const mayHaveIt = (seg: SegmentId) =>
+    (view.reportedScls.highestReported(seg) ?? lsn) >= lsn && !view.segment(seg).beganEmpty;
+  return segments.some(mayHaveIt) &&
+    !view.config.group(pg)!.isWriteQuorum((seg) => view.everHeld(seg, lsn));
 }
 
 /** The members without a record, if they are a read quorum and one of them was told to annul it. */
@@ -399,7 +410,8 @@ function firstUnproved(view: View, { pg, segments }: GroupConfig, upto: Lsn): Ls
 /** Is each disk gone that had the records of a group from before the trace, with no copy shown? */
 function lacksEarlierRecords(view: View, group: GroupConfig, upto: Lsn): boolean {
   const chain = view.log.chain(group.pg);
-  const last = minLsn(upto, (chain ?? view.log).start);
+  const isUntold = !view.isVisible("write") && view.config.size > 1;
+  const last = isUntold ? upto : minLsn(upto, (chain ?? view.log).start);
   return last > NO_LSN && readSegments(group).every((segment) => {
     const { refilled } = view.segment(segment);
     // Of a group that was not written to since, the last record is not known.

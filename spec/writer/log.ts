@@ -507,7 +507,8 @@ export class Log {
     this.#chains.clear();
     this.#blocks.clear();
     this.isStarted = true;
-    this.floor = this.start = this.#opening = point;
+    this.floor = this.start = point;
+    this.#opening = point + 1n;
   }
 
   /** The first record above a point that is kept. */
