@@ -397,9 +397,8 @@ function checkNotCutOff(
 }
 
 /** Was an LSN given to no record, though those above and below it can be seen? */
-function isInNoRecord({ log, config }: View, lsn: Lsn): boolean {
-  return log.record(lsn) === undefined && lsn > log.floor && lsn <= log.highest &&
-    !config.groups.some(({ pg }) => log.mayPrecede(lsn, pg));
+function isInNoRecord({ log }: View, lsn: Lsn): boolean {
+  return log.record(lsn) === undefined && lsn > log.floor && lsn <= log.highest;
 }
 
 /** Checking the acknowledged commit with the highest SCN covers all those below it. */
