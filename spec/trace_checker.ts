@@ -133,6 +133,8 @@ export class TraceChecker {
         typeof invariant.check(view, event) !== "number"
       );
       readings?.forEach((reading, i) => reading.violated = before![i]!);
+      // Nor may its records keep their names: they were given before its term was looked at.
+      for (const each of [view, ...view.reading?.others ?? []]) each.named = undefined;
       return isWrong;
     });
   }

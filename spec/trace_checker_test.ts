@@ -366,3 +366,14 @@ describe("a verdict says what it leans on that the trace does not show", () => {
     assertEquals(leansOn(exampleTrace(told, ...lines), "D1"), ["copies are lost one at a time"]);
   });
 });
+
+it("to ask whether a record would violate an invariant does not hide its election", () => {
+  const records = [1, 2].map((vepoch) => `write lsn=1 pg=g prev=0 vepoch=${vepoch}`);
+  const trace = exampleTrace("write", ...records).replace("clock=order", "$& terms");
+  const checker = new TraceChecker(invariants);
+  for (const { event, line } of locate(trace)) {
+    checker.wouldViolate(event);
+    checker.take(event, line);
+  }
+  assertEquals(checker.violations, []);
+});

@@ -110,7 +110,8 @@ export const ackLeavesNoLowerRecordBehind = defineInvariant({
         so: the commit record of ${txn} is not written, so it is durable nowhere
         so: the client of ${txn} was told that its commit is durable`;
     }
-    const record = view.firstNotDurable(undefined, scn);
+    // Of a commit that the present leader lacks, only the part that both logs share can be checked.
+    const record = view.firstNotDurable(undefined, view.terms?.absentRangeAt(scn)?.from ?? scn);
     if (record === undefined) return checksUnlessReported(view, scn);
     const holders = view.holders(record);
     const isOwn = record.lsn === scn;
