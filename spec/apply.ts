@@ -403,7 +403,9 @@ function applyLateEvent(view: View, event: TraceEvent): void {
       copy.held.raise(from);
       copy.held.raiseAside(event.lsn);
       const kept = lastValidLsn(view, from);
-      if (!view.log.isStarted && view.config.size === 1 && kept > copy.scl) copy.scl = kept;
+      const isOfOneLog = !view.log.isStarted || !terms?.areUsed && !view.mayHaveBranched;
+      const end = view.chainOf(event.seg)?.endUpto(kept) ?? (view.config.size > 1 ? NO_LSN : kept);
+      if (isOfOneLog && end > copy.scl) copy.scl = end;
       view.reportedScls.report(event.seg, from);
       break;
     }

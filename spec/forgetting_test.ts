@@ -152,8 +152,9 @@ describe("after many commits", () => {
       ...[THREE_COPIES, ...commits(), ...losses, `commit-acked txn=t${LAST}`],
     );
     const d1 = (recent: number) =>
-      verdictsOn(trace, recent).find(({ invariant }) => invariant.code === "D1")!.violations;
-    assertEquals([d1(0), d1(Infinity)], [0, 0]);
+      verdictsOn(trace, recent).find(({ invariant }) => invariant.code === "D1")!;
+    assertEquals([d1(0).violations, d1(Infinity).violations], [0, 0]);
+    assertEquals([admitsForgetting(d1(0)), admitsForgetting(d1(Infinity))], [true, false]);
   });
 
   describe("an emptied copy that takes many new records", () => {

@@ -276,10 +276,13 @@ export class Durability {
         .flatMap((prev) => view.log.forgottenAfter(pg, prev) ?? []).filter(({ lsn }) =>
           lsn <= upto
         );
-      for (const record of [...view.oldRecordsLacked(pg, group.segments, upto), ...later]) {
+      const lacked = [...view.oldRecordsLacked(pg, group.segments, upto)];
+      for (const record of [...lacked, ...later]) {
         const atRisk = this.atRisk(record);
         if (atRisk !== undefined) return atRisk;
       }
+      // Those that were asked about need not stand for all.
+      if (lacked.length > 0) view.log.miss();
     }
     return undefined;
   }

@@ -148,7 +148,11 @@ function lastOfLeader(view: View, terms: Terms, event: EventOf<"recovery">): Lsn
   const held = heldAt(view, from, responders);
   const latest =
     (held.length > 0 ? held : names).reduce((one, other) => maxLsn(one, other), NO_LSN) || here;
-  if (view.config.wasSegment(by) || view.reading?.assumesLatest) return latest;
+  if (view.reading?.assumesLatest) return latest;
+  if (view.config.wasSegment(by)) {
+    const isUnshown = held.length === 0 && view.areHoldersVisible();
+    return isUnshown ? chooseRecord(view, `leader ${event.vepoch}`, latest, names) : latest;
+  }
   return chooseRecord(view, `recovery ${event.vepoch}`, latest, held);
 }
 
