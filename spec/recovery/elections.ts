@@ -181,10 +181,11 @@ function ownEpochOf(view: View, terms: Terms, event: EventOf<"write">): number |
   if (vepoch !== undefined || by === undefined || view.isVisible("recovery")) return vepoch;
   const opened = view.instances.vepoch > 0 ? terms.epochOf(by) ?? 0 : 0;
   const entered = view.config.wasSegment(by) ? view.points.epoch(`volume on ${by}`) : 0;
-  // A writer that has entered no epoch, while another leads in the latest, is the first leader.
-  const isFirst = opened + entered === 0 && terms.vepoch > 1 &&
-    terms.vepoch === view.highestEpoch && terms.wasLedByAnother(by, terms.vepoch) &&
-    view.isVisible("volume-epoch");
+  // A writer that has entered no epoch, while another has led in a later one, is the first leader.
+  // One that is no segment may also be the leader of an epoch that has no record yet.
+  const isFirst = opened + entered === 0 && terms.vepoch > 1 && view.isVisible("volume-epoch") &&
+    (view.config.wasSegment(by) || terms.vepoch === view.highestEpoch) &&
+    terms.wasLedByAnother(by, terms.vepoch);
   if (isFirst) return 1;
   return Math.max(opened, terms.wasLedByAnother(by, entered) ? 0 : entered) || undefined;
 }
@@ -297,7 +298,10 @@ function predecessorOf(view: View, terms: Terms, event: EventOf<"write">): Lsn {
 /** The record with an LSN that a writer holds as a segment. */
 function ownRecordAt(view: View, writer: string | undefined, lsn: Lsn): Lsn | undefined {
   const isSegment = writer !== undefined && view.config.wasSegment(writer);
-  return isSegment ? heldAt(view, lsn, [writer])[0] : undefined;
+  if (!isSegment) return undefined;
+  const held = heldAt(view, lsn, [writer]);
+  // One that has gone over to another log has dropped its record of the present one.
+  return held.find((name) => name === view.terms!.divergedAt(writer)) ?? held[0];
 }
 
 const KINDS_TELLING_OF_LEADERS = ["recovery", "volume-epoch", "open", "promote"] as const;
