@@ -73,7 +73,7 @@ export class View extends ViewParts {
   readonly oldPages = new Map<PageId, SeenChange>();
   /** The highest record that a client has seen in a page, of those that must still be there. */
   lastSeen: SeenRecord | undefined;
-  /** What that was before the backtracks that another one may take back. */
+  /** `lastSeen` before the last backtracks, as long as another one may go forward again. */
   undoneSeen: SeenRecord | undefined;
   /** The highest LSN read in a page whose transaction is unknown. */
   perhapsSeen: Lsn = NO_LSN;

@@ -385,7 +385,7 @@ export class ViewParts {
 
   /**
    * Stands in for the forgotten records of a group, up to a point, that these segments lack: the first
-   * of each gap. What is on none of them, or on too few, begins with one of these.
+   * of each gap. A run of records that none of them has begins with one of these.
    */
   *oldRecordsLacked(pg: PgId, segments: readonly SegmentId[], upto?: Lsn): Generator<LogRecord> {
     const { log } = this;

@@ -190,7 +190,7 @@ export class Log {
   isStarted = false;
   /** How often a record was asked for that is forgotten. */
   misses = 0;
-  /** Did a recovery or a backtrack go back to a forgotten record? All was forgotten then. */
+  /** Did a recovery or a backtrack go back to a forgotten record, so that the log had none left? */
   wentBackToForgotten = false;
   /** Its mini-transactions, where they are named. */
   readonly mtrs: MiniTransactions = new MiniTransactions();
@@ -274,7 +274,7 @@ export class Log {
     return this.#chains.get(pg);
   }
 
-  /** The record with an LSN, if there is one and it is kept. */
+  /** The record with an LSN, if there is one and it is kept. A forgotten one counts as a miss. */
   record(lsn: Lsn): LogRecord | undefined {
     return this.isUndone(lsn) ? undefined : this.#find(lsn);
   }
