@@ -9,7 +9,8 @@ import type { TraceEvent } from "../traces/mod.ts";
 import type { Invariant } from "./invariant.ts";
 import { unseenRecord } from "./quorum/durability.ts";
 import { highestPromised } from "./recovery/elections.ts";
-import { nameRecords } from "./recovery/record_names.ts";
+import { mayLeadEarlierEpoch } from "./recovery/guesses.ts";
+import { areDisksShown, nameRecords } from "./recovery/record_names.ts";
 import { showsSclsOnly } from "./segment/apply.ts";
 import type { View } from "./view.ts";
 
@@ -63,14 +64,30 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
   const isOfSegment = OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl";
   if (isOfSegment && terms?.guesses.ofSegments.size) return () => DEPOSED_SENDER;
   if (OF_QUORUMS.includes(code) && mayRestOnMismatch(view, event)) return () => DEPOSED_SENDER;
+  if (event.kind === "disk-loss" && !areDisksShown(view)) return doubtOfLateAck(view, event.node);
   const needsOwnCopy = OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event);
   const followsGuess = terms?.guesses.ofLeader && code !== "C3";
+  const term = event.kind === "write" && mayLeadEarlierEpoch(view, event)
+    ? terms!.election!.vepoch
+    : 0;
   return () => {
     if (needsOwnCopy && !view.hasOwnAck) return OWN_COPY;
     // A record tells by itself what it leaves behind, whatever the epochs of requests are.
     const isGuessWeak = terms?.guesses.isContested || view.reading?.isAbandoned ||
-      terms?.guesses.hasUnmatchedEpoch && event.kind !== "write";
+      terms?.guesses.hasUnmatchedEpoch && event.kind !== "write" ||
+      (terms?.guesses.followedTerm ?? 0) < term;
     return followsGuess && isGuessWeak ? OTHER_TERMS : undefined;
+  };
+}
+
+/** A member that acknowledges later what seemed lost with a disk may have had it all the time. */
+function doubtOfLateAck(view: View, lost: SegmentId): Doubt {
+  const upto = highestPromised(view);
+  const silent = view.config.groupOf(lost)?.segments
+    .filter((seg) => seg !== lost && !view.holds(seg, upto)) ?? [];
+  return () => {
+    const late = silent.find((seg) => !view.segment(seg).beganEmpty && view.everHeld(seg, upto));
+    return late && `${late} had stored what it acknowledged later: then record \`store\``;
   };
 }
 

@@ -16,9 +16,10 @@ import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { everySegment, highestExposedVdl, isFromFormerWriter } from "../history.ts";
 import type { View } from "../view.ts";
 import { LogRecord } from "../writer/log.ts";
-import { guessLeader, testGuessByRecord, testGuessByRequest } from "./guesses.ts";
+import { guessLeader, noteFollower, testGuessByRecord, testGuessByRequest } from "./guesses.ts";
 import { abandonReadings, chooseRecord } from "./readings.ts";
 import {
+  areDisksShown,
   heldAt,
   isInLog,
   likeliestRecord,
@@ -59,7 +60,7 @@ function noteRequestEpoch(view: View, terms: Terms, event: TraceEvent): void {
 /** So does the crash of the leader, which may be any node where no `write` names it. */
 function noteCrash(view: View, terms: Terms, node: string): void {
   if (!terms.areUsed || areLeadersTold(view)) return;
-  if (terms.leads(node) || view.lastWriteBy === undefined) terms.replaceLeader();
+  if (node === terms.leaderName || view.lastWriteBy === undefined) terms.replaceLeader();
   terms.crash(node);
 }
 
@@ -213,14 +214,14 @@ function noteOwnEpoch(view: View, terms: Terms, event: EventOf<"write">, vepoch:
  */
 function isUntoldRival(view: View, terms: Terms, event: EventOf<"write">, end: Lsn): boolean {
   const { by, prev } = event;
-  const other = view.lastWriteBy;
+  const other = view.lastWriteBy ?? terms.leaderName;
   if (by === undefined || other === undefined || by === other || terms.areInLsns) return false;
   // The report by which it seemed to follow may have been of its own record.
   if (terms.hasSteppedDown(by) && terms.absentAt(prev).length > 0) return true;
   if (view.instances.vepoch > 0) return false;
   const hasLed = terms.epochOf(by) !== undefined;
   const isNumbered = view.isVisible("recovery") || view.isVisible("volume-epoch");
-  if (hasLed && !isNumbered && by !== view.instances.writer && !terms.leads(by)) return true;
+  if (hasLed && !isNumbered && ![view.instances.writer, terms.leaderName].includes(by)) return true;
   return terms.nameOf(prev) !== end && terms.election === undefined &&
     !terms.isAbsent(nameRecords(view, event).lsn);
 }
@@ -286,8 +287,7 @@ function predecessorOf(view: View, terms: Terms, event: EventOf<"write">): Lsn {
   }
   const own = ownRecordAt(view, by, prev);
   const latest = likeliestRecord(view, terms, prev);
-  // Acks may still be on their way, so they do not tell what a segment has now.
-  const isUpToDate = view.isVisible("store") || view.isVisible("scl");
+  const isUpToDate = areDisksShown(view);
   if (own !== undefined && isUpToDate) return own;
   const possible = isUpToDate
     ? heldAt(view, prev, view.config.group(pg)?.segments ?? [])
@@ -366,6 +366,14 @@ export function followTerms(
 ): void {
   terms.announced.take(named);
   if (named.kind === "read") noteReadOfAbsent(view, terms, named);
+  if (named.kind === "volume-epoch" && named.seg !== undefined) {
+    const epochs = new Set(terms.lastEpochsOf.get(named.seg)).add(named.vepoch);
+    terms.lastEpochsOf.set(named.seg, [...epochs].slice(-2));
+  }
+  if (terms.guesses.ofLeader) {
+    const name = "seg" in named && "lsn" in named ? named.lsn : view.commits.lastAcked?.scn;
+    if (name !== undefined && view.log.record(name)) noteFollower(terms, name);
+  }
   // A backtrack gives commits up on purpose, and the link within a group passes by those of others.
   if (view.mayHaveBranched || view.config.size > 1) return;
   if (recorded.kind === "write") terms.forked.write(recorded);
@@ -433,7 +441,9 @@ export function takenBack(view: View, event: EventOf<"recovery">): Annulment {
 export function cutOf(view: View, event: EventOf<"recovery">): EventOf<"recovery"> {
   const { terms } = view;
   if (terms === undefined) return event;
-  terms.leader = "elected";
+  // The first record of a leader may be recorded when the next has opened the volume already.
+  const isReplaced = terms.election !== undefined && event.vepoch < view.instances.vepoch;
+  terms.leader = isReplaced ? "replaced" : "elected";
   terms.promised = highestPromised(view);
   terms.isVdlAnnounced = false;
   terms.tellTruncations ||= !terms.areInLsns && view.isVisible("truncate");

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { NO_LSN } from "../../model/basics.ts";
+import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { View } from "../view.ts";
 import { isInLog, isWritten } from "./record_names.ts";
-import type { Terms } from "./terms.ts";
+import { LSN_BITS, type Terms } from "./terms.ts";
 
 /** A writer is taken for a new leader that goes on from a record, though no line tells its term. */
 export function guessLeader(terms: Terms, { by, from }: EventOf<"recovery">): void {
@@ -19,6 +19,21 @@ export function guessLeader(terms: Terms, { by, from }: EventOf<"recovery">): vo
     : Infinity;
   guesses.ofLeader = true;
   guesses.isContested ||= by !== undefined && terms.isAbsent(from);
+}
+
+/**
+ * May the writer that is taken for a new leader be that of an earlier epoch, which no line has shown
+ * yet? Only if nobody follows it: see `noteFollower`.
+ */
+export function mayLeadEarlierEpoch(view: View, { by }: EventOf<"write">): boolean {
+  const { terms } = view;
+  if (!terms?.election || !terms.guesses.ofLeader || by === view.lastWriteBy) return false;
+  return Math.max(view.highestEpoch, terms.guesses.highestEpoch) > 1 && view.areHoldersVisible();
+}
+
+/** A segment or a client takes a record of the present leader. */
+export function noteFollower({ guesses }: Terms, name: Lsn): void {
+  guesses.followedTerm = Math.max(guesses.followedTerm, Number(name >> LSN_BITS));
 }
 
 /** Does another writer go on from a record that was set aside, or is it the one that was promoted? */

@@ -150,10 +150,24 @@ function lastOfLeader(view: View, terms: Terms, event: EventOf<"recovery">): Lsn
     (held.length > 0 ? held : names).reduce((one, other) => maxLsn(one, other), NO_LSN) || here;
   if (view.reading?.assumesLatest) return latest;
   if (view.config.wasSegment(by)) {
-    const isUnshown = held.length === 0 && view.areHoldersVisible();
-    return isUnshown ? chooseRecord(view, `leader ${event.vepoch}`, latest, names) : latest;
+    if (!view.areHoldersVisible() || held.length > 0 && areDisksShown(view)) return latest;
+    const since = held.length === 0
+      ? names
+      : names.filter((name) => name > latest && mayHaveFollowed(view, by, name, event.vepoch));
+    return chooseRecord(view, `leader ${event.vepoch}`, latest, since);
   }
   return chooseRecord(view, `recovery ${event.vepoch}`, latest, held);
+}
+
+/** May a segment have been sent a record before it was elected? Not if it never entered its term. */
+function mayHaveFollowed(view: View, segment: SegmentId, name: Lsn, elected: number): boolean {
+  const entered = view.terms!.lastEpochsOf.get(segment);
+  return entered?.some((vepoch) => vepoch >= name >> LSN_BITS && vepoch < elected) ?? true;
+}
+
+/** Does the trace tell what each segment has now? Acks do not: they may still be on their way. */
+export function areDisksShown(view: View): boolean {
+  return view.isVisible("store") || view.isVisible("scl");
 }
 
 /** The commit record of a transaction with this LSN; where none is marked, that of who speaks of it. */
@@ -245,7 +259,10 @@ function recordOfLateSegment(
   // A deposed leader that has entered no later epoch reports its own log.
   const led = isCutOff || view.isVisible("volume-epoch") ? terms.epochOf(segment) : undefined;
   const written = led !== undefined && installed <= led ? terms.nameIn(led, lsn) : undefined;
-  return names.find((name) => name === written) ?? (isInFirstEpoch ? own : undefined);
+  const known = names.find((name) => name === written);
+  if (known !== undefined || !isInFirstEpoch) return known;
+  if (own !== undefined || isInLog(view, terms.nameOf(lsn))) return own;
+  return names.find((name) => name >> LSN_BITS <= 1n);
 }
 
 /** The records with an LSN that any of these segments holds: the present one, then the latest. */

@@ -96,6 +96,8 @@ class Guesses {
   /** The highest volume epoch that a request has told, and what that was at the last guess. */
   highestEpoch = 0;
   epochBefore = 0;
+  /** The latest term of which a segment has reported a record, or a client has heard. */
+  followedTerm = 0;
 }
 
 /** The terms of a log, and the records that the present leader does not have. */
@@ -134,7 +136,10 @@ export class Terms {
   hasLeaderChanged = false;
   /** Commits on other branches than an acknowledged one, whatever their terms. */
   readonly forked = new ForkedCommits();
-  #leaderName: string | undefined = undefined;
+  /** The last two volume epochs that each segment has entered. */
+  readonly lastEpochsOf = new Map<SegmentId, readonly number[]>();
+  /** The present leader, if it is known. */
+  leaderName: string | undefined = undefined;
   /** The volume epoch in which each leader was elected last; none once it has followed another. */
   readonly #epochs = new Map<string, number | undefined>();
   /** The parts of the present log, lowest first. */
@@ -200,14 +205,14 @@ export class Terms {
    * since.
    */
   formerEpochOf(writer: string, isFormer: boolean): number | undefined {
-    if (writer === this.#leaderName) return undefined;
+    if (writer === this.leaderName) return undefined;
     return this.#epochs.get(writer) ??
       (isFormer ? this.#beginnings.at(-2)?.vepoch ?? 0 : undefined);
   }
 
   /** A writer leads in a volume epoch, by default in the present one. */
   lead(writer: string, vepoch = this.vepoch): void {
-    if (vepoch === this.vepoch) this.#leaderName = writer;
+    if (vepoch === this.vepoch) this.leaderName = writer;
     this.#epochs.set(writer, vepoch);
     const beginning = this.#beginnings.findLast((each) => each.vepoch === vepoch);
     if (beginning !== undefined) beginning.leader ??= writer;
@@ -221,11 +226,6 @@ export class Terms {
   /** A node crashes. If it writes again, it has been elected again. */
   crash(node: string): void {
     this.#epochs.delete(node);
-  }
-
-  /** Is the node known to be the present leader? */
-  leads(node: string): boolean {
-    return node === this.#leaderName;
   }
 
   /** Did a writer lead once, and seem to follow another since? */
@@ -326,7 +326,7 @@ export class Terms {
   /** A leader whose log ends with a record begins a term. Gives the absent records that it has. */
   begin(vepoch: number, end: Lsn): AbsentRecord[] {
     const back = this.#pathTo(end);
-    this.#leaderName = undefined;
+    this.leaderName = undefined;
     this.announced.clear();
     const fork = plainLsn(back[0]?.before ?? end);
     while (this.#parts.length > 0 && this.#parts.at(-1)!.from >= fork) this.#parts.pop();
@@ -351,6 +351,10 @@ export class Terms {
 
   /** A segment has an absent record, and those below it. False if it was known to have one of them. */
   hold(segment: SegmentId, name: Lsn): boolean {
+    const held = this.#diverged.get(segment);
+    if (held !== undefined && this.#absent.get(name)?.holders.has(segment) === false) {
+      this.#leaveBranch(segment, held, name);
+    }
     if (this.#absent.has(name)) this.#diverged.set(segment, name);
     for (let at = this.#absent.get(name); at !== undefined; at = this.#absent.get(at.before)) {
       if (at.holders.has(segment)) return false;
@@ -364,7 +368,7 @@ export class Terms {
    * One that both logs share tells that only as an SCL, which would cover them.
    */
   replace({ kind, seg: segment, lsn: name }: EventOf<"store" | "gossip" | "ack" | "scl">): void {
-    const led = segment === this.#leaderName ? undefined : this.#epochs.get(segment);
+    const led = segment === this.leaderName ? undefined : this.#epochs.get(segment);
     if (led !== undefined && BigInt(led) < name >> LSN_BITS) this.#epochs.set(segment, undefined);
     const diverged = this.#diverged.get(segment);
     if (diverged === undefined) return;
@@ -380,6 +384,19 @@ export class Terms {
     }
     if (at?.holders.has(segment)) this.#diverged.set(segment, at.record.lsn);
     else this.#diverged.delete(segment);
+  }
+
+  /** A segment has one log: it drops the records that do not lead to the one which it has now. */
+  #leaveBranch(segment: SegmentId, held: Lsn, now: Lsn): void {
+    let [left, kept] = [this.#absent.get(held), this.#absent.get(now)];
+    while (left !== undefined && left !== kept) {
+      if (kept !== undefined && kept.record.lsn > left.record.lsn) {
+        kept = this.#absent.get(kept.before);
+      } else {
+        left.holders.delete(segment);
+        left = this.#absent.get(left.before);
+      }
+    }
   }
 
   #pathTo(end: Lsn): AbsentRecord[] {

@@ -35,8 +35,9 @@ export function applyScl(view: View, event: EventOf<"scl">): void {
     }
   }
   const isLower = lsn < copy.scl;
-  // Before it has any record, its SCL is 0 without a line.
-  copy.hasRepeatedScl ||= lsn === NO_LSN && !isLower && view.highestLsn > NO_LSN;
+  // It may stand still where no line has put it: at 0, or at the cut of a recovery.
+  const { end = view.highestLsn } = view.chainOf(seg) ?? {};
+  copy.hasRepeatedScl ||= lsn === copy.scl && (lsn === NO_LSN ? view.highestLsn : end) > lsn;
   copy.announce(lsn);
   view.reportedScls.report(seg, lsn);
   if (isLower) noteLoweredScl(view);
