@@ -227,3 +227,82 @@ it("a clone at a point that is too old to tell a CPL holds, provided that it is 
   assertEquals(leansOnAfter("clone of=v1 as=v2 at=2099"), []);
   assertEquals(leansOnAfter("clone of=v1 as=v3 at=2"), [OLD_RECORDS]);
 });
+
+describe("a verdict admits what the judge has forgotten", () => {
+  const times = (count: number, linesOf: (nth: number) => string[]) =>
+    Array.from({ length: count }, (_, nth) => linesOf(nth + 1)).flat();
+  const outcome = (code: string, kinds: string, lines: readonly string[]) => {
+    const asked = invariants.filter((invariant) => invariant.code === code);
+    const trace = `${exampleTrace(kinds)}${lines.join("\n")}\n`;
+    const [verdict] = checkText(trace, asked, new View(undefined, { recent: 4, most: 1000 }))
+      .finish();
+    return `${verdict!.verdict}${admitsForgetting(verdict!) ? ", forgotten" : ""}`;
+  };
+
+  it("who held the records before their group was described", () => {
+    const lines = (count: number) => [
+      ...times(count, (lsn) => [
+        `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit`,
+        ...lsn === 1 ? [] : forEachSegment("store", "a1 b1 c1", `lsn=${lsn}`),
+      ]),
+      THREE_COPIES,
+      `commit-acked txn=t${count}`,
+    ];
+    const after = (count: number) => outcome("C2", "write,store,commit-acked", lines(count));
+    assertEquals([after(3), after(20)], ["violated", "holds, forgotten"]);
+  });
+
+  it("the records of all but the last commits that failed", () => {
+    const lines = (count: number) => [
+      THREE_COPIES,
+      "commit-failed txn=t0",
+      ...times(count, (lsn) => [
+        `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit`,
+        `commit-failed txn=t${lsn}`,
+      ]),
+      "recovery vepoch=2 responders=a1,b1 vcl=0 vdl=0 from=0 to=999",
+    ];
+    const after = (count: number) =>
+      outcome("C6", "write,vdl,commit-failed,recovery", lines(count));
+    assertEquals([after(10), after(100)], ["holds", "holds, forgotten"]);
+  });
+
+  it("the SCNs of all but the last commits that had no answer", () => {
+    const lines = (count: number) => [
+      "commit-failed txn=t0",
+      ...times(count, (lsn) => [
+        `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit`,
+        `vdl lsn=${lsn}`,
+      ]),
+      "commit-failed txn=t1",
+    ];
+    const after = (count: number) => outcome("C6", "write,vdl,commit-failed", lines(count));
+    assertEquals([after(100), after(9000)], ["violated", "holds, forgotten"]);
+  });
+
+  it("the commits around an old time to which a volume is restored", () => {
+    const lines = (count: number) => [
+      ...times(
+        count,
+        (lsn) => [`write lsn=${lsn} pg=p0 prev=${lsn - 1} page=x cpl commit time=${lsn}`],
+      ),
+      `restore of=db as=late at=${count} time=${count}`,
+      "restore of=db as=early at=2 time=1",
+    ];
+    const after = (count: number) => outcome("T1", "write,restore", lines(count));
+    assertEquals([after(100), after(2000)], ["violated", "holds, forgotten"]);
+  });
+});
+
+it("where LSNs have gaps, which record followed a very old one is not guessed", () => {
+  const recordAfterFirst = (count: number) => {
+    const lines = Array.from(
+      { length: count },
+      (_, nth) => `write lsn=${8 * nth + 8} pg=p0 prev=${8 * nth} cpl`,
+    );
+    const { log } = viewAfter(`${exampleTrace("write")}${lines.join("\n")}\n`);
+    return [log.forgottenAfter("p0", 8n)?.lsn, log.misses];
+  };
+  assertEquals(recordAfterFirst(5000), [16n, 0]);
+  assertEquals(recordAfterFirst(40_000), [undefined, 1]);
+});

@@ -37,8 +37,8 @@ export interface ViewOptions {
   /** So many of the last records are never forgotten. Default {@link RECENT_RECORDS}. */
   readonly recent?: number;
   /**
-   * How many records are kept for segments that lag behind. Beyond that only records that are not
-   * durable are kept, and the segments are not judged until they report an SCL. Default 2^20.
+   * How many records are kept for restores, and for segments that lag behind. Beyond that only records
+   * that are not durable are kept, and segments are not judged until they report an SCL. Default 2^20.
    */
   readonly most?: number;
   /** Records that must be kept are packed in runs of this length, but for the newest. Default 1024. */
@@ -116,7 +116,7 @@ export class View extends ViewParts {
     source: ViewSource = EMPTY_SOURCE,
     { clones, recent = RECENT_RECORDS, most = 2 ** 20, run = 1024 }: ViewOptions = {},
   ) {
-    super(source, clones);
+    super(source, clones, most);
     this.isOneOfSeveral = clones !== undefined;
     this.limits = { recent, most, run };
     this.writesUntilForgetting = recent;

@@ -246,10 +246,12 @@ export class ViewParts {
   #neighbours: Neighbours | undefined;
   #volumes: Volumes | undefined;
   #clones: CloneFamilies | undefined;
+  readonly #mostRecords: number | undefined;
 
   /** The parts of what the source shows. Views of several volumes share the clones. */
-  constructor(source: ViewSource, clones?: CloneFamilies) {
+  constructor(source: ViewSource, clones?: CloneFamilies, mostRecords?: number) {
     this.#source = source;
+    this.#mostRecords = mostRecords;
     this.#clones = clones;
     this.acks = new WriterAcks(source.acks);
   }
@@ -304,7 +306,7 @@ export class ViewParts {
   }
 
   get backups(): Backups {
-    return this.#backups ??= new Backups(this.#source.backups?.());
+    return this.#backups ??= new Backups(this.#source.backups?.(), this.#mostRecords);
   }
 
   get geometry(): Geometry {
