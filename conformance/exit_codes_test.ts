@@ -67,7 +67,7 @@ describe("an invariant in doubt, asked for alone,", () => {
 });
 
 describe("exit code 3, with the old file left as it was,", () => {
-  const OLD = "trace version=1 clock=order\n";
+  const OLD = 'trace version=1 clock=order system="the model"\n';
   const assertFails = (write: (out: string) => Promise<number>) =>
     inTempFolder(async (folder) => {
       const out = `${folder}/x.trace`;

@@ -40,7 +40,7 @@ export function isDiagram(file: string): boolean {
   return /\.(mmd|mermaid)$/.test(file);
 }
 
-const kindOf = (file: string) => isDiagram(file) ? "diagram" : "trace";
+const kindOf = (file: string) => isDiagram(file) ? "diagram" : "trace of the model";
 
 /** Throws a `UsageError` unless a path can be written to each of these files. */
 export async function tryExports(files: readonly string[] = []): Promise<void> {

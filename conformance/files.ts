@@ -46,7 +46,28 @@ export async function findTraces(paths: readonly string[], io: Io): Promise<Inpu
       : await tracesAt(path);
     for (const source of sources) found.set(source.name, source);
   }
+  for (const name of await tracesPassedOver(paths, found)) {
+    io.err(`note: ${printable(name)} is left out: name it, or let its name end in .trace\n`);
+  }
   return [...found.values()];
+}
+
+/** The files of the named folders that begin as a trace does, but have another name. */
+async function tracesPassedOver(
+  paths: readonly string[],
+  found: ReadonlyMap<string, InputTrace>,
+): Promise<string[]> {
+  const passed: string[] = [];
+  for (const folder of paths.filter((path) => !found.has(path) && !STDIN_NAMES.includes(path))) {
+    for (const name of await filesIn(folder, /^[^.]/)) {
+      // A pipe must not be opened, and a file that cannot be read was not asked for.
+      const isFile = !found.has(name) && (await stat(name).catch(() => undefined))?.isFile();
+      if (isFile && BEGINNINGS.trace.test(await beginningOf(name).catch(() => ""))) {
+        passed.push(name);
+      }
+    }
+  }
+  return passed;
 }
 
 /** The trace in a file, or those in a folder. */
@@ -119,6 +140,7 @@ export function reportWritten(files: readonly string[], io: Io): void {
 /** How each kind of file begins, as only a command of ours writes it. */
 const BEGINNINGS = {
   trace: /^(\s|#[^\n]*\n)*(trace version=|\{"kind":"trace","version":)/,
+  "trace of the model": /^(\s|#[^\n]*\n)*(trace |\{"kind":"trace",).*system\W+the model/,
   diagram: /^---\ntitle: "scope .*\n---\nsequenceDiagram\n/,
   "state chart":
     /^(---\ntitle: .*\n---\nstateDiagram-v2\n|<svg [^>]*: state chart"|(\/\/|<\?xml.*\n<!--) A state chart by Redoubt|\{\s*"name": .*\s*"root": \{\s*"id":)/,

@@ -65,6 +65,7 @@ Deno.test("a file of another kind is never written over", () =>
       ["state chart", "# Notes"],
       ["diagram", "# Notes"],
       ["trace", "old"],
+      ["trace of the model", TRACE],
     ];
     const path = `${folder}/mine`;
     for (const [kind, mine] of others) {
@@ -159,4 +160,25 @@ Deno.test("no name of a file is taken for a bug, or drives the terminal", () =>
     await Deno.copyFile(BROKEN, `${folder}/\x1b[2J`);
     const { out } = await runCli("check", `${folder}/\x1b[2J`);
     assertEquals([out.includes("\x1b"), out.includes("/\\x1b\\x5b2J' --only")], [false, true]);
+  }));
+
+Deno.test("a trace that a folder has under another name is not left out without a word", () =>
+  inTempFolder(async (folder) => {
+    for (const name of ["a.trace", "b.trace.1", ".hidden"]) await write(`${folder}/${name}`);
+    await Deno.writeTextFile(`${folder}/notes.txt`, "trace the bug");
+    const { err } = await runCli("check", folder);
+    assertEquals(err.match(/^note: .*/gm), [
+      `note: ${folder}/b.trace.1 is left out: name it, or let its name end in .trace`,
+    ]);
+  }));
+
+Deno.test("the model writes over its own traces, in each format, and over no recording", () =>
+  inTempFolder(async (folder) => {
+    const verify = (name: string) =>
+      runCli("verify", "--mutant", "ack-at-three", "--only", "D1", "--out", `${folder}/${name}`);
+    for (const name of ["x.trace", "x.trace", "x.jsonl", "x.jsonl"]) {
+      assertMatch((await verify(name)).err, /^Wrote /m);
+    }
+    await write(`${folder}/mine.trace`);
+    assertMatch((await verify("mine.trace")).err, /is no trace of the model: it stays as it is/);
   }));
