@@ -258,7 +258,7 @@ Expected a query that selects it. Name the rows that need no event like this:
       "a query of no kind",
       `${HEADER}-- stroe\nFROM log;`,
       "node\na\n",
-      "m.sql:4: expected the kind of event that it gives, above it as in `-- store`",
+      "m.sql:4: expected the kind of event that it gives, above it as in `-- store`; stroe is none, did you mean store?",
     ],
     [
       "an unknown column",
@@ -325,6 +325,21 @@ If none has it in this run, declare it, with its type, at the top of the mapping
     const [remedy] = /ALTER .*/.exec((await imported(MAPPING, follower)).err)!;
     assertStringIncludes((await imported(`${remedy}\n${MAPPING}`, follower)).out, "store seg=b");
     assertEquals((await imported(`${remedy}\n${MAPPING}`, { "a.csv": CSV })).out, TRACE);
+  });
+
+  it("a word among numbers, with its row and not as a fault of the mapping", async () => {
+    const mapping = store("node AS seg, lsn + 1 AS lsn");
+    const logs = {
+      "a.csv": "node,lsn\na,1\na,x2\na,3\n",
+      "a.jsonl": [1, "x2", 3].map((lsn) => `${JSON.stringify({ node: "a", lsn })}\n`).join(""),
+    };
+    for (const [name, log] of Object.entries(logs)) {
+      const { err } = await imported(mapping, { [name]: log });
+      assertStringIncludes(
+        err,
+        `${name}, row 2: expected a number in lsn, as other rows have, not "x2"`,
+      );
+    }
   });
 
   it("JSON that is broken, with its row", async () => {

@@ -10,6 +10,7 @@ import {
   allFieldsOf,
   HEADER_KINDS,
   isKind,
+  KINDS,
   nearest,
   parseLine,
   TraceError,
@@ -34,6 +35,8 @@ export interface Statement {
   readonly line: number;
   /** The kind of event that it gives; absent for what only prepares others, such as a view. */
   readonly kind?: string;
+  /** The word of the comment above it, if that is one word and no kind. */
+  readonly label?: string;
 }
 
 /** In the place of a kind: the query gives rows that need no event. */
@@ -47,25 +50,26 @@ const TOKENS =
 export function statementsOf(text: string): Statement[] {
   const statements: Statement[] = [];
   let sql = "";
-  let kind: string | undefined;
+  let words: string[] = [];
   let line = 1;
   for (const [token] of `${text}\n;`.matchAll(TOKENS)) {
     if (token === ";") {
       const begins = line - sql.split("\n").length + 1;
-      if (sql !== "") statements.push({ sql, line: begins, ...kind !== undefined && { kind } });
-      sql = "";
-      kind = undefined;
+      if (sql !== "") statements.push({ sql, line: begins, ...kindAmong(words) });
+      [sql, words] = ["", []];
     } else if (sql !== "" || !/^(\s|--|\/\*)/.test(token)) sql += token;
-    else if (token.startsWith("--")) kind ??= kindIn(token);
+    else if (token.startsWith("--")) words.push(token.slice(2).trim());
     line += token.split("\n").length - 1;
   }
   return statements;
 }
 
-/** The kind that a comment names, if it is that word alone. */
-function kindIn(comment: string): string | undefined {
-  const word = comment.slice(2).trim();
-  return isKind(word) || word === IGNORE || VENDOR_NAME.test(word) ? word : undefined;
+/** The kind that one of these comments names, if it is that word alone. */
+function kindAmong(comments: readonly string[]): Pick<Statement, "kind" | "label"> {
+  const kind = comments.find((word) => isKind(word) || word === IGNORE || VENDOR_NAME.test(word));
+  if (kind !== undefined) return { kind };
+  const label = comments.findLast((word) => /^\S+$/.test(word));
+  return label === undefined ? {} : { label };
 }
 
 /**
@@ -172,7 +176,7 @@ async function runMapping(
 ): Promise<Query[]> {
   await connection.run(PREPARATION);
   const queries: Query[] = [];
-  for (const { sql, line, kind } of statementsOf(mapping.text)) {
+  for (const { sql, line, kind, label = "" } of statementsOf(mapping.text)) {
     const place = `${mapping.file}:${line}`;
     const run = (sql: string, before = 0) =>
       connection.run(sql).catch(async (error) => {
@@ -183,8 +187,11 @@ async function runMapping(
         const { message } = sqlError(error, mapping.file, { line, before });
         throw new UsageError(row === undefined ? message : `${row}, does not fit ${message}`);
       });
-    const statement = await connection.prepare(sql).catch((error) => {
-      throw sqlError(error, mapping.file, { line, before: 0 });
+    const statement = await connection.prepare(sql).catch(async (error) => {
+      const { message } = sqlError(error, mapping.file, { line, before: 0 });
+      const isOfType = /^Binder Error: .*\b(JSON|VARCHAR)\b/.test(messageOf(error));
+      const odd = isOfType ? await oddValue(connection, mapping).catch(() => undefined) : undefined;
+      throw new UsageError(odd === undefined ? message : `${odd}\nThat does not fit ${message}`);
     });
     const isQuery = /^(SELECT|FROM|WITH|VALUES|TABLE|\()/i.test(sql);
     if (kind === undefined && !isQuery) await run(sql);
@@ -192,7 +199,9 @@ async function runMapping(
       const wanted = isQuery
         ? "the kind of event that it gives, above it as in `-- store`"
         : "a query";
-      throw new UsageError(`${place}: expected ${wanted}`);
+      const near = isQuery ? nearest(label, KINDS) : undefined;
+      const hint = near === undefined ? "" : `; ${label} is none, did you mean ${near}?`;
+      throw new UsageError(`${place}: expected ${wanted}${hint}`);
     } else if (kind === IGNORE) {
       const names = placeColumns(files);
       requireColumns({ kind, place }, columnsOf(statement), names);
@@ -226,6 +235,31 @@ async function firstFailingRow(
   return rows[0]?.join(", row ");
 }
 
+/** One word among numbers makes their whole column text, and DuckDB then blames the query. */
+async function oddValue(
+  connection: DuckDBConnection,
+  { text }: Mapping,
+): Promise<string | undefined> {
+  const words = new Set(text.toLowerCase().match(/\w+/g));
+  const { rows: columns } = await rowsOf(connection, "DESCRIBE log");
+  for (const [name, type] of columns as [string, string][]) {
+    if (!/^(JSON|VARCHAR)$/.test(type) || !words.has(name.toLowerCase())) continue;
+    const value = valueOf({ name, type });
+    const isOdd = `${value} IS NOT NULL AND try_cast(${value} AS DOUBLE) IS NULL`;
+    const { rows: [[file, row, odd] = []] } = await rowsOf(
+      connection,
+      `SELECT file, row, left(${value}, 40) FROM log
+       WHERE ${isOdd} AND (SELECT 2 * count_if(${isOdd}) < count(${value}) FROM log)
+       ORDER BY rowid LIMIT 1`,
+    );
+    if (odd === undefined) continue;
+    return `${file}, row ${row}: expected a number in ${name}, as other rows have, not ${
+      JSON.stringify(odd)
+    }`;
+  }
+  return undefined;
+}
+
 /**
  * DuckDB's error, located in the mapping: the statement begins in `line`, after `before` added
  * lines.
@@ -242,7 +276,8 @@ function sqlError(
   // Lines further in are lists of functions, and advice.
   const [what, ...more] = says.replace(/^\w+ Error: /, "").split(/\n(?:\s.*)?/);
   const place = `${file}:${line + Number(at) - 1 - before}`;
-  const message = [`${place}: ${[what, ...more].join(" ")}`, ...lines].join("\n").trimEnd();
+  const message = [`${place}: ${[what, ...more].join(" ").trimEnd()}`, ...lines].join("\n")
+    .trimEnd();
   const lacking = /^Referenced column (".+?") (was )?not found/.exec(what!)?.[1];
   return new UsageError(lacking === undefined ? message : `${message}\n${columnAdvice(lacking)}`);
 }
