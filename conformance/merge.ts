@@ -337,7 +337,8 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
   const alone = all.flatMap(({ copies, shows }) => shows.size === 1 ? [...copies] : []);
   const areMany = new Set(alone).size > 1 &&
     alone.length > all.filter(({ copies }) => copies.size > 1).length;
-  const mayFit = (some: readonly Beginning[]) => fitTogether(some) || areOfOneCluster(some);
+  const mayFit = (some: readonly Beginning[]) =>
+    [fitTogether, areOfOneCluster, areOfOneGroup].some((test) => test(some));
   if (!areMany && ![all, ...folders.values()].some(mayFit)) return false;
   throw new UsageError(
     "some of these traces look like logs of single nodes, but not all like those of one run\n" +
@@ -373,6 +374,14 @@ function areOfOneCluster(all: readonly Beginning[]): boolean {
   return logs.length > 1 && logs.every(({ namesNodes }) => namesNodes) &&
     areDistinct(logs.flatMap(({ nodes }) => [...nodes])) &&
     others.every((members) => !members.isDisjointFrom(first!));
+}
+
+/** The logs show what different members of one group hold, so that none shows a run by itself. */
+function areOfOneGroup(all: readonly Beginning[]): boolean {
+  const logs = all.filter(({ copies }) => copies.size > 0);
+  const copies = logs.flatMap(({ copies }) => [...copies]);
+  return logs.length > 1 && areDistinct(copies) &&
+    logs.some(({ members }) => copies.every((copy) => members.has(copy)));
 }
 
 const areDistinct = (names: readonly string[]) => new Set(names).size === names.length;

@@ -175,6 +175,14 @@ describe("check --merge", () => {
     assertEquals([twoRuns.code, twoRuns.out], [3, ""]);
   });
 
+  it("is asked for where members of one group have a log each, and two logs have one answer", async () => {
+    const log = (...lines: string[]) => [...header("store", "commit-acked"), GROUP, ...lines];
+    const answer = "commit-acked txn=t1 scn=1";
+    const a = log("store seg=a lsn=1", answer);
+    const { err } = await check({ a, b: log("store seg=b lsn=1"), client: log(answer) });
+    assertStringIncludes(err, "--merge judges them as one run");
+  });
+
   it("is not needed where two leaders of a log with terms write one LSN", async () => {
     const withTerms = Object.entries({ ...logs, next: logs.w })
       .map(([node, [first, ...lines]]) => [node, [`${first} terms`, ...lines]]);
