@@ -28,9 +28,9 @@ import {
   truncateSegment,
 } from "./history.ts";
 import { applyToNeighbours } from "./neighbours/view.ts";
-import { noteOlderTermStored } from "./quorum/losses.ts";
+import { noteOlderTermStored, noteUnseenElection } from "./quorum/losses.ts";
 import { applyRead, noteCutOfSeen } from "./reads/apply.ts";
-import { withoutSeen } from "./reads/view.ts";
+import { noteDirtyRead } from "./reads/dirty_reads.ts";
 import {
   absentRecord,
   beginTerm,
@@ -47,7 +47,7 @@ import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
 import { applyAck, applyReceive, applyScl, applyStore } from "./segment/apply.ts";
 import { failoverChoice, isFailingOver, mayBeWriter, type View } from "./view.ts";
-import { noteUnprovedAck } from "./writer/unproved_acks.ts";
+import { applyCommit, applyRequest } from "./writer/apply.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
 export function applyEvent(view: View, recorded: TraceEvent): void {
@@ -63,6 +63,7 @@ export function applyEvent(view: View, recorded: TraceEvent): void {
     }
     if (event.volume !== undefined || KINDS_ABOUT_CLONES.has(kind)) updateClones(view, event);
   }
+  if (kind === "read") noteDirtyRead(view, event);
   if (view.terms !== undefined) followTerms(view, view.terms, recorded, event);
   view.named = view.timely = undefined;
   view.occur(kind);
@@ -112,9 +113,10 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (commits !== undefined) view.commits.written(commits, lsn);
     const owner = view.ownerOf(event);
     if (owner !== undefined && (view.followsUndo || view.isVisible("rolled-back"))) {
-      view.transactions.written(owner, event);
+      view.transactions.written(owner, event, view.log.start);
     }
     if (event.by !== undefined) {
+      if (event.by !== (view.lastWriteBy ?? event.by)) view.firstOfWriter = lsn;
       view.lastWriteBy = event.by;
       view.takeover?.writers.add(event.by);
     }
@@ -169,26 +171,8 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (by !== undefined) view.commits.clients.add(by);
     if (view.isVisible("backtrack")) view.branches.begin(txn);
   },
-  "commit-requested"(view, { txn, scn, by }) {
-    view.commits.requested(txn, scn, by);
-    // A node that sends a request is up, even if the trace showed no restart.
-    if (by !== undefined) view.faults.crashed.delete(by);
-  },
-  "commit-acked"(view, { txn, scn = view.commits.scnOf(txn), async }) {
-    if (async) {
-      // An asynchronous commit promises nothing, neither to its client nor to its readers.
-      view.lastSeen = withoutSeen(view.lastSeen, scn);
-      view.commits.ackedAsync(txn);
-    } else {
-      const old = scn === undefined ? view.commits.forgottenScnOf(txn) : undefined;
-      if ((scn ?? old) === undefined && !view.commits.isAcked(txn)) {
-        view.commits.ackedWithoutScn ??= txn;
-      }
-      if (scn !== undefined) noteUnprovedAck(view, { txn, scn });
-      view.commits.acked(txn, old === undefined || invalidRangeAt(view, old) ? scn : old);
-    }
-    if (view.mayHaveBranched) view.branches.end(txn);
-  },
+  "commit-requested": applyRequest,
+  "commit-acked": applyCommit,
   "commit-failed"(view, { txn }) {
     view.commits.refused(txn);
     if (view.mayHaveBranched) view.branches.end(txn);
@@ -247,6 +231,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   // Epochs, recoveries and backtracks.
   "volume-epoch"(view, event) {
     const { points, instances } = view;
+    if (event.vepoch > view.highestEpoch) noteUnseenElection(view);
     noteEpoch(view, event.vepoch);
     points.setEpoch(epochName(event), event.vepoch);
     if (event.instance !== undefined) instances.raise(event.instance, event.vepoch);
@@ -307,6 +292,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     closeFormerReadViews(view);
     if (role === "replica" || instances.isFormer(instance)) return;
     recoveries.isOpen = true;
+    noteUnseenElection(view, instance);
     replaceLeader(view, event);
     cluster.takeOver(instance);
     view.replicas.lose(instance);
@@ -317,6 +303,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     view.faults.starting.delete(instance);
     replicas.lose(instance);
     recoveries.isOpen = true;
+    noteUnseenElection(view, instance);
     replaceLeader(view, { instance });
     instances.open({ instance, role: "writer" });
     closeFormerReadViews(view);
@@ -400,6 +387,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
     case "scl": {
       const { from } = invalidRangeOf(view, event)!;
       const copy = view.segment(event.seg);
+      copy.announced = event.lsn;
       copy.held.raise(from);
       copy.held.raiseAside(event.lsn);
       const kept = lastValidLsn(view, from);

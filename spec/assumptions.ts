@@ -59,7 +59,9 @@ function* assumptionsIn(view: View, { code, needs, on }: Invariant): Generator<s
   if (code === "D1" && view.config.groups.some(({ isDegraded }) => isDegraded)) {
     yield "no further AZ is lost: a group has given up one";
   }
-  if (code === "D1" && view.config.groups.some(({ areAzsKnown }) => !areAzsKnown)) {
+  if (code === "D1" && view.config.groups.some(({ segments }) => segments.length === 1)) {
+    yield "the only member of a group keeps its disk";
+  } else if (code === "D1" && view.config.groups.some(({ areAzsKnown }) => !areAzsKnown)) {
     yield "copies are lost one at a time: their AZs are not known";
   }
 }

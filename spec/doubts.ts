@@ -4,15 +4,16 @@
  *
  * @module
  */
-import { NO_LSN, type SegmentId } from "../model/basics.ts";
+import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 import type { Invariant } from "./invariant.ts";
 import { unseenRecord } from "./quorum/durability.ts";
 import { highestPromised } from "./recovery/elections.ts";
 import { mayLeadEarlierEpoch } from "./recovery/guesses.ts";
 import { areDisksShown, nameRecords } from "./recovery/record_names.ts";
+import { LSN_BITS } from "./recovery/terms.ts";
 import { showsSclsOnly } from "./segment/apply.ts";
-import type { View } from "./view.ts";
+import { sideOf, type View } from "./view.ts";
 
 /** The advice where the term of a record is not told. */
 export const WRITE_VEPOCH = "then write the term of each record as its `vepoch`";
@@ -24,6 +25,7 @@ export const HOLES =
 const DEPOSED_SENDER =
   "a segment was sent a record by a deposed leader: then record `store` with its `vepoch`";
 const OWN_COPY = "a leader counts its own copy: then record a `store` or an `ack` of its own";
+const BOTH_SIDES = "the store and its client each record the answer: then keep it in one log";
 const OTHER_TERMS = `writers have other terms than it seems: ${WRITE_VEPOCH}`;
 
 /** The invariants that compare what a segment says with what it was taken to hold. */
@@ -57,6 +59,7 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
         unseen.length > 1 ? "them" : "it"
       }`;
   }
+  if (code === "C3" && mayRepeatAnswer(view, event)) return () => BOTH_SIDES;
   // A store that streams its log leaves no holes: its SCLs are repeated by whoever polls them.
   const isLikeAurora = view.config.lal !== undefined ||
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
@@ -80,6 +83,14 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
   };
 }
 
+/** Is a commit acknowledged again, where the other end of the connection records answers, too? */
+function mayRepeatAnswer(view: View, event: TraceEvent): boolean {
+  if (event.kind !== "commit-acked" || event.by === undefined) return false;
+  const { answeredBy, commits } = view;
+  return (commits.isAcked(event.txn) || commits.isAsync(event.txn)) &&
+    answeredBy[sideOf(view, event.by) === "server" ? "client" : "server"];
+}
+
 /** A member that acknowledges later what seemed lost with a disk may have had it all the time. */
 function doubtOfLateAck(view: View, lost: SegmentId): Doubt {
   const upto = highestPromised(view);
@@ -99,8 +110,21 @@ function mayRestOnMismatch(view: View, event: TraceEvent): boolean {
   const hasLed = terms.guesses.ofSegments.values().some((seg) => terms.epochOf(seg) !== undefined);
   const diverged = [...hasLed ? view.config.segments : terms.guesses.ofSegments]
     .filter((seg) => terms.divergedAt(seg) && !view.faults.partitioned.has(seg));
-  return diverged.length > 0 && (event.kind === "group" || KINDS_OF_DURABLE.includes(event.kind)) &&
-    mayBeRightWith(diverged, view, event);
+  if (diverged.length === 0 || event.kind !== "group" && !KINDS_OF_DURABLE.includes(event.kind)) {
+    return false;
+  }
+  // What a segment reported before the term began was no record of it.
+  const isOfTerm = (pointOf(view, event) ?? NO_LSN) >> LSN_BITS >= terms.vepoch;
+  return isOfTerm
+    ? mayBeOnQuorum(view, pointOf(view, event), diverged.filter((seg) => terms.heardOf.has(seg)))
+    : mayBeRightWith(diverged, view, event);
+}
+
+/** The record that an event says is durable. */
+function pointOf(view: View, recorded: TraceEvent): Lsn | undefined {
+  const event = nameRecords(view, recorded);
+  if (event.kind === "commit-acked") return event.scn ?? view.commits.scnOf(event.txn);
+  return "lsn" in event ? event.lsn : undefined;
 }
 
 /** Would the quorum be met with the writer, which is a member and sends no acks to itself? */
@@ -132,9 +156,11 @@ function mayBeRightWith(segments: readonly SegmentId[], view: View, recorded: Tr
   // A record tells by itself what it leaves behind, and so does a recovery of a commit.
   if (event.kind === "write") return false;
   if (event.kind === "recovery") return event.vdl >= highestPromised(view);
-  const lsn = event.kind === "commit-acked"
-    ? event.scn ?? view.commits.scnOf(event.txn)
-    : undefined;
+  return event.kind !== "commit-acked" || mayBeOnQuorum(view, pointOf(view, recorded), segments);
+}
+
+/** May a write quorum have had a record, if these segments had it? */
+function mayBeOnQuorum(view: View, lsn: Lsn | undefined, segments: readonly SegmentId[]): boolean {
   const record = lsn === undefined ? undefined : view.log.record(lsn) ?? unseenRecord(view, lsn);
   const group = record && view.config.group(record.pg);
   return group?.isWriteQuorum((seg) => segments.includes(seg) || view.everHeld(seg, lsn!)) ?? true;

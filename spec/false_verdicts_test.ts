@@ -399,13 +399,13 @@ describe("what is not compared is not counted:", () => {
     assertVerdict(/takes LSN 1 away|no segment holds LSN 1/, "D1", kinds, ...lines, late, acked);
     const stored = forEachSegment("store", "z1 z2", "lsn=1");
     assertVerdict("holds 1", "D1", kinds, ...lines, acked, late, ...stored, acked);
-    for (const scn of [1, 99]) {
+    for (const [scn, verdict] of [[1, "unjudged"], [99, /no record of the log/]] as const) {
       const early = [
         SIX_COPIES,
         "write lsn=5 pg=p0 prev=1 cpl",
         ...forEachSegment("store", "a1 b1 c1", "lsn=5"),
       ];
-      assertVerdict("unjudged", "D1", kinds, ...early, `commit-acked txn=t1 scn=${scn}`);
+      assertVerdict(verdict, "D1", kinds, ...early, `commit-acked txn=t1 scn=${scn}`);
     }
     assertVerdict("unjudged", "D1", kinds, SIX_COPIES, acked);
   });

@@ -238,7 +238,9 @@ export function everySegment({ config, segments, acks }: View): Set<SegmentId> {
 
 /** A segment learns what a recovery annuls. The recovery may still fail and leave it to the next. */
 export function truncateSegment(view: View, { seg, vepoch, from, to }: EventOf<"truncate">): void {
-  const chain = view.chainOf(seg);
+  // A former member of the only group may become one again.
+  const [only] = view.config.size === 1 ? view.log.chains.values() : [];
+  const chain = view.chainOf(seg) ?? only;
   const annulled = chain?.between(from, to) ?? [];
   // Each recovery may tell all earlier ranges again. The log has no record there any more.
   const isOld = chain !== undefined && annulled.length === 0 && from >= chain.floor;

@@ -78,8 +78,8 @@ export interface InvariantDefinition
    * begin with ✗ in the violating one only.
    */
   readonly example: string;
-  /** True: also checked on events that come too late to change anything. */
-  readonly seesLateEvents?: true;
+  /** Also checked on events that come too late to change anything: on all, or on one kind. */
+  readonly seesLateEvents?: true | EventKind;
   /** A violation that needs no terms, for traces in which they are guessed or cannot be told. */
   readonly withoutTerms?: (view: View, recorded: TraceEvent) => Violation | undefined;
 }
@@ -108,7 +108,9 @@ export function defineInvariant(
       return checkInEachReading(view, recorded);
     }
     const event = view.terms === undefined ? recorded : nameRecords(view, recorded);
-    if (event !== view.timely && !seesLateEvents && isLateEvent(view, event)) return 0;
+    const isAsked = event === view.timely || seesLateEvents === true ||
+      seesLateEvents === event.kind;
+    if (!isAsked && isLateEvent(view, event)) return 0;
     const finding = (checks[event.kind as keyof EventChecks] as Invariant["check"])(view, event);
     if (typeof finding === "number") return finding;
     const asksOfRecoveries = definition.needs.some((kinds) => kinds.includes("recovery"));

@@ -26,6 +26,7 @@ import type { AnsweredPage, SeenChange, SeenRecord } from "./reads/view.ts";
 import type { Takeover } from "./recovery/view.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
+import type { CommitRecord } from "./writer/view.ts";
 
 /** A trace with no more records than this is judged with all of them at hand. */
 export const RECENT_RECORDS = 1024;
@@ -77,6 +78,8 @@ export class View extends ViewParts {
   undoneSeen: SeenRecord | undefined;
   /** The highest LSN read in a page whose transaction is unknown. */
   perhapsSeen: Lsn = NO_LSN;
+  /** The last commit that a client has read while the log lacked it. */
+  seenOffLog: CommitRecord | undefined;
   /** Why something that a client has read may be lost, though no line is to blame. */
   whySeenMayBeLost: string | undefined;
   /** Why acknowledged commits may have been lost when an SCL fell, or a record was replaced. */
@@ -91,6 +94,10 @@ export class View extends ViewParts {
   readonly incompleteKinds = new Set<EventKind>();
   /** The node that recorded the last `write`, if that is recorded. */
   lastWriteBy: string | undefined;
+  /** Its first record since another node wrote one. */
+  firstOfWriter: Lsn = NO_LSN;
+  /** Who has recorded acknowledgements of commits, as far as their lines tell. */
+  readonly answeredBy = { server: false, client: false };
   /** Has a writer that is a segment acknowledged a record to itself? */
   hasOwnAck = false;
   /** Undefined unless the last recovery names a node that may have replaced the writer. */
@@ -286,6 +293,13 @@ export function mayBeWriter(
   return lastWriteBy === undefined ? terms?.areUsed === true : node === lastWriteBy;
 }
 
+/** Is a node known to be part of the store, or else taken for a client? */
+export function sideOf(view: View, node: string): "server" | "client" {
+  const { config, instances, lastWriteBy } = view;
+  const hasWritten = node === lastWriteBy || node === instances.writer || instances.isFormer(node);
+  return hasWritten || config.wasSegment(node) ? "server" : "client";
+}
+
 /** Is an instance known to be reachable and in service? A rebooting one is not. */
 export function isServing(view: View, instance: string): boolean {
   return !isUnavailable(view, instance) && view.lifecycle.isReady(instance);
@@ -321,10 +335,11 @@ export function failoverChoice(view: View, instance: string): FailoverChoice {
   // Where the nodes that a partition names have the write quorums, the others may be cut off.
   const isNamed = (node: string) => view.faults.partitioned.has(node);
   const mayBeCutOff = view.config.groups.some((group) => group.isWriteQuorum(isNamed));
+  // One that came late need not be preferred, but is better than one that cannot serve.
+  const isDown = isUnavailable(view, instance);
   const ready = [...replicas].filter((name) =>
     !mayBeCutOff && name !== instance && name !== view.instances.writer &&
-    !lateCandidates.has(name) &&
-    isServing(view, name)
+    (isDown || !lateCandidates.has(name)) && isServing(view, name)
   );
-  return { isDown: isUnavailable(view, instance), ready };
+  return { isDown, ready };
 }

@@ -211,6 +211,8 @@ export class ReportedScls {
 
 /** The parts of a view, described at {@link ViewSource}. Each is read when it is first used. */
 export class ViewParts {
+  /** The segments whose last SCL since the first `write` lies before that. Traces only. */
+  readonly behindStart = new Set<SegmentId>();
   readonly #source: ViewSource;
   readonly #segments = new Map<SegmentId, SegmentView>();
   readonly #occurred = new Set<string>();

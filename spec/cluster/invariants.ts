@@ -141,7 +141,7 @@ export const failoverPicksTheFirstInLine = defineInvariant({
       return violation("instance")`
         ${instance} is promoted while it is out of reach, and ${listNames(ready)} can serve
         given: ${instance} crashed or was cut off on an earlier line, and no line says that it is back
-        given: opened the volume to read, and ready since the failover began: ${listNames(ready)}
+        given: opened the volume to read, and can be reached: ${listNames(ready)}
         so: clients that want to write are led to ${instance}, and nobody answers them
         so: ${listNames(ready)} would`;
     }

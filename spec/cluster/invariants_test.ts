@@ -145,7 +145,7 @@ describe("the promoted replica", () => {
       expect("unjudged", ...two, "crash node=r1", "crash node=w", line, promoted);
     }
     const late = ["crash node=r1", "crash node=r2", "crash node=w", reads("r2")];
-    expect("unjudged", ...two, ...late, promoted);
+    expect(why, ...two, ...late, promoted);
   });
 
   it("may be late once, and first in line at the next failover", () => {

@@ -498,6 +498,13 @@ export function unseenRecord(view: ViewParts, lsn: Lsn): LogRecord | undefined {
   return new LogRecord({ lsn, pg: view.config.groups[0]!.pg, prev: NO_LSN, cpl: true });
 }
 
+/** Does a segment say that it lacks records from before the trace? Else it is taken to have them. */
+export function isBehindStart(view: ViewParts, segment: SegmentId): boolean {
+  const pg = view.behindStart.has(segment) ? view.config.groupOf(segment)?.pg : undefined;
+  const start = pg === undefined ? undefined : view.log.chain(pg)?.start;
+  return start !== undefined && view.reportedScls.highestReported(segment)! < start;
+}
+
 /** A segment surely holds no record up to here, so its loss does not concern them. */
 export function floorOfHeld(view: ViewParts, segment: SegmentId): Lsn {
   return view.isVisible("store") ? view.held(segment).floor : NO_LSN;

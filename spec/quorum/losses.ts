@@ -4,7 +4,15 @@
  *
  * @module
  */
-import { type Lsn, meets, minLsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
+import {
+  type Lsn,
+  meets,
+  type Member,
+  minLsn,
+  NO_LSN,
+  type PgId,
+  type SegmentId,
+} from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
   checkAll,
@@ -22,7 +30,7 @@ import { plainLsn } from "../recovery/terms.ts";
 import type { RecordSet } from "../segment/record_set.ts";
 import type { View } from "../view.ts";
 import { type GroupLog, LogRecord } from "../writer/log.ts";
-import { floorOfHeld, mayHold, unseenRecord } from "./durability.ts";
+import { floorOfHeld, isBehindStart, mayHold, unseenRecord } from "./durability.ts";
 import { type GroupConfig, readSegments } from "./view.ts";
 
 /** A promise that every record up to a point survives. */
@@ -36,7 +44,7 @@ export interface Reliance {
 }
 
 /** The events that can take the last copies of a record away. */
-type LossEvent = EventOf<"disk-loss" | "discard" | "truncate" | "scl" | "group" | "write">;
+type LossEvent = EventOf<"disk-loss" | "discard" | "truncate" | "scl" | "group" | "write" | "end">;
 
 /** A record that an event takes away. */
 interface LostRecord {
@@ -46,7 +54,7 @@ interface LostRecord {
   /** Which segments lack it then, and why no read finds it. */
   readonly why: string;
   /** The field of the event to blame. */
-  readonly field: string;
+  readonly field?: string;
 }
 
 /**
@@ -54,7 +62,7 @@ interface LostRecord {
  * counts no check, since one was counted when the promise was made.
  */
 export function checkNothingIsLost(reliance: Reliance): EventChecks {
-  const kinds = ["disk-loss", "discard", "truncate", "scl", "group", "write"] as const;
+  const kinds = ["disk-loss", "discard", "truncate", "scl", "group", "write", "end"] as const;
   return checkAll(kinds, (view, event): Finding => {
     const upto = reliance.upto(view);
     const lost = upto === undefined ? undefined : findLost(view, event, upto);
@@ -94,6 +102,8 @@ function findLost(view: View, event: LossEvent, upto: Lsn): LostRecord | undefin
       return lostByChange(view, event, upto);
     case "write":
       return writtenOver(view, event, upto);
+    case "end":
+      return view.config.groups.map((group) => lostByRestarts(view, group, upto)).find(Boolean);
   }
 }
 
@@ -136,6 +146,22 @@ function lostByLowerScl(
   if (!meets(group.read, without, group.members)) return undefined;
   const why = `${formatSet(without)} meet the read rule of ${group.pg}, and none of them has R`;
   return { record, what: `${seg} takes back its SCL, and with it`, why, field: "lsn" };
+}
+
+/** A segment that starts again may report less for a while. Once nothing is in flight, that is all it has. */
+function lostByRestarts(view: View, group: GroupConfig, upto: Lsn): LostRecord | undefined {
+  const lsn = view.log.chain(group.pg)?.endUpto(upto) ?? unseenRecord(view, upto)?.lsn;
+  if (lsn === undefined) return undefined;
+  const had = group.members.filter(({ segment }) => mayHold(view, segment, lsn));
+  const isGone = ({ segment, az }: Member) =>
+    view.segment(segment).hasUnsaid(lsn) && !view.faults.isDown(segment, az);
+  // What they took back without a restart was found at their own lines.
+  const isKnown = had.every(({ segment }) => view.segment(segment).hasTakenBack);
+  if (isKnown || !had.every(isGone)) return undefined;
+  const record = view.log.record(lsn) ??
+    new LogRecord({ lsn, pg: group.pg, prev: NO_LSN, cpl: true });
+  const why = "nothing is in flight any more, and the last SCL of each of them is below R";
+  return { record, what: `The members of ${group.pg} have come back without`, why };
 }
 
 /**
@@ -295,6 +321,13 @@ function firstOnNone(
     );
     return isGone ? new LogRecord({ lsn: upto, pg, prev: NO_LSN, cpl: true }) : undefined;
   }
+  const isBehind = (segment: SegmentId) =>
+    view.segment(segment).beganEmpty
+      ? !mayHold(view, segment, chain!.start)
+      : isBehindStart(view, segment);
+  if (chain && view.behindStart.size > 0 && !view.isVisible("store") && segments.every(isBehind)) {
+    return new LogRecord({ lsn: chain.start, pg, prev: NO_LSN, cpl: true });
+  }
   if (chain === undefined) {
     const isLeft = isHeld(upto) || mayBeFromBefore(view, pg, segments, upto);
     return isLeft ? undefined : unseenRecord(view, upto);
@@ -348,8 +381,8 @@ export function whyPerhapsLost(view: View, upto: Lsn | undefined): string | unde
     const segments = readSegments(group);
     const chain = log.chain(pg);
     if (lacksEarlierRecords(view, group, upto)) {
-      return `each member of group ${pg} began empty, and none is shown to have got what was written ` +
-        "before the first record that the judge knows";
+      return `each member of group ${pg} began empty or is behind, and none is shown to have got what ` +
+        "was written before the first record that the judge knows";
     }
     const lsn = chain?.endUpto(upto) ?? unseenRecord(view, upto)?.lsn;
     if (lsn === undefined) continue;
@@ -414,8 +447,9 @@ function lacksEarlierRecords(view: View, group: GroupConfig, upto: Lsn): boolean
   const last = isUntold ? upto : minLsn(upto, (chain ?? view.log).start);
   return last > NO_LSN && readSegments(group).every((segment) => {
     const { refilled } = view.segment(segment);
+    if (refilled === undefined) return isBehindStart(view, segment);
     // Of a group that was not written to since, the last record is not known.
-    return refilled !== undefined && (chain ? !refilled.has(last) : refilled.ceiling === NO_LSN);
+    return (chain ? !refilled.has(last) : refilled.ceiling === NO_LSN);
   });
 }
 
@@ -450,6 +484,19 @@ export function noteOlderTermStored(view: View, { seg, lsn }: EventOf<"store" | 
 export function noteLoweredScl(view: View): void {
   if (!view.isVisible("write")) {
     view.whyTakenBack ??= whyPerhapsLost(view, view.commits.lastAcked?.scn);
+  }
+}
+
+/** A leader takes over, and neither `recovery` nor `write` shows its log: may it lack the last commit? */
+export function noteUnseenElection(view: View, leader?: string): void {
+  const { config, commits: { lastAcked } } = view;
+  if (lastAcked === undefined || config.lal !== undefined || view.isVisible("recovery")) return;
+  const record = unseenRecord(view, lastAcked.scn);
+  const group = record && config.group(record.pg);
+  const lacks = (seg: SegmentId) => !mayHold(view, seg, lastAcked.scn);
+  if (group?.isReadQuorum(lacks) || group?.has(leader ?? "") && lacks(leader!)) {
+    view.whyTakenBack ??= `a new leader may have lacked the commit of ${lastAcked.txn}, and the ` +
+      "trace does not show `write`";
   }
 }
 
@@ -495,10 +542,9 @@ export function electableWithout(
 /** Excludes reports of a segment that began empty, and an SCL that it has since lowered. */
 function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const copy = view.segment(segment);
-  const announcesLess = (copy.scl !== NO_LSN || copy.hasLoweredScl) && copy.scl < lsn &&
-    copy.holds(lsn);
+  const announcesLess = copy.scl !== NO_LSN && copy.scl < lsn && copy.holds(lsn);
   const reportsLess = !view.isVisible("store") && copy.collected < lsn &&
     (announcesLess || (copy.sclAckedSinceRestart ?? lsn) < lsn);
   return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !copy.isBehindHole(lsn) &&
-    !reportsLess;
+    !reportsLess && !(copy.hasUnsaid(lsn) && copy.collected < lsn);
 }

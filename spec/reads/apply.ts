@@ -23,8 +23,13 @@ export function applyRead(view: View, event: EventOf<"read">): void {
  */
 function noteSeen(
   view: View,
-  { page, at, seg, txn, lsn = view.log.lastOfBlockAt(page, at) }: EventOf<"read">,
+  { page, at, seg, txn, lsn: told }: EventOf<"read">,
 ): void {
+  // Where no record names its page, any up to the read point may have changed this one.
+  if (told === undefined && view.log.blocks.size === 0) {
+    view.perhapsSeen = maxLsn(view.perhapsSeen, at);
+  }
+  let lsn = told ?? view.log.lastOfBlockAt(page, at);
   if (lsn === undefined) return;
   // A transaction that reads its own change also sees the earlier changes of that page.
   const last = changeOf(view, page, lsn);
@@ -56,7 +61,8 @@ function changeOf({ log, oldPages }: View, page: PageId, lsn: Lsn): SeenChange |
 export function noteCutOfSeen(view: View, above: Lsn): void {
   if (view.perhapsSeen <= above) return;
   view.whySeenMayBeLost ??=
-    "a change that a transaction had read is gone, and no `write` tells whether it was committed";
+    "a record that a client may have read is gone, and no `write` tells whether it was a " +
+    "committed change of that page";
 }
 
 /** Limit on the seen records that are remembered. */

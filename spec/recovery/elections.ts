@@ -365,11 +365,11 @@ export function followTerms(
   named: TraceEvent,
 ): void {
   terms.announced.take(named);
-  if (named.kind === "read") noteReadOfAbsent(view, terms, named);
   if (named.kind === "volume-epoch" && named.seg !== undefined) {
     const epochs = new Set(terms.lastEpochsOf.get(named.seg)).add(named.vepoch);
     terms.lastEpochsOf.set(named.seg, [...epochs].slice(-2));
   }
+  if ("seg" in named && ("lsn" in named || "upto" in named)) terms.heardOf.add(named.seg!);
   if (terms.guesses.ofLeader) {
     const name = "seg" in named && "lsn" in named ? named.lsn : view.commits.lastAcked?.scn;
     if (name !== undefined && view.log.record(name)) noteFollower(terms, name);
@@ -381,14 +381,6 @@ export function followTerms(
   if (recorded.kind === "commit-acked" && lastAcked !== undefined) {
     terms.forked.acknowledge({ txn: lastAcked.txn, scn: plainLsn(lastAcked.scn) });
   }
-}
-
-/** A deposed leader shows a commit that the present one lacks, and that only another could bring back. */
-function noteReadOfAbsent(view: View, terms: Terms, { lsn, txn }: EventOf<"read">): void {
-  const { commits: shown } = terms.absent(lsn ?? NO_LSN)?.record ?? {};
-  if (shown === undefined || shown === txn || view.commits.isAsync(shown)) return;
-  view.whySeenMayBeLost ??=
-    `a client has read the commit of ${shown}, which the leader then lacked`;
 }
 
 /** Another writer takes over: its first record may go on from another one than the last. */
@@ -493,7 +485,7 @@ export function beginTerm(view: View, { vepoch, from, by, responders }: EventOf<
 /** A record that a writer adds to a log which the present leader does not have. */
 export function absentRecord(event: EventOf<"write">): AbsentRecord {
   const { lsn, pg, prev, vprev = prev, page, cpl = false, commit, txn } = event;
-  const facts = { lsn, pg, prev, cpl, ...commit && txn !== undefined && { commits: txn } };
+  const facts = { lsn, pg, prev, cpl, txn, commits: commit ? txn : undefined };
   // L7 does not judge a deposed writer, whose links could otherwise form a circle.
   const before = vprev < lsn && plainLsn(vprev) < plainLsn(lsn) ? vprev : NO_LSN;
   return { record: new LogRecord(facts, page), before, holders: new Set() };

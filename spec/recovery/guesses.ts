@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { View } from "../view.ts";
 import { isInLog, isWritten } from "./record_names.ts";
-import { LSN_BITS, type Terms } from "./terms.ts";
+import { LSN_BITS, plainLsn, type Terms } from "./terms.ts";
 
 /** A writer is taken for a new leader that goes on from a record, though no line tells its term. */
 export function guessLeader(terms: Terms, { by, from }: EventOf<"recovery">): void {
@@ -46,7 +46,10 @@ export function testGuessByRecord(view: View, terms: Terms, { by, prev }: EventO
     return;
   }
   const wasDeposed = (terms.epochOf(by) ?? terms.vepoch) < terms.vepoch;
-  guesses.isContested ||= followsAbsent || wasDeposed && by === view.instances.writer;
+  // One that has entered the epoch of that leader does not write on unaware.
+  const knows = by === view.instances.writer ||
+    view.points.epoch(`volume on ${by}`) >= terms.vepoch;
+  guesses.isContested ||= followsAbsent || wasDeposed && knows;
 }
 
 /** Does the epoch of a request to a segment fit the terms that were guessed? */
@@ -57,6 +60,9 @@ export function testGuessByRequest(view: View, terms: Terms, event: TraceEvent):
   if (!guesses.ofLeader) return;
   const name = terms.nameIn(vepoch, lsn);
   const hasRivals = terms.absentAt(lsn).length > 0;
+  if (event.kind === "store") {
+    guesses.hasUnmatchedEpoch ||= continuesOtherLog(view, event.seg, name);
+  }
   // By the guess, the leader of that epoch sends a record that only another one wrote.
   guesses.hasUnmatchedEpoch ||= (hasRivals || terms.isAbsent(name)) && !isWritten(view, name);
   if (view.isVisible("volume-epoch") || view.isVisible("recovery")) return;
@@ -65,4 +71,10 @@ export function testGuessByRequest(view: View, terms: Terms, event: TraceEvent):
     ? vepoch === guesses.epochBefore
     : vepoch > guesses.epochBefore;
   guesses.hasUnmatchedEpoch ||= hasRivals && !fits;
+}
+
+/** Does a segment add a record of the present log to one that the leader is taken to lack? */
+function continuesOtherLog(view: View, seg: SegmentId, name: Lsn): boolean {
+  const [prev, end] = [view.log.record(name)?.prev, view.terms!.divergedAt(seg)];
+  return prev !== undefined && end !== undefined && plainLsn(end) === plainLsn(prev);
 }

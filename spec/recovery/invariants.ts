@@ -31,6 +31,7 @@ import {
 import { lsnText } from "../lsn_text.ts";
 import { checkNothingIsLost, whyPerhapsLost } from "../quorum/losses.ts";
 import { isJointMembership } from "../quorum/view.ts";
+import { DIRTY_READS } from "../reads/dirty_reads.ts";
 import type { SeenRecord } from "../reads/view.ts";
 import type { View } from "../view.ts";
 import { takenBack } from "./elections.ts";
@@ -196,6 +197,7 @@ export const recoveryKeepsWhatWasExposed = defineInvariant({
     "read before; what a client has read is lost in no other way either.",
   source: "S18 §2.4, S17 §4.3 (the comparison is derived)",
   needs: [["recovery", "read"], ["group", "vdl", "commit-acked", "read"]],
+  seesLateEvents: "read",
   whyInDoubt: (view) => view.whySeenMayBeLost ?? whyPerhapsLost(view, view.lastSeen?.lsn),
   example: `
     declares kinds=vdl,recovery
@@ -205,6 +207,7 @@ export const recoveryKeepsWhatWasExposed = defineInvariant({
     ✗ recovery vepoch=2 responders=a1,b1,c1 vcl=5 vdl=5 from=5 to=15
   `,
 }, {
+  ...DIRTY_READS,
   ...checkNothingIsLost({
     upto: ({ lastSeen }) => lastSeen?.lsn,
     fact: ({ lastSeen }) => describeSeen(lastSeen!),

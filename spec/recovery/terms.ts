@@ -136,6 +136,8 @@ export class Terms {
   hasLeaderChanged = false;
   /** Commits on other branches than an acknowledged one, whatever their terms. */
   readonly forked = new ForkedCommits();
+  /** The segments that have reported a record since the present term began. */
+  readonly heardOf = new Set<SegmentId>();
   /** The last two volume epochs that each segment has entered. */
   readonly lastEpochsOf = new Map<SegmentId, readonly number[]>();
   /** The present leader, if it is known. */
@@ -327,6 +329,7 @@ export class Terms {
   begin(vepoch: number, end: Lsn): AbsentRecord[] {
     const back = this.#pathTo(end);
     this.leaderName = undefined;
+    this.heardOf.clear();
     this.announced.clear();
     const fork = plainLsn(back[0]?.before ?? end);
     while (this.#parts.length > 0 && this.#parts.at(-1)!.from >= fork) this.#parts.pop();

@@ -312,6 +312,34 @@ describe("a commit that one truncation loses, or the next", () => {
   });
 });
 
+describe("a wrong answer that each order shows at another line", () => {
+  const commits = Array.from({ length: 100 }, (_, nth) => nth + 1).flatMap((lsn) => [
+    `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit by=w t=${100 * lsn}`,
+    ...["a1", "b1", "c1"].map((seg) => `store seg=${seg} lsn=${lsn} t=${100 * lsn + 10}`),
+    `commit-acked txn=t${lsn} scn=${lsn} by=u1 t=${100 * lsn + 20}`,
+  ]);
+  const verdicts = (code: string, ...lines: readonly string[]) => {
+    const trace = mergedTrace([THREE_COPIES, ...lines], 500);
+    const asked = invariants.filter((invariant) => invariant.code === code);
+    return [undefined, 100].map((kept) => verdictsOn(trace, asked, kept)[0]!.verdict);
+  };
+  const failed = "commit-failed txn=t50 by=u1 t=5020";
+
+  it("is a violation: a durable commit has failed, or a commit is answered twice", () => {
+    assertEquals(verdicts("C6", ...commits.with(249, failed)), ["violated", "violated"]);
+    const twice = commits.toSpliced(250, 0, failed.replace("u1", "u2"));
+    assertEquals(verdicts("C3", ...twice), ["violated", "violated"]);
+  });
+
+  it("is none where a recovery may have come before the copies", () => {
+    const recovery = "recovery vepoch=2 responders=a1,b1 vcl=49 vdl=49 from=49 to=99 by=w t=5030";
+    assertEquals(verdicts("C6", ...commits.slice(0, 249), failed, recovery), [
+      "unjudged",
+      "unjudged",
+    ]);
+  });
+});
+
 it("a hint at exact clocks warns where a line is before its cause by them", () => {
   const { unjudged } = verdictByClocks(
     "C2",

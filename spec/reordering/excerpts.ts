@@ -5,11 +5,10 @@
  *
  * @module
  */
-import { lsnOf } from "../../traces/mod.ts";
 import type { Invariant, Violation } from "../invariant.ts";
 import { TraceChecker } from "../trace_checker.ts";
 import { AllowedOrders } from "./allowed_orders.ts";
-import type { MovableLine } from "./order_judge.ts";
+import { conclusionOf, type MovableLine } from "./order_judge.ts";
 import { allOrders, formatMicros, partsOf, Settlement } from "./whole_trace.ts";
 
 /** An excerpt has so many lines on either side of the one that it is about. */
@@ -23,11 +22,6 @@ const LINES_FOR_HINTS = 5000;
 
 /** What an excerpt adds to an argument that rests on lines beyond it. */
 export const NOT_SHOWN = "the lines around it do not show that on their own";
-
-/** What an argument ends in. Only the reported order writes LSNs as the trace does, so in decimal. */
-export function conclusionOf({ so }: Violation): string {
-  return so.at(-1)!.replace(/\b[0-9A-F]+\/[0-9A-F]+\b/g, (hex) => `${lsnOf(hex)}`);
-}
 
 /** The header and the last lines of a trace, in the order of the file. */
 export class RecentLines {

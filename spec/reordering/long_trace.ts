@@ -8,15 +8,17 @@
 import type { Finding, Invariant, Violation } from "../invariant.ts";
 import { TraceChecker, type Verdict } from "../trace_checker.ts";
 import { AllowedOrders, isOfCopy, SKEWS } from "./allowed_orders.ts";
-import { AROUND, conclusionOf, type Excerpt, NOT_SHOWN, RecentLines } from "./excerpts.ts";
+import { AROUND, type Excerpt, NOT_SHOWN, RecentLines } from "./excerpts.ts";
 import { FaultRaces, isLoss } from "./fault_races.ts";
 import { LateLines, REMEDY } from "./late_lines.ts";
 import {
+  conclusionOf,
   disagreementAt,
   leastViolating,
   type Line,
   type LineSink,
   type MovableLine,
+  OF_ANSWERS,
   type OrderJudge,
 } from "./order_judge.ts";
 import { PROMISES } from "./rival_commits.ts";
@@ -30,7 +32,7 @@ const OTHER_ORDERS = 4 + SKEWS;
 
 const LOST_IN_ALL =
   `each of the ${1 + OTHER_ORDERS} orders in which the trace was judged has such a ` +
-  "loss, at this line or one beside it";
+  "fault, at this line or one beside it";
 
 /** Which of those is nearest to the order of the file. */
 const AS_WRITTEN = 2;
@@ -88,6 +90,8 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
   readonly #excused = new Map<string, number>();
   /** For each invariant about promises, when each other order last saw a segment lose one. */
   readonly #lostAt = new Map<string, number[]>();
+  /** The other orders that have found each wrong answer, a bit for each; by code and conclusion. */
+  readonly #wrongAnswers = new Map<string, number>();
   readonly #recent = new RecentLines();
   /** Lines that wait, so that an excerpt can show what follows its suspect. */
   readonly #ahead: MovableLine<L>[] = [];
@@ -208,7 +212,8 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
     // A line about several volumes may break an invariant more than once in one order.
     const count = new Set(same.map(({ order }) => order)).size;
     if (count !== (typeof finding === "number" ? 0 : OTHER_ORDERS)) {
-      if (typeof finding !== "number" && this.#isLostInAll(code, this.#judged)) {
+      const isInAll = this.#wrongAnswers.get(`${code} ${conclusion}`) === 2 ** OTHER_ORDERS - 1;
+      if (typeof finding !== "number" && (isInAll || this.#isLostInAll(code, this.#judged))) {
         return { ...finding, given: [...finding.given, LOST_IN_ALL] };
       }
       return this.#leaveInDoubt(code, disagreementAt(line), this.#judged);
@@ -271,6 +276,7 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
         if (line !== undefined && typeof finding !== "number") {
           const found = { order, code: invariant.code, conclusion: conclusionOf(finding) };
           line.breaks = [...line.breaks, found];
+          if (OF_ANSWERS.includes(found.code)) this.#noteWrongAnswer(found);
           if (found.code in PROMISES && isLoss(line)) {
             if (!this.#lostAt.has(found.code)) this.#lostAt.set(found.code, []);
             this.#lostAt.get(found.code)![order] = line.time ?? NaN;
@@ -279,6 +285,12 @@ export class LongTrace<L extends Line> implements OrderJudge<L> {
         return finding;
       },
     };
+  }
+
+  #noteWrongAnswer({ code, conclusion, order }: OpenLine<L>["breaks"][number]): void {
+    const [answers, key] = [this.#wrongAnswers, `${code} ${conclusion}`];
+    answers.set(key, (answers.get(key) ?? 0) | 1 << order);
+    if (answers.size > this.#window) answers.delete(answers.keys().next().value!);
   }
 
   /** All open lines happened before what comes next. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Located } from "../../traces/mod.ts";
-import type { Finding } from "../invariant.ts";
+import { type Located, lsnOf } from "../../traces/mod.ts";
+import type { Finding, Invariant, Violation } from "../invariant.ts";
 import type { TraceChecker, Verdict } from "../trace_checker.ts";
 import type { TimedLine } from "./allowed_orders.ts";
 
@@ -35,6 +35,27 @@ export interface OrderJudge<L extends Line> {
   readonly signOfSkew?: string | undefined;
   /** Was every order tried? */
   readonly isExhaustive: boolean;
+}
+
+/** What an argument ends in. Only the reported order writes LSNs as the trace does, so in decimal. */
+export function conclusionOf({ so }: Violation): string {
+  return so.at(-1)!.replace(/\b[0-9A-F]+\/[0-9A-F]+\b/g, (hex) => `${lsnOf(hex)}`);
+}
+
+/** The invariants that one answer and one other line violate together, whichever comes first. */
+export const OF_ANSWERS: readonly string[] = ["C3", "C6"];
+
+/** The same invariant, violated only by what has the conclusion of the first violation that it finds. */
+export function withFirstConclusion(invariant: Invariant): Invariant {
+  let first: string | undefined;
+  return {
+    ...invariant,
+    check(view, event) {
+      const finding = invariant.check(view, event);
+      if (typeof finding === "number") return finding;
+      return conclusionOf(finding) === (first ??= conclusionOf(finding)) ? finding : 0;
+    },
+  };
 }
 
 /** Says that the orders disagree on an invariant. */

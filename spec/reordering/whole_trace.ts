@@ -14,7 +14,9 @@ import {
   type Line,
   type LineSink,
   type MovableLine,
+  OF_ANSWERS,
   type OrderJudge,
+  withFirstConclusion,
 } from "./order_judge.ts";
 import { isBrokenInEveryOrder, withoutCopies } from "./order_proof.ts";
 import { PROMISES, rivalCommits } from "./rival_commits.ts";
@@ -110,7 +112,7 @@ export class WholeTrace<L extends Line> implements OrderJudge<L> {
     this.signOfSkew = lead && `the clocks differ by more than \`error\` says: ${lead}`;
     const found = this.#found = new Map(orders.judge(this.#asked));
     const doubtful = () => this.#asked.filter(({ code }) => found.get(code)?.isAgreed === false);
-    for (const settle of [blamedForRivals, blamedByProof, blamedForLoss]) {
+    for (const settle of [blamedForRivals, blamedByProof, blamedForLoss, blamedForAnswer]) {
       for (const [code, always] of settle(doubtful(), orders)) {
         found.set(code, { ...found.get(code)!, isAgreed: true, always, doubt: undefined });
       }
@@ -204,10 +206,23 @@ function blamedForLoss(doubtful: readonly Invariant[], orders: OrderSearch<Movab
       return doubts.has(code) ? new Set<number>() : broken.get(code)!;
     };
     const lines = lostIn(orders.copiesFirst());
-    if (lines.size === 0) continue;
-    const others = [orders.kindest(invariant, lines), orders.extremes().take(ORDERS_WITH_FAULTS)];
-    const isLost = (order: Order) => lostIn(order).size > 0;
-    if (others.every((some) => Iterator.from(some).every(isLost))) blamed.set(code, lines);
+    if (lines.size > 0 && orders.areAllWrong(invariant, lines, lostIn)) blamed.set(code, lines);
+  }
+  return blamed;
+}
+
+/** And a wrong answer to one commit that each of them shows, at whichever line comes last. */
+function blamedForAnswer(doubtful: readonly Invariant[], orders: OrderSearch<MovableLine>): Blamed {
+  const blamed = new Map<string, ReadonlySet<number>>();
+  for (const invariant of doubtful.filter(({ code }) => OF_ANSWERS.includes(code))) {
+    const { code } = invariant;
+    const same = withFirstConclusion(invariant);
+    const wrongIn = (order: Order) => {
+      const { broken, doubts } = brokenIn(order, [same]);
+      return doubts.has(code) ? new Set<number>() : broken.get(code)!;
+    };
+    const lines = wrongIn(orders.asWritten);
+    if (lines.size > 0 && orders.areAllWrong(same, lines, wrongIn)) blamed.set(code, lines);
   }
   return blamed;
 }
@@ -301,6 +316,16 @@ class OrderSearch<L extends MovableLine> {
   /** The order in which records reach the copies as early as they can. */
   copiesFirst(): L[] {
     return this.#allowed.flatMap((part) => part.copiesFirst());
+  }
+
+  /** Has each chosen order a wrong line, be it one of these or another? */
+  areAllWrong(
+    invariant: Invariant,
+    lines: ReadonlySet<number>,
+    wrongIn: (order: Order) => ReadonlySet<number>,
+  ): boolean {
+    return [this.kindest(invariant, lines), this.extremes().take(ORDERS_WITH_FAULTS)]
+      .every((some) => Iterator.from(some).every((order) => wrongIn(order).size > 0));
   }
 
   /** The orders that are most likely to excuse these lines. */

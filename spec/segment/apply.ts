@@ -40,7 +40,13 @@ export function applyScl(view: View, event: EventOf<"scl">): void {
   copy.hasRepeatedScl ||= lsn === copy.scl && (lsn === NO_LSN ? view.highestLsn : end) > lsn;
   copy.announce(lsn);
   view.reportedScls.report(seg, lsn);
+  noteBehindStart(view, seg, lsn);
   if (isLower) noteLoweredScl(view);
+}
+
+function noteBehindStart(view: View, seg: SegmentId, scl: Lsn): void {
+  if (view.writes > 0 && scl < view.log.start) view.behindStart.add(seg);
+  else if (view.behindStart.size > 0) view.behindStart.delete(seg);
 }
 
 /** Two LSNs such as `2/5` and `3/1` are of two terms, unless the lower half has run over. */
@@ -74,6 +80,8 @@ export function applyStore(view: View, event: EventOf<"store" | "gossip">): void
     !copy.incoming.has(lsn);
   copy.store(lsn, !isFromNowhere);
   view.reportedScls.add(seg, lsn);
+  // It may have filled its gap.
+  if (view.behindStart.size > 0 && lsn <= view.log.start) view.behindStart.delete(seg);
   if (view.writes === 0) countUnwritten(view);
 }
 
@@ -85,6 +93,7 @@ export function applyAck(view: View, event: EventOf<"ack">): void {
   acked.raise(scl);
   acked.add(lsn);
   view.reportedScls.report(seg, scl, lsn);
+  noteBehindStart(view, seg, scl);
   view.segments.get(seg)?.acknowledge(scl);
   if (seg === (view.lastWriteBy ?? view.instances.writer)) view.hasOwnAck = true;
   if (view.hasForgotten) view.trustReportedScl(seg, scl);

@@ -87,8 +87,9 @@ function checkReportedScl(
 function checkFinalScls(view: View): Finding {
   let met = 0;
   for (const { segment: seg, az } of view.config.groups.flatMap(({ members }) => members)) {
-    const { scl } = view.segment(seg);
-    const end = scl === NO_LSN ? undefined : comparableChainEnd(view, seg, scl);
+    const { scl, announced } = view.segment(seg);
+    const isTold = scl !== NO_LSN || announced === NO_LSN;
+    const end = isTold ? comparableChainEnd(view, seg, scl) : undefined;
     if (end === undefined || view.faults.isDown(seg, az)) continue;
     // A recovery may have cut the volume at an LSN of another group.
     if (scl < end && scl < (view.chainOf(seg)?.endUpto(end) ?? end)) {

@@ -152,8 +152,8 @@ export class SegmentView {
   #damaged: Set<PageId> | undefined;
   /** Its SCL before a backtrack, for a later one that goes forward again. */
   #sclAside: Lsn | undefined;
-  /** The SCL of its last `scl` line, which no recovery lowers. */
-  #announced: Lsn | undefined;
+  /** The SCL of its last `scl` line, which no recovery lowers. Traces only. */
+  announced: Lsn | undefined = undefined;
   #had: { readonly is: RecordSet | undefined } | undefined;
   #learned: { readonly is: KnownAnnulments | undefined } | undefined;
   #epochHistory: EpochHistory | undefined;
@@ -163,8 +163,8 @@ export class SegmentView {
   #behindHoles: RecordSet | undefined;
   /** It started again and has reported no SCL since: it may begin with less than it had confirmed. */
   mayReportLess = false;
-  /** Did it ever announce a lower SCL than before? Traces only. */
-  hasLoweredScl = false;
+  /** The highest SCL that it has followed with a lower one, on its present disk. Traces only. */
+  loweredFrom: Lsn = NO_LSN;
   /** Did it do so last without a restart? Then it has dropped records. Traces only. */
   hasTakenBack = false;
   /** Did it ever announce the same one twice in a row? Traces only. */
@@ -372,11 +372,19 @@ export class SegmentView {
     this.sclAckedSinceRestart = maxLsn(scl, this.sclAckedSinceRestart ?? NO_LSN);
   }
 
+  /** Has it reported an SCL that covers a record, and last one that does not? */
+  hasUnsaid(lsn: Lsn): boolean {
+    return this.scl < lsn && lsn <= this.loweredFrom;
+  }
+
   /** It announced that it is complete up to a point. */
   announce(scl: Lsn): void {
-    if (scl < this.scl) [this.hasLoweredScl, this.hasTakenBack] = [true, !this.mayReportLess];
-    this.hasRepeatedScl ||= scl === this.#announced;
-    this.#announced = scl;
+    if (scl < this.scl) {
+      this.loweredFrom = maxLsn(this.loweredFrom, this.scl);
+      this.hasTakenBack = !this.mayReportLess;
+    }
+    this.hasRepeatedScl ||= scl === this.announced;
+    this.announced = scl;
     this.#scl = scl;
     this.mayReportLess = false;
     this.sclAckedSinceRestart = undefined;
@@ -389,7 +397,7 @@ export class SegmentView {
     (this.lostRecords ??= RecordSet.bare()).absorb(this.held);
     this.held = RecordSet.bare();
     this.applied = RecordSet.bare();
-    this.scl = NO_LSN;
+    this.scl = this.loweredFrom = NO_LSN;
     this.#sclAside = undefined;
     this.incoming.clear();
     this.collected = NO_LSN;

@@ -58,7 +58,7 @@ function checkOneAnswer(view: View, txn: TxnId, answer: string): Finding {
       ${txn} is ${answer}${before === answer ? " a second time" : `, and was ${before} before`}
       given: ${txn} was ${before} on an earlier line
       so: a client acts on the answer that it gets, so it gets one
-      so: this is the second`;
+      so: this is the second for ${txn}`;
   }
   if (!view.isVisible("commit-requested") || commits.isRequested(txn)) return 1;
   return violation("txn")`
@@ -121,12 +121,12 @@ export const durableCommitIsAcknowledged = defineInvariant({
 });
 
 /**
- * Was the request sent to a leader of an earlier term, or may disks have been lost before their
+ * Was the request sent to an earlier writer, or may disks have been lost before their
  * acks?
  */
 function mayStayUnanswered(view: View, scn: Lsn): boolean {
   const { config, durability, log, points } = view;
-  if (termIn(scn) < termIn(log.last?.lsn ?? scn)) return true;
+  if (scn < view.firstOfWriter || termIn(scn) < termIn(log.last?.lsn ?? scn)) return true;
   const record = durability.mayRestOnReports && scn > points.vdl ? log.record(scn) : undefined;
   if (record === undefined || durability.isAcked(record) && !record.restsOnReports) return false;
   const holds = (seg: SegmentId) => view.holds(seg, scn) && !view.segment(seg).merelyReports(scn);
@@ -232,7 +232,7 @@ function seenThoughFailed(why: string, { txn, scn }: CommitRecord, field: string
     given: LSN ${scn} is the commit record of ${txn}, and no recovery annulled it
     given: the client of ${txn} was told that it did not commit
     so: what is durable stays, and every later reader sees what ${txn} did
-    so: its client was told that it failed`;
+    so: the client of ${txn} was told that it failed`;
 }
 
 /** Does a point include a commit? Without `write` events, a new leader may have replaced it unseen. */

@@ -29,6 +29,7 @@ import {
 } from "../quorum/losses.ts";
 import { takenBack } from "../recovery/elections.ts";
 import { oldCommitsIn } from "../recovery/old_commits.ts";
+import { plainLsn } from "../recovery/terms.ts";
 import type { View } from "../view.ts";
 import { hasReported, mayHaveHeld } from "./unproved_acks.ts";
 
@@ -218,9 +219,11 @@ export const ackedCommitSurvives = defineInvariant({
       ? "the trace does not show store or scl or ack or recovery"
       : view.commits.ackedCount === 0
       ? "no commit of the trace is acknowledged as durable"
+      : !view.isVisible("write") && !view.isVisible("scl")
+      ? "the trace does not show write or scl"
       : undefined,
   whyInDoubt: (view) =>
-    whyUnproved(view) ?? whyPerhapsAnnulled(view) ??
+    whyUnproved(view) ?? whyPerhapsAnnulled(view) ?? whyPerhapsUnwritten(view) ??
       whyPerhapsLost(view, view.commits.lastAcked?.scn),
   withoutTerms: ackedOnTwoBranches,
   example: `
@@ -271,6 +274,12 @@ function whyPerhapsAnnulled(view: View): string | undefined {
   );
 }
 
+function whyPerhapsUnwritten(view: View): string | undefined {
+  const { log, commits: { lastAcked } } = view;
+  if (lastAcked === undefined || !log.isStarted || lastAcked.scn <= log.highest) return undefined;
+  return `${lastAcked.txn} is acknowledged, and no \`write\` shows its commit record`;
+}
+
 /** LSNs increase: what was acknowledged ahead of the log is written before the log passes it. */
 function checkAckedWasWritten({ log, commits }: View, { lsn }: EventOf<"write">): Finding {
   const { lastAcked } = commits;
@@ -304,7 +313,9 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
   const cutOff = view.hasRecovered ? checkNotCutOff(view, event, scn) : 0;
   if (cutOff !== 0) return cutOff;
   if (scn === undefined || !view.areHoldersVisible()) return 0;
-  if (!view.isVisible("write")) return checkSurvivalByScls(view, txn, scn);
+  if (!view.isVisible("write")) {
+    return checkLogWentOn(view, txn, scn) || checkSurvivalByScls(view, txn, scn);
+  }
   const lost = durability.firstAtRisk(scn);
   if (lost === undefined) {
     if (isInNoRecord(view, scn)) {
@@ -332,6 +343,20 @@ function checkNotTruncated(
     given: ${listNames(without)} meet the read rule, and one of them was told to annul LSN ${scn}
     so: a recovery that hears from these alone does not find it
     so: the client of ${txn} was told that its commit is durable`;
+}
+
+/** A commit gets its record once it is asked for, so above each that was acknowledged by then. */
+function checkLogWentOn(view: View, txn: TxnId, scn: Lsn): Finding {
+  const earlier = view.commits.open.get(txn)?.follows;
+  if (earlier === undefined || plainLsn(scn) >= plainLsn(earlier.scn) || view.mayHaveBranched) {
+    return 0;
+  }
+  return violation("scn")`
+    ${txn} is acknowledged with SCN ${scn}, below SCN ${earlier.scn} of ${earlier.txn}, which came before
+    given: ${earlier.txn} was acknowledged before the commit of ${txn} was asked for
+    so: the commit record of ${txn} was written to a log that did not reach LSN ${earlier.scn}
+    so: no log has both
+    so: the client of ${earlier.txn} was told that its commit is durable`;
 }
 
 /** Without `write` events, D1 can be checked exactly when C2 can. */
@@ -397,9 +422,11 @@ function checkNotCutOff(
     so: the client of ${txn} was told that its commit is durable`;
 }
 
-/** Was an LSN given to no record, though those above and below it can be seen? */
-function isInNoRecord({ log }: View, lsn: Lsn): boolean {
-  return log.record(lsn) === undefined && lsn > log.floor && lsn <= log.highest;
+/** Was an LSN given to no record? Beyond the log, the report of a segment would say otherwise. */
+function isInNoRecord(view: View, lsn: Lsn): boolean {
+  const { log, config } = view;
+  if (!log.isStarted || log.record(lsn) !== undefined || lsn <= log.floor) return false;
+  return lsn <= log.highest || !config.segments.values().some((seg) => view.holds(seg, lsn));
 }
 
 /** Checking the acknowledged commit with the highest SCN covers all those below it. */

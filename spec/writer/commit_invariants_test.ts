@@ -51,9 +51,9 @@ describe("an acknowledgement of a commit", () => {
     const acked = "commit-acked txn=t2 scn=2";
     expect("holds 1", ...record(2, 1), ...record(3, 2), acked);
     expect("no record of the log has that LSN", ...record(3, 1), acked);
-    // Its line may come before that of its record, but not before those above it alone.
-    expect("unjudged", acked, ...record(2, 1), ...record(3, 2));
-    expect("The log passes SCN 2 of t2", acked, ...record(3, 1));
+    expect("no record of the log has that LSN", acked, ...record(2, 1), ...record(3, 2));
+    const reported = "store seg=a1 lsn=2";
+    expect("The log passes SCN 2 of t2", reported, acked, ...record(3, 1));
   });
 
   it("is judged by an SCN from any line that tells it, and not without one", () => {

@@ -30,6 +30,15 @@ export interface TransactionChange {
   readonly undone?: Lsn;
 }
 
+/** A record that takes a change back. */
+export interface Undo {
+  readonly lsn: Lsn;
+  readonly txn: TxnId;
+  /** The record of the change. */
+  readonly undoes: Lsn;
+  readonly page?: PageId | undefined;
+}
+
 /** One transaction that has changed something. */
 export class Transaction {
   /** Its changes, in the order of the log. */
@@ -136,6 +145,8 @@ export class Transactions {
   tellsUndo: boolean;
   /** Does any of their records say which page it changes? */
   tellsPages: boolean;
+  /** The last undo of a change from before the trace, by transaction and page. */
+  readonly earlyUndos = new Map<string, Pick<Undo, "lsn" | "undoes">>();
   /** Those whose commit records are forgotten. */
   readonly oldCommits: RecentNames = new RecentNames();
 
@@ -170,10 +181,11 @@ export class Transactions {
     return undefined;
   }
 
-  /** A record of a transaction was written. */
+  /** A record of a transaction was written, in a trace that begins above `start`. */
   written(
     txn: TxnId,
     { lsn, page, undoes, commit }: Omit<EventOf<"write">, "kind" | "pg" | "prev">,
+    start: Lsn = NO_LSN,
   ): void {
     const known = this.#known.get(txn);
     if (known !== undefined || undoes === undefined && !commit) this.#noteChange(txn, lsn);
@@ -181,6 +193,7 @@ export class Transactions {
     if (undoes !== undefined) {
       this.tellsUndo = true;
       known?.undo(undoes, lsn);
+      if (undoes <= start) this.earlyUndos.set(`${txn} ${page}`, { lsn, undoes });
     } else if (commit) {
       if (known !== undefined) known.commit = lsn;
     } else if (known !== undefined && known.over === undefined) known.add(lsn, page);

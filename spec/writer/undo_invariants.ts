@@ -9,7 +9,7 @@ import { hasOldCommit } from "../forgetting.ts";
 import { defineInvariant, type Finding, type Violation, violation } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
-import type { Transaction } from "./transactions.ts";
+import type { Transaction, Undo } from "./transactions.ts";
 
 /** After a crash the log holds durable changes of transactions that nobody committed. */
 export const uncommittedChangesAreUndone = defineInvariant({
@@ -53,6 +53,7 @@ export const uncommittedChangesAreUndone = defineInvariant({
     if (known?.commit !== undefined || hasOldCommit(view, txn)) {
       return undoneAfterCommit(txn, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known?.commit);
     }
+    if (undoes <= view.log.start) return checkEarlyUndo(view, { ...event, txn, undoes });
     if (known === undefined) return 0;
     if (event.txn !== undefined && event.txn !== txn) {
       return violation("undoes")`
@@ -102,13 +103,33 @@ export const uncommittedChangesAreUndone = defineInvariant({
 function checkUndoGoesBackwards(
   { tellsPages }: View["transactions"],
   transaction: Transaction,
-  { lsn, txn, undoes }: { readonly lsn: Lsn; readonly txn: TxnId; readonly undoes: Lsn },
+  { lsn, txn, undoes }: Undo,
 ): Finding {
   const change = transaction.change(undoes);
   if (change === undefined) return 0;
   const { page } = change;
   const later = tellsPages && page === undefined ? undefined : transaction.lastLeft(page);
-  if (later === undefined || later <= undoes) return 1;
+  return later === undefined || later <= undoes
+    ? 1
+    : undoneTooEarly({ lsn, txn, undoes, page }, later);
+}
+
+/** A change from before the trace is one of the page that its compensation record names. */
+function checkEarlyUndo({ transactions, log }: View, undo: Undo): Finding {
+  const { lsn, txn, undoes, page } = undo;
+  if (transactions.tellsPages && page === undefined) return 0;
+  const later = transactions.get(txn)?.lastLeft(page);
+  if (later !== undefined) return undoneTooEarly(undo, later);
+  const last = transactions.earlyUndos.get(`${txn} ${page}`);
+  if (last === undefined || last.lsn <= log.annulled || undoes < last.undoes) return 0;
+  return violation("undoes")`
+    LSN ${lsn} undoes LSN ${undoes} of ${txn} after LSN ${last.undoes}
+    given: LSN ${last.lsn} has undone LSN ${last.undoes}, and no recovery came since
+    so: to undo a change brings back what was there before it
+    so: what was there before LSN ${last.undoes} is overwritten`;
+}
+
+function undoneTooEarly({ lsn, txn, undoes, page }: Undo, later: Lsn): Violation {
   return violation("undoes")`
     LSN ${lsn} undoes LSN ${undoes} of ${txn} before LSN ${later}
     given: LSN ${undoes} and then LSN ${later} are changes of ${txn}${page && ` to page ${page}`}

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Lsn, SegmentId } from "../../model/basics.ts";
-import { knownScl } from "../quorum/durability.ts";
+import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
+import { isBehindStart, knownScl } from "../quorum/durability.ts";
 import type { View } from "../view.ts";
 import type { CommitRecord } from "./view.ts";
 
@@ -17,12 +17,16 @@ export function hasReported(view: View, segment: SegmentId, lsn: Lsn): boolean {
 
 /** A segment may also have a record behind a hole, or from before its first report. */
 export function mayHaveHeld(view: View, segment: SegmentId, lsn: Lsn): boolean {
-  return hasReported(view, segment, lsn) || isSilent(view, segment) ||
-    view.reportedScls.highestReported(segment)! < lsn && view.everHeld(segment, lsn);
+  const reported = view.reportedScls.highestReported(segment);
+  return hasReported(view, segment, lsn) || isSilent(view, segment, lsn) ||
+    (reported ?? NO_LSN) < lsn && view.everHeld(segment, lsn);
 }
 
-function isSilent({ reportedScls }: View, segment: SegmentId): boolean {
-  return reportedScls.highestReported(segment) === undefined;
+/** Has a segment reported no SCL, nor stored earlier records only? */
+function isSilent(view: View, segment: SegmentId, lsn: Lsn): boolean {
+  if (view.reportedScls.highestReported(segment) !== undefined) return false;
+  const { ceiling } = view.held(segment);
+  return ceiling === NO_LSN || ceiling >= lsn;
 }
 
 /** A client is told that a commit is durable: can the trace show that it was? */
@@ -31,18 +35,25 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
   if (view.terms?.isAbsent(scn)) {
     commits.whyDoubted ??= `${txn} is acknowledged with a record that the present leader lacks`;
   }
-  if (view.isVisible("write")) return noteAckOfEarlierRecord(view, { txn, scn });
+  if (view.isVisible("write")) {
+    noteAckOfEarlierRecord(view, { txn, scn });
+    return view.behindStart.size > 0 ? noteAckAboveGap(view, { txn, scn }) : undefined;
+  }
   if (view.hasRecovered && view.recoveries.annulling(scn) !== undefined) {
     commits.whyDoubted ??=
       `${txn} is acknowledged with an SCN that a recovery annulled: if a new ` +
       "leader may reuse LSNs, write `terms` in the `trace` line; if not, write a `lal` line";
   }
-  if (config.size !== 1 || !view.isVisible("scl")) return;
+  if (config.size !== 1 || !view.areHoldersVisible()) return;
   const group = config.groups[0]!;
-  if (group.isWriteQuorum((segment) => hasReported(view, segment, scn))) return;
+  const isShown = (segment: SegmentId) =>
+    hasReported(view, segment, scn) || !view.isVisible("scl") && view.everHeld(segment, scn);
+  if (group.isWriteQuorum(isShown)) return;
   const mayHaveHad = (segment: SegmentId) => mayHaveHeld(view, segment, scn);
   if (!group.isWriteQuorum(mayHaveHad)) return;
-  const silent = group.segments.find((segment) => isSilent(view, segment));
+  const silent = group.segments.find((segment) =>
+    !isShown(segment) && isSilent(view, segment, scn)
+  );
   commits.whyDoubted ??= silent === undefined
     ? `${txn} is acknowledged while a segment has its SCN above its SCL, and no \`write\` tells ` +
       "which records lie between"
@@ -50,10 +61,29 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
       "reported nothing yet: begin the trace with the `scl` of each segment";
 }
 
+/** A commit needs the records from before the trace, too. */
+function noteAckAboveGap(view: View, { txn, scn }: CommitRecord): void {
+  const group = view.config.groups.find((group) => {
+    const behind = group.segments.filter((seg) =>
+      isBehindStart(view, seg) && !view.segment(seg).beganEmpty
+    );
+    if (behind.length === 0) return false;
+    const chain = view.log.chain(group.pg)!;
+    const last = chain.endUpto(scn) ?? chain.start;
+    return !group.isWriteQuorum((seg) =>
+      !behind.includes(seg) && (last <= chain.start || view.everHeld(seg, last))
+    );
+  });
+  if (group === undefined) return;
+  view.commits.whyDoubted ??=
+    `${txn} is acknowledged while too many segments of group ${group.pg} ` +
+    "report an SCL below the first `write`";
+}
+
 /** What was written before the trace begins is taken to be durable, unless SCLs say otherwise. */
 function noteAckOfEarlierRecord(view: View, { txn, scn }: CommitRecord): void {
   if (view.log.isStarted && scn > view.log.start || view.config.size !== 1) return;
-  const mayHaveHad = (seg: SegmentId) => hasReported(view, seg, scn) || isSilent(view, seg);
+  const mayHaveHad = (seg: SegmentId) => hasReported(view, seg, scn) || isSilent(view, seg, scn);
   if (view.config.groups[0]!.isWriteQuorum(mayHaveHad)) return;
   view.commits.whyDoubted ??=
     `${txn} is acknowledged with an SCN from before the first \`write\`, ` +

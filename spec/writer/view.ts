@@ -365,6 +365,13 @@ export class Commits {
     return this.#pastScns.get(txn) ?? this.#olderScns.get(txn);
   }
 
+  /** The transaction of such a record that was taken back. */
+  takenBackAt(lsn: Lsn): TxnId | undefined {
+    const find = (scns: ReadonlyMap<TxnId, PastScn>) =>
+      scns.entries().find(([, { scn, isTakenBack }]) => isTakenBack && scn === lsn)?.[0];
+    return find(this.#pastScns) ?? find(this.#olderScns);
+  }
+
   /** LSN of such a record if it was merely forgotten: it is still in the volume. */
   forgottenScnOf(txn: TxnId): Lsn | undefined {
     const past = this.pastScnOf(txn);
@@ -387,8 +394,15 @@ export class Commits {
   }
 
   /** A client asked for it. */
-  requested(txn: TxnId, scn: Lsn | undefined = this.scnOf(txn), client?: string): void {
-    const commit = scn === undefined ? { requested: true } : { requested: true, scn };
+  requested(
+    txn: TxnId,
+    scn: Lsn | undefined = this.scnOf(txn),
+    client?: string,
+    follows?: CommitRecord,
+  ): void {
+    const commit = scn === undefined
+      ? { requested: true, ...follows && { follows } }
+      : { requested: true, scn };
     this.#open.set(txn, client === undefined ? commit : { ...commit, client });
     this.#index?.update(txn);
     if (client !== undefined) this.clients.add(client);
