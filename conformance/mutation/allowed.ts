@@ -112,6 +112,7 @@ export const ALLOWED: readonly Allowance[] = [
         /(point|missing\.lsn|end|undoneSeen\?\.lsn!) > \S+ → \S+ >= \S+/,
         "firstAbove firstOnNone electableWithout rewindExposed",
       ),
+      inSpec(/lsn > log\.highest → lsn >= log\.highest/, "isInNoRecord"),
       inSpec(/plainLsn\(lsn\) <= \S+ → \S+ < \S+/, "keptDivergedRecord"),
     ),
   },
@@ -123,7 +124,7 @@ export const ALLOWED: readonly Allowance[] = [
     reason: "A record that stands in for an unknown one must say if it is a CPL, and nobody asks.",
     pattern: inSpec(
       /true → false/,
-      "firstAbove firstOnNone heldBeforeFirstWrite lostByTruncation",
+      "firstAbove firstOnNone heldBeforeFirstWrite lostByRestarts lostByTruncation",
     ),
   },
   {
@@ -131,7 +132,7 @@ export const ALLOWED: readonly Allowance[] = [
     pattern: anyOf(
       inSpec(/!view\.mayHaveBranched && .* → false/, "invalidRangeOf"),
       inSpec(
-        /(view\.terms === undefined → false|event !== view\.timely → true)/,
+        /(view\.terms === undefined → false|event === view\.timely → false)/,
         "defineInvariant.check",
       ),
       inSpec(/(disjointQuorums|!meets)\(.* → false/, "checkReadsAfterChange"),

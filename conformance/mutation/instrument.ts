@@ -55,7 +55,7 @@ export function modelFiles(): string[] {
 
 /** The invariants and the checks that they share. The views that they read are not mutated. */
 export function specFiles(): string[] {
-  const shared = "spec/{invariant,history,quorum/losses,quorum/read_coverage}.ts";
+  const shared = "spec/{invariant,history,quorum/losses,quorum/read_coverage,reads/dirty_reads}.ts";
   return sourcesLike("spec/*/*invariants.ts", shared);
 }
 

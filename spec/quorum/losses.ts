@@ -150,8 +150,8 @@ function lostByLowerScl(
 
 /** A segment that starts again may report less for a while. Once nothing is in flight, that is all it has. */
 function lostByRestarts(view: View, group: GroupConfig, upto: Lsn): LostRecord | undefined {
-  const lsn = view.log.chain(group.pg)?.endUpto(upto) ?? unseenRecord(view, upto)?.lsn;
-  if (lsn === undefined) return undefined;
+  const chain = view.log.chain(group.pg);
+  const lsn = chain?.endUpto(upto) ?? (view.config.size === 1 ? upto : NO_LSN);
   const had = group.members.filter(({ segment }) => mayHold(view, segment, lsn));
   const isGone = ({ segment, az }: Member) =>
     view.segment(segment).hasUnsaid(lsn) && !view.faults.isDown(segment, az);

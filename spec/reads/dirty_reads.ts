@@ -26,10 +26,8 @@ export const DIRTY_READS: EventChecks = {
       so: no later reader finds it
       so: what a client has seen is gone`;
   },
-  "commit-acked": (view, { txn, scn = view.commits.scnOf(txn), async }) =>
-    view.seenOffLog === undefined || scn === undefined || async
-      ? 0
-      : checkNoRival(view, view.seenOffLog, { txn, scn }),
+  "commit-acked": (view, { txn, scn = view.commits.scnOf(txn) ?? NO_LSN, async }) =>
+    view.seenOffLog === undefined || async ? 0 : checkNoRival(view, view.seenOffLog, { txn, scn }),
 };
 
 function checkNoRival({ terms }: View, seen: CommitRecord, acked?: CommitRecord): Finding {
@@ -57,9 +55,8 @@ function commitOffLog(view: View, read: EventOf<"read">): CommitRecord | undefin
   const { lsn = NO_LSN, at } = read;
   const txn = ownerOffLog(view, lsn);
   if (txn === undefined || txn === read.txn || view.commits.isAsync(txn)) return undefined;
-  const isCommit = view.terms?.absent(lsn)?.record.commits === txn;
-  const scn = isCommit ? lsn : view.commits.pastScnOf(txn)?.scn;
-  return scn !== undefined && (isCommit || scn <= at) ? { txn, scn } : undefined;
+  const past = view.commits.pastScnOf(txn);
+  return past !== undefined && past.scn <= at ? { txn, scn: past.scn } : undefined;
 }
 
 /** The transaction of such a record. Of those that are annulled, only commit records are remembered. */

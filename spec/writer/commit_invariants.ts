@@ -223,7 +223,7 @@ export const ackedCommitSurvives = defineInvariant({
       ? "the trace does not show write or scl"
       : undefined,
   whyInDoubt: (view) =>
-    whyUnproved(view) ?? whyPerhapsAnnulled(view) ?? whyPerhapsUnwritten(view) ??
+    whyUnproved(view) ?? whyPerhapsAnnulled(view) ??
       whyPerhapsLost(view, view.commits.lastAcked?.scn),
   withoutTerms: ackedOnTwoBranches,
   example: `
@@ -274,12 +274,6 @@ function whyPerhapsAnnulled(view: View): string | undefined {
   );
 }
 
-function whyPerhapsUnwritten(view: View): string | undefined {
-  const { log, commits: { lastAcked } } = view;
-  if (lastAcked === undefined || !log.isStarted || lastAcked.scn <= log.highest) return undefined;
-  return `${lastAcked.txn} is acknowledged, and no \`write\` shows its commit record`;
-}
-
 /** LSNs increase: what was acknowledged ahead of the log is written before the log passes it. */
 function checkAckedWasWritten({ log, commits }: View, { lsn }: EventOf<"write">): Finding {
   const { lastAcked } = commits;
@@ -325,7 +319,7 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
         so: what ${txn} committed is not in the volume
         so: the client of ${txn} was told that its commit is durable`;
     }
-    const isInSeenLog = log.isStarted && scn > log.start && scn <= log.highest;
+    const isInSeenLog = log.isStarted && scn > log.start;
     return isInSeenLog && durability.isKnownUpto(scn) ? checksUnlessReported(view, scn) : 0;
   }
   return ackedAtRisk(txn, scn, lost);
@@ -426,7 +420,7 @@ function checkNotCutOff(
 function isInNoRecord(view: View, lsn: Lsn): boolean {
   const { log, config } = view;
   if (!log.isStarted || log.record(lsn) !== undefined || lsn <= log.floor) return false;
-  return lsn <= log.highest || !config.segments.values().some((seg) => view.holds(seg, lsn));
+  return !(lsn > log.highest && config.segments.values().some((seg) => view.holds(seg, lsn)));
 }
 
 /** Checking the acknowledged commit with the highest SCN covers all those below it. */

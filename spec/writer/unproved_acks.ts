@@ -36,6 +36,9 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
     commits.whyDoubted ??= `${txn} is acknowledged with a record that the present leader lacks`;
   }
   if (view.isVisible("write")) {
+    if (view.log.isStarted && scn > view.log.highest) {
+      commits.whyDoubted ??= `${txn} is acknowledged while no \`write\` shows its commit record`;
+    }
     noteAckOfEarlierRecord(view, { txn, scn });
     return view.behindStart.size > 0 ? noteAckAboveGap(view, { txn, scn }) : undefined;
   }
