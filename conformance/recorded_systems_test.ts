@@ -148,6 +148,13 @@ describe("ZooKeeper", () => {
     );
   });
 
+  it("has the orders of a snapshot, if the dump names it", async () => {
+    const wiped: Edit = [/zk[12]/, /.* zxid 0x1\w+ .*\n/g, ""];
+    const snapshot: Edit = [/zk[12]/, /$/, "zk/version-2/snapshot.200000001\n"];
+    assertStringIncludes(await judgeElection(wiped), "/order1 is acknowledged with");
+    assertStringIncludes(await judgeElection(wiped, snapshot), HOLDS);
+  });
+
   it("is found out when it answers an order that one server has", async () => {
     assertStringIncludes(
       await judgeElection([/zk[12]/, order5, ""]),

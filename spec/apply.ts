@@ -30,7 +30,7 @@ import {
 import { applyToNeighbours } from "./neighbours/view.ts";
 import { noteOlderTermStored, noteUnseenElection } from "./quorum/losses.ts";
 import { applyRead, noteCutOfSeen } from "./reads/apply.ts";
-import { noteDirtyRead } from "./reads/dirty_reads.ts";
+import { noteDirtyRead, noteOffLog } from "./reads/dirty_reads.ts";
 import {
   absentRecord,
   beginTerm,
@@ -47,7 +47,7 @@ import { Terms } from "./recovery/terms.ts";
 import { epochName } from "./recovery/view.ts";
 import { applyAck, applyReceive, applyScl, applyStore } from "./segment/apply.ts";
 import { failoverChoice, isFailingOver, mayBeWriter, type View } from "./view.ts";
-import { applyCommit, applyRequest } from "./writer/apply.ts";
+import { applyBegin, applyCommit, applyRequest } from "./writer/apply.ts";
 
 /** Changes a view as the event says. Invariants are checked before. */
 export function applyEvent(view: View, recorded: TraceEvent): void {
@@ -167,10 +167,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   "replica-vdl": ({ replicas }, { instance, lsn }) => replicas.get(instance).learn(lsn),
 
   // Clients and their transactions.
-  begin(view, { txn, by }) {
-    if (by !== undefined) view.commits.clients.add(by);
-    if (view.isVisible("backtrack")) view.branches.begin(txn);
-  },
+  begin: applyBegin,
   "commit-requested": applyRequest,
   "commit-acked": applyCommit,
   "commit-failed"(view, { txn }) {
@@ -246,6 +243,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
   },
   recovery(view, event) {
     noteTakeover(view, event);
+    for (const segment of event.responders) view.segments.get(segment)?.confirm(event.vdl);
     recover(view, event);
     view.instances.recover(event.vepoch);
     if (!areRestartsVisible(view) && !view.isVisible("open")) view.readViews.clear();
@@ -362,6 +360,7 @@ function applyLateEvent(view: View, event: TraceEvent): void {
   switch (event.kind) {
     case "write":
       view.commits.writtenLate(event);
+      noteOffLog(view, [event]);
       if (terms?.areUsed && event.lsn !== NO_LSN) terms.setAside(absentRecord(event));
       break;
     case "recovery":
@@ -456,6 +455,7 @@ function recover(view: View, event: EventOf<"recovery">): void {
     view.branches.dropSettled(from);
   }
   noteCutOfSeen(view, from);
+  noteOffLog(view, view.log.above(from));
   cutHistory(view, { from, to, vdl });
   beginTerm(view, event);
   view.transactions.cut(from, "toRollBack");

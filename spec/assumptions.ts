@@ -9,8 +9,9 @@ import { HOLES, mayRestOnHoles, WRITE_VEPOCH } from "./doubts.ts";
 import { highestExposedVdl } from "./history.ts";
 import { type Invariant, listNames } from "./invariant.ts";
 import { highestPromised } from "./recovery/elections.ts";
-import { hasLsn, nameRecords } from "./recovery/record_names.ts";
+import { hasLsn, nameRecords, recordLike } from "./recovery/record_names.ts";
 import type { View } from "./view.ts";
+import { ownerOfScn } from "./writer/unproved_acks.ts";
 
 /** What is taken for granted where a report fits several records. */
 export const MATCHED_BY_ORDER =
@@ -85,6 +86,12 @@ export function missingWord(
   if (code === "C4" || code === "C6") {
     return "its client was cut off or timed out: then write `commit-unknown`";
   }
+  if (mayRepeat(view, event)) return "logs overlap, as after a rotation: then give each line once";
+  if (
+    code === "D1" && event.kind === "commit-acked" && ownerOfScn(view, nameRecords(view, event))
+  ) {
+    return "several transactions share one record: then leave out its `txn`";
+  }
   if (mayReuseName(view, event)) return "another transaction had this name: then give each its own";
   if (event.kind === "write" && mayBeOfOldLeader(code, view, event)) {
     return `the record is one of an old leader that writes on: ${WRITE_VEPOCH}`;
@@ -97,6 +104,7 @@ export function missingWord(
     const mayBeReused = scn !== undefined && !view.isVisible("write") &&
       view.recoveries.annulling(scn);
     if (mayLackTerms && mayBeReused) return WRITE_TERMS;
+    if (scn! < view.commits.follows.get(txn)?.scn!) return "it changed nothing: then write `async`";
     if (scn === undefined || view.isDurable(scn) || view.commits.pastScnOf(txn)) return undefined;
     // A writer whose VDL has passed the commit did wait for it.
     if (scn <= view.points.vdl) return undefined;
@@ -109,6 +117,15 @@ export function missingWord(
     code === "R2" && event.kind === "recovery" &&
       (event.from > event.vdl || view.terms?.absent(event.from));
   return isOfLeader && mayLackTerms ? WRITE_TERMS : undefined;
+}
+
+/** Does a line say again what one of the last has said? */
+function mayRepeat(view: View, recorded: TraceEvent): boolean {
+  const event = nameRecords(view, recorded);
+  if (event.kind === "commit-acked") {
+    return event.scn !== undefined && view.commits.recent.scnOf(event.txn) === event.scn;
+  }
+  return recorded.kind === "write" && recordLike(view, recorded) !== undefined;
 }
 
 /** Does a transaction that was acknowledged commit again? */

@@ -8,12 +8,14 @@ import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 import type { Invariant } from "./invariant.ts";
 import { unseenRecord } from "./quorum/durability.ts";
+import { commitOffLog } from "./reads/dirty_reads.ts";
 import { highestPromised } from "./recovery/elections.ts";
 import { mayLeadEarlierEpoch } from "./recovery/guesses.ts";
 import { areDisksShown, nameRecords } from "./recovery/record_names.ts";
 import { LSN_BITS } from "./recovery/terms.ts";
 import { showsSclsOnly } from "./segment/apply.ts";
 import { sideOf, type View } from "./view.ts";
+import { ownerOfScn } from "./writer/unproved_acks.ts";
 
 /** The advice where the term of a record is not told. */
 export const WRITE_VEPOCH = "then write the term of each record as its `vepoch`";
@@ -26,6 +28,7 @@ const DEPOSED_SENDER =
   "a segment was sent a record by a deposed leader: then record `store` with its `vepoch`";
 const OWN_COPY = "a leader counts its own copy: then record a `store` or an `ack` of its own";
 const BOTH_SIDES = "the store and its client each record the answer: then keep it in one log";
+const OTHER_NAMES = "records and answers name transactions differently: then give each one name";
 const OTHER_TERMS = `writers have other terms than it seems: ${WRITE_VEPOCH}`;
 
 /** The invariants that compare what a segment says with what it was taken to hold. */
@@ -60,6 +63,18 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
       }`;
   }
   if (code === "C3" && mayRepeatAnswer(view, event)) return () => BOTH_SIDES;
+  if (code === "R7" && event.kind === "read") {
+    const { txn } = commitOffLog(view, nameRecords(view, event))!;
+    const doubt = doubtOfTerms(code, view, event);
+    return () =>
+      view.commits.isAsync(txn) ? `${txn} waited for no copy, as a later line says` : doubt();
+  }
+  if (
+    code === "D1" && event.kind === "commit-acked" && ownerOfScn(view, nameRecords(view, event))
+  ) {
+    const doubt = doubtOfTerms(code, view, event);
+    return () => view.commits.areNamedAlike ? doubt() : OTHER_NAMES;
+  }
   // A store that streams its log leaves no holes: its SCLs are repeated by whoever polls them.
   const isLikeAurora = view.config.lal !== undefined ||
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
@@ -69,12 +84,18 @@ export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent):
   if (OF_QUORUMS.includes(code) && mayRestOnMismatch(view, event)) return () => DEPOSED_SENDER;
   if (event.kind === "disk-loss" && !areDisksShown(view)) return doubtOfLateAck(view, event.node);
   const needsOwnCopy = OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event);
+  const doubt = doubtOfTerms(code, view, event);
+  return () => needsOwnCopy && !view.hasOwnAck ? OWN_COPY : doubt();
+}
+
+/** What speaks against the terms that were guessed. */
+function doubtOfTerms(code: string, view: View, event: TraceEvent): Doubt {
+  const { terms } = view;
   const followsGuess = terms?.guesses.ofLeader && code !== "C3";
   const term = event.kind === "write" && mayLeadEarlierEpoch(view, event)
     ? terms!.election!.vepoch
     : 0;
   return () => {
-    if (needsOwnCopy && !view.hasOwnAck) return OWN_COPY;
     // A record tells by itself what it leaves behind, whatever the epochs of requests are.
     const isGuessWeak = terms?.guesses.isContested || view.reading?.isAbandoned ||
       terms?.guesses.hasUnmatchedEpoch && event.kind !== "write" ||
@@ -94,10 +115,18 @@ function mayRepeatAnswer(view: View, event: TraceEvent): boolean {
 /** A member that acknowledges later what seemed lost with a disk may have had it all the time. */
 function doubtOfLateAck(view: View, lost: SegmentId): Doubt {
   const upto = highestPromised(view);
-  const silent = view.config.groupOf(lost)?.segments
-    .filter((seg) => seg !== lost && !view.holds(seg, upto)) ?? [];
+  const hasReported = (seg: SegmentId) => view.reportedScls.highestReported(seg)! >= upto;
+  const others = view.config.groupOf(lost)?.segments.filter((seg) => seg !== lost) ?? [];
+  const [lacking, behind] = [
+    others.filter((seg) => !view.holds(seg, upto)),
+    others.filter((seg) => !hasReported(seg)),
+  ];
   return () => {
-    const late = silent.find((seg) => !view.segment(seg).beganEmpty && view.everHeld(seg, upto));
+    const late = [
+      ...lacking.filter((seg) => view.everHeld(seg, upto)),
+      ...behind.filter(hasReported),
+    ]
+      .find((seg) => !view.segment(seg).beganEmpty);
     return late && `${late} had stored what it acknowledged later: then record \`store\``;
   };
 }

@@ -356,6 +356,7 @@ function rewindExposed(view: View, to: Lsn): void {
     : lastSeen;
   cutExposed(view, to);
   commits.recent.rewind(to);
+  commits.follows.clear();
   commits.lastAcked = commits.recent.lastUpto(to) ?? commits.lastAcked;
   view.lastSeen = seen && seenUpto(seen, to);
 }

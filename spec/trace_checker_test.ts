@@ -96,8 +96,10 @@ describe("a TraceChecker", () => {
   });
 
   it("lets what the header declares hold for every volume", () => {
-    const kinds = "commit-requested,commit-acked";
-    const lines = [`${THREE_COPIES} volume=v1`, "commit-acked txn=t1 volume=v1"];
+    const kinds = "write,commit-requested,commit-acked";
+    const lines = [THREE_COPIES, "write lsn=1 pg=p0 prev=0 cpl", "commit-acked txn=t1"].map((
+      line,
+    ) => `${line} volume=v1`);
     const { violations } = checkText(exampleTrace(kinds, ...lines));
     assertEquals(violations.map(({ invariant }) => invariant.code), ["C3"]);
   });

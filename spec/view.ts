@@ -22,7 +22,7 @@ import type { BacktrackOutcome } from "./backtrack/view.ts";
 import type { CloneFamilies } from "./clones/view.ts";
 import type { FailoverChoice } from "./cluster/view.ts";
 import { Durability, pgclByScls } from "./quorum/durability.ts";
-import type { AnsweredPage, SeenChange, SeenRecord } from "./reads/view.ts";
+import type { AnsweredPage, OffLogChange, SeenChange, SeenRecord } from "./reads/view.ts";
 import type { Takeover } from "./recovery/view.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
@@ -78,6 +78,8 @@ export class View extends ViewParts {
   undoneSeen: SeenRecord | undefined;
   /** The highest LSN read in a page whose transaction is unknown. */
   perhapsSeen: Lsn = NO_LSN;
+  /** The last changes of pages that left the log, or that a deposed writer made. */
+  readonly offLog: OffLogChange[] = [];
   /** The last commit that a client has read while the log lacked it. */
   seenOffLog: CommitRecord | undefined;
   /** Why something that a client has read may be lost, though no line is to blame. */

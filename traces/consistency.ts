@@ -235,6 +235,9 @@ const WRITER = "writer";
 /** What happens to several nodes at once is recorded by none of them. */
 const NETWORK = "network";
 
+/** The year 5138. Nanoseconds would make the `error` of the clocks a thousand times too small. */
+export const MAX_MICROS: bigint = 10n ** 17n;
+
 /** Checks that the clock of no node goes back by more than the clocks of a trace may differ. */
 export class NodeClocks {
   readonly #file: string;
@@ -247,21 +250,28 @@ export class NodeClocks {
   }
 
   /** Checks the next line. Throws a {@link TraceError} for one whose time cannot be right. */
-  take({ event, line, text }: Located): void {
+  take(located: Located): void {
+    const { event } = located;
     if (event.kind === "trace" && event.clock === "wall") this.#error = event.error;
     if (this.#error === undefined || event.t === undefined) return;
     const { t } = event;
     const node = recorderOf(event);
     const latest = this.#latest.get(node) ?? t;
+    if (t >= MAX_MICROS) throw this.#wrong(located, "microseconds", "this seems to be nanoseconds");
     if (t >= latest) this.#latest.set(node, t);
     else if (latest - t > this.#error) {
-      throw new TraceError({ file: this.#file, line, text }, {
-        column: columnOf(text, `${t}`, Math.max(0, text.search(/[ \t{,"]t("[ \t]*:|=)/))),
-        length: `${t}`.length,
-        expected: `a time of ${latest - this.#error} or later`,
-        hint: `the clock of ${node} goes back by ${latest - t} us here, and the header says that ` +
+      throw this.#wrong(
+        located,
+        `a time of ${latest - this.#error} or later`,
+        `the clock of ${node} goes back by ${latest - t} us here, and the header says that ` +
           `clocks differ by ${this.#error} us at most (error=${this.#error})`,
-      });
+      );
     }
+  }
+
+  #wrong({ event: { t }, line, text }: Located, expected: string, hint: string): TraceError {
+    const column = columnOf(text, `${t}`, Math.max(0, text.search(/[ \t{,"]t("[ \t]*:|=)/)));
+    const place = { file: this.#file, line, text };
+    return new TraceError(place, { column, length: `${t}`.length, expected, hint });
   }
 }

@@ -6,7 +6,7 @@
  */
 
 export type { CountedCopies, Lsn, QuorumRule, SegmentId } from "../model/basics.ts";
-export { Declared, NodeClocks, recorderOf } from "./consistency.ts";
+export { Declared, MAX_MICROS, NodeClocks, recorderOf } from "./consistency.ts";
 export { nearest, TraceError } from "./error.ts";
 export {
   allFieldsOf,

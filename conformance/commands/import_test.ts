@@ -327,6 +327,15 @@ If none has it in this run, declare it, with its type, at the top of the mapping
     assertEquals((await imported(`${remedy}\n${MAPPING}`, { "a.csv": CSV })).out, TRACE);
   });
 
+  it("nothing of a node whose log is missing, but says that only its acks are shown", async () => {
+    const mapping = `${store("node AS seg, lsn").replace(/;\s*$/, " WHERE event = 'stored';")}
+      -- ack
+      SELECT row, node AS seg, lsn, lsn AS scl FROM log WHERE event = 'acked';`;
+    const log = "event,lsn,node\nstored,1,a\nacked,1,a\nacked,1,b\nacked,1,c d\n";
+    const { out } = await imported(mapping, { "log.csv": log });
+    assertStringIncludes(out, 'declares kinds=store,ack except="c d",b  #');
+  });
+
   it("a word among numbers, with its row and not as a fault of the mapping", async () => {
     const mapping = store("node AS seg, lsn + 1 AS lsn");
     const logs = {

@@ -11,6 +11,7 @@ import {
   HEADER_KINDS,
   isKind,
   KINDS,
+  MAX_MICROS,
   nearest,
   parseLine,
   TraceError,
@@ -90,13 +91,14 @@ export async function* traceOf(
       : "the first line: `-- trace`";
     throw new UsageError(`${mapping.file}: expected a query for ${lacking}`);
   }
+  const except = kinds.has("store") || kinds.has("scl") ? await exceptMissingLogs(connection) : "";
   let [isFirst, hasEvents] = [true, false];
   for await (const chunk of await connection.stream(linesInOrder(files))) {
     const lines: string[] = [];
     for (const [query, file, row, line] of chunk.getRows() as LineRow[]) {
       checkLine(line, queries[query]!, { file, row, isFirst });
       lines.push(line);
-      if (isFirst) lines.push(`declares kinds=${declared.join()}`);
+      if (isFirst) lines.push(`declares kinds=${declared.join()}${except}`);
       isFirst = false;
       hasEvents ||= !isPlaceless(queries[query]!.kind);
     }
@@ -108,6 +110,17 @@ export async function* traceOf(
   // The header alone would be judged, and pass.
   const { place } = queries.find(({ kind }) => !isPlaceless(kind))!;
   throw new UsageError(`${place}: no query for ${declared.join(", ")} selects a row; expected one`);
+}
+
+/** A segment whose acks are all that shows it has a log that is not among these: `except` of `declares`. */
+async function exceptMissingLogs(connection: DuckDBConnection): Promise<string> {
+  const { rows } = await rowsOf(
+    connection,
+    String.raw`SELECT regexp_extract(line, ' seg=("(\\.|[^"\\])*"|\S+)', 1) AS seg FROM trace_lines
+     WHERE regexp_matches(line, '^(ack|store|scl|gossip|baseline) ')
+     GROUP BY seg HAVING seg <> '' AND bool_and(starts_with(line, 'ack ')) ORDER BY seg`,
+  );
+  return rows.length === 0 ? "" : ` except=${rows.join()}  # of these, the logs have only acks`;
 }
 
 /** A row that is dropped unseen may be the one that shows a violation. Blank rows show nothing. */
@@ -444,9 +457,6 @@ function linesInOrder(files: readonly string[]): string {
 }
 
 const A_TIME = "a timestamp, or whole microseconds, in the column t";
-
-/** The year 5138. Nanoseconds would make the `error` of the clocks a thousand times too small. */
-const MAX_MICROS = 10n ** 17n;
 
 /** Throws a {@link UsageError} for a line that is malformed or out of place. */
 function checkLine(

@@ -467,8 +467,9 @@ export function pgclByScls(view: ViewParts, group: GroupConfig): Lsn {
 
 /** The SCL that a segment announced or, where no store can be seen, sent with an ack. */
 export function knownScl(view: ViewParts, segment: SegmentId): Lsn {
-  const { scl } = view.segment(segment);
+  const { scl, hasTakenBack, lowered } = view.segment(segment);
   if (view.isVisible("store")) return scl;
+  if (hasTakenBack && lowered !== undefined) return lowered.to;
   const reported = view.reportedScls.scl(segment);
   return reported > scl ? reported : scl;
 }

@@ -155,9 +155,9 @@ function lostByRestarts(view: View, group: GroupConfig, upto: Lsn): LostRecord |
   const had = group.members.filter(({ segment }) => mayHold(view, segment, lsn));
   const isGone = ({ segment, az }: Member) =>
     view.segment(segment).hasUnsaid(lsn) && !view.faults.isDown(segment, az);
-  // What they took back without a restart was found at their own lines.
-  const isKnown = had.every(({ segment }) => view.segment(segment).hasTakenBack);
-  if (isKnown || !had.every(isGone)) return undefined;
+  // Without a restart, an SCL that falls is found at its own line, or is merely an old report.
+  const hasRestarted = ({ segment }: Member) => view.segment(segment).lowered!.isByRestart;
+  if (!had.every(isGone) || !had.some(hasRestarted)) return undefined;
   const record = view.log.record(lsn) ??
     new LogRecord({ lsn, pg: group.pg, prev: NO_LSN, cpl: true });
   const why = "nothing is in flight any more, and the last SCL of each of them is below R";
@@ -542,7 +542,7 @@ export function electableWithout(
 /** Excludes reports of a segment that began empty, and an SCL that it has since lowered. */
 function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const copy = view.segment(segment);
-  const announcesLess = copy.scl !== NO_LSN && copy.scl < lsn && copy.holds(lsn);
+  const announcesLess = copy.scl !== NO_LSN && copy.scl < lsn && copy.holds(lsn) && !copy.lowered;
   const reportsLess = !view.isVisible("store") && copy.collected < lsn &&
     (announcesLess || (copy.sclAckedSinceRestart ?? lsn) < lsn);
   return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !copy.isBehindHole(lsn) &&

@@ -12,6 +12,7 @@ export function applyRead(view: View, event: EventOf<"read">): void {
   cacheReplicaRead(view, event);
   noteSeen(view, event);
   const { page, at, seg, value } = event;
+  if (seg !== undefined) view.segments.get(seg)?.confirm(at);
   if (seg === undefined || value === undefined) return;
   const lsn = view.log.lastOfBlockAt(page, at);
   if (lsn !== undefined) view.answeredPages.set(page, { lsn, value });

@@ -4,11 +4,13 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type TxnId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { type EventChecks, type Finding, violation } from "../invariant.ts";
+import { LSN_BITS } from "../recovery/terms.ts";
 import type { View } from "../view.ts";
 import type { CommitRecord } from "../writer/view.ts";
+import type { OffLogChange } from "./view.ts";
 
 /** The checks of R7 on such reads, and on the answers that follow them. */
 export const DIRTY_READS: EventChecks = {
@@ -50,18 +52,32 @@ export function noteDirtyRead(view: View, event: EventOf<"read">): void {
     `a client has read the commit of ${seen.txn}, which the leader then lacked`;
 }
 
-/** The commit of another transaction that a read shows, and that is not in the log. */
-function commitOffLog(view: View, read: EventOf<"read">): CommitRecord | undefined {
-  const { lsn = NO_LSN, at } = read;
-  const txn = ownerOffLog(view, lsn);
-  if (txn === undefined || txn === read.txn || view.commits.isAsync(txn)) return undefined;
-  const past = view.commits.pastScnOf(txn);
-  return past !== undefined && past.scn <= at ? { txn, scn: past.scn } : undefined;
+/** Limit on the records outside the log of which it is remembered whose change they are. */
+const MAX_OFF_LOG = 4096;
+
+/** These records leave the log, or never get into it. */
+export function noteOffLog(view: View, records: Iterable<OffLogChange>): void {
+  if (!view.isVisible("read") && view.config.declares("read") !== undefined) return;
+  const { offLog } = view;
+  for (const { lsn, txn, page } of records) if (page !== undefined) offLog.push({ lsn, txn, page });
+  if (offLog.length > 2 * MAX_OFF_LOG) offLog.splice(0, offLog.length - MAX_OFF_LOG);
 }
 
-/** The transaction of such a record. Of those that are annulled, only commit records are remembered. */
-function ownerOffLog(view: View, lsn: Lsn): TxnId | undefined {
-  if (view.terms?.areUsed) return view.terms.absent(lsn)?.record.txn;
-  const isAnnulled = view.hasRecovered && view.recoveries.annulling(lsn) !== undefined;
-  return isAnnulled ? view.commits.takenBackAt(lsn) : undefined;
+/** The commit of another transaction that a read shows, as of a point that is not in the log. */
+export function commitOffLog(view: View, read: EventOf<"read">): CommitRecord | undefined {
+  const isOffLog = (lsn: Lsn) => view.terms?.isAbsent(lsn) || view.recoveries.annulling(lsn);
+  if (!view.hasRecovered || !isOffLog(read.at)) return undefined;
+  const { txn } = changeSeenBy(view, read) ?? {};
+  if (txn === undefined || txn === read.txn || view.commits.isAsync(txn)) return undefined;
+  const { scn = NO_LSN } = view.commits.pastScnOf(txn) ?? {};
+  return scn <= read.at && isOffLog(scn) ? { txn, scn } : undefined;
+}
+
+/** The last change of the page that a read shows. */
+function changeSeenBy({ log, offLog }: View, { page, at, lsn }: EventOf<"read">) {
+  const isSeen = lsn === undefined
+    ? (change: OffLogChange) => change.lsn <= at && change.lsn >> LSN_BITS === at >> LSN_BITS
+    : (change: OffLogChange) => change.lsn === lsn;
+  return offLog.findLast((change) => change.page === page && isSeen(change)) ??
+    (lsn === undefined ? undefined : log.record(lsn));
 }

@@ -96,6 +96,13 @@ export interface SeenChange {
   readonly pprev?: Lsn | undefined;
 }
 
+/** A record that is not in the log, and that a deposed writer may still show. */
+export interface OffLogChange {
+  readonly lsn: Lsn;
+  readonly txn?: TxnId | undefined;
+  readonly page?: PageId | undefined;
+}
+
 /** A record that a client has seen. */
 export interface SeenRecord {
   /** The record, or the commit record of its transaction. */

@@ -485,7 +485,7 @@ export function beginTerm(view: View, { vepoch, from, by, responders }: EventOf<
 /** A record that a writer adds to a log which the present leader does not have. */
 export function absentRecord(event: EventOf<"write">): AbsentRecord {
   const { lsn, pg, prev, vprev = prev, page, cpl = false, commit, txn } = event;
-  const facts = { lsn, pg, prev, cpl, txn, commits: commit ? txn : undefined };
+  const facts = { lsn, pg, prev, cpl, commits: commit ? txn : undefined };
   // L7 does not judge a deposed writer, whose links could otherwise form a circle.
   const before = vprev < lsn && plainLsn(vprev) < plainLsn(lsn) ? vprev : NO_LSN;
   return { record: new LogRecord(facts, page), before, holders: new Set() };

@@ -463,9 +463,9 @@ describe("an unrecorded election", () => {
       commit-acked txn=z scn=40`;
     for (const header of ["", "terms"]) {
       assertEquals(told(header, `promote instance=w2\n${next}`), "");
-      assertEquals(told(header, next), "L1 L7");
+      assertEquals(told(header, next), "L1 L7 D1");
     }
-    assertEquals(told("", `lal records=99\npromote instance=w2\n${next}`), "L1 L7");
+    assertEquals(told("", `lal records=99\npromote instance=w2\n${next}`), "L1 L7 D1");
   });
 });
 

@@ -3,12 +3,13 @@
  *
  * @module
  */
-import { type Lsn, minLsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, maxLsn, minLsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { noteLoweredScl } from "../quorum/losses.ts";
 import { MAX_INDEX, termIn } from "../recovery/record_names.ts";
 import { countUnwritten } from "../forgetting.ts";
 import type { View } from "../view.ts";
+import { noteAckAboveGap } from "../writer/unproved_acks.ts";
 
 /** A record is in the memory of a segment. Only a `store` or an SCL takes it out of that queue. */
 export function applyReceive(view: View, { seg, lsn }: EventOf<"receive">): void {
@@ -38,15 +39,26 @@ export function applyScl(view: View, event: EventOf<"scl">): void {
   // It may stand still where no line has put it: at 0, or at the cut of a recovery.
   const { end = view.highestLsn } = view.chainOf(seg) ?? {};
   copy.hasRepeatedScl ||= lsn === copy.scl && (lsn === NO_LSN ? view.highestLsn : end) > lsn;
-  copy.announce(lsn);
+  copy.announce(lsn, confirmedBy(view, seg, lsn));
   view.reportedScls.report(seg, lsn);
   noteBehindStart(view, seg, lsn);
   if (isLower) noteLoweredScl(view);
 }
 
+/** How far a segment was shown to be complete before an SCL. Until it starts again, that may lag behind its stores. */
+function confirmedBy(view: View, seg: SegmentId, scl: Lsn): Lsn {
+  const copy = view.segment(seg);
+  const isInDoubt = copy.mayReportLess ||
+    !view.isVisible("store") && scl < (view.reportedScls.highestReported(seg) ?? scl);
+  return isInDoubt ? maxLsn(copy.scl, view.held(seg).end(view.chainOf(seg)) ?? NO_LSN) : copy.scl;
+}
+
 function noteBehindStart(view: View, seg: SegmentId, scl: Lsn): void {
-  if (view.writes > 0 && scl < view.log.start) view.behindStart.add(seg);
-  else if (view.behindStart.size > 0) view.behindStart.delete(seg);
+  if (view.writes > 0 && scl < view.log.start) {
+    view.behindStart.add(seg);
+    // It was behind at the last answer, too.
+    if (view.commits.lastAcked) noteAckAboveGap(view, view.commits.lastAcked);
+  } else if (view.behindStart.size > 0) view.behindStart.delete(seg);
 }
 
 /** Two LSNs such as `2/5` and `3/1` are of two terms, unless the lower half has run over. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, maxLsn, NO_LSN, type PgId, type SegmentId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
   FIRST_RECORD,
@@ -87,8 +87,10 @@ function checkReportedScl(
 function checkFinalScls(view: View): Finding {
   let met = 0;
   for (const { segment: seg, az } of view.config.groups.flatMap(({ members }) => members)) {
-    const { scl, announced } = view.segment(seg);
-    const isTold = scl !== NO_LSN || announced === NO_LSN;
+    const { scl: own, announced, lowered } = view.segment(seg);
+    // An ack tells the SCL, too.
+    const scl = lowered?.to ?? maxLsn(own, view.reportedScls.highestReported(seg) ?? NO_LSN);
+    const isTold = own !== NO_LSN || announced === NO_LSN;
     const end = isTold ? comparableChainEnd(view, seg, scl) : undefined;
     if (end === undefined || view.faults.isDown(seg, az)) continue;
     // A recovery may have cut the volume at an LSN of another group.

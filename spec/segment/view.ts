@@ -140,6 +140,16 @@ export const UNSEEN_SEGMENT: SegmentFacts = {
   collected: NO_LSN,
 };
 
+/** An SCL below what its segment had confirmed. */
+interface LoweredScl {
+  /** The most that it had confirmed. */
+  readonly from: Lsn;
+  /** That SCL, or what it has confirmed since. */
+  to: Lsn;
+  /** Did it start again in between? */
+  readonly isByRestart: boolean;
+}
+
 /** One segment as an observer sees it. Each fact is read when it is first needed. */
 export class SegmentView {
   readonly #facts: SegmentFacts;
@@ -163,9 +173,9 @@ export class SegmentView {
   #behindHoles: RecordSet | undefined;
   /** It started again and has reported no SCL since: it may begin with less than it had confirmed. */
   mayReportLess = false;
-  /** The highest SCL that it has followed with a lower one, on its present disk. Traces only. */
-  loweredFrom: Lsn = NO_LSN;
-  /** Did it do so last without a restart? Then it has dropped records. Traces only. */
+  /** Undefined unless it has announced a lower SCL than it had confirmed, on its present disk. Traces only. */
+  lowered: LoweredScl | undefined = undefined;
+  /** Did its SCL fall last without a restart? Then it has dropped records. Traces only. */
   hasTakenBack = false;
   /** Did it ever announce the same one twice in a row? Traces only. */
   hasRepeatedScl = false;
@@ -336,12 +346,14 @@ export class SegmentView {
     if (isSent && this.#refill && lsn <= this.#refill.from) this.#refill.records.add(lsn);
     if (this.incoming.size > 0) this.incoming.delete(lsn);
     this.lost?.delete(lsn);
+    this.confirm(lsn);
   }
 
   /** It took the blocks of a peer: all up to a point is in them, and no older version is there. */
   hydrate(upto: Lsn): void {
     this.held.raise(upto);
     this.#refill?.records.raise(upto);
+    this.confirm(upto);
     this.applied.raise(upto);
     if (upto > this.collected) this.collected = upto;
     for (const lsn of this.incoming) if (lsn <= upto) this.incoming.delete(lsn);
@@ -368,20 +380,32 @@ export class SegmentView {
 
   /** An ack of it has brought an SCL. */
   acknowledge(scl: Lsn): void {
+    this.confirm(scl);
     if (!this.mayReportLess) return;
     this.sclAckedSinceRestart = maxLsn(scl, this.sclAckedSinceRestart ?? NO_LSN);
   }
 
-  /** Has it reported an SCL that covers a record, and last one that does not? */
-  hasUnsaid(lsn: Lsn): boolean {
-    return this.scl < lsn && lsn <= this.loweredFrom;
+  /** Another line than an `scl` shows that it has a record. */
+  confirm(lsn: Lsn): void {
+    if (this.lowered !== undefined && lsn > this.lowered.to) this.lowered.to = lsn;
   }
 
-  /** It announced that it is complete up to a point. */
-  announce(scl: Lsn): void {
-    if (scl < this.scl) {
-      this.loweredFrom = maxLsn(this.loweredFrom, this.scl);
-      this.hasTakenBack = !this.mayReportLess;
+  /** Has it confirmed a record, and then reported less, and not confirmed it again? */
+  hasUnsaid(lsn: Lsn): boolean {
+    return this.lowered !== undefined && this.lowered.to < lsn && lsn <= this.lowered.from;
+  }
+
+  /** It announced that it is complete up to a point, and had `confirmed` so much in any way. */
+  announce(scl: Lsn, confirmed: Lsn = this.scl): void {
+    if (scl < this.scl) this.hasTakenBack = !this.mayReportLess;
+    if (scl < confirmed || this.lowered !== undefined) {
+      const { from = NO_LSN, isByRestart = false } = this.lowered ?? {};
+      const lowered = {
+        from: maxLsn(from, confirmed),
+        to: scl,
+        isByRestart: isByRestart || this.mayReportLess,
+      };
+      this.lowered = scl < lowered.from ? lowered : undefined;
     }
     this.hasRepeatedScl ||= scl === this.announced;
     this.announced = scl;
@@ -397,7 +421,8 @@ export class SegmentView {
     (this.lostRecords ??= RecordSet.bare()).absorb(this.held);
     this.held = RecordSet.bare();
     this.applied = RecordSet.bare();
-    this.scl = this.loweredFrom = NO_LSN;
+    this.scl = NO_LSN;
+    this.lowered = undefined;
     this.#sclAside = undefined;
     this.incoming.clear();
     this.collected = NO_LSN;

@@ -1,19 +1,36 @@
 /**
- * What a view learns when a client asks for a commit, or is told that it is done.
+ * What a view learns when a client begins a transaction, asks for its commit, or is told that it is done.
  *
  * @module
  */
+import type { TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { invalidRangeAt } from "../history.ts";
 import { withoutSeen } from "../reads/view.ts";
 import { sideOf, type View } from "../view.ts";
 import { noteUnprovedAck } from "./unproved_acks.ts";
 
+/** Limit on the transactions without an answer of which it is remembered what they follow. */
+const MAX_FOLLOWERS = 2 ** 16;
+
+/** A transaction has no commit record yet. */
+function noteStart(view: View, txn: TxnId): void {
+  const { follows, lastAcked } = view.commits;
+  if (view.isVisible("write")) return;
+  if (follows.size === MAX_FOLLOWERS) follows.clear();
+  follows.set(txn, lastAcked);
+}
+
+export function applyBegin(view: View, { txn, by }: EventOf<"begin">): void {
+  noteStart(view, txn);
+  if (by !== undefined) view.commits.clients.add(by);
+  if (view.isVisible("backtrack")) view.branches.begin(txn);
+}
+
 export function applyRequest(view: View, { txn, scn, by }: EventOf<"commit-requested">): void {
-  const { commits } = view;
-  // A request that names its SCN may be recorded long after its record was written.
-  const follows = scn === undefined && !view.isVisible("write") ? commits.lastAcked : undefined;
-  commits.requested(txn, scn, by, follows);
+  // A request that is sent again, or that names its SCN, may come long after its record.
+  if (scn === undefined && !view.commits.isRequested(txn)) noteStart(view, txn);
+  view.commits.requested(txn, scn, by);
   // A node that sends a request is up, even if the trace showed no restart.
   if (by !== undefined) view.faults.crashed.delete(by);
 }
@@ -22,6 +39,9 @@ export function applyCommit(view: View, event: EventOf<"commit-acked">): void {
   const { commits } = view;
   const { txn, scn = commits.scnOf(txn), async, by } = event;
   if (by !== undefined) view.answeredBy[sideOf(view, by)] = true;
+  if (commits.follows.size > 0) commits.follows.delete(txn);
+  commits.areNamedAlike ||= view.writes > 0 && scn !== undefined &&
+    view.log.record(scn)?.commits === txn;
   if (async) {
     // An asynchronous commit promises nothing, neither to its client nor to its readers.
     view.lastSeen = withoutSeen(view.lastSeen, scn);

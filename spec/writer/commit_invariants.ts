@@ -31,7 +31,7 @@ import { takenBack } from "../recovery/elections.ts";
 import { oldCommitsIn } from "../recovery/old_commits.ts";
 import { plainLsn } from "../recovery/terms.ts";
 import type { View } from "../view.ts";
-import { hasReported, mayHaveHeld } from "./unproved_acks.ts";
+import { hasReported, mayHaveHeld, ownerOfScn } from "./unproved_acks.ts";
 
 /** The writer acknowledges a commit from its own state, without a round of consensus. */
 export const ackWaitsForVdl = defineInvariant({
@@ -310,6 +310,14 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
   if (!view.isVisible("write")) {
     return checkLogWentOn(view, txn, scn) || checkSurvivalByScls(view, txn, scn);
   }
+  const owner = ownerOfScn(view, event);
+  if (owner !== undefined) {
+    return violation("scn")`
+      ${txn} is acknowledged with SCN ${scn}, which is the commit record of ${owner}
+      given: the trace shows the records that are written, and none commits ${txn}
+      so: what ${txn} committed is not in the volume
+      so: the client of ${txn} was told that its commit is durable`;
+  }
   const lost = durability.firstAtRisk(scn);
   if (lost === undefined) {
     if (isInNoRecord(view, scn)) {
@@ -341,13 +349,11 @@ function checkNotTruncated(
 
 /** A commit gets its record once it is asked for, so above each that was acknowledged by then. */
 function checkLogWentOn(view: View, txn: TxnId, scn: Lsn): Finding {
-  const earlier = view.commits.open.get(txn)?.follows;
-  if (earlier === undefined || plainLsn(scn) >= plainLsn(earlier.scn) || view.mayHaveBranched) {
-    return 0;
-  }
+  const earlier = view.commits.follows.get(txn);
+  if (earlier === undefined || plainLsn(scn) >= plainLsn(earlier.scn)) return 0;
   return violation("scn")`
     ${txn} is acknowledged with SCN ${scn}, below SCN ${earlier.scn} of ${earlier.txn}, which came before
-    given: ${earlier.txn} was acknowledged before the commit of ${txn} was asked for
+    given: ${earlier.txn} was acknowledged before ${txn} began, or asked for its commit
     so: the commit record of ${txn} was written to a log that did not reach LSN ${earlier.scn}
     so: no log has both
     so: the client of ${earlier.txn} was told that its commit is durable`;

@@ -142,7 +142,11 @@ describe("an acknowledgement of a commit", () => {
     expect("holds 1", ask!, fail!);
     expect("t1 is acknowledged a second time", ask!, ack!, ack!);
     expect("reported as failed, and was acknowledged before", ask!, ack!, fail!);
-    expect("nobody asked for its commit", ack!);
+    const unasked = expectVerdict("C3", `write,${kinds}`, SIX_COPIES);
+    unasked("nobody asked for its commit", "write lsn=1 pg=p0 prev=0", ack!);
+    // Its request may lie before a trace that starts in the middle.
+    unasked("holds 1", "write lsn=2 pg=p0 prev=1", ack!);
+    unasked("holds 1", ack!);
     assertVerdict("holds 1", "C3", "commit-acked", SIX_COPIES, ack!);
   });
 

@@ -15,8 +15,6 @@ export interface OpenCommit {
   readonly requested: boolean;
   /** The client that asked for it, if the request names one. */
   readonly client?: string;
-  /** The last commit that was acknowledged when it was asked for, where no `write` is shown. */
-  readonly follows?: { readonly txn: TxnId; readonly scn: Lsn };
   /** True if nobody is left to answer or to hear: the writer that was asked is gone, or the client. */
   readonly abandoned?: true;
 }

@@ -39,6 +39,8 @@ export const uncommittedChangesAreUndone = defineInvariant({
   write(view, event) {
     if (event.undoes === undefined) return 0;
     view.followUndo();
+    // The view still has the log of the leader before, and what that one undid.
+    if (view.terms?.election !== undefined) return 0;
     const { transactions } = view;
     const { lsn, undoes } = event;
     // The changes of a transaction that is under way are known, however old their records are.

@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
+import type { EventOf } from "../../traces/mod.ts";
 import { isBehindStart, knownScl } from "../quorum/durability.ts";
 import type { View } from "../view.ts";
 import type { CommitRecord } from "./view.ts";
@@ -27,6 +28,17 @@ function isSilent(view: View, segment: SegmentId, lsn: Lsn): boolean {
   if (view.reportedScls.highestReported(segment) !== undefined) return false;
   const { ceiling } = view.held(segment);
   return ceiling === NO_LSN || ceiling >= lsn;
+}
+
+/** The other transaction whose commit record an answer names, if the log has none of its own. */
+export function ownerOfScn(
+  { commits, log }: View,
+  { txn, scn }: EventOf<"commit-acked">,
+): TxnId | undefined {
+  const own = commits.scnOf(txn);
+  if (scn === undefined || own !== undefined && log.record(own)?.commits === txn) return undefined;
+  const owner = log.record(scn)?.commits;
+  return owner === txn || commits.forgottenScnOf(txn) !== undefined ? undefined : owner;
 }
 
 /** A client is told that a commit is durable: can the trace show that it was? */
@@ -65,7 +77,7 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
 }
 
 /** A commit needs the records from before the trace, too. */
-function noteAckAboveGap(view: View, { txn, scn }: CommitRecord): void {
+export function noteAckAboveGap(view: View, { txn, scn }: CommitRecord): void {
   const group = view.config.groups.find((group) => {
     const behind = group.segments.filter((seg) =>
       isBehindStart(view, seg) && !view.segment(seg).beganEmpty

@@ -289,6 +289,10 @@ export class Commits {
   readonly clients: Set<string> = new Set();
   /** The one with the highest SCN of those that were acknowledged and must still be there. */
   lastAcked: CommitRecord | undefined;
+  /** Where no `write` is shown: what `lastAcked` was when each open transaction began, or asked. */
+  readonly follows = new Map<TxnId, CommitRecord | undefined>();
+  /** Was a transaction acknowledged under the name that its commit record has? */
+  areNamedAlike = false;
   /** The first transaction that was acknowledged with neither an SCN nor a commit record. */
   ackedWithoutScn: TxnId | undefined;
   /** Why the first one whose record is not in the log may have been acknowledged wrongly. */
@@ -365,13 +369,6 @@ export class Commits {
     return this.#pastScns.get(txn) ?? this.#olderScns.get(txn);
   }
 
-  /** The transaction of such a record that was taken back. */
-  takenBackAt(lsn: Lsn): TxnId | undefined {
-    const find = (scns: ReadonlyMap<TxnId, PastScn>) =>
-      scns.entries().find(([, { scn, isTakenBack }]) => isTakenBack && scn === lsn)?.[0];
-    return find(this.#pastScns) ?? find(this.#olderScns);
-  }
-
   /** LSN of such a record if it was merely forgotten: it is still in the volume. */
   forgottenScnOf(txn: TxnId): Lsn | undefined {
     const past = this.pastScnOf(txn);
@@ -394,15 +391,8 @@ export class Commits {
   }
 
   /** A client asked for it. */
-  requested(
-    txn: TxnId,
-    scn: Lsn | undefined = this.scnOf(txn),
-    client?: string,
-    follows?: CommitRecord,
-  ): void {
-    const commit = scn === undefined
-      ? { requested: true, ...follows && { follows } }
-      : { requested: true, scn };
+  requested(txn: TxnId, scn: Lsn | undefined = this.scnOf(txn), client?: string): void {
+    const commit = scn === undefined ? { requested: true } : { requested: true, scn };
     this.#open.set(txn, client === undefined ? commit : { ...commit, client });
     this.#index?.update(txn);
     if (client !== undefined) this.clients.add(client);
