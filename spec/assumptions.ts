@@ -97,6 +97,9 @@ export function missingWord(
     return `the record is one of an old leader that writes on: ${WRITE_VEPOCH}`;
   }
   if (mayRestOnHoles(code, view, event)) return HOLES;
+  if (mayBeginInFailover(code, view, event)) {
+    return "the trace begins while a deposed writer still writes: then begin it earlier, or later";
+  }
   const mayLackTerms = !view.terms?.areUsed && view.config.lal === undefined;
   if (event.kind === "commit-acked" && ["C1", "C2", "D1"].includes(code)) {
     const { txn, scn = view.commits.scnOf(txn) } = nameRecords(view, event);
@@ -117,6 +120,12 @@ export function missingWord(
     code === "R2" && event.kind === "recovery" &&
       (event.from > event.vdl || view.terms?.absent(event.from));
   return isOfLeader && mayLackTerms ? WRITE_TERMS : undefined;
+}
+
+/** Does the record of another writer not fit a log of which the beginning is not shown? */
+function mayBeginInFailover(code: string, view: View, event: TraceEvent): boolean {
+  return event.kind === "write" && (code === "L1" || code === "L7") && view.mayStartInMiddle &&
+    view.recoveries.vepoch === 0 && event.by !== view.lastWriteBy;
 }
 
 /** Does a line say again what one of the last has said? */

@@ -10,7 +10,7 @@ import { View } from "./view.ts";
 /**
  * Short traces that tell an invariant from a generated mutant of it. Each begins with a comment: the
  * invariant, its verdict, the number of checks if it holds or of violations if they are several, and
- * what the trace is about. `# says:` gives a part of the explanation, and `# forgets` makes the view
+ * what the trace is about. `# says:` gives a part of the explanation or of its hint, and `# forgets` makes the view
  * treat a short trace as it does a long one. `# admits` marks a verdict that needed a forgotten record.
  */
 
@@ -31,7 +31,7 @@ describe("at the edge of an invariant", () => {
       assertEquals(`${verdict}${count}`, expected);
       const admits = leansOn?.includes(OLD_RECORDS) || unjudged === ONLY_OLD_RECORDS;
       assertEquals(admits, /^# admits /m.test(text), "does it admit to have forgotten?");
-      assertStringIncludes(unjudged ?? JSON.stringify(found?.violation ?? ""), says);
+      assertStringIncludes(unjudged ?? JSON.stringify([found?.violation, found?.unless]), says);
     });
   }
 });

@@ -1,7 +1,9 @@
 import { assert, assertEquals, fail } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { locate } from "../traces/mod.ts";
 import { THREE_COPIES } from "./example_traces.ts";
 import { invariants } from "./invariants.ts";
+import { AllowedOrders } from "./reordering/allowed_orders.ts";
 import { mergedTrace } from "./testing/clock_verdicts.ts";
 import { findsKindOrder } from "./testing/kind_orders.ts";
 import { examples } from "./testing/runs.ts";
@@ -55,6 +57,19 @@ function assertShare(trials: readonly Trial[], least: number, test: (trial: Tria
 const isCaught = (trial: Trial) =>
   [...trial.run.broken.keys()].some((code) => trial.verdictOn(code) === "violated");
 
+/** The first line that the judge would not let stand where it does, if it had one log after the other. */
+function firstForbidden(trace: string): string | undefined {
+  const lines = locate(trace).filter(({ event }) => event.by !== undefined)
+    .map(({ event, text }) => ({ event, text, node: event.by!, time: undefined }));
+  const joined = lines.toSorted((one, other) => one.node.localeCompare(other.node));
+  let at = 0;
+  const choose = (next: readonly typeof lines[number][]) =>
+    next.find((line) => line === lines[at]) ?? next[0]!;
+  for (const line of new AllowedOrders(joined, Infinity).chosen(choose)) {
+    if (line !== lines[at++]) return lines[at - 1]!.text;
+  }
+}
+
 it("the search for an order finds the one that excuses an answer, if the clocks allow it", () => {
   const lines = [
     THREE_COPIES,
@@ -96,6 +111,12 @@ for (const [name, store] of Object.entries(STORES)) {
         ).map(({ code }) => `${code} with seed ${plan.seed}, ${plan.fault}`)
       );
       assertEquals(excused, []);
+    });
+
+    it("may have happened as they did, though the logs of their nodes are joined without times", () => {
+      for (const { trace, plan } of trialsOf({ store, clock: "order" }, examples(300, 20))) {
+        assertEquals(firstForbidden(trace), undefined, `seed ${plan.seed}`);
+      }
     });
 
     it("are said to lose no commit in 40% or more of the correct ones", () => {

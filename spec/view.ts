@@ -142,6 +142,11 @@ export class View extends ViewParts {
     return maxLsn(this.reportedScls.highest, this.commits.highestRequested);
   }
 
+  /** Has no record shown that the trace begins with the volume? */
+  get mayStartInMiddle(): boolean {
+    return !this.log.isStarted || !this.log.isWhole;
+  }
+
   /** The log of the group that a segment is a member of. */
   chainOf(segment: SegmentId): GroupLog | undefined {
     const group = this.config.groupOf(segment);

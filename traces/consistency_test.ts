@@ -180,6 +180,11 @@ describe("the clock of a node", () => {
     check(" error=0", "vdl lsn=1 by=w t=200", "vdl lsn=1 by=w2 t=100");
   });
 
+  it("counts no nanoseconds, beside which the error would be too small", () => {
+    const line = "vdl lsn=1 by=w t=1790000000000000000";
+    assertThrows(() => check(" error=100", line), TraceError, "this seems to be nanoseconds");
+  });
+
   it("may not go back by more", () => {
     const { message } = assertThrows(() => check(" error=99", ...back), TraceError);
     assertEquals(message.split("\n"), [

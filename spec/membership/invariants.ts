@@ -59,12 +59,15 @@ export const membershipEpochsFollowEachOther = defineInvariant({
     const change = { field: "mepoch", before, now: mepoch };
     return checkEpochRaise(`the membership of group ${pg}`, change);
   },
-  group({ config, points }, event) {
+  group(view, event) {
+    const { config, points } = view;
     const { pg } = event;
     const before = config.group(pg);
     if (before === undefined || groupKey(before) === groupKey(event)) return 0;
     const epoch = points.epoch(`membership of ${pg}`);
     if (epoch > config.since(pg)) return 1;
+    // The epoch of the first change may have been raised before the trace begins.
+    if (epoch === 0 && config.past(pg).length === 0 && view.mayStartInMiddle) return 0;
     return violation("members")`
       Group ${pg} changes in membership epoch ${epoch}, which others have already
       given: the line of ${pg} before this one stands in membership epoch ${epoch}, too

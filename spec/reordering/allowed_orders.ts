@@ -61,7 +61,7 @@ export class AllowedOrders<L extends TimedLine> {
     this.#byEnd = [...lines.keys()].sort((one, other) =>
       this.#to[one]! < this.#to[other]! ? -1 : 1
     );
-    this.#causes = new Causes(lines);
+    this.#causes = new Causes(lines, (one, other) => this.#isBefore(one, other));
   }
 
   /** How many nodes recorded these lines. */
@@ -311,22 +311,29 @@ interface WrittenLsn {
   readonly places: readonly number[];
 }
 
+/** Is one line sure to have happened before another? */
+type Precedence = (one: number, other: number) => boolean;
+
 /** The causal dependencies among some lines, which are identified by index. */
 class Causes {
   /** Is an LSN written more than once? */
   readonly isAnyLsnReused: boolean;
   readonly #lines: readonly { readonly event: TraceEvent }[];
+  readonly #isBefore: Precedence;
   readonly #known: (readonly number[])[] = [];
   /** The lines of each name. */
   readonly #named = new Map<string, number[]>();
   /** By {@link logName}, in the order of LSNs. */
   readonly #writes = new Map<string, WrittenLsn[]>();
 
-  constructor(lines: readonly { readonly event: TraceEvent }[]) {
+  constructor(lines: readonly { readonly event: TraceEvent }[], isBefore: Precedence) {
     this.#lines = lines;
+    this.#isBefore = isBefore;
     const writes = new Map<string, Map<Lsn, number[]>>();
+    // Else a segment may have had a record before the `gossip` that gives it back after a loss.
+    const areStoresShown = lines.some(({ event }) => event.kind === "store");
     for (const [at, { event }] of lines.entries()) {
-      const name = nameAsCause(event);
+      const name = event.kind === "gossip" && !areStoresShown ? undefined : nameAsCause(event);
       if (name !== undefined) append(this.#named, name, at);
       if (event.kind !== "write") continue;
       for (const log of new Set([logName(event), logName(event, event.vepoch)])) {
@@ -342,10 +349,10 @@ class Causes {
       .some((log) => log.some(({ places }) => places.length > 1));
   }
 
-  /** The lines that caused the one at this place: of several that may have, the first. */
+  /** The lines that caused the one at this place: of several that may have, one before all others. */
   of(at: number): readonly number[] {
-    return this.#known[at] ??= this.candidates(at).flatMap(([first = at]) =>
-      first === at ? [] : first
+    return this.#known[at] ??= this.candidates(at).flatMap(([first = at, ...others]) =>
+      first !== at && others.every((other) => this.#isBefore(first, other)) ? first : []
     );
   }
 

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { locate } from "../../traces/mod.ts";
+import { locate, parseLine } from "../../traces/mod.ts";
 import {
   AFTER_REPLACEMENT,
   exampleTrace,
@@ -11,6 +11,7 @@ import { invariants } from "../invariants.ts";
 import { CLOCKS, mergedTrace, verdictsOn, verdictText } from "../testing/clock_verdicts.ts";
 import { forEachSegment } from "../testing/verdicts.ts";
 import type { Verdict } from "../trace_checker.ts";
+import { AllowedOrders } from "./allowed_orders.ts";
 import { ordersOf } from "./linearizations.ts";
 
 /** The verdict on one invariant where the lines were merged by wall clocks. */
@@ -338,6 +339,24 @@ describe("a wrong answer that each order shows at another line", () => {
       "unjudged",
     ]);
   });
+});
+
+it("of two records with one LSN, the first in the file is not taken for the cause of an answer", () => {
+  const lines = [
+    THREE_COPIES,
+    "write lsn=1 pg=p0 prev=0 txn=t2 cpl commit vepoch=2 by=b1 t=0",
+    "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit vepoch=1 by=a1 t=0",
+    ...["a1", "c1"].map((seg) => `store seg=${seg} lsn=1 vepoch=1 by=${seg} t=0`),
+    "commit-acked txn=t1 scn=1 by=a1 t=0",
+  ];
+  const trace = mergedTrace(lines, 10).replace("error=10", "error=10 terms");
+  assertMatch(verdictText(verdictByClocks("C1", trace)), CLOCKS);
+});
+
+it("where no store is shown, an ack need not follow the gossip of its record", () => {
+  const lines = ["ack seg=a1 lsn=1 scl=1 by=w", "gossip seg=a1 from=b1 lsn=1 by=a1"]
+    .map((text) => parseLine(text)!).map((event) => ({ event, node: event.by!, time: undefined }));
+  assertEquals(new AllowedOrders(lines, Infinity).all(10)!.length, 2);
 });
 
 it("a hint at exact clocks warns where a line is before its cause by them", () => {

@@ -96,6 +96,9 @@ export const lsnsStayWithinLal = defineInvariant({
     // After a recovery LSNs go on above the annulled ones, which reach to VDL + LAL themselves.
     const base = maxLsn(vdl, log.annulled);
     if (lsn <= base + lal) return 1;
+    // So did those of a recovery before the trace.
+    const { lsn: first = lsn } = log.first ?? {};
+    if (!log.isWhole && vprev > NO_LSN && first - 1n >= base + lal && lsn < first + lal) return 0;
     return violation("lsn")`
       LSN ${lsn} is allocated while VDL is ${vdl} and LAL is ${`${lal}`}
       given: VDL is ${vdl}

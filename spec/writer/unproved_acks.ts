@@ -20,14 +20,25 @@ export function hasReported(view: View, segment: SegmentId, lsn: Lsn): boolean {
 export function mayHaveHeld(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const reported = view.reportedScls.highestReported(segment);
   return hasReported(view, segment, lsn) || isSilent(view, segment, lsn) ||
-    (reported ?? NO_LSN) < lsn && view.everHeld(segment, lsn);
+    ((reported ?? NO_LSN) < lsn
+      ? view.everHeld(segment, lsn)
+      : isAckOfEarlierStore(view, segment, lsn));
+}
+
+/** Where stores are shown, acks count for nothing: but what they report may be stored before the trace. */
+function isAckOfEarlierStore(view: View, segment: SegmentId, lsn: Lsn): boolean {
+  return view.segment(segment).announced === undefined && !hasStoredLessOnly(view, segment, lsn);
+}
+
+function hasStoredLessOnly(view: View, segment: SegmentId, lsn: Lsn): boolean {
+  const { ceiling } = view.held(segment);
+  return ceiling !== NO_LSN && ceiling < lsn;
 }
 
 /** Has a segment reported no SCL, nor stored earlier records only? */
 function isSilent(view: View, segment: SegmentId, lsn: Lsn): boolean {
-  if (view.reportedScls.highestReported(segment) !== undefined) return false;
-  const { ceiling } = view.held(segment);
-  return ceiling === NO_LSN || ceiling >= lsn;
+  return view.reportedScls.highestReported(segment) === undefined &&
+    !hasStoredLessOnly(view, segment, lsn);
 }
 
 /** The other transaction whose commit record an answer names, if the log has none of its own. */
@@ -67,13 +78,14 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
   const mayHaveHad = (segment: SegmentId) => mayHaveHeld(view, segment, scn);
   if (!group.isWriteQuorum(mayHaveHad)) return;
   const silent = group.segments.find((segment) =>
-    !isShown(segment) && isSilent(view, segment, scn)
+    !isShown(segment) &&
+    (isSilent(view, segment, scn) || mayHaveHad(segment) && !view.everHeld(segment, scn))
   );
   commits.whyDoubted ??= silent === undefined
     ? `${txn} is acknowledged while a segment has its SCN above its SCL, and no \`write\` tells ` +
       "which records lie between"
     : `${txn} is acknowledged before a write quorum has reported its SCN, and ${silent} has ` +
-      "reported nothing yet: begin the trace with the `scl` of each segment";
+      "reported no SCL yet: begin the trace with the `scl` of each segment";
 }
 
 /** A commit needs the records from before the trace, too. */
