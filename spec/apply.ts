@@ -29,8 +29,8 @@ import {
 } from "./history.ts";
 import { applyToNeighbours } from "./neighbours/view.ts";
 import { noteOlderTermStored, noteUnseenElection } from "./quorum/losses.ts";
-import { applyRead, noteCutOfSeen } from "./reads/apply.ts";
-import { noteDirtyRead, noteOffLog } from "./reads/dirty_reads.ts";
+import { applyRead, noteCutOfSeen, noteOffLog } from "./reads/apply.ts";
+import { noteDirtyRead } from "./reads/dirty_reads.ts";
 import {
   absentRecord,
   beginTerm,

@@ -130,6 +130,10 @@ export const ALLOWED: readonly Allowance[] = [
   {
     reason: "A shortcut: the code after it comes to the same result, only more slowly.",
     pattern: anyOf(
+      inSpec(
+        /(chain !== undefined && annulled.length === 0 .* → false|!isOld → true)/,
+        "truncateSegment",
+      ),
       inSpec(/!view\.mayHaveBranched && .* → false/, "invalidRangeOf"),
       inSpec(
         /(view\.terms === undefined → false|event === view\.timely → false)/,

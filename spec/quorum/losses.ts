@@ -543,8 +543,8 @@ export function electableWithout(
 function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const copy = view.segment(segment);
   const announcesLess = copy.scl !== NO_LSN && copy.scl < lsn && copy.holds(lsn) && !copy.lowered;
-  const reportsLess = !view.isVisible("store") && copy.collected < lsn &&
-    (announcesLess || (copy.sclAckedSinceRestart ?? lsn) < lsn);
+  const reportsLess = copy.hasUnsaid(lsn) ||
+    !view.isVisible("store") && (announcesLess || (copy.sclAckedSinceRestart ?? lsn) < lsn);
   return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !copy.isBehindHole(lsn) &&
-    !reportsLess && !(copy.hasUnsaid(lsn) && copy.collected < lsn);
+    !(reportsLess && copy.collected < lsn);
 }

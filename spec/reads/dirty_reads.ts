@@ -52,23 +52,12 @@ export function noteDirtyRead(view: View, event: EventOf<"read">): void {
     `a client has read the commit of ${seen.txn}, which the leader then lacked`;
 }
 
-/** Limit on the records outside the log of which it is remembered whose change they are. */
-const MAX_OFF_LOG = 4096;
-
-/** These records leave the log, or never get into it. */
-export function noteOffLog(view: View, records: Iterable<OffLogChange>): void {
-  if (!view.isVisible("read") && view.config.declares("read") !== undefined) return;
-  const { offLog } = view;
-  for (const { lsn, txn, page } of records) if (page !== undefined) offLog.push({ lsn, txn, page });
-  if (offLog.length > 2 * MAX_OFF_LOG) offLog.splice(0, offLog.length - MAX_OFF_LOG);
-}
-
 /** The commit of another transaction that a read shows, as of a point that is not in the log. */
 export function commitOffLog(view: View, read: EventOf<"read">): CommitRecord | undefined {
   const isOffLog = (lsn: Lsn) => view.terms?.isAbsent(lsn) || view.recoveries.annulling(lsn);
   if (!view.hasRecovered || !isOffLog(read.at)) return undefined;
-  const { txn } = changeSeenBy(view, read) ?? {};
-  if (txn === undefined || txn === read.txn || view.commits.isAsync(txn)) return undefined;
+  const { txn = "" } = changeSeenBy(view, read) ?? {};
+  if (txn === read.txn || view.commits.isAsync(txn)) return undefined;
   const { scn = NO_LSN } = view.commits.pastScnOf(txn) ?? {};
   return scn <= read.at && isOffLog(scn) ? { txn, scn } : undefined;
 }
