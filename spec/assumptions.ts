@@ -5,11 +5,12 @@
  * @module
  */
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
-import { HOLES, mayRestOnHoles, WRITE_VEPOCH } from "./doubts.ts";
+import { HOLES, mayRestOnHoles, PROPOSED_AGAIN, WRITE_VEPOCH } from "./doubts.ts";
 import { highestExposedVdl } from "./history.ts";
 import { type Invariant, listNames } from "./invariant.ts";
-import { highestPromised } from "./recovery/elections.ts";
-import { hasLsn, nameRecords, recordLike } from "./recovery/record_names.ts";
+import { highestPromised, repeatsEarlierTerm } from "./recovery/elections.ts";
+import { hasLsn, nameRecords } from "./recovery/record_names.ts";
+import { plainLsn } from "./recovery/terms.ts";
 import type { View } from "./view.ts";
 import { ownerOfScn } from "./writer/unproved_acks.ts";
 
@@ -86,6 +87,12 @@ export function missingWord(
   if (code === "C4" || code === "C6") {
     return "its client was cut off or timed out: then write `commit-unknown`";
   }
+  const { terms } = view;
+  if (
+    event.kind === "write" && event.txn && terms?.areUsed && repeatsEarlierTerm(view, terms, event)
+  ) {
+    return PROPOSED_AGAIN;
+  }
   if (mayRepeat(view, event)) return "logs overlap, as after a rotation: then give each line once";
   if (
     code === "D1" && event.kind === "commit-acked" && ownerOfScn(view, nameRecords(view, event))
@@ -107,7 +114,9 @@ export function missingWord(
     const mayBeReused = scn !== undefined && !view.isVisible("write") &&
       view.recoveries.annulling(scn);
     if (mayLackTerms && mayBeReused) return WRITE_TERMS;
-    if (scn! < view.commits.follows.get(txn)?.scn!) return "it changed nothing: then write `async`";
+    if (scn! < view.commits.follows.get(txn)?.scn!) {
+      return "it was first asked for before the trace, or changed nothing: then write `async`";
+    }
     if (scn === undefined || view.isDurable(scn) || view.commits.pastScnOf(txn)) return undefined;
     // A writer whose VDL has passed the commit did wait for it.
     if (scn <= view.points.vdl) return undefined;
@@ -128,13 +137,15 @@ function mayBeginInFailover(code: string, view: View, event: TraceEvent): boolea
     view.recoveries.vepoch === 0 && event.by !== view.lastWriteBy;
 }
 
-/** Does a line say again what one of the last has said? */
-function mayRepeat(view: View, recorded: TraceEvent): boolean {
-  const event = nameRecords(view, recorded);
+/** Does a line say again what an earlier one has said? */
+function mayRepeat(view: View, event: TraceEvent): boolean {
   if (event.kind === "commit-acked") {
-    return event.scn !== undefined && view.commits.recent.scnOf(event.txn) === event.scn;
+    const { txn, scn } = nameRecords(view, event);
+    return scn !== undefined && view.commits.recent.scnOf(txn) === scn;
   }
-  return recorded.kind === "write" && recordLike(view, recorded) !== undefined;
+  if (event.kind !== "write") return false;
+  const record = view.log.record(view.terms?.areUsed ? view.terms.nameOf(event.lsn) : event.lsn);
+  return record !== undefined && plainLsn(record.prev) === event.prev && record.txn === event.txn;
 }
 
 /** Does a transaction that was acknowledged commit again? */

@@ -14,7 +14,7 @@ import { mayLeadEarlierEpoch } from "./recovery/guesses.ts";
 import { areDisksShown, nameRecords } from "./recovery/record_names.ts";
 import { LSN_BITS } from "./recovery/terms.ts";
 import { showsSclsOnly } from "./segment/apply.ts";
-import { sideOf, type View } from "./view.ts";
+import type { View } from "./view.ts";
 import { ownerOfScn } from "./writer/unproved_acks.ts";
 
 /** The advice where the term of a record is not told. */
@@ -23,6 +23,10 @@ export const WRITE_VEPOCH = "then write the term of each record as its `vepoch`"
 /** The excuse where only SCLs are shown. */
 export const HOLES =
   "segments store records out of order, which no SCL shows: then record `store` or `ack`";
+
+/** The excuse where a record of an earlier term is written again. */
+export const PROPOSED_AGAIN =
+  "leaders propose old values again, as in Paxos: then record only the `store` lines of these";
 
 const DEPOSED_SENDER =
   "a segment was sent a record by a deposed leader: then record `store` with its `vepoch`";
@@ -95,7 +99,9 @@ function doubtOfTerms(code: string, view: View, event: TraceEvent): Doubt {
   const term = event.kind === "write" && mayLeadEarlierEpoch(view, event)
     ? terms!.election!.vepoch
     : 0;
+  const isOfLeader = event.kind === "write" || event.kind === "recovery";
   return () => {
+    if (isOfLeader && terms?.proposesAgain) return PROPOSED_AGAIN;
     // A record tells by itself what it leaves behind, whatever the epochs of requests are.
     const isGuessWeak = terms?.guesses.isContested || view.reading?.isAbandoned ||
       terms?.guesses.hasUnmatchedEpoch && event.kind !== "write" ||
@@ -104,12 +110,15 @@ function doubtOfTerms(code: string, view: View, event: TraceEvent): Doubt {
   };
 }
 
-/** Is a commit acknowledged again, where the other end of the connection records answers, too? */
+/** Is a commit acknowledged again by another node, and may one of the two be its client? */
 function mayRepeatAnswer(view: View, event: TraceEvent): boolean {
-  if (event.kind !== "commit-acked" || event.by === undefined) return false;
-  const { answeredBy, commits } = view;
-  return (commits.isAcked(event.txn) || commits.isAsync(event.txn)) &&
-    answeredBy[sideOf(view, event.by) === "server" ? "client" : "server"];
+  const { answeredBy, config, instances, lastWriteBy } = view;
+  const before = event.kind === "commit-acked" ? answeredBy.get(event.txn) : undefined;
+  if (before === undefined || event.by === undefined || event.by === before) return false;
+  const isOfStore = (node: string) =>
+    node === lastWriteBy || node === instances.writer || instances.isFormer(node) ||
+    config.wasSegment(node);
+  return !isOfStore(before) || !isOfStore(event.by);
 }
 
 /** A member that acknowledges later what seemed lost with a disk may have had it all the time. */

@@ -17,7 +17,7 @@ import {
 import { isLateEvent } from "./history.ts";
 import { type Invariant, type Needs, needsAreMet, type Violation } from "./invariant.ts";
 import { noteTerms } from "./recovery/elections.ts";
-import { hasLsn, isProposedAgain, nameRecords } from "./recovery/record_names.ts";
+import { hasLsn, nameRecords } from "./recovery/record_names.ts";
 import { readingWith } from "./recovery/readings.ts";
 import { View } from "./view.ts";
 import { EMPTY_SOURCE } from "./view_parts.ts";
@@ -181,9 +181,7 @@ export class TraceChecker {
     // A restore belongs to the volume that it is made of.
     const restored = event.kind === "restore" && this.#views.has(event.of) ? event.of : undefined;
     const volume = event.volume ?? restored;
-    const view = volume === undefined ? this.view : this.viewOf(volume);
-    if (event.kind === "write" && isProposedAgain(view, event)) return [];
-    if (volume !== undefined) return [view];
+    if (volume !== undefined) return [this.viewOf(volume)];
     if (this.#views.size === 0 || !KINDS_ABOUT_ALL_VOLUMES.has(event.kind)) return this.#ownView;
     return [this.view, ...this.#views.values()];
   }

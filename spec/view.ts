@@ -22,7 +22,7 @@ import type { BacktrackOutcome } from "./backtrack/view.ts";
 import type { CloneFamilies } from "./clones/view.ts";
 import type { FailoverChoice } from "./cluster/view.ts";
 import { Durability, pgclByScls } from "./quorum/durability.ts";
-import type { AnsweredPage, OffLogChange, SeenChange, SeenRecord } from "./reads/view.ts";
+import type { AnsweredPage, OffLog, SeenChange, SeenRecord } from "./reads/view.ts";
 import type { Takeover } from "./recovery/view.ts";
 import { EMPTY_SOURCE, ViewParts, type ViewSource } from "./view_parts.ts";
 import type { GroupLog, LogRecord } from "./writer/log.ts";
@@ -78,8 +78,8 @@ export class View extends ViewParts {
   undoneSeen: SeenRecord | undefined;
   /** The highest LSN read in a page whose transaction is unknown. */
   perhapsSeen: Lsn = NO_LSN;
-  /** The last changes of pages that left the log, or that a deposed writer made. */
-  readonly offLog: OffLogChange[] = [];
+  /** Undefined until a record leaves the log of a trace that may show reads. */
+  offLog: OffLog | undefined;
   /** The last commit that a client has read while the log lacked it. */
   seenOffLog: CommitRecord | undefined;
   /** Why something that a client has read may be lost, though no line is to blame. */
@@ -98,8 +98,8 @@ export class View extends ViewParts {
   lastWriteBy: string | undefined;
   /** Its first record since another node wrote one. */
   firstOfWriter: Lsn = NO_LSN;
-  /** Who has recorded acknowledgements of commits, as far as their lines tell. */
-  readonly answeredBy = { server: false, client: false };
+  /** The nodes that recorded the last acknowledgements, by transaction. */
+  readonly answeredBy = new Map<TxnId, string>();
   /** Has a writer that is a segment acknowledged a record to itself? */
   hasOwnAck = false;
   /** Undefined unless the last recovery names a node that may have replaced the writer. */
@@ -298,13 +298,6 @@ export function mayBeWriter(
   if (instances.mayWrite(node, config)) return true;
   if (instances.writer !== undefined || !config.wasSegment(node)) return false;
   return lastWriteBy === undefined ? terms?.areUsed === true : node === lastWriteBy;
-}
-
-/** Is a node known to be part of the store, or else taken for a client? */
-export function sideOf(view: View, node: string): "server" | "client" {
-  const { config, instances, lastWriteBy } = view;
-  const hasWritten = node === lastWriteBy || node === instances.writer || instances.isFormer(node);
-  return hasWritten || config.wasSegment(node) ? "server" : "client";
 }
 
 /** Is an instance known to be reachable and in service? A rebooting one is not. */

@@ -6,6 +6,7 @@
  */
 import {
   type Lsn,
+  maxLsn,
   meets,
   type Member,
   minLsn,
@@ -151,15 +152,18 @@ function lostByLowerScl(
 /** A segment that starts again may report less for a while. Once nothing is in flight, that is all it has. */
 function lostByRestarts(view: View, group: GroupConfig, upto: Lsn): LostRecord | undefined {
   const chain = view.log.chain(group.pg);
-  const lsn = chain?.endUpto(upto) ?? (view.config.size === 1 ? upto : NO_LSN);
+  const scls = group.segments.map((seg) => view.segment(seg).lowered?.to ?? view.segment(seg).scl);
+  const record = chain
+    ? firstAbove(view, chain, maxLsn(...scls), upto)
+    : view.config.size === 1 && new LogRecord({ lsn: upto, pg: group.pg, prev: NO_LSN, cpl: true });
+  if (!record || record.lsn > upto) return undefined;
+  const { lsn } = record;
   const had = group.members.filter(({ segment }) => mayHold(view, segment, lsn));
   const isGone = ({ segment, az }: Member) =>
     view.segment(segment).hasUnsaid(lsn) && !view.faults.isDown(segment, az);
   // Without a restart, an SCL that falls is found at its own line, or is merely an old report.
   const hasRestarted = ({ segment }: Member) => view.segment(segment).lowered!.isByRestart;
   if (!had.every(isGone) || !had.some(hasRestarted)) return undefined;
-  const record = view.log.record(lsn) ??
-    new LogRecord({ lsn, pg: group.pg, prev: NO_LSN, cpl: true });
   const why = "nothing is in flight any more, and the last SCL of each of them is below R";
   return { record, what: `The members of ${group.pg} have come back without`, why };
 }
@@ -543,8 +547,8 @@ export function electableWithout(
 function surelyHolds(view: View, segment: SegmentId, lsn: Lsn): boolean {
   const copy = view.segment(segment);
   const announcesLess = copy.scl !== NO_LSN && copy.scl < lsn && copy.holds(lsn) && !copy.lowered;
-  const reportsLess = copy.hasUnsaid(lsn) ||
-    !view.isVisible("store") && (announcesLess || (copy.sclAckedSinceRestart ?? lsn) < lsn);
+  const reportsLess = copy.hasUnsaid(lsn) || (copy.sclAckedSinceRestart ?? lsn) < lsn ||
+    announcesLess && !view.isVisible("store");
   return view.holds(segment, lsn) && !copy.merelyReports(lsn) && !copy.isBehindHole(lsn) &&
     !(reportsLess && copy.collected < lsn);
 }

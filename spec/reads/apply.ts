@@ -6,7 +6,7 @@
 import { type Lsn, maxLsn, NO_LSN, type PageId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import type { View } from "../view.ts";
-import { type OffLogChange, type SeenChange, withSeen } from "./view.ts";
+import { OffLog, type OffLogChange, type SeenChange, withSeen } from "./view.ts";
 
 export function applyRead(view: View, event: EventOf<"read">): void {
   cacheReplicaRead(view, event);
@@ -66,15 +66,10 @@ export function noteCutOfSeen(view: View, above: Lsn): void {
     "committed change of that page";
 }
 
-/** Limit on the records outside the log of which it is remembered whose change they are. */
-const MAX_OFF_LOG = 4096;
-
 /** These records leave the log, or never get into it. */
 export function noteOffLog(view: View, records: Iterable<OffLogChange>): void {
-  if (!view.isVisible("read") && view.config.declares("read") !== undefined) return;
-  const { offLog } = view;
-  for (const { lsn, txn, page } of records) if (page !== undefined) offLog.push({ lsn, txn, page });
-  if (offLog.length > 2 * MAX_OFF_LOG) offLog.splice(0, offLog.length - MAX_OFF_LOG);
+  if (view.config.declares("read") === false) return;
+  for (const record of records) (view.offLog ??= new OffLog()).add(record);
 }
 
 /** Limit on the seen records that are remembered. */

@@ -10,7 +10,6 @@ import { type EventChecks, type Finding, violation } from "../invariant.ts";
 import { LSN_BITS } from "../recovery/terms.ts";
 import type { View } from "../view.ts";
 import type { CommitRecord } from "../writer/view.ts";
-import type { OffLogChange } from "./view.ts";
 
 /** The checks of R7 on such reads, and on the answers that follow them. */
 export const DIRTY_READS: EventChecks = {
@@ -62,11 +61,13 @@ export function commitOffLog(view: View, read: EventOf<"read">): CommitRecord | 
   return scn <= read.at && isOffLog(scn) ? { txn, scn } : undefined;
 }
 
-/** The last change of the page that a read shows. */
-function changeSeenBy({ log, offLog }: View, { page, at, lsn }: EventOf<"read">) {
-  const isSeen = lsn === undefined
-    ? (change: OffLogChange) => change.lsn <= at && change.lsn >> LSN_BITS === at >> LSN_BITS
-    : (change: OffLogChange) => change.lsn === lsn;
-  return offLog.findLast((change) => change.page === page && isSeen(change)) ??
-    (lsn === undefined ? undefined : log.record(lsn));
+/** The last change of another transaction that a read shows. */
+function changeSeenBy({ log, offLog }: View, { page, at, lsn, txn }: EventOf<"read">) {
+  if (lsn !== undefined && !offLog?.byLsn.has(lsn)) return log.record(lsn);
+  let change = lsn === undefined ? offLog?.lastOfPage.get(page) : offLog!.byLsn.get(lsn);
+  while (change !== undefined && (change.lsn > at || change.txn === txn)) change = change.before;
+  // Another term may be that of another branch.
+  return change && (change.lsn === lsn || change.lsn >> LSN_BITS === at >> LSN_BITS)
+    ? change
+    : undefined;
 }

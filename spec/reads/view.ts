@@ -101,6 +101,26 @@ export interface OffLogChange {
   readonly lsn: Lsn;
   readonly txn?: TxnId | undefined;
   readonly page?: PageId | undefined;
+  /** The one of its page that left the log before it. */
+  readonly before?: OffLogChange | undefined;
+}
+
+/** Limit on such records that are remembered. */
+const MAX_OFF_LOG = 2 ** 16;
+
+/** The last records that left the log, or never got into it. */
+export class OffLog {
+  readonly byLsn: Map<Lsn, OffLogChange> = new Map();
+  readonly lastOfPage: Map<PageId | undefined, OffLogChange> = new Map();
+
+  add({ lsn, txn, page }: OffLogChange): void {
+    if (this.byLsn.size === MAX_OFF_LOG) {
+      for (const map of [this.byLsn, this.lastOfPage]) map.clear();
+    }
+    const change = { lsn, txn, before: page === undefined ? undefined : this.lastOfPage.get(page) };
+    this.byLsn.set(lsn, change);
+    this.lastOfPage.set(page, change);
+  }
 }
 
 /** A record that a client has seen. */

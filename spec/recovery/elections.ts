@@ -28,7 +28,7 @@ import {
   presentTerm,
   termIn,
 } from "./record_names.ts";
-import { type AbsentRecord, plainLsn, Terms } from "./terms.ts";
+import { type AbsentRecord, plainLsn, termBits, Terms } from "./terms.ts";
 
 // Whether the log has terms.
 
@@ -133,6 +133,22 @@ function noteLeader(view: View, event: EventOf<"write">): void {
   const own = ownEpochOf(view, terms, event);
   if (own === undefined) noteUntoldEpoch(view, terms, event);
   else noteOwnEpoch(view, terms, event, own);
+  terms.proposesAgain ||= event.commit === true && view.commits.isAcked(event.txn ?? "") &&
+    repeatsEarlierTerm(view, terms, event);
+}
+
+/** Has a record of an earlier term the LSN and the transaction of this one? */
+export function repeatsEarlierTerm(
+  { log }: View,
+  terms: Terms,
+  { lsn, txn }: EventOf<"write">,
+): boolean {
+  const term = termBits(terms.election?.vepoch ?? terms.vepoch);
+  return [
+    log.record(terms.nameOf(lsn)),
+    ...terms.absentAt(lsn).map((name) => terms.absent(name)!.record),
+  ]
+    .some((record) => record !== undefined && record.txn === txn && record.lsn < term);
 }
 
 /** The terms of the log, if it is known to have some, or this record shows that it has. */
@@ -485,7 +501,7 @@ export function beginTerm(view: View, { vepoch, from, by, responders }: EventOf<
 /** A record that a writer adds to a log which the present leader does not have. */
 export function absentRecord(event: EventOf<"write">): AbsentRecord {
   const { lsn, pg, prev, vprev = prev, page, cpl = false, commit, txn } = event;
-  const facts = { lsn, pg, prev, cpl, commits: commit ? txn : undefined };
+  const facts = { lsn, pg, prev, cpl, txn, commits: commit ? txn : undefined };
   // L7 does not judge a deposed writer, whose links could otherwise form a circle.
   const before = vprev < lsn && plainLsn(vprev) < plainLsn(lsn) ? vprev : NO_LSN;
   return { record: new LogRecord(facts, page), before, holders: new Set() };

@@ -8,7 +8,6 @@ import { type Lsn, maxLsn, NO_LSN, type SegmentId, type TxnId } from "../../mode
 import { allFieldsOf, type EventOf, KINDS, type TraceEvent } from "../../traces/mod.ts";
 import { isFromFormerWriter } from "../history.ts";
 import type { View } from "../view.ts";
-import type { LogRecord } from "../writer/log.ts";
 import { chooseRecord } from "./readings.ts";
 import { LSN_BITS, plainLsn, termBits, type Terms } from "./terms.ts";
 
@@ -81,14 +80,23 @@ function namerOf(view: View, terms: Terms, event: TraceEvent): Namer {
   }
 }
 
-/** A deposed leader reads pages of its own log, until it comes back as a replica. */
+/** A deposed leader reads pages of its own log, until it follows the present one. */
 function recordOfOldReader(view: View, event: TraceEvent, lsn: Lsn): Lsn | undefined {
   if (event.kind !== "read") return undefined;
   const terms = view.terms!;
   const { instance = event.by } = event;
-  const mayLead = instance !== undefined && !view.cluster.replicas.has(instance);
-  const { vepoch = mayLead ? terms.formerEpochOf(instance, false) : undefined } = event;
+  const isBehind = instance !== undefined && !mayHaveCaughtUp(view, instance, event);
+  const { vepoch = isBehind ? terms.formerEpochOf(instance, false) : undefined } = event;
   return terms.absentAt(lsn).find((name) => name === terms.nameIn(vepoch ?? terms.vepoch, lsn));
+}
+
+/** Is a node a replica now, or a segment whose answer fits the present log, which it may have got? */
+function mayHaveCaughtUp(view: View, node: string, { page, at, lsn }: EventOf<"read">): boolean {
+  if (view.cluster.replicas.has(node)) return true;
+  const record = view.log.record(view.terms!.nameOf(lsn ?? at));
+  const fits = record !== undefined && (lsn === undefined || (record.page ?? page) === page);
+  return fits && view.config.wasSegment(node) &&
+    (!view.isVisible("store") || view.holds(node, record.lsn));
 }
 
 /** May the `vepoch` of a line be the term of an old record that the present leader passes on? */
@@ -101,21 +109,6 @@ export function isTermOfRecord({ terms }: View, event: TraceEvent): boolean {
 /** The record of the present leader with an LSN, or else the last that was set aside. */
 export function likeliestRecord(view: View, terms: Terms, lsn: Lsn): Lsn {
   return isInLog(view, terms.nameOf(lsn)) ? terms.nameOf(lsn) : anyNameOf(terms, lsn);
-}
-
-/** The record of the present log that has the LSN, the link and the transaction of this one. */
-export function recordLike({ log, terms }: View, write: EventOf<"write">): LogRecord | undefined {
-  const record = log.record(terms?.areUsed ? terms.nameOf(write.lsn) : write.lsn);
-  const isAlike = record !== undefined && plainLsn(record.prev) === write.prev &&
-    record.pg === write.pg && record.txn === write.txn;
-  return isAlike ? record : undefined;
-}
-
-/** A leader of Paxos proposes again, in its own term, what may have been chosen. That is no new record. */
-export function isProposedAgain(view: View, event: EventOf<"write">): boolean {
-  if (!view.terms?.areUsed || event.vepoch === undefined || !event.commit) return false;
-  const record = recordLike(view, event);
-  return record?.commits !== undefined && record.lsn >> LSN_BITS < event.vepoch && event.vepoch > 1;
 }
 
 /** Does the present leader have the record? */

@@ -132,6 +132,8 @@ export class Terms {
   /** The points that each node has announced under the present leader. */
   readonly announced = new AnnouncedPoints();
   readonly guesses: Guesses = new Guesses();
+  /** Has a leader written an acknowledged commit again, at its old LSN? Those of Paxos do. */
+  proposesAgain = false;
   /** Has a line told of another leader than the first? */
   hasLeaderChanged = false;
   /** Commits on other branches than an acknowledged one, whatever their terms. */

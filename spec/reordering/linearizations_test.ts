@@ -260,7 +260,7 @@ const CASES: readonly {
   {
     it: "two nodes answer one commit, each the second one in some order",
     code: "C3",
-    lines: ["commit-acked txn=t1 by=u1", "commit-acked txn=t1 by=u2"],
+    lines: ["commit-acked txn=t1 by=a1", "commit-acked txn=t1 by=b1"],
     says: { none: /acknowledged a second time/ },
   },
   {

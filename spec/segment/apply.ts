@@ -10,6 +10,7 @@ import { MAX_INDEX, termIn } from "../recovery/record_names.ts";
 import { countUnwritten } from "../forgetting.ts";
 import type { View } from "../view.ts";
 import { noteAckAboveGap } from "../writer/unproved_acks.ts";
+import type { LoweredScl } from "./view.ts";
 
 /** A record is in the memory of a segment. Only a `store` or an SCL takes it out of that queue. */
 export function applyReceive(view: View, { seg, lsn }: EventOf<"receive">): void {
@@ -54,10 +55,12 @@ function confirmedBy(view: View, seg: SegmentId, scl: Lsn): Lsn {
 }
 
 function noteBehindStart(view: View, seg: SegmentId, scl: Lsn): void {
-  if (view.writes > 0 && scl < view.log.start) {
+  const isEarly = view.writes > 0 && scl < view.log.start;
+  if (isEarly && scl < (view.chainOf(seg)?.start ?? NO_LSN)) {
     view.behindStart.add(seg);
     // It was behind at the last answer, too.
-    if (view.commits.lastAcked) noteAckAboveGap(view, view.commits.lastAcked);
+    const { lastAcked } = view.commits;
+    if (lastAcked) noteAckAboveGap(view, lastAcked, view.config.groupOf(seg)!.pg);
   } else if (view.behindStart.size > 0) view.behindStart.delete(seg);
 }
 
@@ -92,9 +95,16 @@ export function applyStore(view: View, event: EventOf<"store" | "gossip">): void
     !copy.incoming.has(lsn);
   copy.store(lsn, !isFromNowhere);
   view.reportedScls.add(seg, lsn);
+  if (copy.lowered !== undefined && continuesScl(view, lsn, copy.lowered)) copy.confirm(lsn);
   // It may have filled its gap.
   if (view.behindStart.size > 0 && lsn <= view.log.start) view.behindStart.delete(seg);
   if (view.writes === 0) countUnwritten(view);
+}
+
+/** Is a record the next after an SCL that fell? Without its `write`, any may be that it had before. */
+function continuesScl({ log }: View, lsn: Lsn, { from, to }: LoweredScl): boolean {
+  const record = log.record(lsn);
+  return record === undefined ? lsn <= from : record.prev <= to;
 }
 
 /** The writer has heard that a segment has a record, and every one up to an SCL. */

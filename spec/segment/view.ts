@@ -141,7 +141,7 @@ export const UNSEEN_SEGMENT: SegmentFacts = {
 };
 
 /** An SCL below what its segment had confirmed. */
-interface LoweredScl {
+export interface LoweredScl {
   /** The most that it had confirmed. */
   readonly from: Lsn;
   /** That SCL, or what it has confirmed since. */
@@ -346,7 +346,6 @@ export class SegmentView {
     if (isSent && this.#refill && lsn <= this.#refill.from) this.#refill.records.add(lsn);
     if (this.incoming.size > 0) this.incoming.delete(lsn);
     this.lost?.delete(lsn);
-    this.confirm(lsn);
   }
 
   /** It took the blocks of a peer: all up to a point is in them, and no older version is there. */

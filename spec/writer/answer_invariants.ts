@@ -62,7 +62,7 @@ function checkOneAnswer(view: View, txn: TxnId, answer: string): Finding {
   }
   if (!view.isVisible("commit-requested") || commits.isRequested(txn)) return 1;
   // It may have been asked for before the trace begins.
-  if (view.mayStartInMiddle) return 1;
+  if (view.mayStartInMiddle && !commits.follows.has(txn)) return 1;
   return violation("txn")`
     ${txn} is ${answer}, but nobody asked for its commit
     given: the trace shows requests, and none for ${txn}

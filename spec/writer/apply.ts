@@ -7,17 +7,16 @@ import type { TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { invalidRangeAt } from "../history.ts";
 import { withoutSeen } from "../reads/view.ts";
-import { sideOf, type View } from "../view.ts";
+import type { View } from "../view.ts";
 import { noteUnprovedAck } from "./unproved_acks.ts";
 
-/** Limit on the transactions without an answer of which it is remembered what they follow. */
-const MAX_FOLLOWERS = 2 ** 16;
+/** Limit on the transactions of which it is remembered what they follow, or who answered them. */
+const MAX_REMEMBERED = 2 ** 14;
 
 /** A transaction has no commit record yet. */
 function noteStart(view: View, txn: TxnId): void {
   const { follows, lastAcked } = view.commits;
-  if (view.isVisible("write")) return;
-  if (follows.size === MAX_FOLLOWERS) follows.clear();
+  if (follows.size === MAX_REMEMBERED) follows.clear();
   follows.set(txn, lastAcked);
 }
 
@@ -29,7 +28,9 @@ export function applyBegin(view: View, { txn, by }: EventOf<"begin">): void {
 
 export function applyRequest(view: View, { txn, scn, by }: EventOf<"commit-requested">): void {
   // A request that is sent again, or that names its SCN, may come long after its record.
-  if (scn === undefined && !view.commits.isRequested(txn)) noteStart(view, txn);
+  if (scn === undefined && !view.isVisible("write") && !view.commits.isRequested(txn)) {
+    noteStart(view, txn);
+  }
   view.commits.requested(txn, scn, by);
   // A node that sends a request is up, even if the trace showed no restart.
   if (by !== undefined) view.faults.crashed.delete(by);
@@ -38,7 +39,8 @@ export function applyRequest(view: View, { txn, scn, by }: EventOf<"commit-reque
 export function applyCommit(view: View, event: EventOf<"commit-acked">): void {
   const { commits } = view;
   const { txn, scn = commits.scnOf(txn), async, by } = event;
-  if (by !== undefined) view.answeredBy[sideOf(view, by)] = true;
+  if (view.answeredBy.size === MAX_REMEMBERED) view.answeredBy.clear();
+  if (by !== undefined) view.answeredBy.set(txn, by);
   if (commits.follows.size > 0) commits.follows.delete(txn);
   commits.areNamedAlike ||= view.writes > 0 && scn !== undefined &&
     view.log.record(scn)?.commits === txn;

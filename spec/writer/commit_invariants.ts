@@ -313,7 +313,7 @@ function checkAckSurvivesLoss(view: View, event: EventOf<"commit-acked">): Findi
   const owner = ownerOfScn(view, event);
   if (owner !== undefined) {
     return violation("scn")`
-      ${txn} is acknowledged with SCN ${scn}, which is the commit record of ${owner}
+      ${txn} is acknowledged with SCN ${scn}, which is a record of ${owner}
       given: the trace shows the records that are written, and none commits ${txn}
       so: what ${txn} committed is not in the volume
       so: the client of ${txn} was told that its commit is durable`;

@@ -9,7 +9,7 @@ import { hasOldCommit } from "../forgetting.ts";
 import { defineInvariant, type Finding, type Violation, violation } from "../invariant.ts";
 import { lsnText } from "../lsn_text.ts";
 import { areWriteQuorumsInReach, isWriterGone, type View } from "../view.ts";
-import type { Transaction, Undo } from "./transactions.ts";
+import { Transaction, type Undo } from "./transactions.ts";
 
 /** After a crash the log holds durable changes of transactions that nobody committed. */
 export const uncommittedChangesAreUndone = defineInvariant({
@@ -39,8 +39,6 @@ export const uncommittedChangesAreUndone = defineInvariant({
   write(view, event) {
     if (event.undoes === undefined) return 0;
     view.followUndo();
-    // The view still has the log of the leader before, and what that one undid.
-    if (view.terms?.election !== undefined) return 0;
     const { transactions } = view;
     const { lsn, undoes } = event;
     // The changes of a transaction that is under way are known, however old their records are.
@@ -51,11 +49,11 @@ export const uncommittedChangesAreUndone = defineInvariant({
       return undoneAfterCommit(txn!, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, undoes);
     }
     if (txn === undefined) return 0;
-    const known = transactions.get(txn);
+    const known = transactionOfWriter(view, txn);
     if (known?.commit !== undefined || hasOldCommit(view, txn)) {
       return undoneAfterCommit(txn, `LSN ${lsn} undoes LSN ${undoes} of ${txn}`, known?.commit);
     }
-    if (undoes <= view.log.start) return checkEarlyUndo(view, { ...event, txn, undoes });
+    if (undoes <= view.log.start) return checkEarlyUndo(view, known, { ...event, txn, undoes });
     if (known === undefined) return 0;
     if (event.txn !== undefined && event.txn !== txn) {
       return violation("undoes")`
@@ -66,7 +64,7 @@ export const uncommittedChangesAreUndone = defineInvariant({
     }
     // A new writer may begin a rollback again.
     const undone = known.change(undoes)?.undone;
-    if (undone !== undefined && undone > view.log.annulled) {
+    if (undone !== undefined && isOfThisWriter(view, undone)) {
       return violation("undoes")`
         LSN ${lsn} undoes LSN ${undoes} of ${txn} a second time
         given: LSN ${undone} has undone LSN ${undoes}, and no recovery came since
@@ -98,6 +96,19 @@ export const uncommittedChangesAreUndone = defineInvariant({
   end: (view) => view.isVisible("rolled-back") ? checkAllUndone(view) : 0,
 });
 
+/** The first record of a leader is judged while the view still has the log of the one before. */
+function transactionOfWriter({ terms, transactions }: View, txn: TxnId): Transaction | undefined {
+  const known = transactions.get(txn);
+  if (known === undefined || terms?.election === undefined) return known;
+  const kept = new Transaction(known.facts());
+  kept.cut(terms.forkOf(terms.election.from));
+  return kept;
+}
+
+function isOfThisWriter({ log, terms }: View, lsn: Lsn): boolean {
+  return lsn > log.annulled && terms?.election === undefined;
+}
+
 /**
  * Transactions may be undone side by side, and so may the pages of one. Where no page is recorded, all
  * that a transaction changes may be in one.
@@ -117,13 +128,14 @@ function checkUndoGoesBackwards(
 }
 
 /** A change from before the trace is one of the page that its compensation record names. */
-function checkEarlyUndo({ transactions, log }: View, undo: Undo): Finding {
+function checkEarlyUndo(view: View, known: Transaction | undefined, undo: Undo): Finding {
+  const { transactions } = view;
   const { lsn, txn, undoes, page } = undo;
   if (transactions.tellsPages && page === undefined) return 0;
-  const later = transactions.get(txn)?.lastLeft(page);
+  const later = known?.lastLeft(page);
   if (later !== undefined) return undoneTooEarly(undo, later);
   const last = transactions.earlyUndos.get(`${txn} ${page}`);
-  if (last === undefined || last.lsn <= log.annulled || undoes < last.undoes) return 0;
+  if (last === undefined || !isOfThisWriter(view, last.lsn) || undoes < last.undoes) return 0;
   return violation("undoes")`
     LSN ${lsn} undoes LSN ${undoes} of ${txn} after LSN ${last.undoes}
     given: LSN ${last.lsn} has undone LSN ${last.undoes}, and no recovery came since

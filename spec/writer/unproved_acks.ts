@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type SegmentId, type TxnId } from "../../model/basics.ts";
+import { type Lsn, NO_LSN, type PgId, type SegmentId, type TxnId } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { isBehindStart, knownScl } from "../quorum/durability.ts";
 import type { View } from "../view.ts";
@@ -41,14 +41,16 @@ function isSilent(view: View, segment: SegmentId, lsn: Lsn): boolean {
     !hasStoredLessOnly(view, segment, lsn);
 }
 
-/** The other transaction whose commit record an answer names, if the log has none of its own. */
+/** The other transaction whose record an answer names, if the log has none of its own. */
 export function ownerOfScn(
   { commits, log }: View,
   { txn, scn }: EventOf<"commit-acked">,
 ): TxnId | undefined {
   const own = commits.scnOf(txn);
   if (scn === undefined || own !== undefined && log.record(own)?.commits === txn) return undefined;
-  const owner = log.record(scn)?.commits;
+  const record = log.record(scn);
+  // Where no commit record is marked, a change may be the last that its transaction had to wait for.
+  const owner = commits.areNamedAlike ? record?.txn : record?.commits;
   return owner === txn || commits.forgottenScnOf(txn) !== undefined ? undefined : owner;
 }
 
@@ -63,7 +65,8 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
       commits.whyDoubted ??= `${txn} is acknowledged while no \`write\` shows its commit record`;
     }
     noteAckOfEarlierRecord(view, { txn, scn });
-    return view.behindStart.size > 0 ? noteAckAboveGap(view, { txn, scn }) : undefined;
+    const record = view.behindStart.size > 0 ? view.log.record(scn) : undefined;
+    return record && noteAckAboveGap(view, { txn, scn }, record.pg);
   }
   if (view.hasRecovered && view.recoveries.annulling(scn) !== undefined) {
     commits.whyDoubted ??=
@@ -88,22 +91,16 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
       "reported no SCL yet: begin the trace with the `scl` of each segment";
 }
 
-/** A commit needs the records from before the trace, too. */
-export function noteAckAboveGap(view: View, { txn, scn }: CommitRecord): void {
-  const group = view.config.groups.find((group) => {
-    const behind = group.segments.filter((seg) =>
-      isBehindStart(view, seg) && !view.segment(seg).beganEmpty
-    );
-    if (behind.length === 0) return false;
-    const chain = view.log.chain(group.pg)!;
-    const last = chain.endUpto(scn) ?? chain.start;
-    return !group.isWriteQuorum((seg) =>
-      !behind.includes(seg) && (last <= chain.start || view.everHeld(seg, last))
-    );
-  });
-  if (group === undefined) return;
-  view.commits.whyDoubted ??=
-    `${txn} is acknowledged while too many segments of group ${group.pg} ` +
+/** A commit needs the records that a group had before the trace, too. */
+export function noteAckAboveGap(view: View, { txn, scn }: CommitRecord, pg: PgId): void {
+  const [group, chain] = [view.config.group(pg), view.log.chain(pg)!];
+  const isBehind = (seg: SegmentId) => isBehindStart(view, seg) && !view.segment(seg).beganEmpty;
+  if (!group?.segments.some(isBehind)) return;
+  const last = chain.endUpto(scn) ?? chain.start;
+  const hasAll = (seg: SegmentId) =>
+    !isBehind(seg) && (last <= chain.start || view.everHeld(seg, last));
+  if (group.isWriteQuorum(hasAll)) return;
+  view.commits.whyDoubted ??= `${txn} is acknowledged while too many segments of group ${pg} ` +
     "report an SCL below the first `write`";
 }
 

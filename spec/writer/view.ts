@@ -289,7 +289,7 @@ export class Commits {
   readonly clients: Set<string> = new Set();
   /** The one with the highest SCN of those that were acknowledged and must still be there. */
   lastAcked: CommitRecord | undefined;
-  /** Where no `write` is shown: what `lastAcked` was when each open transaction began, or asked. */
+  /** What `lastAcked` was when each open transaction began or, where no `write` is shown, asked. */
   readonly follows = new Map<TxnId, CommitRecord | undefined>();
   /** Was a transaction acknowledged under the name that its commit record has? */
   areNamedAlike = false;
