@@ -105,7 +105,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
     if (mayBeUndone && view.branches.write(event)) discardUndone(view);
     const commits = commit ? txn : undefined;
     // The link within one of several groups does not tell what the others had before the trace.
-    const before = vprev ?? (view.log.isStarted || view.config.size < 2 ? prev : lsn - 1n);
+    const before = vprev ?? (view.log.isStarted || !prev || view.config.size < 2 ? prev : lsn - 1n);
     view.log.append({ lsn, pg, prev, cpl, txn, commits }, page, before);
     if (page !== undefined && view.isVisible("geometry-epoch")) view.geometry.pages.set(page, pg);
     view.log.mtrs.take(mtr, cpl);

@@ -6,6 +6,7 @@
  */
 import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
 import type { TraceEvent } from "../traces/mod.ts";
+import { invalidRangeAt } from "./history.ts";
 import type { Invariant } from "./invariant.ts";
 import { unseenRecord } from "./quorum/durability.ts";
 import { commitOffLog } from "./reads/dirty_reads.ts";
@@ -58,38 +59,70 @@ export type Doubt = () => string | undefined;
 
 /** What speaks against a violation by this event, now or once later lines are known. */
 export function doubtAbout(invariant: Invariant, view: View, event: TraceEvent): Doubt {
+  const known = doubtForGood(invariant, view, event);
+  if (known !== undefined) return () => known;
+  const doubts = [
+    doubtOfAsync,
+    doubtOfNames,
+    doubtOfLateAck,
+    doubtOfOwnCopy,
+    doubtOfPaxos,
+    doubtOfTerms,
+  ]
+    .flatMap((doubtOf) => doubtOf(invariant.code, view, event) ?? []);
+  return () => doubts.values().map((doubt) => doubt()).find(Boolean);
+}
+
+/** A doubt that no later line can settle. */
+function doubtForGood(invariant: Invariant, view: View, event: TraceEvent): string | undefined {
   const { code } = invariant;
   const { terms, config: { unseen } } = view;
   if (unseen.length > 0 && mayRestOnUnseen(invariant, view, event)) {
-    return () =>
-      `${unseen.join(" or ")} did what is missing: the trace shows nothing of ${
-        unseen.length > 1 ? "them" : "it"
-      }`;
+    const whom = unseen.length > 1 ? "them" : "it";
+    return `${unseen.join(" or ")} did what is missing: the trace shows nothing of ${whom}`;
   }
-  if (code === "C3" && mayRepeatAnswer(view, event)) return () => BOTH_SIDES;
-  if (code === "R7" && event.kind === "read") {
-    const { txn } = commitOffLog(view, nameRecords(view, event))!;
-    const doubt = doubtOfTerms(code, view, event);
-    return () =>
-      view.commits.isAsync(txn) ? `${txn} waited for no copy, as a later line says` : doubt();
-  }
-  if (
-    code === "D1" && event.kind === "commit-acked" && ownerOfScn(view, nameRecords(view, event))
-  ) {
-    const doubt = doubtOfTerms(code, view, event);
-    return () => view.commits.areNamedAlike ? doubt() : OTHER_NAMES;
-  }
+  if (code === "C3" && mayRepeatAnswer(view, event)) return BOTH_SIDES;
   // A store that streams its log leaves no holes: its SCLs are repeated by whoever polls them.
   const isLikeAurora = view.config.lal !== undefined ||
     KINDS_OF_AURORA.some((kind) => view.isVisible(kind));
-  if (isLikeAurora && mayRestOnHoles(code, view, event)) return () => HOLES;
+  if (isLikeAurora && mayRestOnHoles(code, view, event)) return HOLES;
   const isOfSegment = OF_ONE_SEGMENT.includes(code) ? "seg" in event : event.kind === "scl";
-  if (isOfSegment && terms?.guesses.ofSegments.size) return () => DEPOSED_SENDER;
-  if (OF_QUORUMS.includes(code) && mayRestOnMismatch(view, event)) return () => DEPOSED_SENDER;
-  if (event.kind === "disk-loss" && !areDisksShown(view)) return doubtOfLateAck(view, event.node);
-  const needsOwnCopy = OF_QUORUMS.includes(code) && mayRestOnOwnCopy(view, event);
-  const doubt = doubtOfTerms(code, view, event);
-  return () => needsOwnCopy && !view.hasOwnAck ? OWN_COPY : doubt();
+  if (isOfSegment && terms?.guesses.ofSegments.size) return DEPOSED_SENDER;
+  return OF_QUORUMS.includes(code) && mayRestOnMismatch(view, event) ? DEPOSED_SENDER : undefined;
+}
+
+/** The answer to a commit that was read may yet say that it promised nothing. */
+function doubtOfAsync(code: string, view: View, event: TraceEvent): Doubt | undefined {
+  if (code !== "R7" || event.kind !== "read") return undefined;
+  const { txn = "" } = commitOffLog(view, nameRecords(view, event)) ?? {};
+  return () =>
+    view.commits.isAsync(txn) ? `${txn} waited for no copy, as a later line says` : undefined;
+}
+
+/** Until an answer names the transaction of its record, the two may be named in different ways. */
+function doubtOfNames(code: string, view: View, event: TraceEvent): Doubt | undefined {
+  if (code !== "D1" || event.kind !== "commit-acked") return undefined;
+  if (ownerOfScn(view, nameRecords(view, event)) === undefined) return undefined;
+  return () => view.commits.areNamedAlike ? undefined : OTHER_NAMES;
+}
+
+/** A writer that is a member may yet show that it acknowledges records to itself. */
+function doubtOfOwnCopy(code: string, view: View, event: TraceEvent): Doubt | undefined {
+  if (!OF_QUORUMS.includes(code) || event.kind === "read") return undefined;
+  if (!mayRestOnOwnCopy(view, event)) return undefined;
+  return () => view.hasOwnAck ? undefined : OWN_COPY;
+}
+
+/** A leader that leaves the last commit behind, or writes one twice, may be proposing it again. */
+function doubtOfPaxos(
+  code: string,
+  { commits, terms }: View,
+  event: TraceEvent,
+): Doubt | undefined {
+  if (!terms?.areUsed || event.kind !== "write" && event.kind !== "recovery") return undefined;
+  const own = event.kind === "write" && code !== "D1" && code !== "R7" ? event.txn : undefined;
+  const txn = own ?? commits.lastAcked?.txn ?? "";
+  return () => terms.proposedAgain.has(txn) ? PROPOSED_AGAIN : undefined;
 }
 
 /** What speaks against the terms that were guessed. */
@@ -99,9 +132,7 @@ function doubtOfTerms(code: string, view: View, event: TraceEvent): Doubt {
   const term = event.kind === "write" && mayLeadEarlierEpoch(view, event)
     ? terms!.election!.vepoch
     : 0;
-  const isOfLeader = event.kind === "write" || event.kind === "recovery";
   return () => {
-    if (isOfLeader && terms?.proposesAgain) return PROPOSED_AGAIN;
     // A record tells by itself what it leaves behind, whatever the epochs of requests are.
     const isGuessWeak = terms?.guesses.isContested || view.reading?.isAbandoned ||
       terms?.guesses.hasUnmatchedEpoch && event.kind !== "write" ||
@@ -122,21 +153,21 @@ function mayRepeatAnswer(view: View, event: TraceEvent): boolean {
 }
 
 /** A member that acknowledges later what seemed lost with a disk may have had it all the time. */
-function doubtOfLateAck(view: View, lost: SegmentId): Doubt {
+function doubtOfLateAck(_code: string, view: View, event: TraceEvent): Doubt | undefined {
+  if (event.kind !== "disk-loss" || areDisksShown(view)) return undefined;
   const upto = highestPromised(view);
-  const hasReported = (seg: SegmentId) => view.reportedScls.highestReported(seg)! >= upto;
-  const others = view.config.groupOf(lost)?.segments.filter((seg) => seg !== lost) ?? [];
-  const [lacking, behind] = [
-    others.filter((seg) => !view.holds(seg, upto)),
-    others.filter((seg) => !hasReported(seg)),
-  ];
+  const hasRecord = (seg: SegmentId) => view.everHeld(seg, upto);
+  const hasScl = (seg: SegmentId) => (view.reportedScls.highestReported(seg) ?? NO_LSN) >= upto;
+  const others = view.config.groupOf(event.node)?.segments.filter((seg) => seg !== event.node) ??
+    [];
+  const lacking = others.filter((seg) => !hasRecord(seg));
+  const behind = others.filter((seg) => !hasScl(seg));
   return () => {
-    const late = [
-      ...lacking.filter((seg) => view.everHeld(seg, upto)),
-      ...behind.filter(hasReported),
-    ]
+    const late = [...lacking.filter(hasRecord), ...behind.filter(hasScl)]
       .find((seg) => !view.segment(seg).beganEmpty);
-    return late && `${late} had stored what it acknowledged later: then record \`store\``;
+    // What it acknowledges after an election may be another record.
+    if (late === undefined || invalidRangeAt(view, upto) !== undefined) return undefined;
+    return `${late} had stored what it acknowledged later: then record \`store\``;
   };
 }
 

@@ -6,7 +6,7 @@
  */
 import type { EventKind, TraceEvent } from "../traces/mod.ts";
 import { applyEvent } from "./apply.ts";
-import { assumptionsOf, missingWord } from "./assumptions.ts";
+import { assumptionsOf } from "./assumptions.ts";
 import { type Doubt, doubtAbout } from "./doubts.ts";
 import {
   ELECTED_TOO_FAR_BACK,
@@ -14,6 +14,7 @@ import {
   ONLY_OLD_RECORDS,
   restsOnForgotten,
 } from "./forgetting.ts";
+import { hintAt } from "./hints.ts";
 import { isLateEvent } from "./history.ts";
 import { type Invariant, type Needs, needsAreMet, type Violation } from "./invariant.ts";
 import { noteTerms } from "./recovery/elections.ts";
@@ -65,9 +66,24 @@ interface InvariantResult {
   violations: number;
   /** Did a check ask for a record that is forgotten? */
   hasMissedRecords: boolean;
-  found?: FirstViolation;
-  /** May that one be no violation after all? */
-  doubt?: Doubt | undefined;
+  /** Its first violations: a later line may put one in doubt, and the next then stands. */
+  suspects: Suspect[];
+}
+
+interface Suspect {
+  readonly found: FirstViolation;
+  /** May it be no violation after all? */
+  readonly doubt: Doubt | undefined;
+}
+
+/** Beyond so many violations of one invariant, only one is kept that would be the first to stand. */
+const MAX_SUSPECTS = 4;
+
+const stands = ({ doubt }: Suspect) => doubt?.() === undefined;
+
+/** The first violation that stands, or else the first of all. */
+function firstOf({ suspects }: InvariantResult): Suspect | undefined {
+  return suspects.find(stands) ?? suspects[0];
 }
 
 /** Checks invariants on a trace, event by event. */
@@ -78,8 +94,8 @@ export class TraceChecker {
   checks = 0;
   readonly #ownView: readonly View[];
   readonly #results: readonly InvariantResult[];
-  /** In the order of the lines that violate them. */
-  readonly #violated = new Set<InvariantResult>();
+  /** The suspects of all invariants, in the order in which they were found. */
+  readonly #suspects: { readonly result: InvariantResult; readonly suspect: Suspect }[] = [];
   /** Events that name a volume have a view each. */
   readonly #views = new Map<string, View>();
   /** Did a volume that was deleted since have a record that ends a mini-transaction? */
@@ -103,6 +119,7 @@ export class TraceChecker {
       checks: 0,
       violations: 0,
       hasMissedRecords: false,
+      suspects: [],
     }));
     this.#byKind = this.#resultsByKind();
   }
@@ -217,21 +234,23 @@ export class TraceChecker {
 
   /** The first violation of each invariant that the trace can show so far, in the order of lines. */
   get violations(): readonly FirstViolation[] {
-    return this.#shownViolated().flatMap(({ found, doubt }) => doubt?.() ? [] : found!);
+    return this.#firstSuspects().filter(stands).map(({ found }) => found);
   }
 
   /** The invariants that are violated unless something unrecorded sets them right: why, by code. */
   get doubts(): ReadonlyMap<string, string> {
     return new Map(
-      this.#shownViolated().flatMap((result) => {
-        const why = doubtText(result);
-        return why === undefined ? [] : [[result.invariant.code, why]];
+      this.#firstSuspects().flatMap((suspect) => {
+        const why = doubtText(suspect);
+        return why === undefined ? [] : [[suspect.found.invariant.code, why]];
       }),
     );
   }
 
-  #shownViolated(): InvariantResult[] {
-    return [...this.#violated].filter(({ invariant }) => this.#lacking(invariant).length === 0);
+  #firstSuspects(): Suspect[] {
+    return this.#suspects.flatMap(({ result, suspect }) =>
+      suspect === firstOf(result) && this.#lacking(result.invariant).length === 0 ? suspect : []
+    );
   }
 
   /** The verdicts, in the order of the invariants. */
@@ -257,17 +276,22 @@ export class TraceChecker {
         this.checks += finding;
       } else {
         result.violations++;
-        if (result.found !== undefined && !result.doubt?.()) continue;
-        const doubt = finding.needsNoTerms ? undefined : doubtAbout(invariant, view, event);
-        if (result.found !== undefined && doubt?.()) continue;
-        const unless = finding.needsNoTerms ? undefined : missingWord(invariant, view, event);
-        result.found = { invariant, line, event, violation: finding, ...unless && { unless } };
-        result.doubt = doubt;
-        this.#violated.delete(result);
-        this.#violated.add(result);
+        this.#suspect(result, view, { invariant, line, event, violation: finding });
       }
     }
     if (view.terms?.isInDoubt) this.#beginDoubt();
+  }
+
+  #suspect(result: InvariantResult, view: View, found: FirstViolation): void {
+    const { invariant, event, violation: { needsNoTerms } } = found;
+    const isFull = result.suspects.length >= MAX_SUSPECTS;
+    if (isFull && result.suspects.some(stands)) return;
+    const doubt = needsNoTerms ? undefined : doubtAbout(invariant, view, event);
+    if (isFull && doubt?.()) return;
+    const unless = needsNoTerms ? undefined : hintAt(invariant, view, event);
+    const suspect = { found: { ...found, ...unless && { unless } }, doubt };
+    result.suspects.push(suspect);
+    this.#suspects.push({ result, suspect });
   }
 
   /**
@@ -280,9 +304,7 @@ export class TraceChecker {
     for (const result of this.#results) {
       const { assumesNewLsns, needs } = result.invariant;
       if (!assumesNewLsns || !needs.some((kinds) => kinds.includes("recovery"))) continue;
-      this.#violated.delete(result);
-      delete result.found;
-      delete result.doubt;
+      result.suspects = [];
       result.violations = 0;
     }
   }
@@ -316,7 +338,7 @@ export class TraceChecker {
   }
 
   #verdict(result: InvariantResult): Verdict {
-    const { invariant, found, hasMissedRecords, checks, violations } = result;
+    const { invariant, hasMissedRecords, checks, violations } = result;
     const counts = { checks, violations };
     const lacks = this.#lacking(invariant);
     if (lacks.length > 0) {
@@ -327,9 +349,10 @@ export class TraceChecker {
     }
     const leansOn = assumptionsOf(invariant, this.#allViews());
     const inDoubt = { invariant, ...counts, verdict: "unjudged", inDoubt: true } as const;
-    const why = doubtText(result);
+    const first = firstOf(result);
+    const why = first && doubtText(first);
     if (why !== undefined) return { ...inDoubt, violations: 0, unjudged: why };
-    if (found !== undefined) return { invariant, ...counts, verdict: "violated", found, leansOn };
+    if (first) return { invariant, ...counts, verdict: "violated", found: first.found, leansOn };
     if (invariant.assumesNewLsns && this.#isInDoubt) {
       return { ...inDoubt, unjudged: TERMS_NOT_TOLD };
     }
@@ -387,9 +410,9 @@ export class TraceChecker {
   }
 }
 
-function doubtText({ found, doubt }: InvariantResult): string | undefined {
+function doubtText({ found, doubt }: Suspect): string | undefined {
   const why = doubt?.();
-  return why && `line ${found!.line} violates it unless ${why}`;
+  return why && `line ${found.line} violates it unless ${why}`;
 }
 
 /** Why an invariant that some reading does not violate cannot be said to hold in all. */

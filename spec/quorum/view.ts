@@ -228,8 +228,7 @@ export class GroupConfig implements Group {
   /**
    * The first loss that the group must survive and that takes all of these segments; undefined if
    * each leaves one. It is AZ+1 where each AZ holds two segments or more; else an AZ; and one segment
-   * while an AZ is given up, or where AZs are not known. A group of one member, as which many
-   * begin, promises none. Source: S17 §2.1, S18 §4.1.
+   * while an AZ is given up, or where AZs are not known. A group of one member promises none. Source: S17 §2.1, S18 §4.1.
    */
   lossOfAll(segments: readonly SegmentId[]): SegmentId[] | undefined {
     if (this.segments.length === 1) return segments.length === 0 ? [] : undefined;

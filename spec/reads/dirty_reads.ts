@@ -7,9 +7,11 @@
 import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { type EventChecks, type Finding, violation } from "../invariant.ts";
-import { LSN_BITS } from "../recovery/terms.ts";
+import { recordOfOldReader } from "../recovery/record_names.ts";
+import { LSN_BITS, plainLsn } from "../recovery/terms.ts";
 import type { View } from "../view.ts";
 import type { CommitRecord } from "../writer/view.ts";
+import { changesUpto } from "./view.ts";
 
 /** The checks of R7 on such reads, and on the answers that follow them. */
 export const DIRTY_READS: EventChecks = {
@@ -55,6 +57,9 @@ export function noteDirtyRead(view: View, event: EventOf<"read">): void {
 export function commitOffLog(view: View, read: EventOf<"read">): CommitRecord | undefined {
   const isOffLog = (lsn: Lsn) => view.terms?.isAbsent(lsn) || view.recoveries.annulling(lsn);
   if (!view.hasRecovered || !isOffLog(read.at)) return undefined;
+  // The present leader, too, may read as of a position at which only another log has a record.
+  const isOld = !view.terms?.areUsed || recordOfOldReader(view, read, plainLsn(read.at));
+  if (read.lsn === undefined && !isOld) return undefined;
   const { txn = "" } = changeSeenBy(view, read) ?? {};
   if (txn === read.txn || view.commits.isAsync(txn)) return undefined;
   const { scn = NO_LSN } = view.commits.pastScnOf(txn) ?? {};
@@ -64,8 +69,8 @@ export function commitOffLog(view: View, read: EventOf<"read">): CommitRecord | 
 /** The last change of another transaction that a read shows. */
 function changeSeenBy({ log, offLog }: View, { page, at, lsn, txn }: EventOf<"read">) {
   if (lsn !== undefined && !offLog?.byLsn.has(lsn)) return log.record(lsn);
-  let change = lsn === undefined ? offLog?.lastOfPage.get(page) : offLog!.byLsn.get(lsn);
-  while (change !== undefined && (change.lsn > at || change.txn === txn)) change = change.before;
+  const last = lsn === undefined ? offLog?.lastOfPage.get(page) : offLog!.byLsn.get(lsn);
+  const change = changesUpto(last).find((change) => change.lsn <= at && change.txn !== txn);
   // Another term may be that of another branch.
   return change && (change.lsn === lsn || change.lsn >> LSN_BITS === at >> LSN_BITS)
     ? change

@@ -108,6 +108,14 @@ export interface OffLogChange {
 /** Limit on such records that are remembered. */
 const MAX_OFF_LOG = 2 ** 16;
 
+/** A page that a deposed writer changes all the time must not make each read of it slow. */
+const MAX_CHANGES_OF_PAGE = 64;
+
+/** The last changes of a page up to this one, the latest first. */
+export function* changesUpto(last: OffLogChange | undefined): Generator<OffLogChange> {
+  for (let left = MAX_CHANGES_OF_PAGE, at = last; at && left > 0; left--, at = at.before) yield at;
+}
+
 /** The last records that left the log, or never got into it. */
 export class OffLog {
   readonly byLsn: Map<Lsn, OffLogChange> = new Map();

@@ -133,8 +133,10 @@ function noteLeader(view: View, event: EventOf<"write">): void {
   const own = ownEpochOf(view, terms, event);
   if (own === undefined) noteUntoldEpoch(view, terms, event);
   else noteOwnEpoch(view, terms, event, own);
-  terms.proposesAgain ||= event.commit === true && view.commits.isAcked(event.txn ?? "") &&
-    repeatsEarlierTerm(view, terms, event);
+  const { commit, txn = "" } = event;
+  if (commit && view.commits.isAcked(txn) && repeatsEarlierTerm(view, terms, event)) {
+    terms.proposedAgain.add(txn);
+  }
 }
 
 /** Has a record of an earlier term the LSN and the transaction of this one? */

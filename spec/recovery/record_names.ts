@@ -81,7 +81,7 @@ function namerOf(view: View, terms: Terms, event: TraceEvent): Namer {
 }
 
 /** A deposed leader reads pages of its own log, until it follows the present one. */
-function recordOfOldReader(view: View, event: TraceEvent, lsn: Lsn): Lsn | undefined {
+export function recordOfOldReader(view: View, event: TraceEvent, lsn: Lsn): Lsn | undefined {
   if (event.kind !== "read") return undefined;
   const terms = view.terms!;
   const { instance = event.by } = event;
@@ -90,13 +90,13 @@ function recordOfOldReader(view: View, event: TraceEvent, lsn: Lsn): Lsn | undef
   return terms.absentAt(lsn).find((name) => name === terms.nameIn(vepoch ?? terms.vepoch, lsn));
 }
 
-/** Is a node a replica now, or a segment whose answer fits the present log, which it may have got? */
+/** Has a node started again, or is it a segment that may have got the present log, which its answer fits? */
 function mayHaveCaughtUp(view: View, node: string, { page, at, lsn }: EventOf<"read">): boolean {
   if (view.cluster.replicas.has(node)) return true;
-  const record = view.log.record(view.terms!.nameOf(lsn ?? at));
+  if (!view.config.wasSegment(node)) return view.faults.starting.has(node);
+  const record = view.log.record(view.terms!.nameOf(plainLsn(lsn ?? at)));
   const fits = record !== undefined && (lsn === undefined || (record.page ?? page) === page);
-  return fits && view.config.wasSegment(node) &&
-    (!view.isVisible("store") || view.holds(node, record.lsn));
+  return fits && (!view.isVisible("store") || view.holds(node, record.lsn));
 }
 
 /** May the `vepoch` of a line be the term of an old record that the present leader passes on? */

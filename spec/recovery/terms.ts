@@ -12,6 +12,7 @@ import { type Lsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { countWhile } from "../sorted.ts";
 import type { LogRecord } from "../writer/log.ts";
+import { RecentNames } from "../writer/view.ts";
 import { ForkedCommits } from "./split_brain.ts";
 
 /** The lower bits of a name hold the LSN, the upper ones the term. */
@@ -132,8 +133,8 @@ export class Terms {
   /** The points that each node has announced under the present leader. */
   readonly announced = new AnnouncedPoints();
   readonly guesses: Guesses = new Guesses();
-  /** Has a leader written an acknowledged commit again, at its old LSN? Those of Paxos do. */
-  proposesAgain = false;
+  /** The acknowledged commits that a later leader has written again at their LSNs, as in Paxos. */
+  readonly proposedAgain: RecentNames = new RecentNames();
   /** Has a line told of another leader than the first? */
   hasLeaderChanged = false;
   /** Commits on other branches than an acknowledged one, whatever their terms. */

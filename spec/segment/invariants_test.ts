@@ -121,7 +121,7 @@ describe("collecting", () => {
 
   it("needs a PGMRPL of its own group", () => {
     const two = TWO_GROUPS.split("\n");
-    const write = "write lsn=5 pg=p1 prev=0 vprev=0 cpl";
+    const write = "write lsn=5 pg=p1 prev=0 cpl";
     const below = (expected: Verdict, pg: string) => {
       const lines = [...two, write, `pgmrpl pg=${pg} lsn=5`, "collect seg=a1 upto=5"];
       return assertVerdict(expected, "G1", "write,collect,pgmrpl", ...lines);

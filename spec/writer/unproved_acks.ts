@@ -80,10 +80,8 @@ export function noteUnprovedAck(view: View, { txn, scn }: CommitRecord): void {
   if (group.isWriteQuorum(isShown)) return;
   const mayHaveHad = (segment: SegmentId) => mayHaveHeld(view, segment, scn);
   if (!group.isWriteQuorum(mayHaveHad)) return;
-  const silent = group.segments.find((segment) =>
-    !isShown(segment) &&
-    (isSilent(view, segment, scn) || mayHaveHad(segment) && !view.everHeld(segment, scn))
-  );
+  const silent = group.segments.filter((segment) => !isShown(segment) && mayHaveHad(segment))
+    .find((segment) => isSilent(view, segment, scn) || !view.everHeld(segment, scn));
   commits.whyDoubted ??= silent === undefined
     ? `${txn} is acknowledged while a segment has its SCN above its SCL, and no \`write\` tells ` +
       "which records lie between"
