@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Lsn, NO_LSN, type SegmentId } from "../model/basics.ts";
+import { type Lsn, NO_LSN, type SegmentId, type TxnId } from "../model/basics.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 import { invalidRangeAt } from "./history.ts";
 import type { Invariant } from "./invariant.ts";
@@ -13,7 +13,7 @@ import { commitOffLog } from "./reads/dirty_reads.ts";
 import { highestPromised } from "./recovery/elections.ts";
 import { mayLeadEarlierEpoch } from "./recovery/guesses.ts";
 import { areDisksShown, nameRecords } from "./recovery/record_names.ts";
-import { LSN_BITS } from "./recovery/terms.ts";
+import { LSN_BITS, plainLsn } from "./recovery/terms.ts";
 import { showsSclsOnly } from "./segment/apply.ts";
 import type { View } from "./view.ts";
 import { ownerOfScn } from "./writer/unproved_acks.ts";
@@ -113,16 +113,22 @@ function doubtOfOwnCopy(code: string, view: View, event: TraceEvent): Doubt | un
   return () => view.hasOwnAck ? undefined : OWN_COPY;
 }
 
-/** A leader that leaves the last commit behind, or writes one twice, may be proposing it again. */
-function doubtOfPaxos(
-  code: string,
-  { commits, terms }: View,
-  event: TraceEvent,
-): Doubt | undefined {
+/** A leader that writes a commit a second time, or leaves commits behind, may be proposing them again. */
+function doubtOfPaxos(code: string, view: View, recorded: TraceEvent): Doubt | undefined {
+  const { commits, log, terms } = view;
+  const event = nameRecords(view, recorded);
   if (!terms?.areUsed || event.kind !== "write" && event.kind !== "recovery") return undefined;
-  const own = event.kind === "write" && code !== "D1" && code !== "R7" ? event.txn : undefined;
-  const txn = own ?? commits.lastAcked?.txn ?? "";
-  return () => terms.proposedAgain.has(txn) ? PROPOSED_AGAIN : undefined;
+  const isAgain = ({ txn = "" }: { txn?: TxnId }) => terms.proposedAgain.has(txn);
+  if (event.kind === "write" && event.txn !== undefined && code !== "D1" && code !== "R7") {
+    return () => isAgain(event) ? PROPOSED_AGAIN : undefined;
+  }
+  const fork = terms.forkOf(event.kind === "write" ? event.prev : event.from);
+  const left = commits.recent.between(fork, commits.lastAcked?.scn ?? NO_LSN);
+  const isStillToCome = (scn: Lsn) => plainLsn(scn) > plainLsn(log.last?.lsn ?? NO_LSN);
+  return () =>
+    left.some(isAgain) && left.every((commit) => isAgain(commit) || isStillToCome(commit.scn))
+      ? PROPOSED_AGAIN
+      : undefined;
 }
 
 /** What speaks against the terms that were guessed. */

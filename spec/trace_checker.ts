@@ -76,7 +76,7 @@ interface Suspect {
   readonly doubt: Doubt | undefined;
 }
 
-/** Beyond so many violations of one invariant, only one is kept that would be the first to stand. */
+/** Limit on the suspects of one invariant. Where all are in doubt, the last gives way to one that stands. */
 const MAX_SUSPECTS = 4;
 
 const stands = ({ doubt }: Suspect) => doubt?.() === undefined;
@@ -95,7 +95,7 @@ export class TraceChecker {
   readonly #ownView: readonly View[];
   readonly #results: readonly InvariantResult[];
   /** The suspects of all invariants, in the order in which they were found. */
-  readonly #suspects: { readonly result: InvariantResult; readonly suspect: Suspect }[] = [];
+  readonly #suspects = new Map<Suspect, InvariantResult>();
   /** Events that name a volume have a view each. */
   readonly #views = new Map<string, View>();
   /** Did a volume that was deleted since have a record that ends a mini-transaction? */
@@ -248,7 +248,7 @@ export class TraceChecker {
   }
 
   #firstSuspects(): Suspect[] {
-    return this.#suspects.flatMap(({ result, suspect }) =>
+    return [...this.#suspects].flatMap(([suspect, result]) =>
       suspect === firstOf(result) && this.#lacking(result.invariant).length === 0 ? suspect : []
     );
   }
@@ -290,8 +290,9 @@ export class TraceChecker {
     if (isFull && doubt?.()) return;
     const unless = needsNoTerms ? undefined : hintAt(invariant, view, event);
     const suspect = { found: { ...found, ...unless && { unless } }, doubt };
+    if (isFull) this.#suspects.delete(result.suspects.pop()!);
     result.suspects.push(suspect);
-    this.#suspects.push({ result, suspect });
+    this.#suspects.set(suspect, result);
   }
 
   /**
