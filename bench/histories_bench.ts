@@ -61,7 +61,9 @@ const STORES = "write,store,commit-requested,commit-acked";
 const COMMITS = `${STORES},ack,pgcl,vcl,vdl`;
 
 /** What a kind of history begins with, and what happens again and again. */
-type History = (emit: Emit) => { readonly kinds: string; begin(): void; round(nth: number): void };
+type History = (
+  emit: Emit,
+) => { readonly kinds: string; readonly hasTerms?: true; begin(): void; round(nth: number): void };
 
 // Only `copies` get the records, `commits` of them between two faults. The judge must keep what the
 // others lack, so a fault that costs a pass over the log shows only while a copy lags.
@@ -123,6 +125,23 @@ const elections: History = (emit) => {
     },
   };
 };
+
+/** Paxos: each leader proposes the last two values again, so each violates D1 until it has. */
+const proposals: History = (emit) => ({
+  kinds: "write,store,commit-acked",
+  hasTerms: true,
+  begin: () => emit("group pg=p0 members=a,b,c write=2/all read=2/all"),
+  round(nth) {
+    const lsns = [2 * nth - 1, 2 * nth];
+    for (const vepoch of [nth, nth + 1]) {
+      for (const lsn of lsns) {
+        emit(`write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit vepoch=${vepoch}`);
+        for (const seg of "abc") emit(`store seg=${seg} lsn=${lsn} vepoch=${vepoch}`);
+        if (vepoch === nth) emit(`commit-acked txn=t${lsn} scn=${lsn}`);
+      }
+    }
+  },
+});
 
 function lostDisks(copies: readonly string[], commits: number, kinds = COMMITS): History {
   return (emit) => {
@@ -252,6 +271,7 @@ const histories: Readonly<Record<string, History>> = {
     volume.commit({ epoch });
   }, ",rolled-back,snapshot"),
   "elections, a member lags": elections,
+  "values that are proposed again": proposals,
   "a lost disk every 130 events": lostDisks(COPIES, 7),
   "a lost disk every 132, a copy lags": lostDisks(COPIES.slice(0, 5), 16, STORES),
   "a backtrack every 128 events": backtracks(COPIES, 7),
@@ -356,11 +376,12 @@ function bothMembers(old: string, newcomer: string): string {
 }
 
 async function writeHistory(file: string, history: History, events: number): Promise<void> {
-  const lines: string[] = ["trace version=1 clock=order"];
-  const { kinds, begin, round } = history((line) => {
+  const lines: string[] = [];
+  const { kinds, hasTerms, begin, round } = history((line) => {
     if (!unseen.includes(line.split(" ")[0]!)) lines.push(line);
   });
   const unseen: string[] = COMMITS.split(",").filter((kind) => !kinds.split(",").includes(kind));
+  lines.push(`trace version=1 clock=order${hasTerms ? " terms" : ""}`);
   // Older revisions know the word `sees` alone.
   lines.push(`sees kinds=${kinds}`);
   begin();
