@@ -188,8 +188,9 @@ function mayRestOnMismatch(view: View, event: TraceEvent): boolean {
   if (diverged.length === 0 || event.kind !== "group" && !KINDS_OF_DURABLE.includes(event.kind)) {
     return false;
   }
-  // What a segment reported before the term began was no record of it.
-  const isOfTerm = (pointOf(view, event) ?? NO_LSN) >> LSN_BITS >= terms.vepoch;
+  // What a segment reported before the term began was no record of it. Another node may mean another.
+  const meansPresentLog = event.kind === "commit-acked" || event.by === terms.leaderName;
+  const isOfTerm = meansPresentLog && (pointOf(view, event) ?? NO_LSN) >> LSN_BITS >= terms.vepoch;
   return isOfTerm
     ? mayBeOnQuorum(view, pointOf(view, event), diverged.filter((seg) => terms.heardOf.has(seg)))
     : mayBeRightWith(diverged, view, event);
