@@ -354,6 +354,7 @@ const EFFECTS: { readonly [K in EventKind]?: (view: View, event: EventOf<K>) => 
  */
 function applyLateEvent(view: View, event: TraceEvent): void {
   const { terms } = view;
+  if (event.kind === "scl") view.segment(event.seg).announced = event.lsn;
   const isKnown = terms && "seg" in event && "lsn" in event && !noteAbsentHeld(view, terms, event);
   // The segment has already reported an SCL up to where the logs diverge.
   if (isKnown && terms.areUsed && (event.kind === "scl" || event.kind === "ack")) return;
@@ -386,7 +387,6 @@ function applyLateEvent(view: View, event: TraceEvent): void {
     case "scl": {
       const { from } = invalidRangeOf(view, event)!;
       const copy = view.segment(event.seg);
-      copy.announced = event.lsn;
       copy.held.raise(from);
       copy.held.raiseAside(event.lsn);
       const kept = lastValidLsn(view, from);
