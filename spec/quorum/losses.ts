@@ -325,6 +325,7 @@ function firstOnNone(
     );
     return isGone ? new LogRecord({ lsn: upto, pg, prev: NO_LSN, cpl: true }) : undefined;
   }
+  // The first record of the trace links to one that none of them has, by their own word.
   const isBehind = (segment: SegmentId) =>
     view.segment(segment).beganEmpty
       ? !mayHold(view, segment, chain!.start)

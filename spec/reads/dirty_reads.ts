@@ -38,8 +38,9 @@ function checkNoRival({ terms }: View, seen: CommitRecord, acked?: CommitRecord)
   const fork = terms.forkOf(seen.scn);
   return acked.scn <= fork ? 0 : violation()`
     A client has read the commit of ${seen.txn}, and ${acked.txn} is acknowledged in a log without it
-    given: the commit record of ${seen.txn} is LSN ${seen.scn}, that of ${acked.txn} LSN ${acked.scn}
-    given: their logs agree up to LSN ${fork} only
+    given: the commit record of ${seen.txn} is LSN ${seen.scn}, in the log of a deposed leader
+    given: that of ${acked.txn} is LSN ${acked.scn}, in the present log
+    given: the two logs agree up to LSN ${fork} only
     so: no log has both, and ${acked.txn} is to stay
     so: what a client has seen is gone`;
 }
