@@ -1,49 +1,65 @@
 /**
- * Checks across the lines of a trace: names are declared, and clocks do not go back.
+ * Checks across the lines of a trace, made before any invariant sees them: names are declared,
+ * clocks are usable, and fields agree with the header.
  *
  * @module
  */
-import { columnOf, type Misread, nearest, type Place, TraceError } from "./error.ts";
+import { errorAt, errorAtName, nearest, type Place, type TraceError } from "./error.ts";
 import type { EventOf, TraceEvent } from "./events.ts";
 import { Names } from "./names.ts";
 import type { Located } from "./parse.ts";
+import { HEADER_KINDS } from "./vocabulary.ts";
 
-type What = "copy" | "group" | "az";
+/** Times from the year 5138 on are rejected, because they are probably nanoseconds. */
+export const MAX_MICROS: bigint = 10n ** 17n;
 
-// A copy, group or AZ that no `group` line names is most likely misspelt, and no invariant would
-// notice. A `write` that gives a page to a second group is an error as well.
+type What = "segment" | "group" | "az";
 
-/** The names that the `group` lines of one volume declare. */
-type Known = Readonly<Record<What, Names>>;
+const EXPECTED = { segment: "a segment", group: "a group", az: "an AZ" } as const;
+const ADD_ONE = "LSNs start at 1, and 0 means no record: add one to every position in the trace";
+const ADD_TERMS = "add `terms` to the `trace` line if LSNs are reused, or remove the field";
 
-/** A name that was not declared when it was used first. */
+/** Limit on the names that are used before they are declared. */
+const WAITING_MAX = 1000;
+
+/** What the lines so far say about one volume. */
+interface Volume extends Readonly<Record<What, Names>> {
+  /** The volume that this one was cloned or restored from, whose names it inherits. */
+  readonly source?: Volume;
+  /** The group of each page. */
+  readonly pages: Map<string, string>;
+  /** The line of its first event after the header. */
+  firstEvent?: number;
+  /** True after a `geometry-epoch` line: groups may be added. */
+  grows?: true;
+}
+
+/** The first use of a name that was not declared at that time. */
 interface Use {
   readonly what: What;
+  readonly field: string;
   readonly name: string;
   readonly volume: string;
-  /** The field that holds it. */
-  readonly field: string;
   readonly place: Place;
 }
 
-const EXPECTED: Readonly<Record<What, string>> = { copy: "a copy", group: "a group", az: "an AZ" };
-
-/** Limit on the names that are used before they are declared. */
-const WAITING_MOST = 1000;
-
 /**
- * Checks the names in one trace. A name may be used before the line that declares it, because a new
- * copy is filled before it becomes a member. Names are not checked in a trace without any `group`
- * line, nor where a `node` may be an instance.
+ * Rejects lines that are well-formed but inconsistent with the rest of the trace. The reader has
+ * already checked the layout: the `trace` line, the `declares` line and the kinds.
+ *
+ * A name that no `group` line declares is probably misspelt. It may be declared after its first
+ * use, because a new segment is filled before it becomes a member. Names are not checked in a trace
+ * without `group` lines, nor where a `node` may be an instance.
  */
-export class Declared {
+export class TraceValidator {
   readonly #file: string;
-  readonly #known = new Map<string, Known>();
-  /** The volumes whose traces show when groups are added. */
-  readonly #growing = new Set<string>();
+  readonly #volumes = new Map<string, Volume>();
   readonly #waiting = new Map<string, Use>();
-  /** The group of each page, by volume and name. */
-  readonly #pages = new Map<string, Map<string, string>>();
+  /** The latest time of each node. */
+  readonly #latest = new Map<string, bigint>();
+  /** The clock error, with `clock=wall`. */
+  #error: bigint | undefined;
+  #hasTerms = false;
   #hasGroups = false;
 
   /** `file` is the name of the trace in errors. */
@@ -51,160 +67,200 @@ export class Declared {
     this.#file = file;
   }
 
-  /**
-   * Checks the next event. Throws a {@link TraceError} for a page of two groups, and for a name that
-   * is not declared when too many wait.
-   */
+  /** Checks the next line. Throws a {@link TraceError} for this line or an earlier one. */
   take(located: Located): void {
     const { event } = located;
+    if (event.kind === "trace") this.#start(event, located);
+    if (this.#error !== undefined) this.#checkTime(located, this.#error);
+    if (!this.#hasTerms && event.term !== undefined) {
+      throw this.#errorAt(located, "term", "no term in a trace without `terms`", ADD_TERMS);
+    }
+    const volume = this.#volume(event.volume ?? "");
+    if (volume.firstEvent === undefined && !HEADER_KINDS.has(event.kind)) {
+      volume.firstEvent = located.line;
+    }
+    this.#checkFields(located, volume);
+    this.#checkNames(located, volume);
+  }
+
+  /** Ends the trace. Throws a {@link TraceError} for the first name that was never declared. */
+  finish(): void {
+    if (!this.#hasGroups) return;
+    for (const { what, field, name, volume: id, place } of this.#waiting.values()) {
+      const volume = this.#volume(id);
+      // All volumes share the AZs.
+      const owners = what === "az" ? [...this.#volumes.values()] : [volume];
+      if (owners.some((owner) => declares(owner, what, name))) continue;
+      const of = id === "" ? "" : ` of volume ${id}`;
+      const hint = namesOf(volume, "group").length === 0
+        ? `no \`group\` line is${of === "" ? " without a volume" : of}`
+        : hintFor(name, namesOf(volume, what));
+      const expected = `${EXPECTED[what]} that a \`group\` line${of} names`;
+      throw errorAtName(place, [field, name], expected, hint);
+    }
+  }
+
+  #start({ clock, error, terms }: EventOf<"trace">, located: Located): void {
+    this.#hasTerms = terms === true;
+    if (clock !== "wall") return;
+    this.#error = error;
+    if (error !== undefined) return;
+    const hint = "add the largest difference between the clocks of two nodes, in microseconds";
+    throw this.#errorAt(located, "error", '"error=" with clock=wall', hint);
+  }
+
+  #checkTime(located: Located, error: bigint): void {
+    const { event } = located;
+    const { t } = event;
+    if (t === undefined) {
+      if (event.kind === "end" || (this.#latest.size === 0 && HEADER_KINDS.has(event.kind))) return;
+      const hint = "add the time of the event by the clock of its node, in microseconds";
+      throw this.#errorAt(located, "t", '"t=" with clock=wall', hint);
+    }
+    if (t >= MAX_MICROS) {
+      throw this.#errorAt(located, "t", "microseconds", "this seems to be nanoseconds");
+    }
+    const node = recorderOf(event);
+    const latest = this.#latest.get(node) ?? t;
+    if (t >= latest) this.#latest.set(node, t);
+    else if (latest - t > error) {
+      const hint = `the clock of ${node} goes back by ${latest - t} us here, and the header says ` +
+        `that clocks differ by ${error} us at most (error=${error})`;
+      throw this.#errorAt(located, "t", `a time of ${latest - error} or later`, hint);
+    }
+  }
+
+  #checkFields(located: Located, volume: Volume): void {
+    const { event } = located;
+    if (event.kind === "write") this.#checkWrite(event, located, volume);
+    else if (event.kind === "commit-acked" && event.scn === 0n) {
+      throw this.#errorAt(located, "scn", "an LSN of 1 or more", ADD_ONE);
+    } else if (event.kind === "initial" && volume.firstEvent !== undefined) {
+      const expected = "`initial` before the first event of its volume";
+      throw this.#errorAt(located, "kind", expected, `move it above line ${volume.firstEvent}`);
+    } else if (event.kind === "disks") {
+      const { nodes, quorum } = event;
+      if (new Set(nodes).size < nodes.length) {
+        throw this.#errorAt(located, "nodes", "each disk once only");
+      }
+      if (quorum >= 1 && quorum <= nodes.length) return;
+      throw this.#errorAt(located, "quorum", `a quorum from 1 to ${nodes.length}`);
+    }
+  }
+
+  #checkWrite(event: EventOf<"write">, located: Located, { pages, grows }: Volume): void {
+    const { page, pg } = event;
+    if (event.lsn === 0n) throw this.#errorAt(located, "lsn", "an LSN of 1 or more", ADD_ONE);
+    if (!this.#hasTerms && event.pterm !== undefined) {
+      throw this.#errorAt(located, "pterm", "no term in a trace without `terms`", ADD_TERMS);
+    }
+    if (page === undefined) {
+      if (event.value === undefined) return;
+      throw this.#errorAt(located, "page", '"page="', "add the page that has this value");
+    }
+    // Where the volume grows, an invariant checks that pages stay in their group.
+    if (grows) return;
+    const home = pages.get(page);
+    if (home === undefined) pages.set(page, pg);
+    else if (home !== pg) {
+      const hint = `an earlier line writes page "${page}" to group ${home}`;
+      throw this.#errorAt(located, "page", `a page of group ${pg}`, hint);
+    }
+  }
+
+  #checkNames(located: Located, volume: Volume): void {
+    const { event } = located;
+    const use = (what: What, field: string, name: string | undefined) => {
+      if (name === undefined || declares(volume, what, name)) return;
+      this.#wait({ what, field, name, volume: event.volume ?? "", place: this.#placeOf(located) });
+    };
+    use("segment", "seg", (event as { seg?: string }).seg);
     switch (event.kind) {
-      case "group":
-        return this.#declare(event);
-      case "disks":
-        return this.#checkDisks(event, located);
-      case "instance":
-        if (event.az !== undefined) this.#of(event.volume ?? "").az.add(event.az);
-        return;
-      case "geometry-epoch":
-        this.#growing.add(event.volume ?? "");
-        return;
-      case "delete-volume":
-        return void this.#pages.delete(event.name);
       case "write":
-        // Where the volume grows, an invariant judges writes to a group that does not exist yet.
-        if (this.#growing.has(event.volume ?? "")) return;
-        this.#write(event, located);
-        return this.#use("group", "pg", event.pg, located);
+        // Where the volume grows, an invariant checks writes to a group that does not exist yet.
+        return volume.grows ? undefined : use("group", "pg", event.pg);
       case "pgcl":
       case "pgmrpl":
-        return this.#use("group", "pg", event.pg, located);
       case "membership-epoch":
-        this.#use("group", "pg", event.pg, located);
-        return this.#use("copy", "seg", event.seg, located);
+        return use("group", "pg", event.pg);
       case "gossip":
       case "baseline":
       case "scrub":
-        this.#use("copy", "seg", event.seg, located);
-        return this.#use("copy", "from", event.from, located);
-      case "ship":
-      case "receive":
-      case "store":
-      case "ack":
-      case "scl":
-      case "coalesce":
-      case "stage":
-      case "collect":
-      case "damage":
-      case "read":
-      case "volume-epoch":
-      case "discard":
-      case "truncate":
-      case "fence":
-        return this.#use("copy", "seg", event.seg, located);
-      case "disk-loss":
-        // A disk may hold copies of several volumes, and need not name one.
-        if (event.volume === undefined && this.#isCopyOfAny(event.node)) return;
-        return this.#use("copy", "node", event.node, located);
+        return use("segment", "from", event.from);
       case "recovery":
-        return event.responders.forEach((name) => this.#use("copy", "responders", name, located));
+        return event.responders?.forEach((name) => use("segment", "responders", name));
       case "az-down":
       case "az-up":
-        return this.#use("az", "az", event.az, located);
+        return use("az", "az", event.az);
+      case "disk-loss": {
+        // A disk may hold segments of several volumes, so the line need not name one.
+        const isShared = event.volume === undefined &&
+          this.#volumes.values().some(({ segment }) => segment.has(event.node));
+        return isShared ? undefined : use("segment", "node", event.node);
+      }
+      case "group":
+        return this.#declare(event, volume);
+      case "instance":
+        return event.az === undefined ? undefined : volume.az.add(event.az);
+      case "geometry-epoch":
+        return void (volume.grows = true);
+      case "clone":
+      case "restore":
+        this.#volumes.set(event.as, { ...this.#volume(event.as), source: this.#volume(event.of) });
+        return;
+      case "delete-volume":
+        return this.#volumes.get(event.name)?.pages.clear();
     }
   }
 
-  /** Checks the names at the end. Throws a {@link TraceError} for the first that is not declared. */
-  finish(): void {
-    if (!this.#hasGroups) return;
-    for (const use of this.#waiting.values()) {
-      if (!this.#isKnown(use)) throw new TraceError(use.place, this.#misread(use));
-    }
-  }
-
-  #declare({ pg, members, volume = "" }: EventOf<"group">): void {
-    const known = this.#of(volume);
+  #declare({ pg, members, learners = [] }: EventOf<"group">, volume: Volume): void {
     this.#hasGroups = true;
-    known.group.add(pg);
+    volume.group.add(pg);
     for (const { segment, az } of members) {
-      known.copy.add(segment);
-      if (az !== undefined) known.az.add(az);
+      volume.segment.add(segment);
+      if (az !== undefined) volume.az.add(az);
     }
+    for (const segment of learners) volume.segment.add(segment);
   }
 
-  #write({ page, pg, volume = "" }: EventOf<"write">, { line, text }: Located): void {
-    if (page === undefined) return;
-    const pages = this.#pages.get(volume) ?? new Map<string, string>();
-    const home = pages.get(page) ?? pg;
-    this.#pages.set(volume, pages.set(page, home));
-    if (home === pg) return;
-    throw new TraceError({ file: this.#file, line, text }, {
-      column: columnOf(text, page, fieldAt(text, "page")),
-      length: page.length,
-      expected: `a page of group ${pg}`,
-      hint: `an earlier line writes page "${page}" to group ${home}`,
-    });
-  }
-
-  #checkDisks({ nodes, quorum }: EventOf<"disks">, { line, text }: Located): void {
-    const hasTwice = new Set(nodes).size < nodes.length;
-    if (!hasTwice && quorum >= 1 && quorum <= nodes.length) return;
-    const [field, value] = hasTwice ? ["nodes", nodes[0]!] : ["quorum", `${quorum}`];
-    throw new TraceError({ file: this.#file, line, text }, {
-      column: columnOf(text, value, fieldAt(text, field) + field.length + 1),
-      length: value.length,
-      expected: hasTwice ? "each disk once only" : `a quorum from 1 to ${nodes.length}`,
-    });
-  }
-
-  #of(volume: string): Known {
-    let known = this.#known.get(volume);
-    if (known === undefined) {
-      known = { copy: new Names(), group: new Names(), az: new Names() };
-      this.#known.set(volume, known);
-    }
-    return known;
-  }
-
-  #use(what: What, field: string, name: string | undefined, located: Located): void {
-    const { volume = "" } = located.event;
-    if (name === undefined || this.#known.get(volume)?.[what].has(name)) return;
-    const key = JSON.stringify([what, volume, name]);
+  #wait(use: Use): void {
+    const key = `${use.what} ${use.volume.length} ${use.volume} ${use.name}`;
     if (this.#waiting.has(key)) return;
-    if (this.#waiting.size >= WAITING_MOST) {
+    if (this.#waiting.size >= WAITING_MAX) {
       this.finish();
       this.#waiting.clear();
     }
-    const { line, text } = located;
-    this.#waiting.set(key, { what, name, volume, field, place: { file: this.#file, line, text } });
+    this.#waiting.set(key, use);
   }
 
-  #isCopyOfAny(name: string): boolean {
-    return this.#known.values().some(({ copy }) => copy.has(name));
+  #volume(name: string): Volume {
+    let volume = this.#volumes.get(name);
+    if (volume === undefined) {
+      volume = { segment: new Names(), group: new Names(), az: new Names(), pages: new Map() };
+      this.#volumes.set(name, volume);
+    }
+    return volume;
   }
 
-  /** An AZ counts as declared if any volume has copies in it. */
-  #isKnown({ what, name, volume }: Use): boolean {
-    if (what !== "az") return this.#of(volume)[what].has(name);
-    return [...this.#known.values()].some(({ az }) => az.has(name));
+  #placeOf({ line, text }: Located): Place {
+    return { file: this.#file, line, text };
   }
 
-  #misread({ what, name, volume, field, place }: Use): Misread {
-    const known = this.#of(volume);
-    const of = volume === "" ? "" : ` of volume ${volume}`;
-    return {
-      column: columnOf(place.text, name, fieldAt(place.text, field)),
-      length: name.length,
-      expected: `${EXPECTED[what]} that a \`group\` line${of} names`,
-      hint: known.group.size === 0
-        ? `no \`group\` line is${of === "" ? " without a volume" : of}`
-        : hintFor(name, [...known[what]]),
-    };
+  #errorAt(located: Located, field: string, expected: string, hint?: string): TraceError {
+    return errorAt(this.#placeOf(located), field, expected, hint);
   }
 }
 
-/** The index at which a field begins, in either encoding. */
-function fieldAt(text: string, field: string): number {
-  return Math.max(0, text.search(new RegExp(`[ \\t{,"]${field}("[ \\t]*:|=)`)));
+/** True if the volume or one of its sources declares the name. Caches an inherited name. */
+function declares(volume: Volume, what: What, name: string): boolean {
+  let owner: Volume | undefined = volume;
+  while (owner !== undefined && !owner[what].has(name)) owner = owner.source;
+  if (owner !== undefined && owner !== volume) volume[what].add(name);
+  return owner !== undefined;
+}
+
+function namesOf(volume: Volume | undefined, what: What): string[] {
+  return volume === undefined ? [] : [...volume[what], ...namesOf(volume.source, what)];
 }
 
 function hintFor(name: string, known: readonly string[]): string {
@@ -213,11 +269,9 @@ function hintFor(name: string, known: readonly string[]): string {
   return meant === undefined ? `none names "${name}"` : `did you mean "${meant}"?`;
 }
 
-// The node that recorded a line, and the check that its clock does not go back.
-
 /**
- * The node that recorded an event. A line without `by` counts as recorded where it became true: by
- * its copy, its instance, its client, or the writer.
+ * The node that recorded an event. A line without `by` counts as recorded where the event happened:
+ * on its segment, its instance, its client, or the writer.
  */
 export function recorderOf(event: TraceEvent): string {
   if (event.by !== undefined) return event.by;
@@ -232,46 +286,5 @@ export function recorderOf(event: TraceEvent): string {
 
 const WRITER = "writer";
 
-/** What happens to several nodes at once is recorded by none of them. */
+/** The recorder of events that happen to several nodes at once. */
 const NETWORK = "network";
-
-/** The year 5138. Nanoseconds would make the `error` of the clocks a thousand times too small. */
-export const MAX_MICROS: bigint = 10n ** 17n;
-
-/** Checks that the clock of no node goes back by more than the clocks of a trace may differ. */
-export class NodeClocks {
-  readonly #file: string;
-  readonly #latest = new Map<string, bigint>();
-  #error: bigint | undefined;
-
-  /** `file` is the name of the trace in errors. */
-  constructor(file: string) {
-    this.#file = file;
-  }
-
-  /** Checks the next line. Throws a {@link TraceError} for one whose time cannot be right. */
-  take(located: Located): void {
-    const { event } = located;
-    if (event.kind === "trace" && event.clock === "wall") this.#error = event.error;
-    if (this.#error === undefined || event.t === undefined) return;
-    const { t } = event;
-    const node = recorderOf(event);
-    const latest = this.#latest.get(node) ?? t;
-    if (t >= MAX_MICROS) throw this.#wrong(located, "microseconds", "this seems to be nanoseconds");
-    if (t >= latest) this.#latest.set(node, t);
-    else if (latest - t > this.#error) {
-      throw this.#wrong(
-        located,
-        `a time of ${latest - this.#error} or later`,
-        `the clock of ${node} goes back by ${latest - t} us here, and the header says that ` +
-          `clocks differ by ${this.#error} us at most (error=${this.#error})`,
-      );
-    }
-  }
-
-  #wrong({ event: { t }, line, text }: Located, expected: string, hint: string): TraceError {
-    const column = columnOf(text, `${t}`, Math.max(0, text.search(/[ \t{,"]t("[ \t]*:|=)/)));
-    const place = { file: this.#file, line, text };
-    return new TraceError(place, { column, length: `${t}`.length, expected, hint });
-  }
-}

@@ -10,6 +10,7 @@ export interface Place {
   readonly file: string;
   /** From 1. */
   readonly line: number;
+  /** The text of the line. */
   readonly text: string;
 }
 
@@ -22,7 +23,7 @@ export interface Misread {
   /** How many characters the caret marks; 1 if absent. */
   readonly length?: number;
   /** What to do about it. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
 }
 
 /**
@@ -51,12 +52,76 @@ export class TraceError extends SyntaxError {
   }
 }
 
+/**
+ * An error about one field of a well-formed line, in either encoding. The caret marks the value of
+ * the field, or the end of the line if `field` is undefined or absent from the line.
+ */
+export function errorAt(
+  place: Place,
+  field: string | undefined,
+  expected: string,
+  hint?: string,
+): TraceError {
+  return new TraceError(place, { ...spotOf(place.text, field), expected, hint });
+}
+
+/** As {@link errorAt}, with the caret under one name in the value of the field. */
+export function errorAtName(
+  place: Place,
+  [field, name]: readonly [field: string, name: string],
+  expected: string,
+  hint?: string,
+): TraceError {
+  const value = spotOf(place.text, field);
+  const literal = name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  const word = new RegExp(`(?<![\\w.:/+-])${literal}(?![\\w.:/+-])`);
+  const at = place.text.slice(value.column - 1).search(word);
+  const spot = at < 0 ? value : { column: value.column + at, length: name.length };
+  return new TraceError(place, { ...spot, expected, hint });
+}
+
+/** A word of a line with the quoted strings in it, such as `why="no quorum"`. */
+const TOKEN = /(?:[^ \t"]|"(?:[^"\\]|\\.)*"?)+/g;
+const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s"[\]{},:]+/g;
+
+type Spot = Pick<Misread, "column" | "length">;
+
+/** The position of a field's value. The field `kind` is the kind of the event. */
+function spotOf(text: string, field: string | undefined): Spot {
+  if (/^[ \t]*\{/.test(text)) return spotInJson(text, field);
+  let end = 0;
+  for (const { 0: token, index } of text.matchAll(TOKEN)) {
+    if (token.startsWith("#")) break;
+    if ((end === 0 ? "kind" : token.split("=")[0]) === field) {
+      const skipped = token.indexOf("=") + 1;
+      return { column: index + skipped + 1, length: token.length - skipped };
+    }
+    end = index + token.length;
+  }
+  return { column: end + 1 };
+}
+
+function spotInJson(text: string, field: string | undefined): Spot {
+  let [depth, previous, from] = [0, "", -1];
+  for (const { 0: token, index } of text.matchAll(JSON_TOKEN)) {
+    if (depth === 1 && token === ":" && JSON.parse(previous) === field) from = index + 1;
+    else if (depth === 1 && from >= 0 && (token === "," || token === "}")) {
+      const value = text.slice(from, index);
+      return { column: from + value.search(/\S/) + 1, length: value.trim().length };
+    }
+    if (token === "{" || token === "[") depth++;
+    if (token === "}" || token === "]") depth--;
+    previous = token;
+  }
+  return { column: text.trimEnd().length };
+}
+
 const WIDTH = 96;
 const LEAD = 60;
 
 function message(place: Place, misread: Misread): string {
   const { expected, hint } = misread;
-  const excerpt = place.text === "" ? [] : shown(place, misread);
+  const excerpt = place.text === "" ? [] : excerptOf(place, misread);
   return [
     `${place.file}:${place.line}:${misread.column}`,
     ...excerpt,
@@ -65,7 +130,7 @@ function message(place: Place, misread: Misread): string {
 }
 
 /** The line, or the relevant part of a long line, with the caret below. */
-function shown(place: Place, { column, length = 1 }: Misread): string[] {
+function excerptOf(place: Place, { column, length = 1 }: Misread): string[] {
   const number = `${place.line}`;
   const cut = column > WIDTH - 10 ? column - LEAD : 0;
   const part = visible(place.text.slice(cut, cut + WIDTH));
@@ -86,6 +151,12 @@ function visible(text: string): string {
     /[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g,
     (c) => c === "\t" ? " " : c < " " ? String.fromCharCode(0x2400 + c.charCodeAt(0)) : "\ufffd",
   );
+}
+
+/** The hint for an unknown kind or field: the word that was probably meant, or how to add one. */
+export function suggestion(word: string, words: readonly string[], what: string): string {
+  const meant = nearest(word, words);
+  return meant === undefined ? `${what} of your own starts with x-` : `did you mean "${meant}"?`;
 }
 
 /** The edit distance between two words, where a swap of neighbouring letters counts as one edit. */
@@ -118,13 +189,4 @@ export function nearest(word: string, words: readonly string[]): string | undefi
     if (edits < least) [best, least] = [candidate, edits];
   }
   return best;
-}
-
-/** The column of `word` in a line, searched from index `from`; 1 if the line spells it in another way. */
-export function columnOf(text: string, word: string, from = 0): number {
-  const isName = (at: number) => /[A-Za-z0-9_.:/+-]/.test(text.charAt(at));
-  for (let at = text.indexOf(word, from); at >= 0; at = text.indexOf(word, at + 1)) {
-    if (!isName(at - 1) && !isName(at + word.length)) return at + 1;
-  }
-  return 1;
 }

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { assertEquals, assertThrows } from "@std/assert";
-import { TraceError } from "./error.ts";
+import { errorAt, TraceError } from "./error.ts";
 import { printJson } from "./json.ts";
 import { parse, parseLine } from "./parse.ts";
 import { print } from "./print.ts";
 import { anyEvent, damaged, SEED } from "./testing/generators.ts";
 
-/** What is wrong with a line, or with its place, is told with file, line, column and what was expected. */
+/** An error gives the file, line and column, and the expected input. */
 
 function complaint(text: string): TraceError {
   return assertThrows(() => parseLine(text, "run.trace", 7), TraceError);
@@ -38,24 +38,22 @@ const CASES: readonly (readonly [line: string, column: number, says: string])[] 
   ["healx", 1, 'Expected an event kind; did you mean "heal"?'],
   ["store", 6, 'Expected "seg="'],
   ["store seg=a1", 13, 'Expected "lsn="'],
-  ["store sge=a1 lsn=1", 7, 'Expected "seg="'],
   [
-    "write lsn=1 pg=p0 prev=0 pag=7",
-    26,
-    'Expected "vprev=", "page=", "pprev=", "mtr=", "txn=", "undoes=", "cpl", "commit", "time=", "vepoch=", "volume=", "by=", "t=", a name that starts with x- or the end of the line; did you mean "page="?',
+    "vdl lns=1 t=5",
+    5,
+    'Expected "lsn=", "term=", "volume=", "by=", "t=" or the end of the line; did you mean "lsn="?',
   ],
   ["write lsn=1 pg=p0 prev=0 cpl=yes", 29, 'Expected "cpl" without a value'],
-  [
-    "store lsn=1 seg=a1",
-    7,
-    'Expected "seg="; the fields of store stand in this order: seg lsn vepoch mepoch volume by t',
-  ],
-  ["store seg=a1 seg=a1 lsn=1", 14, 'Expected "lsn="; "seg" stands there already'],
+  ["store lsn=1 # note", 12, 'Expected "seg="'],
+  ["store seg=a1 lsn=1 seg=a1", 20, 'Expected "seg" once only'],
+  ["write lsn=1 cpl pg=p0 prev=0 cpl", 30, 'Expected "cpl" once only'],
+  ["trace version=2 clock=order profile=mine", 37, 'Expected "aurora" or "neighbours"'],
+  ["chekpoint redo=1", 1, "Expected an event kind; a kind of your own starts with x-"],
   ["store seg=a1 lsn = 1", 14, 'Expected "lsn="; no space may stand before or after ='],
   [
     "vdl lsn=1 disk=sda",
     11,
-    'Expected "volume=", "by=", "t=", a name that starts with x- or the end of the line; a field of your own starts with x- and stands last',
+    'Expected "term=", "volume=", "by=", "t=" or the end of the line; a field of your own starts with x-',
   ],
   ["vdl lsn=1 x-a=1 x-a=2", 17, 'Expected "x-a" once only'],
   [
@@ -144,7 +142,7 @@ const CASES: readonly (readonly [line: string, column: number, says: string])[] 
 
 for (const [line, column, says] of CASES) {
   const shown = line.length > 60 ? `${line.slice(0, 60)}...` : line;
-  Deno.test(`${JSON.stringify(shown)} is refused at column ${column}: ${says.slice(0, 60)}`, () => {
+  Deno.test(`${JSON.stringify(shown)} is rejected at column ${column}: ${says.slice(0, 60)}`, () => {
     const error = complaint(line);
     assertEquals({ column: error.column, says: error.message.split("\n").at(-1) }, {
       column,
@@ -154,8 +152,8 @@ for (const [line, column, says] of CASES) {
 }
 
 Deno.test("a long line is shown around its mistake, and control characters cannot reach a terminal", () => {
-  const shown = complaint(`crash node=${"a".repeat(300)}? # \u001b[2J`).message.split("\n");
-  assertEquals(shown[1]!.indexOf("?"), shown[2]!.indexOf("^"));
+  const shown = complaint(`crash node=${"a".repeat(300)} # \u001b[2J`).message.split("\n");
+  assertEquals(shown[1]!.indexOf("\u241b"), shown[2]!.indexOf("^"));
   assertEquals(shown[1]!.length < 120 && !shown[1]!.includes("\u001b"), true);
 });
 
@@ -176,12 +174,12 @@ Deno.test("no damaged line, in either encoding, throws anything but a TraceError
 const TRACE = "trace version=1 clock=order";
 const DECLARES = "declares kinds=vdl,x-fsync";
 
-function refusal(...lines: string[]): string {
+function rejection(...lines: string[]): string {
   const error = assertThrows(() => parse(lines.join("\n"), "t"), TraceError);
   return `${error.line}:${error.column} ${error.message.split("\n").at(-1)}`;
 }
 
-Deno.test("header, what was seen, events, end: that is a trace", () => {
+Deno.test("header, declarations, events, end: that is a trace", () => {
   const lines = [
     "# note",
     "",
@@ -206,28 +204,69 @@ Deno.test("header, what was seen, events, end: that is a trace", () => {
   ]);
 });
 
-/** What stands where it may not, and how it is refused. */
-const REFUSED: readonly (readonly [why: string, lines: readonly string[], says: string])[] = [
+Deno.test("a polled kind is declared, and the profile allows the kinds of the neighbours", () => {
+  const header = "trace version=2 clock=order profile=neighbours";
+  const lines = [header, "declares kinds=decrypt polled=vdl", "vdl lsn=1", "decrypt key=k"];
+  assertEquals(parse(lines.join("\n")).length, 4);
+});
+
+Deno.test("errorAt marks the value of a field, or the end of the line, in both encodings", () => {
+  const marked = (text: string, field: string | undefined) =>
+    errorAt({ file: "t", line: 1, text }, field, "more").message.split("\n")[2]!.slice(6);
+  const line = 'read value="a at=1" at=17 page=x # lsn=2';
+  assertEquals(marked(line, "at"), `${" ".repeat(line.indexOf("17"))}^~`);
+  assertEquals(marked(line, "lsn"), `${" ".repeat(line.indexOf(" #"))}^`);
+  assertEquals(marked(line, undefined), marked(line, "lsn"));
+  const json = '{"members":[{"kind":"full"}], "kind": "group" }';
+  assertEquals(marked(json, "kind"), `${" ".repeat(json.indexOf('"group"'))}^~~~~~~`);
+  assertEquals(marked(json, "pg"), `${" ".repeat(json.length - 1)}^`);
+});
+
+const NEEDS_PROFILE = "is a kind of the neighbouring designs: add profile=neighbours to the " +
+  "`trace` line, or start a kind of your own with x-";
+
+/** Lines that are out of place, and their errors. */
+const REJECTED: readonly (readonly [why: string, lines: readonly string[], says: string])[] = [
   [
     "an empty trace",
     [""],
-    "1:1 Expected the header first, such as `trace version=1 clock=order`; the trace is empty",
+    "1:1 Expected the header first, such as `trace version=2 clock=order`; the trace is empty",
   ],
   [
     "an event before the header",
     [" vdl lsn=1"],
-    "1:2 Expected the header first, such as `trace version=1 clock=order`",
+    "1:2 Expected the header first, such as `trace version=2 clock=order`",
   ],
   [
     "a version of the future",
-    ["trace version=2 clock=order"],
-    "1:15 Expected version 1; this reader does not know version 2",
+    ["trace version=3 clock=order"],
+    "1:15 Expected a version from 1 to 2; this reader does not know version 3",
+  ],
+  [
+    "an unknown kind in `polled`",
+    [TRACE, "declares kinds=scl polled=scl,sc"],
+    '2:31 Expected an event kind; did you mean "scl"?',
+  ],
+  [
+    "a neighbour's kind in `declares` without the profile",
+    [TRACE, "declares kinds=vdl,vote"],
+    `2:20 Expected an event kind; vote ${NEEDS_PROFILE}`,
+  ],
+  [
+    "a neighbour's header line without the profile",
+    [TRACE, "disks nodes=d quorum=1"],
+    `2:1 Expected an event kind; disks ${NEEDS_PROFILE}`,
+  ],
+  [
+    "the profile of the neighbours with wall clocks",
+    ["trace version=2 clock=wall error=1 profile=neighbours"],
+    "1:23 Expected clock=order; profile=neighbours supports no other clock",
   ],
   ["a second header", [TRACE, DECLARES, TRACE], "3:1 Expected one header: a file holds one trace"],
   [
     "an event before `declares`",
     [TRACE, "vdl lsn=1"],
-    "2:1 Expected `declares kinds=...` before the first event; it says which kinds the recorder can see",
+    "2:1 Expected `declares kinds=...` before the first event; it lists the kinds that are recorded",
   ],
   [
     "a kind that nobody knows in `declares`",
@@ -242,7 +281,7 @@ const REFUSED: readonly (readonly [why: string, lines: readonly string[], says: 
   [
     "a kind that `declares` does not name",
     [TRACE, DECLARES, "vdl lsn=1", " vcl lsn=1"],
-    "4:2 Expected a kind of the `declares` line; add vcl to it, or invariants about it are not judged",
+    "4:2 Expected a kind of the `declares` line; add vcl to kinds=, or to polled= if some of its lines are missing",
   ],
   [
     "an event after events and the end",
@@ -276,6 +315,6 @@ const REFUSED: readonly (readonly [why: string, lines: readonly string[], says: 
   ],
 ];
 
-for (const [why, lines, says] of REFUSED) {
-  Deno.test(`${why} is refused`, () => assertEquals(refusal(...lines), says));
+for (const [why, lines, says] of REJECTED) {
+  Deno.test(`${why} is rejected`, () => assertEquals(rejection(...lines), says));
 }

@@ -5,6 +5,7 @@
  * @module
  */
 import type { Lsn, Member, QuorumRule } from "../model/basics.ts";
+import { NEIGHBOUR_EVENTS } from "./neighbour_events.ts";
 import {
   type Cell,
   EVENTS,
@@ -26,13 +27,14 @@ interface Values {
   readonly flag: boolean;
 }
 
-type ValueOf<C> = C extends readonly [readonly (infer Word)[], string] ? Word
+type ValueOf<C> = C extends readonly [readonly (infer Word)[], ...string[]] ? Word
   : C extends readonly [`${infer T extends ValueType}?`, string] ? Values[T]
   : C extends readonly [infer T extends ValueType, string] ? Values[T]
   : never;
 
 type Optional<R> = {
-  [F in keyof R]: R[F] extends readonly ["flag" | `${string}?`, string] ? F : never;
+  [F in keyof R]: R[F] extends
+    readonly ["flag" | `${string}?`, string] | readonly [unknown, string, "optional"] ? F : never;
 }[keyof R];
 
 /**
@@ -50,18 +52,27 @@ export interface Tail extends FieldsOf<typeof TAIL_FIELDS> {
   readonly x?: Readonly<Record<string, string>>;
 }
 
-/** The kinds that the vocabulary defines. */
-export type EventKind = keyof typeof EVENTS;
+/**
+ * The vocabulary, with the kinds that only `profile=neighbours` allows.
+ *
+ * @internal
+ */
+export type Vocabulary = typeof EVENTS & typeof NEIGHBOUR_EVENTS;
+
+const VOCABULARY: Vocabulary = { ...EVENTS, ...NEIGHBOUR_EVENTS };
+
+/** The kinds that the vocabulary defines, including those of `profile=neighbours`. */
+export type EventKind = keyof Vocabulary;
 
 /** The events of the vocabulary, by kind. */
 export type Events = {
-  readonly [K in EventKind]: { readonly kind: K } & FieldsOf<typeof EVENTS[K][1]> & Tail;
+  readonly [K in EventKind]: { readonly kind: K } & FieldsOf<Vocabulary[K][1]> & Tail;
 };
 
 /** The event of one kind. */
 export type EventOf<K extends EventKind> = Events[K];
 
-/** A vendor event: passed through and never judged. */
+/** A vendor event: passed through and never checked. */
 export interface Extension extends Tail {
   /** Its name starts with `x-`. */
   readonly kind: `x-${string}`;
@@ -73,7 +84,7 @@ export type TraceEvent = Events[EventKind] | Extension;
 /** How far the order of lines can be trusted when they come from several nodes. */
 export type Clock = EventOf<"trace">["clock"];
 
-/** The epochs that a request to a copy was made in. */
+/** The epochs that a request to a segment was made in. */
 export type Epochs = Pick<EventOf<"ship">, "vepoch" | "mepoch">;
 
 /** What a field holds. */
@@ -93,9 +104,9 @@ export interface Field {
   readonly summary: string;
 }
 
-function field(name: string, [holds, summary]: Cell): Field {
+function field(name: string, [holds, summary, optional]: Cell): Field {
   if (typeof holds !== "string") {
-    return { name, type: "oneOf", optional: false, words: holds, summary };
+    return { name, type: "oneOf", optional: optional !== undefined, words: holds, summary };
   }
   const type = holds.replace("?", "") as ValueType;
   return { name, type, optional: holds.endsWith("?") || type === "flag", words: [], summary };
@@ -103,25 +114,25 @@ function field(name: string, [holds, summary]: Cell): Field {
 
 const fieldsOf = (row: Row) => Object.entries(row).map(([name, cell]) => field(name, cell));
 
-/** Every kind that the vocabulary defines. */
+/** The kinds of a storage trace: all but those of `profile=neighbours`. */
 export const KINDS: readonly EventKind[] = Object.keys(EVENTS) as EventKind[];
 
-/** The optional fields that every event has after its own, and before vendor fields. */
+/** The fields that every event may have besides its own. */
 export const TAIL: readonly Field[] = fieldsOf(TAIL_FIELDS);
 
 const ownFields = new Map<string, readonly Field[]>(
-  KINDS.map((kind) => [kind, fieldsOf(EVENTS[kind][1])]),
+  Object.entries(VOCABULARY).map(([kind, [, row]]) => [kind, fieldsOf(row)]),
 );
 const allFields = new Map<string, readonly Field[]>(
-  KINDS.map((kind) => [kind, [...ownFieldsOf(kind), ...TAIL]]),
+  [...ownFields].map(([kind, own]) => [kind, [...own, ...TAIL]]),
 );
 
-/** The fields specific to a kind, in line order; none for a vendor event. */
+/** The fields specific to a kind, in print order; none for a vendor event. */
 export function ownFieldsOf(kind: string): readonly Field[] {
   return ownFields.get(kind) ?? [];
 }
 
-/** All fields of a kind, the common ones included, in line order. */
+/** All fields of a kind, the common ones included, in print order. */
 export function allFieldsOf(kind: string): readonly Field[] {
   return allFields.get(kind) ?? TAIL;
 }
@@ -131,7 +142,7 @@ export function kindOf(word: string): string {
   return FORMER_KINDS.get(word) ?? word;
 }
 
-/** True for a kind of the vocabulary. */
+/** True for a kind of the vocabulary, including those of `profile=neighbours`. */
 export function isKind(word: string): word is EventKind {
-  return Object.hasOwn(EVENTS, word);
+  return ownFields.has(word);
 }

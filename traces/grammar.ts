@@ -1,324 +1,317 @@
 /**
- * Parses a line with the grammar `trace.ohm`, or explains its syntax error. The grammar defines the
- * language, and reads the lines that the scanner cannot.
+ * Parses a `.trace` line with the grammar `trace.ohm` and the vocabulary, or explains its error.
+ * The result of a parse is a shape, which also reads later lines that differ only in their values.
  *
  * @module
  */
 import * as ohm from "ohm-js";
-import source from "./trace.ohm" with { type: "text" };
-import type { Member, QuorumRule } from "../model/basics.ts";
-import { type Misread, nearest, type Place, TraceError } from "./error.ts";
+import recipe from "./trace.ohm.recipe" with { type: "text" };
+import { type Misread, nearest, type Place, suggestion, TraceError } from "./error.ts";
 import { allFieldsOf, type Field, isKind, kindOf, KINDS, type TraceEvent } from "./events.ts";
+import { type Build, type Shape, ShapeBuilder, ShapeCache } from "./shape.ts";
 import { DEPTH_MAX, depthOf, lsnOf, numberOf, wholeOf } from "./values.ts";
+import type { QuorumRule } from "../model/basics.ts";
 import { VENDOR_NAME } from "./vocabulary.ts";
 
-/** Returns a function that calls `make` when it is called first, and gives the same value each time. */
+/** Returns a function that calls `make` on its first call and then returns the same value. */
 export function once<T extends object>(make: () => T): () => T {
   let made: T | undefined;
   return () => made ??= make();
 }
 
-/** The text of `trace.ohm`, examples included. */
-export const grammarSource: string = source;
-
-/** The grammar in `trace.ohm`; its start rule is `line`. */
-export const grammar: () => ohm.Grammar = once(() => ohm.grammar(source));
-
-function matchLine(text: string): ohm.MatchResult {
-  return grammar().match(text, "line");
+/** Part of Ohm's interface that its types leave out. */
+interface Recipes {
+  makeRecipe(recipe: unknown): ohm.Grammar;
 }
 
 /**
- * The event that the line holds, or undefined if it is blank or a comment. Throws a
- * {@link TraceError} for anything else.
+ * The grammar `trace.ohm`, loaded from Ohm's precompiled form of it: compiling takes 50 ms at every
+ * start. `grammar_test.ts` fails if the precompiled form is out of date, and says how to rewrite it.
  */
-export function readWithGrammar(place: Place): TraceEvent | undefined {
-  const match = matched(place);
-  if (match.failed()) throw new TraceError(place, explain(place.text, match));
-  try {
-    return eventOf(match);
-  } catch (error) {
-    if (!(error instanceof Refused)) throw error;
-    const { startIdx, endIdx } = error.at;
-    const length = endIdx - startIdx;
-    throw new TraceError(place, { column: startIdx + 1, length, expected: error.expected });
-  }
-}
-
-/** Matches the line. A quorum rule that is nested thousands deep overflows the stack of Ohm. */
-function matched(place: Place): ohm.MatchResult {
-  try {
-    return matchLine(place.text);
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-    const column = place.text.indexOf("(") + 1;
-    throw new TraceError(place, { column, expected: "a rule with fewer parentheses" });
-  }
-}
-
-/** A value that the grammar accepts, but that is too large, nested too deeply or repeated. */
-class Refused extends Error {
-  readonly at: ohm.Interval;
-  readonly expected: string;
-
-  constructor(node: ohm.Node, expected: string) {
-    super(expected);
-    this.at = node.source;
-    this.expected = expected;
-  }
-}
-
-const SAFE = "a number of at most 9007199254740991 (2^53-1)";
-const BITS_64 = "of at most 18446744073709551615 (2^64-1)";
-
-function fits<T>(node: ohm.Node, read: (text: string) => T | undefined, expected: string): T {
-  const value = read(node.sourceString);
-  if (value === undefined) throw new Refused(node, expected);
-  return value;
-}
-
-const all = (first: ohm.Node, rest: ohm.Node) =>
-  [first, ...rest.children].map((node) => node["value"]());
-
-/** The semantics of values: numbers, names, members and quorum rules. */
-const VALUE: ohm.ActionDict<unknown> = {
-  position(_) {
-    return fits(this, lsnOf, `an LSN ${BITS_64}`);
-  },
-  whole(_) {
-    return fits(this, numberOf, SAFE);
-  },
-  bare: (characters) => characters.sourceString,
-  barePlace: (characters) => characters.sourceString,
-  quoted(_open, _characters, _close) {
-    return JSON.parse(this.sourceString);
-  },
-  phrase: (written) => written.isTerminal() ? "" : written["value"](),
-  member: (segment, _at, az, _colon, kind): Member => ({
-    segment: segment["value"](),
-    ...az.numChildren > 0 && { az: az.children[0]!["value"]() },
-    kind: (kind.children[0]?.sourceString ?? "full") as Member["kind"],
-  }),
-  either(first, _or, rest): QuorumRule {
-    return rest.numChildren === 0 ? first["value"]() : { or: all(first, rest) };
-  },
-  both(first, _and, rest): QuorumRule {
-    return rest.numChildren === 0 ? first["value"]() : { and: all(first, rest) };
-  },
-  one_nested: (_open, rule, _close) => rule["value"](),
-  one_count: (count, _slash, of): QuorumRule => ({ count: count["value"](), of: of["value"]() }),
-  copies_kind: (word) => word.sourceString,
-  copies_list: (_open, first, _comma, rest, _close) => all(first, rest),
-};
-
-type Fields = Record<string, unknown>;
-
-const own = (node: ohm.Node): Fields => node["args"].event;
-const nameOf = (key: ohm.Node): string => key.sourceString.slice(0, -1);
-
-function one(this: ohm.Node, _gap: ohm.Node, key: ohm.Node, value: ohm.Node): void {
-  own(this)[nameOf(key)] = value["value"]();
-}
-
-function many(
-  this: ohm.Node,
-  _gap: ohm.Node,
-  key: ohm.Node,
-  first: ohm.Node,
-  _comma: ohm.Node,
-  rest: ohm.Node,
-): void {
-  own(this)[nameOf(key)] = all(first, rest);
-}
-
-function below(this: ohm.Node, ...children: ohm.Node[]): void {
-  for (const child of children) child["read"](own(this));
-}
-
-/** The semantics of fields: each sets a property of the event that the operation is given. */
-const READ: ohm.ActionDict<void> = {
-  _terminal() {},
-  _nonterminal: below,
-  _iter: below,
-  line_event(_blank, event, tail, _gap, _comment, _end) {
-    own(this)["kind"] = kindOf(/^[^ \t]+/.exec(event.sourceString)![0]);
-    event["read"](own(this));
-    tail["read"](own(this));
-  },
-  lsn: one,
-  number: one,
-  name: one,
-  text: one,
-  quorum(_gap, key, value) {
-    const rule: QuorumRule = value["value"]();
-    if (depthOf(rule) > DEPTH_MAX) throw new Refused(value, "a rule that is nested less");
-    own(this)[nameOf(key)] = rule;
-  },
-  names: many,
-  members: many,
-  micros(_gap, key, value) {
-    own(this)[nameOf(key)] = fits(value, wholeOf, `a number ${BITS_64}`);
-  },
-  oneOf(_gap, key, word) {
-    own(this)[nameOf(key)] = word.sourceString;
-  },
-  flag(_gap, word) {
-    own(this)[word.sourceString] = true;
-  },
-  vendor(_gap, name, _equals, value) {
-    const x = (own(this)["x"] ??= {}) as Fields;
-    if (Object.hasOwn(x, name.sourceString)) {
-      throw new Refused(name, `"${name.sourceString}" once only`);
-    }
-    x[name.sourceString] = value["value"]();
-  },
-};
-
-const semantics = once(() =>
-  grammar().createSemantics()
-    .addOperation<unknown>("value", VALUE)
-    .addOperation<void>("read(event)", READ)
+export const grammar: () => ohm.Grammar = once(() =>
+  (ohm as typeof ohm & Recipes).makeRecipe(JSON.parse(recipe))
 );
 
-/** The event of a match, or undefined for a blank line or a comment. */
-function eventOf(match: ohm.MatchResult): TraceEvent | undefined {
-  const event: Fields = {};
-  semantics()(match)["read"](event);
-  return event["kind"] === undefined ? undefined : event as unknown as TraceEvent;
-}
+const shapes = new ShapeCache(parseShape);
 
-/** A `key=value` token of a line, well-formed or not. */
-interface Token {
-  readonly start: number;
-  readonly end: number;
-  /** Up to the equals sign, or all of it. */
-  readonly key: string;
-}
-
-/**
- * Explains a failed match: Ohm knows the position and the expected input, the vocabulary the likely
- * intent.
- */
-function explain(text: string, match: ohm.FailedMatchResult): Misread {
-  const start = /^[ \t]*/.exec(text)![0].length;
-  const word = /^[^ \t=]*/.exec(text.slice(start))![0];
-  const kind = kindOf(word);
-  const at = match.getRightmostFailurePosition();
-  const control = controlCharacter(text, at);
-  if (control !== undefined) return control;
-  if (!isKind(kind) && !VENDOR_NAME.test(kind)) return unknownKind(text, start, word);
-  if (at === text.length) {
-    const longer = matchLine(`${text} `);
-    if (longer.failed() && longer.getRightmostFailurePosition() > at) match = longer;
+/** The event in a line, or undefined for a blank line or a comment. Throws a {@link TraceError}. */
+export function readTraceLine(place: Place): TraceEvent | undefined {
+  try {
+    return shapes.read(place.text);
+  } catch (error) {
+    throw error instanceof Rejected ? new TraceError(place, error.misread) : error;
   }
-  const fields = allFieldsOf(kind);
-  const plain = { column: at + 1, expected: expectations(match) };
-  const until = LACKING.includes(plain.expected) ? at : at + 1;
-  const token = tokens(text, start + word.length).find((t) => t.start <= at && until <= t.end);
-  if (token === undefined) return plain;
-  if (token.start === at) return misplaced(plain, text, token, kind, fields);
-  const field = fields.find(({ name }) => name === token.key) ??
-    (VENDOR_NAME.test(token.key) ? { type: "text" as const, words: [] } : undefined);
-  return field === undefined ? plain : wrongValue(plain, text, token, field);
 }
 
-/** Reports a control character at the failure, in the kind or in a comment line. */
-function controlCharacter(text: string, at: number): Misread | undefined {
-  // deno-lint-ignore no-control-regex
-  const found = /[\u0000-\u0008\u000a-\u001f]/.exec(text)?.index;
-  if (found === undefined) return undefined;
-  const firstWord = /^[ \t]*(#.*|[^ \t]*)/s.exec(text)![0].length;
-  if (found !== at && found >= firstWord) return undefined;
-  const code = text.charCodeAt(found).toString(16).padStart(4, "0");
-  const hint = `in quotes this control character is written \\u${code}`;
-  return { column: found + 1, expected: "a character that can be seen", hint };
+/** An error in a line whose file and number are not known here. */
+class Rejected extends Error {
+  readonly misread: Misread;
+
+  constructor(misread: Misread) {
+    super(misread.expected);
+    this.misread = misread;
+  }
 }
 
-function unknownKind(text: string, start: number, word: string): Misread {
-  const meant = nearest(word, KINDS);
+/** The position of a node whose parse starts at `offset` in the line. */
+function spotOf({ source: { startIdx, endIdx } }: ohm.Node, offset = 0) {
+  return { column: offset + startIdx + 1, length: endIdx - startIdx };
+}
+
+/** Parses a line with Ohm. Throws for a malformed line. */
+export function parseShape(line: string): Shape<TraceEvent | undefined> {
+  const text = copyString(line);
+  const match = grammar().match(text, "line");
+  if (match.failed()) throw new Rejected(controlCharacter(text));
+  const shape = new ShapeBuilder(text, grammar());
+  return shape.finish(semantics()(match)["build"](shape));
+}
+
+const shapeOf = (node: ohm.Node): ShapeBuilder => node["args"].shape;
+
+const semantics = once(() =>
+  grammar().createSemantics().addOperation<Build>("build(shape)", {
+    empty(_indent, _comment) {
+      shapeOf(this).skip(this);
+      return () => undefined;
+    },
+    event(indent, word, gaps, fields, ending) {
+      const shape = shapeOf(this);
+      const kind = kindAt(word);
+      const builds = new Map<string, Build>();
+      shape.skip(indent);
+      fields.children.forEach((node, i) => {
+        shape.skip(gaps.child(i));
+        const field = fieldAt(node, kind, builds);
+        builds.set(field.name, valueAt(node.children.at(-1)!.children[0], field, shape));
+      });
+      shape.skip(ending);
+      const missing = allFieldsOf(kind).find(({ name, optional }) =>
+        !optional && !builds.has(name)
+      );
+      if (missing === undefined) return eventOf(kind, builds);
+      throw new Rejected({ column: ending.source.startIdx + 1, expected: written(missing) });
+    },
+    ...VALUES,
+  })
+);
+
+/** Builds an event with its properties in the order of the vocabulary, whatever the line's order. */
+function eventOf(kind: string, byName: ReadonlyMap<string, Build>): Build {
+  const names = allFieldsOf(kind).map(({ name }) => name).filter((name) => byName.has(name));
+  const builds = names.map((name) => byName.get(name)!);
+  const ofVendor = [...byName].filter(([name]) => VENDOR_NAME.test(name));
+  return (tokens) => {
+    const event: Record<string, unknown> = {};
+    event["kind"] = kind;
+    for (let i = 0; i < names.length; i++) event[names[i]!] = builds[i]!(tokens);
+    if (ofVendor.length === 0) return event;
+    const x: Record<string, unknown> = event["x"] = {};
+    for (const [name, build] of ofVendor) x[name] = build(tokens);
+    return event;
+  };
+}
+
+function kindAt(node: ohm.Node): string {
+  const word = node.sourceString;
+  const kind = kindOf(word);
+  // The vocabulary's own string is compared by identity, a part of a line letter by letter.
+  if (isKind(kind) || VENDOR_NAME.test(kind)) return KINDS.find((own) => own === kind) ?? kind;
   const hint = word.startsWith("{")
     ? "one file is either JSON Lines or lines such as `vdl lsn=17`"
-    : meant !== undefined
-    ? `did you mean "${meant}"?`
-    : "a kind of your own starts with x-";
-  const end = /^[^ \t]*/.exec(text.slice(start))![0].length;
-  return { column: start + 1, length: word.length || end, expected: "an event kind", hint };
+    : suggestion(word, KINDS, "a kind");
+  throw new Rejected({ ...spotOf(node), expected: "an event kind", hint });
 }
 
-function tokens(text: string, from: number): Token[] {
-  const found: Token[] = [];
-  for (const match of text.slice(from).matchAll(/(?:[^ \t"]|"(?:[^"\\]|\\.)*"?)+/g)) {
-    const start = from + match.index;
-    const key = /^[^=]*/.exec(match[0])![0];
-    found.push({ start, end: start + match[0].length, key });
+type Form = Pick<Field, "name" | "type" | "words">;
+
+const written = ({ name, type }: Form): string => type === "flag" ? `"${name}"` : `"${name}="`;
+
+/** The field that a node names. Throws if it is unknown or repeated, or wrongly has a value or none. */
+function fieldAt(node: ohm.Node, kind: string, given: ReadonlyMap<string, Build>): Form {
+  const [key, equals] = node.children.slice(-3) as [ohm.Node, ohm.Node];
+  const name = key.sourceString;
+  const spot = spotOf(key);
+  if (given.has(name)) throw new Rejected({ ...spot, expected: `"${name}" once only` });
+  const unused = allFieldsOf(kind).filter((field) => !given.has(field.name));
+  const field: Form | undefined = VENDOR_NAME.test(name)
+    ? { name, type: "text", words: [] }
+    : unused.find((field) => field.name === name);
+  if (field === undefined) {
+    const meant = nearest(name, unused.map((field) => field.name));
+    const hint = meant === undefined || name.startsWith("x-")
+      ? "a field of your own starts with x-"
+      : `did you mean ${written(unused.find((field) => field.name === meant)!)}?`;
+    const expected = either([...unused.map(written), "the end of the line"]);
+    throw new Rejected({ ...spot, expected, hint });
   }
-  return found;
+  if ((field.type === "flag") === (equals.numChildren === 0)) return field;
+  throw new Rejected(
+    field.type === "flag"
+      ? { column: spot.column + spot.length, expected: `"${name}" without a value` }
+      : { ...spot, expected: written(field), hint: "no space may stand before or after =" },
+  );
 }
 
-/** Explains a field that is unknown, repeated or out of order. */
-function misplaced(
-  plain: Misread,
-  text: string,
-  { start, end, key }: Token,
-  kind: string,
-  fields: readonly Field[],
-): Misread {
-  const known = fields.find((field) => field.name === key);
-  const wrong = { ...plain, length: Math.min(end - start, key.length) };
-  const stands = (name: string) => new RegExp(`[ \\t]${name}(=|[ \\t])`).test(text.slice(0, start));
-  if (known === undefined) {
-    const meant = nearest(key, fields.map((field) => field.name).filter((name) => !stands(name)));
-    if (meant === undefined || key.startsWith("x-")) {
-      return { ...wrong, hint: "a field of your own starts with x- and stands last" };
-    }
-    const word = `"${written(fields, meant)}"`;
-    return word === plain.expected ? wrong : { ...wrong, hint: `did you mean ${word}?` };
+/** Parses the value of a field with the rule for its type. A flag has no value. */
+function valueAt(node: ohm.Node | undefined, field: Form, shape: ShapeBuilder): Build {
+  if (node === undefined) return () => true;
+  const { type, words } = field;
+  const spot = spotOf(node);
+  if (type === "oneOf") {
+    const word = words.find((word) => word === node.sourceString);
+    if (word !== undefined) return () => word;
+    throw new Rejected({ ...spot, expected: either(words.map((word) => `"${word}"`)) });
   }
-  if (stands(key)) return { ...wrong, hint: `"${key}" stands there already` };
-  if (known.type !== "flag" && key.length === end - start) {
-    return { ...wrong, hint: "no space may stand before or after =" };
+  shape.offset = node.source.startIdx;
+  try {
+    const match = grammar().match(node.sourceString, type);
+    if (match.failed()) throw new Rejected(wrongValue(node, type, match));
+    const build: Build = semantics()(match)["build"](shape);
+    if (type !== "quorum" || depthOf(build(shape.tokens) as QuorumRule) <= DEPTH_MAX) return build;
+    throw new Rejected({ ...spot, expected: "a rule that is nested less" });
+  } catch (error) {
+    // A quorum rule with thousands of parentheses overflows the stack.
+    if (!(error instanceof RangeError)) throw error;
+    throw new Rejected({ column: spot.column, expected: "a rule with fewer parentheses" });
+  } finally {
+    shape.offset = 0;
   }
-  const order = fields.map((field) => field.name).join(" ");
-  return { ...wrong, hint: `the fields of ${kind} stand in this order: ${order}` };
 }
 
-function written(fields: readonly Field[], name: string): string {
-  return fields.some((field) => field.name === name && field.type === "flag") ? name : `${name}=`;
+/** The action for a number or a name. `read` returns undefined if the token is out of range. */
+function token(node: ohm.Node, read: (token: string) => unknown, expected = ""): Build {
+  const shape = shapeOf(node);
+  const index = shape.capture(node);
+  const misread = { ...spotOf(node, shape.offset), expected };
+  return (tokens) => {
+    const value = read(tokens[index]!);
+    if (value === undefined) throw new Rejected(misread);
+    return value;
+  };
 }
 
-const FORM: Partial<Record<Field["type"], string>> = {
-  lsn: "an LSN such as 17 or 0/15232A8",
-  number: "a whole number",
-  micros: "a whole number",
+const buildOf = (node: ohm.Node, parent: ohm.Node): Build => node["build"](shapeOf(parent));
+
+function listOf(list: ohm.Node, parent: ohm.Node): Build<unknown[]> {
+  const items = list.asIteration().children.map((item) => buildOf(item, parent));
+  return (tokens) => items.map((item) => item(tokens));
+}
+
+function joined(operator: "and" | "or", parts: Build<unknown[]>): Build {
+  return (tokens) => {
+    const rules = parts(tokens);
+    return rules.length === 1 ? rules[0] : { [operator]: rules };
+  };
+}
+
+const BITS_64 = "of at most 18446744073709551615 (2^64-1)";
+
+/** The actions for the types of values. */
+const VALUES: ohm.ActionDict<Build> = {
+  lsn(_) {
+    return token(this, cachedLsnOf, `an LSN ${BITS_64}`);
+  },
+  number(_) {
+    return token(this, numberOf, "a number of at most 9007199254740991 (2^53-1)");
+  },
+  micros(_) {
+    return token(this, wholeOf, `a number ${BITS_64}`);
+  },
+  name(_) {
+    return token(this, unquoted);
+  },
+  text(_) {
+    return token(this, unquoted);
+  },
+  place(_) {
+    return token(this, unquoted);
+  },
+  names(list) {
+    return listOf(list, this);
+  },
+  members(list) {
+    return listOf(list, this);
+  },
+  member(place, _at, zone, _colon, word) {
+    const [segment, az] = [place, ...zone.children].map((node) => buildOf(node, this));
+    const kind = word.children[0]?.sourceString ?? "full";
+    return (tokens) => ({ segment: segment!(tokens), ...az && { az: az(tokens) }, kind });
+  },
+  quorum(list) {
+    return joined("or", listOf(list, this));
+  },
+  conjunction(list) {
+    return joined("and", listOf(list, this));
+  },
+  operand_nested(_open, rule, _close) {
+    return buildOf(rule, this);
+  },
+  operand_count(number, _slash, segments) {
+    const [count, of] = [buildOf(number, this), buildOf(segments, this)];
+    return (tokens) => ({ count: count(tokens), of: of(tokens) });
+  },
+  segments_kind({ sourceString }) {
+    return () => sourceString;
+  },
+  segments_list(_open, names, _close) {
+    return buildOf(names, this);
+  },
 };
 
-/** What Ohm expects after an incomplete quorum rule, such as `write=2`. */
-const LACKING: readonly string[] = ['"/"', '"(" or a whole number'];
+let lastToken = "";
+let lastLsn: bigint | undefined;
 
-const QUOTABLE: ReadonlySet<Field["type"]> = new Set(["name", "text", "names"]);
+/** Most lines repeat the LSN of the line before, and making a bigint is slow. */
+function cachedLsnOf(token: string): bigint | undefined {
+  return token === lastToken ? lastLsn : lastLsn = lsnOf(lastToken = token);
+}
 
-/** Explains a value that does not have the form of its field. */
-function wrongValue(
-  plain: Misread,
-  text: string,
-  { start, end, key }: Token,
-  field: Pick<Field, "type" | "words">,
-): Misread {
-  const whole = { column: start + key.length + 2, length: end - start - key.length - 1 };
-  const form = field.type === "oneOf"
-    ? either(field.words.map((word) => `"${word}"`))
-    : FORM[field.type];
-  if (form !== undefined) return { ...whole, expected: form };
-  if (field.type === "flag") return { ...plain, expected: `"${key}" without a value` };
-  if (field.type === "quorum" && LACKING.includes(plain.expected)) {
-    return { ...plain, expected: "a rule such as 2/all" };
+function unquoted(token: string): string {
+  if (!token.startsWith('"')) return copyString(token);
+  return token.includes("\\") ? JSON.parse(token) : copyString(token.slice(1, -1));
+}
+
+/** V8 copies shorter substrings; a longer one keeps the whole string in memory. */
+const SHARED_FROM = 13;
+const COPIES_MAX = 8192;
+const copies = new Map<string, string>();
+
+/** A copy of `part` that does not keep the input chunk that it was cut from in memory. */
+function copyString(part: string): string {
+  if (part.length < SHARED_FROM) return part;
+  const copy = copies.get(part);
+  if (copy !== undefined) return copy;
+  if (copies.size >= COPIES_MAX) copies.clear();
+  const fresh: string = JSON.parse(JSON.stringify(part));
+  copies.set(fresh, fresh);
+  return fresh;
+}
+
+/** Explains why the rule `line` failed: it accepts everything but control characters. */
+function controlCharacter(text: string): Misread {
+  const at = text.search(/[^\t -\uffff]/);
+  const code = text.charCodeAt(at).toString(16).padStart(4, "0");
+  const hint = `in quotes this control character is written \\u${code}`;
+  return { column: at + 1, expected: "a character that can be seen", hint };
+}
+
+/** Explains a value that does not match the rule for its type. */
+function wrongValue(node: ohm.Node, type: string, match: ohm.FailedMatchResult): Misread {
+  const { description } = grammar().rules[type]!;
+  if (description) return { ...spotOf(node), expected: description };
+  const at = match.getRightmostFailurePosition();
+  const column = spotOf(node).column + at;
+  const next = node.sourceString[at];
+  const expected = expectations(match);
+  if (expected === '"/"' || expected === '"(" or a whole number') {
+    return { column, expected: "a rule such as 2/all" };
   }
-  const next = text[plain.column - 1];
-  if (next === "\\") return { ...plain, expected: "an escape of JSON such as \\n or \\u00e9" };
-  if (!/a space|the end of the line/.test(plain.expected)) return plain;
-  const quotable = QUOTABLE.has(field.type) && next !== '"';
-  const hint = quotable ? { hint: "other characters stand in quotes" } : {};
-  return { ...plain, expected: "a space or the end of the line", ...hint };
+  if (next === "\\") return { column, expected: "an escape of JSON such as \\n or \\u00e9" };
+  if (!expected.includes("the end of the line")) return { column, expected };
+  const isQuotable = type !== "members" && type !== "quorum" && next !== '"';
+  const hint = isQuotable ? "other characters stand in quotes" : undefined;
+  return { column, expected: "a space or the end of the line", hint };
 }
 
 /** Part of Ohm's match results that its types leave out. */

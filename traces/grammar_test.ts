@@ -1,161 +1,139 @@
 import fc from "fast-check";
-import * as ohm from "ohm-js";
 import { assert, assertEquals } from "@std/assert";
 import { extractExamples } from "ohm-js/extras";
-import { TraceError } from "./error.ts";
-import { allFieldsOf, type Field, KINDS, ownFieldsOf, TAIL } from "./events.ts";
-import { grammar, grammarSource, readWithGrammar } from "./grammar.ts";
-import { jsonGrammar, jsonGrammarSource } from "./json.ts";
-import { scanLine, UNSURE } from "./parse.ts";
+import jsonSource from "./json.ohm" with { type: "text" };
+import source from "./trace.ohm" with { type: "text" };
+import recipe from "./trace.ohm.recipe" with { type: "text" };
+import shipped from "./etcd/three_members.trace" with { type: "text" };
+import { allFieldsOf, type TraceEvent } from "./events.ts";
+import { grammar, parseShape } from "./grammar.ts";
+import { jsonGrammar } from "./json.ts";
+import { parse, parseLine } from "./parse.ts";
 import { print } from "./print.ts";
+import { ShapeCache } from "./shape.ts";
+import { OUT_OF_DATE, recipeText } from "./testing/generate.ts";
 import { anyEvent, damaged, eventOfKind, SEED } from "./testing/generators.ts";
-import { FORMER_KINDS } from "./vocabulary.ts";
 
-/** The grammar keeps its own examples; the vocabulary and the scanner say the same as the grammar. */
+/** Ohm parses the first line of each shape, and the derived matchers agree with Ohm. */
 
-for (
-  const [name, source, own] of [
-    ["trace.ohm", grammarSource, grammar],
-    ["json.ohm", jsonGrammarSource, jsonGrammar],
-  ] as const
-) {
-  for (const { rule, example, shouldMatch } of extractExamples(source)) {
-    const verb = shouldMatch ? "takes" : "refuses";
+Deno.test("trace.ohm.recipe is compiled from trace.ohm", () => {
+  assertEquals(recipe, recipeText(), OUT_OF_DATE);
+});
+
+for (const [text, own] of [[source, grammar], [jsonSource, jsonGrammar]] as const) {
+  for (const { grammar: name, rule, example, shouldMatch } of extractExamples(text)) {
+    const verb = shouldMatch ? "accepts" : "rejects";
     Deno.test(`${name}: ${rule} ${verb} ${JSON.stringify(example)}`, () => {
       assertEquals(own().match(example, rule).succeeded(), shouldMatch);
     });
   }
 }
 
-/** The kinds of expression, as Ohm names them. */
-const p = ohm.pexprs;
-
-/** A parsed expression with what Ohm's types leave out. */
-interface Expr extends ohm.PExpr {
-  readonly obj: string;
-  readonly expr: Expr;
-  readonly ruleName: string;
-  readonly args: readonly Expr[];
-  readonly terms: Expr[];
-  readonly factors: Expr[];
-}
-
-/** The rule of the grammar for a kind, such as `commitAckedEvent`. */
-function ruleOf(kind: string): string {
-  return `${kind.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())}Event`;
-}
-
-type Form = Omit<Field, "summary">;
-
-const withoutMeaning = (fields: readonly Field[]): Form[] =>
-  fields.map(({ summary: _, ...form }) => form);
-
-/** The fields that a sequence of field rules stands for. */
-function fieldsIn(sequence: ohm.PExpr): Form[] {
-  const factors = (sequence as Expr).factors ?? [sequence as Expr];
-  return factors.filter((factor) => !(factor instanceof p.Terminal || factor instanceof p.Star))
-    .map((factor) => {
-      const optional = factor instanceof p.Opt;
-      const { ruleName, args: [key, words] }: Expr = optional
-        ? (factor as Expr).expr
-        : factor as Expr;
-      return {
-        name: key!.obj.replace(/=$/, ""),
-        type: ruleName as Field["type"],
-        optional,
-        words: words?.terms.map((word) => word.obj) ?? [],
-      };
-    });
-}
-
-const bodyOf = (rule: string): Expr => (grammar().rules[rule] as unknown as { body: Expr }).body;
-
-for (const kind of KINDS) {
-  Deno.test(`trace.ohm and the table give ${kind} the same fields in the same order`, () => {
-    const body = bodyOf(ruleOf(kind));
-    const word = body instanceof p.Terminal ? body : body.factors[0]!;
-    assertEquals(word.obj, kind);
-    assertEquals(fieldsIn(body), withoutMeaning(ownFieldsOf(kind)));
-  });
-}
-
-Deno.test("trace.ohm and the table end every event with the same fields", () => {
-  assertEquals(fieldsIn(bodyOf("tail")), withoutMeaning(TAIL));
-});
-
-Deno.test("trace.ohm knows the kinds of the table, those of a vendor, and no other", () => {
-  const rules = bodyOf("event").terms.map((term) => term.ruleName);
-  assertEquals(
-    rules.toSorted(),
-    [...[...KINDS, ...FORMER_KINDS.keys()].map(ruleOf), "extensionEvent"].toSorted(),
-  );
-});
-
-/** What the grammar says of a line: its event, undefined for none, "refused" where it refuses. */
-function readExactly(text: string): unknown {
+/** The lines that Ohm is asked to parse while `run` runs. */
+function linesParsedByOhm(run: () => void): string[] {
+  const lines: string[] = [];
+  const ohm = grammar();
+  const { match } = ohm;
+  ohm.match = (input, rule) => {
+    if (rule === "line") lines.push(input);
+    return match.call(ohm, input, rule);
+  };
   try {
-    return readWithGrammar({ file: "t", line: 1, text });
+    run();
+  } finally {
+    ohm.match = match;
+  }
+  return lines;
+}
+
+Deno.test("the reader gives Ohm each kind of a shipped trace, and no shape twice", () => {
+  // The extra field gives the lines shapes that no other test has put into the cache.
+  const fresh = shipped.replace(/^[a-z-]+/gm, "$& x-fresh=1");
+  let events: TraceEvent[] = [];
+  const parsed = linesParsedByOhm(() => events = parse(fresh));
+  const kinds = new Set(parsed.map((line) => line.split(" ")[0]));
+  for (const { kind } of events) assert(kinds.has(kind), `no ${kind} line reached Ohm`);
+  assert(parsed.length < events.length / 5, `Ohm parsed ${parsed.length} of ${events.length}`);
+  assertEquals(linesParsedByOhm(() => parse(fresh)), []);
+});
+
+/** The result of `read`, or "rejected" if it throws an error that is not a bug. */
+function outcome(read: () => unknown): unknown {
+  try {
+    return read();
   } catch (error) {
-    if (error instanceof TraceError) return "refused";
+    if (error instanceof Error && "misread" in error) return "rejected";
     throw error;
   }
 }
 
-interface Counts {
-  scanned: number;
-  refused: number;
+function readWithOhm(line: string): TraceEvent | undefined {
+  const { build, tokens } = parseShape(line);
+  return build(tokens);
 }
 
-/** The scanner may be unsure, and is then not asked again; what it reads must be what the grammar reads. */
-function agree(text: string, counts: Counts = { scanned: 0, refused: 0 }): void {
-  const [fast, exact] = [scanLine(text), readExactly(text)];
-  if (exact === "refused") counts.refused++;
-  if (fast === UNSURE) return;
-  counts.scanned++;
-  assertEquals(fast, exact);
+Deno.test("matchers read a shipped trace as Ohm does", () => {
+  for (const line of shipped.split("\n")) assertEquals(parseLine(line), readWithOhm(line));
+});
+
+/** The matcher of `first` on `other`: false if it does not match; asserts that Ohm agrees if it does. */
+function matchesAndAgrees(first: string, other: string): boolean {
+  const { matcher, build } = parseShape(first);
+  const tokens = matcher?.exec(other);
+  if (!tokens) return false;
+  assertEquals(outcome(() => build(tokens)), outcome(() => readWithOhm(other)));
+  return true;
 }
 
-Deno.test("the scanner reads every example of the grammar as the grammar does", () => {
-  for (const { example } of extractExamples(grammarSource)) agree(example);
-});
-
-Deno.test("the scanner reads every line as the grammar does", () => {
-  const counts = { scanned: 0, refused: 0 };
-  const lines = anyEvent.map((event) => print(event));
-  fc.assert(fc.property(lines, (line) => agree(line, counts)), { seed: SEED, numRuns: 3000 });
-  assert(counts.scanned > 500, `only ${counts.scanned} lines were scanned`);
-  assertEquals(counts.refused, 0);
-});
-
-Deno.test("the scanner judges damaged lines as the grammar does", () => {
-  const counts = { scanned: 0, refused: 0 };
-  const lines = anyEvent.chain((event) => damaged(print(event)));
-  fc.assert(fc.property(lines, (line) => agree(line, counts)), { seed: SEED, numRuns: 4000 });
-  assert(counts.scanned > 300, `only ${counts.scanned} damaged lines were scanned`);
-  assert(counts.refused > 1000, `only ${counts.refused} damaged lines were refused`);
-});
-
-Deno.test("the scanner reads the rules of a change of members, and former words, alone", () => {
-  const counts = { scanned: 0, refused: 0 };
-  agree("group pg=p members=a,b,c write=2/{a,b}&2/{a,c/1} read=1/{a,b}|1/all&1/full", counts);
-  agree("sees kinds=write", counts);
-  assertEquals(counts.scanned, 2);
-});
-
-/** Types whose values the scanner leaves to the grammar. */
-const RARE: readonly Field["type"][] = ["members", "quorum"];
-
-for (const kind of [...KINDS, "x-fsync"]) {
-  if (allFieldsOf(kind).some(({ type }) => RARE.includes(type))) continue;
-  Deno.test(`the scanner reads ${kind} alone, unless a list has a name in quotes`, () => {
-    const lines = eventOfKind(kind).map((event) => print(event));
-    const lists = allFieldsOf(kind).filter(({ type }) => type === "names");
-    const quotedInList = [',"', ...lists.map(({ name }) => ` ${name}="`)];
-    const law = fc.property(lines, (line) => {
-      if (!quotedInList.some((text) => line.includes(text))) {
-        assert(scanLine(line) !== UNSURE, line);
-      }
-    });
-    fc.assert(law, { seed: SEED, numRuns: 30 });
+Deno.test("a matcher reads every line that differs only in numbers and names, as Ohm does", () => {
+  const pairs = anyEvent.chain((event) => fc.tuple(fc.constant(event), eventOfKind(event.kind)));
+  const law = fc.property(pairs, fc.boolean(), ([event, donor], isHex) => {
+    const other: Record<string, unknown> = { ...event };
+    for (const { name, type } of allFieldsOf(event.kind)) {
+      const isToken = ["lsn", "number", "micros", "name", "text"].includes(type);
+      if (isToken && name in event && name in donor) other[name] = donor[name as "kind"];
+    }
+    const line = print(other as unknown as TraceEvent, { lsn: isHex ? "hex" : "decimal" });
+    assert(matchesAndAgrees(print(event), `\t${line} # a note`));
   });
-}
+  fc.assert(law, { seed: SEED, numRuns: 500 });
+});
+
+Deno.test("a matcher accepts a damaged line only with the result that Ohm gives", () => {
+  const counts = { matched: 0, unmatched: 0 };
+  const pairs = anyEvent.map((event) => print(event))
+    .chain((line) => fc.tuple(fc.constant(line), damaged(line)));
+  const law = fc.property(pairs, ([line, other]) => {
+    counts[matchesAndAgrees(line, other) ? "matched" : "unmatched"]++;
+  });
+  fc.assert(law, { seed: SEED, numRuns: 2500 });
+  assert(counts.matched > 200 && counts.unmatched > 1000, JSON.stringify(counts));
+});
+
+Deno.test("a number that is too large is rejected in a known shape, at its own column", () => {
+  const cache = new ShapeCache(parseShape);
+  cache.read("scl seg=a lsn=1");
+  let column;
+  try {
+    cache.read(`scl seg=longer lsn=${2n ** 64n}`);
+  } catch (error) {
+    ({ column } = (error as { misread: { column: number } }).misread);
+  }
+  assertEquals(column, 20);
+});
+
+Deno.test("the fields of a line may be in any order, and are printed in one order", () => {
+  const shuffled = anyEvent.chain((event) => {
+    const [kind, ...fields] = print(event).match(/(?:[^ "]|"(?:[^"\\]|\\.)*")+/g)!;
+    const order = fc.shuffledSubarray(fields, { minLength: fields.length });
+    return fc.tuple(fc.constant(event), order.map((fields) => [kind, ...fields].join(" ")));
+  });
+  const law = fc.property(shuffled, ([event, line]) => assertEquals(parseLine(line), event));
+  fc.assert(law, { seed: SEED, numRuns: 300 });
+  assertEquals(print(parseLine("scl x-a=1 t=5 lsn=1 seg=a")!), "scl seg=a lsn=1 t=5 x-a=1");
+});
+
+Deno.test("a line with too many names for a matcher is read by Ohm", () => {
+  const nodes = Array.from({ length: 2000 }, (_, i) => `n${i}`);
+  assertEquals(parseLine(`partition nodes=${nodes}`), { kind: "partition", nodes });
+});

@@ -7,7 +7,7 @@
 import * as ohm from "ohm-js";
 import source from "./json.ohm" with { type: "text" };
 import type { Member, QuorumRule } from "../model/basics.ts";
-import { type Misread, nearest, type Place, TraceError } from "./error.ts";
+import { type Misread, type Place, suggestion, TraceError } from "./error.ts";
 import {
   allFieldsOf,
   type Field,
@@ -81,7 +81,7 @@ function eventOf(value: unknown): TraceEvent {
 }
 
 function objectOf(value: unknown): Values {
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Values;
+  if (isObject(value)) return value;
   throw new FieldError([], 'an object such as {"kind":"vdl","lsn":17}');
 }
 
@@ -94,12 +94,8 @@ function kindIn(json: Values): string {
     const current = kindOf(kind);
     if (isKind(current) || VENDOR_NAME.test(current)) return current;
   }
-  const meant = typeof kind === "string" ? nearest(kind, KINDS) : undefined;
-  throw new FieldError(["kind"], "an event kind", slip(meant, "a kind"));
-}
-
-function slip(meant: string | undefined, what: string): string {
-  return meant === undefined ? `${what} of your own starts with x-` : `did you mean "${meant}"?`;
+  const word = typeof kind === "string" ? kind : "";
+  throw new FieldError(["kind"], "an event kind", suggestion(word, KINDS, "a kind"));
 }
 
 /** The vendor fields. Throws a {@link FieldError} for any other field that is not in the vocabulary. */
@@ -109,12 +105,7 @@ function vendorFields(kind: string, json: Values): Values {
   for (const [name, value] of Object.entries(json)) {
     if (known.includes(name)) continue;
     if (!VENDOR_NAME.test(name)) {
-      throw new FieldError(
-        [name],
-        `a field of ${kind}`,
-        slip(nearest(name, known), "a field"),
-        true,
-      );
+      throw new FieldError([name], `a field of ${kind}`, suggestion(name, known, "a field"), true);
     }
     if (typeof value !== "string") {
       throw new FieldError([name], "a text: fields of a vendor are texts");
@@ -177,7 +168,7 @@ function eventAt(place: Place, value: unknown): TraceEvent {
     if (!(error instanceof FieldError)) throw error;
     const { expected, hint } = error;
     const spot = spotAt(place.text, error.path, error.isKey);
-    throw new TraceError(place, { ...spot, expected, ...(hint === undefined ? {} : { hint }) });
+    throw new TraceError(place, { ...spot, expected, hint });
   }
 }
 
@@ -307,11 +298,11 @@ function quorum(value: unknown, path: Path): QuorumRule {
   onlyKeys(rule, path, ["count", "of"]);
   return {
     count: number(rule["count"], [...path, "count"]),
-    of: copies(rule["of"], [...path, "of"]),
+    of: segments(rule["of"], [...path, "of"]),
   };
 }
 
-function copies(value: unknown, path: Path): "all" | "full" | "tail" | string[] {
+function segments(value: unknown, path: Path): "all" | "full" | "tail" | string[] {
   if (value === "all" || value === "full" || value === "tail") return value;
   if (isList(value)) return names(value, path);
   throw new FieldError(path, '"all", "full", "tail" or a list of names');
@@ -342,9 +333,6 @@ const READ: {
   flag,
   oneOf,
 };
-
-/** The text of `json.ohm`, examples included. */
-export const jsonGrammarSource: string = source;
 
 /** The grammar in `json.ohm`. */
 export const jsonGrammar: () => ohm.Grammar = once(() => ohm.grammar(source));

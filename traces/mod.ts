@@ -1,13 +1,13 @@
 /**
- * What can be seen of a log-structured store from outside, and how it is written down: typed
- * events, the line language `.trace` and its twin JSON Lines.
+ * Traces of a log-structured store: typed events and their two encodings, `.trace` lines and JSON
+ * Lines.
  *
  * @module
  */
 
 export type { CountedCopies, Lsn, QuorumRule, SegmentId } from "../model/basics.ts";
-export { Declared, MAX_MICROS, NodeClocks, recorderOf } from "./consistency.ts";
-export { nearest, TraceError } from "./error.ts";
+export { MAX_MICROS, recorderOf, TraceValidator } from "./consistency.ts";
+export { errorAt, nearest, type Place, TraceError } from "./error.ts";
 export {
   allFieldsOf,
   type Clock,
@@ -40,5 +40,5 @@ export {
   VENDOR_NAME,
   VERSION,
 } from "./vocabulary.ts";
-export { kindsTable } from "./reference.ts";
+export { kindsTable, neighbourKindsTable } from "./reference.ts";
 export { NEIGHBOUR_EVENTS } from "./neighbour_events.ts";

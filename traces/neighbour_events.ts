@@ -1,6 +1,6 @@
 /**
  * The part of the vocabulary for the designs that Aurora's is compared with, and for the services
- * around it. A trace of quorum storage needs none of these kinds.
+ * around it. Only a trace with `profile=neighbours` may have these kinds.
  *
  * @module
  */
@@ -10,7 +10,7 @@ const PAGE = ["name", "The page or row."] as const;
 const FOLLOWER = ["name", "The replica, subscriber or Region."] as const;
 const SESSION = ["name", "The session of a client."] as const;
 
-/** Each kind: what it says, and its fields in the order in which a line has them. */
+/** Each kind: its meaning, and its fields in the order in which they are printed. */
 export const NEIGHBOUR_EVENTS = {
   // A log and its pages on disks.
   disks: ["The disks that keep a classic log, and how many of them a commit waits for.", {
@@ -20,7 +20,10 @@ export const NEIGHBOUR_EVENTS = {
     doublewrite: ["flag", "A page goes to a double-write buffer before it is written in place."],
   }],
   "log-append": ["A classic log got a record, in memory: a change, a commit, or both.", {
-    node: ["name", "Whose log it is. Only the primary's is judged: the first, until a `takeover`."],
+    node: [
+      "name",
+      "The node that owns the log. Only the primary's is checked: the first, until a `takeover`.",
+    ],
     lsn: ["lsn", "Its LSN. Unless the first is 1, the trace begins in the middle of the log."],
     txn: ["name", "The transaction. Its name may come again once it has ended."],
     page: ["name?", "The page or row that it changes."],
@@ -40,14 +43,14 @@ export const NEIGHBOUR_EVENTS = {
     { redo: ["lsn", "Redo after a crash begins above this LSN."] },
   ],
   "crash-redo": ["After a crash the records above `from` up to `to` were redone.", {
-    node: ["name", "Whose log it is."],
-    from: ["lsn", "The redo point. It is judged only by the pages that `page-redone` shows."],
+    node: ["name", "The node that owns the log."],
+    from: ["lsn", "The redo point. It is checked only by the pages that `page-redone` shows."],
     to: ["lsn", "The end of the log that was found."],
   }],
   "page-redone": ["What a page holds after that redo.", {
     page: PAGE,
     lsn: ["lsn", "Its page LSN."],
-    damaged: ["flag", "It is not what its records make."],
+    damaged: ["flag", "The page differs from the result of its records."],
   }],
 
   // Snapshots, and commits on several shards.
@@ -64,7 +67,7 @@ export const NEIGHBOUR_EVENTS = {
     "An old version of a row was removed.",
     { page: PAGE, lsn: ["lsn", "The commit that made it."] },
   ],
-  vote: ["A shard is prepared to commit a transaction. A trace shows all its votes, or none.", {
+  vote: ["A shard is prepared to commit a transaction. A trace records all its votes, or none.", {
     node: ["name", "The shard."],
     txn: ["name", "The transaction. Its name comes again only after `commit-failed`."],
     of: ["names", "All shards of the transaction."],
@@ -75,7 +78,7 @@ export const NEIGHBOUR_EVENTS = {
     abort: ["flag", "It aborted."],
   }],
 
-  // Those who follow a log.
+  // Followers of a log.
   "txn-replay": ["A follower applied a transaction, or executed it again.", {
     node: FOLLOWER,
     txn: [
@@ -118,7 +121,7 @@ export const NEIGHBOUR_EVENTS = {
     instance: ["name", "The instance."],
     halves: ["number", "In half ACUs (Aurora capacity units); 0 while it is paused."],
     tier: ["number", "Its promotion tier."],
-    writer: ["flag", "It is the one that writes."],
+    writer: ["flag", "The instance is the writer."],
   }],
   connection: ["A client opened or closed a connection to a serverless instance.", {
     instance: ["name", "The instance."],
@@ -135,9 +138,9 @@ export const NEIGHBOUR_EVENTS = {
     name: ["name", "Its name."],
     region: ["name", "Its Region."],
     key: ["name?", "Its key."],
-    of: ["name?", "What it was made of."],
-    replica: ["flag", "It is a replica of that."],
-    restored: ["flag", "It is restored from that snapshot."],
+    of: ["name?", "Its source."],
+    replica: ["flag", "It is a replica of its source."],
+    restored: ["flag", "It is restored from its source, a snapshot."],
   }],
   decrypt: ["Data were decrypted with a key.", { key: ["name", "The key."] }],
 } as const;

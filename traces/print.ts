@@ -18,12 +18,12 @@ const BARE = /^[A-Za-z0-9_.:/+-]+$/;
 const BARE_PLACE = /^[A-Za-z0-9_./+-]+$/;
 
 /** Throws because the value has no written form. */
-function refuse(wanted: string, value: unknown): never {
+function reject(wanted: string, value: unknown): never {
   throw new RangeError(`${String(value)} is not ${wanted}`);
 }
 
 function printName(name: string): string {
-  return name === "" ? refuse("a name", '""') : printText(name);
+  return name === "" ? reject("a name", '""') : printText(name);
 }
 
 function printText(text: string): string {
@@ -31,17 +31,17 @@ function printText(text: string): string {
 }
 
 function printBits(value: bigint): string {
-  return value < 0n || value > LSN_MAX ? refuse("a whole number of 64 bits", value) : `${value}`;
+  return value < 0n || value > LSN_MAX ? reject("a whole number of 64 bits", value) : `${value}`;
 }
 
 function printNumber(value: number): string {
   const whole = Number.isSafeInteger(value) && value >= 0;
-  return whole ? `${value}` : refuse("a whole number of at most 2^53-1", value);
+  return whole ? `${value}` : reject("a whole number of at most 2^53-1", value);
 }
 
 function printNames(names: readonly string[]): string {
   return names.length === 0
-    ? refuse("a list of one name or more", "[]")
+    ? reject("a list of one name or more", "[]")
     : names.map(printName).join();
 }
 
@@ -51,7 +51,7 @@ function printPlace(name: string): string {
 }
 
 function printMembers(members: readonly Member[]): string {
-  if (members.length === 0) refuse("a list of one member or more", "[]");
+  if (members.length === 0) reject("a list of one member or more", "[]");
   return members.map(({ segment, az, kind }) =>
     printPlace(segment) + (az === undefined ? "" : `@${printPlace(az)}`) +
     (kind === "full" ? "" : `:${kind}`)
@@ -79,19 +79,19 @@ function printField({ name, type }: Field, value: unknown, options: PrintOptions
 }
 
 /**
- * The line of an event, without a line break; fields in the order of the grammar. Throws a
+ * The line of an event, without a line break; fields in the order of the vocabulary. Throws a
  * RangeError for an invalid event, such as one with a negative LSN or an empty name.
  */
 export function print(event: TraceEvent, options: PrintOptions = {}): string {
   const { kind, x } = event;
-  if (!isKind(kind) && !VENDOR_NAME.test(kind)) refuse("an event kind", kind);
+  if (!isKind(kind) && !VENDOR_NAME.test(kind)) reject("an event kind", kind);
   const values = event as unknown as Readonly<Record<string, unknown>>;
   let line: string = kind;
   for (const field of allFieldsOf(kind)) {
     line += printField(field, values[field.name], options);
   }
   for (const name in x) {
-    if (!VENDOR_NAME.test(name)) refuse("the name of a field of a vendor", name);
+    if (!VENDOR_NAME.test(name)) reject("the name of a field of a vendor", name);
     line += ` ${name}=${printText(x[name]!)}`;
   }
   return line;

@@ -50,14 +50,10 @@ function taken(lines: Lines, block: Block): Located[] {
   if (block.bad === undefined) return batch;
   const { text, column } = block.bad;
   const hint = text.includes("\u0000") ? "it looks like UTF-16" : undefined;
-  throw new TraceError(lines.next(text), {
-    column,
-    expected: "UTF-8",
-    ...(hint === undefined ? {} : { hint }),
-  });
+  throw new TraceError(lines.next(text), { column, expected: "UTF-8", hint });
 }
 
-/** Refuses a last line without a line break that may have been cut: `lsn=12` may have been `lsn=123`. */
+/** Rejects a last line without a line break that may have been cut: `lsn=12` may have been `lsn=123`. */
 function mustBeWhole(lines: Lines, text: string): void {
   if (text.length > LINE_MAX || /^[ \t]*(#|$|end\b|\{.*\}[ \t\r]*$)/.test(text)) return;
   const hint = "the last line has none: the file may have been cut";

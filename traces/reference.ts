@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { type Field, type FieldType, KINDS, ownFieldsOf, TAIL } from "./events.ts";
+import { type Field, type FieldType, ownFieldsOf, TAIL } from "./events.ts";
+import { NEIGHBOUR_EVENTS } from "./neighbour_events.ts";
 import { EVENTS, FORMER_KINDS, VENDOR_NAME } from "./vocabulary.ts";
 
 /** A JSON Schema, or a part of one. */
@@ -42,7 +43,7 @@ const TYPES: Readonly<Record<Exclude<FieldType, "oneOf">, Schema>> = {
     1,
   ),
   quorum: {
-    description: "A rule that a set of copies meets or not.",
+    description: "A rule that a set of segments may satisfy.",
     anyOf: [
       object({ count: SAFE, of: { anyOf: [{ enum: ["all", "full", "tail"] }, ref("names")] } }, [
         "count",
@@ -79,19 +80,18 @@ function kindSchema(kind: string): Schema {
 
 /** The schema of an event: JSON Schema 2020-12. */
 export function schema(): Schema {
-  const events = KINDS.map((kind) => [
-    `event-${kind}`,
-    eventSchema(kindSchema(kind), EVENTS[kind][0], ownFieldsOf(kind)),
-  ]);
+  const events = Object.entries(EVENTS).map(([kind, [summary]]) =>
+    [`event-${kind}`, eventSchema(kindSchema(kind), summary, ownFieldsOf(kind))] as const
+  );
   const vendor = eventSchema(
     { type: "string", pattern: VENDOR_NAME.source },
-    "A kind of a vendor: passed through, never judged.",
+    "A vendor event: passed through, never checked.",
     [],
   );
   return {
     $schema: "https://json-schema.org/draft/2020-12/schema",
     title: "One event of a trace: a line of JSON Lines",
-    oneOf: [...KINDS.map((kind) => ref(`event-${kind}`)), ref("event-x")],
+    oneOf: [...events.map(([name]) => ref(name)), ref("event-x")],
     $defs: { ...Object.fromEntries(events), "event-x": vendor, ...TYPES },
   };
 }
@@ -124,11 +124,20 @@ function written({ name, type, optional, words }: Field): string {
   return optional ? `[${field}]` : field;
 }
 
-/** A Markdown table: how an event of each kind is written, and what it says. */
+/** A Markdown table of the kinds of a storage trace: how each is written, and what it means. */
 export function kindsTable(): string {
-  const rows = KINDS.map((kind) => {
+  return tableOf(EVENTS);
+}
+
+/** The same table for the kinds that `profile=neighbours` adds. */
+export function neighbourKindsTable(): string {
+  return tableOf(NEIGHBOUR_EVENTS);
+}
+
+function tableOf(events: Readonly<Record<string, readonly [string, unknown]>>): string {
+  const rows = Object.entries(events).map(([kind, [summary]]) => {
     const line = [kind, ...ownFieldsOf(kind).map(written)].join(" ");
-    return `| \`${line}\` | ${EVENTS[kind][0]} |`;
+    return `| \`${line}\` | ${summary} |`;
   });
   return ["| Line | What it says |", "| --- | --- |", ...rows].join("\n");
 }

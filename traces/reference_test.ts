@@ -1,22 +1,29 @@
 import fc from "fast-check";
 import readme from "./README.md" with { type: "text" };
 import file from "./trace.schema.json" with { type: "text" };
-import { assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { TraceError } from "./error.ts";
+import { KINDS } from "./events.ts";
 import { printJson } from "./json.ts";
+import { NEIGHBOUR_EVENTS } from "./neighbour_events.ts";
 import { parse, parseLine } from "./parse.ts";
 import { print } from "./print.ts";
-import { type Schema, schema, schemaText } from "./reference.ts";
+import { kindsTable, neighbourKindsTable, type Schema, schema, schemaText } from "./reference.ts";
+import { OUT_OF_DATE } from "./testing/generate.ts";
 import { anyEvent, SEED } from "./testing/generators.ts";
 
 /** The schema file and the README are current, and say what the reader does. */
 
-/** Rewrites the file. */
-const REWRITE = `deno eval 'import { schemaText } from "./traces/reference.ts";
-  Deno.writeTextFileSync("traces/trace.schema.json", schemaText())'`;
+Deno.test("trace.schema.json is generated from the vocabulary", () => {
+  assertEquals(file, schemaText(), OUT_OF_DATE);
+});
 
-Deno.test("trace.schema.json is what the table of fields makes", () => {
-  assertEquals(file, schemaText(), `it is not current; to rewrite it:\n${REWRITE}`);
+Deno.test("the kinds of the neighbours have their own table, and are in no other list", () => {
+  for (const kind of Object.keys(NEIGHBOUR_EVENTS)) {
+    const row = `| \`${kind} `;
+    assert(neighbourKindsTable().includes(row) && !kindsTable().includes(row), kind);
+    assert(!file.includes(`"event-${kind}"`) && !KINDS.some((known) => known === kind), kind);
+  }
 });
 
 /** The part of JSON Schema that the file uses, done plainly. */
@@ -84,15 +91,15 @@ function isRead(json: unknown): boolean {
 Deno.test("the schema takes what is written, and agrees with the reader on damaged objects", () => {
   const taken = fc.property(anyEvent, (event) => fits(whole, JSON.parse(printJson(event))));
   fc.assert(taken, { seed: SEED, numRuns: 200 });
-  const counts = { read: 0, refused: 0 };
+  const counts = { read: 0, rejected: 0 };
   const same = fc.property(spoiled, (json) => {
     const plain = JSON.parse(JSON.stringify(json));
     const read = isRead(plain);
-    counts[read ? "read" : "refused"]++;
+    counts[read ? "read" : "rejected"]++;
     assertEquals(fits(whole, plain), read);
   });
   fc.assert(same, { seed: SEED, numRuns: 600 });
-  assertEquals(counts.read > 50 && counts.refused > 50, true, JSON.stringify(counts));
+  assertEquals(counts.read > 50 && counts.rejected > 50, true, JSON.stringify(counts));
 });
 
 /** The fenced blocks of one language. */

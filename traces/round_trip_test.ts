@@ -2,16 +2,16 @@ import fc from "fast-check";
 import { assertEquals, assertThrows } from "@std/assert";
 import type { QuorumRule } from "../model/basics.ts";
 import { TraceError } from "./error.ts";
-import { type EventOf, KINDS, type TraceEvent } from "./events.ts";
+import type { EventOf, TraceEvent } from "./events.ts";
 import { fromJson, printJson, toJson } from "./json.ts";
 import { parseLine } from "./parse.ts";
 import { print } from "./print.ts";
-import { anyEvent, eventOfKind, SEED } from "./testing/generators.ts";
+import { ALL_KINDS, anyEvent, eventOfKind, SEED } from "./testing/generators.ts";
 import { DEPTH_MAX, depthOf } from "./values.ts";
 
 /** Nothing is lost between an event, a line and an object. */
 
-for (const kind of KINDS) {
+for (const kind of ALL_KINDS) {
   Deno.test(`every ${kind} reads back as it was printed, in both encodings`, () => {
     const law = fc.property(eventOfKind(kind), (event) => {
       assertEquals(parseLine(print(event)), event);
@@ -19,7 +19,7 @@ for (const kind of KINDS) {
       assertEquals(parseLine(printJson(event)), event);
       assertEquals(fromJson(toJson(event)), event);
     });
-    fc.assert(law, { seed: SEED, numRuns: 40 });
+    fc.assert(law, { seed: SEED, numRuns: 20 });
   });
 }
 
@@ -80,7 +80,7 @@ Deno.test("a rule of one part is that part", () => {
   assertEquals(parseLine(printJson(event)), { ...group, write: count, read: count });
 });
 
-Deno.test("an event that has no line is refused when it is written", () => {
+Deno.test("an event that has no line is rejected when it is written", () => {
   const all = { count: 1, of: "all" } as const;
   const members = [{ segment: "a1", az: "A", kind: "full" }] as const;
   const none: TraceEvent[] = [

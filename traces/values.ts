@@ -13,7 +13,7 @@ const HALF_MAX = 2n ** HALF - 1n;
 
 /**
  * The LSN written as `17` or `0/15232A8`, or undefined if it is greater than {@link LSN_MAX} (or a
- * half greater than 32 bits). `text` has the form of a `position` in the grammar.
+ * half greater than 32 bits). `text` has the form of `lsn` in the grammar.
  */
 export function lsnOf(text: string): Lsn | undefined {
   const slash = text.indexOf("/");
@@ -53,11 +53,11 @@ export function depthOf(rule: QuorumRule): number {
 
 /**
  * The same rule with no `and` or `or` of a single part. Throws a RangeError for a rule that has no
- * text: one that joins no part or counts no copy, or is nested deeper than {@link DEPTH_MAX}.
+ * text: one that joins no part or counts no segment, or is nested deeper than {@link DEPTH_MAX}.
  */
 export function plainRule(rule: QuorumRule): QuorumRule {
   if ("count" in rule) {
-    if (rule.of.length === 0) throw new RangeError("a rule counts no copy");
+    if (rule.of.length === 0) throw new RangeError("a rule counts no segment");
     return rule;
   }
   if (depthOf(rule) > DEPTH_MAX) throw new RangeError(`a rule is nested deeper than ${DEPTH_MAX}`);
@@ -67,7 +67,7 @@ export function plainRule(rule: QuorumRule): QuorumRule {
   return "and" in rule ? { and: parts } : { or: parts };
 }
 
-/** A plain rule as text; `name` quotes the name of a copy where that needs quotes. */
+/** A plain rule as text; `name` quotes the name of a segment where that needs quotes. */
 export function printRule(rule: QuorumRule, name: (name: string) => string): string {
   if ("count" in rule) {
     const { count, of } = rule;

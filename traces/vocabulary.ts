@@ -1,17 +1,12 @@
 /**
  * The vocabulary of a trace: every kind of event, its fields and what they mean. The types, the
- * JSON Schema, `docs/reference/events.md`, the printers and the scanner are made from this table,
- * and a test keeps the grammar `trace.ohm` equal to it.
- *
- * Events are judged in file order. An event says what became true at that moment, at the place that
- * it names. A kind that the recorder cannot see is left out of `declares`, so that its absence
- * means nothing.
+ * parsers, the printers, the JSON Schema and `docs/reference/events.md` are derived from this table.
+ * The syntax of a line and of each type of value is in `trace.ohm`.
  *
  * @module
  */
-import { NEIGHBOUR_EVENTS } from "./neighbour_events.ts";
 
-/** The statuses of a cluster: the words of the service, and `deleted` once it no longer exists. */
+/** The statuses of a cluster: those of the Aurora API, and `deleted` once it no longer exists. */
 export const CLUSTER_STATUSES = [
   "available",
   "backing-up",
@@ -38,7 +33,7 @@ export const CLUSTER_STATUSES = [
   "upgrading",
 ] as const;
 
-/** The statuses of an instance: the words of the service, and `deleted` once it no longer exists. */
+/** The statuses of an instance: those of the Aurora API, and `deleted` once it no longer exists. */
 export const INSTANCE_STATUSES = [
   "available",
   "backing-up",
@@ -86,7 +81,7 @@ const REQUESTS = [
   "delete-instance",
 ] as const;
 
-/** What a field holds: a `name` is never empty, a `text` may be; `micros` are microseconds. */
+/** The type of a field. A `name` is never empty, a `text` may be; `micros` are microseconds. */
 export type ValueType =
   | "lsn"
   | "number"
@@ -98,21 +93,22 @@ export type ValueType =
   | "quorum"
   | "flag";
 
-/** A field: its type (with `?` if optional) or its allowed values, and its meaning. */
+/** A field: its type (with `?` if optional) or its allowed words, and its meaning. */
 export type Cell = readonly [
   holds: ValueType | `${ValueType}?` | readonly string[],
   summary: string,
+  optional?: "optional",
 ];
 
-/** The fields of an event, in the order in which a line has them. */
+/** The fields of an event, in the order in which they are printed. */
 export type Row = Readonly<Record<string, Cell>>;
 
-const SEGMENT = ["name", "The copy."] as const;
+const SEGMENT = ["name", "The segment."] as const;
 const RECORD = ["lsn", "The record."] as const;
 const UP_TO = ["lsn", "The last LSN, inclusive."] as const;
 const TRANSACTION = ["name", "The transaction."] as const;
 const SCN = ["lsn?", "The LSN of its commit record."] as const;
-const NODE = ["name", "The node: a copy or an instance."] as const;
+const NODE = ["name", "The node: a segment or an instance."] as const;
 const INSTANCE = ["name", "The instance."] as const;
 const REPLICA = ["name", "The replica."] as const;
 const EPOCHS = {
@@ -120,34 +116,47 @@ const EPOCHS = {
   mepoch: ["number?", "The membership epoch of the request."],
 } as const;
 
-/** Each kind of event: what it says, and its fields in the order in which a line has them. */
+/** Each kind of event: its meaning, and its fields in the order in which they are printed. */
 export const EVENTS = {
-  // Header: what was recorded, and which events the recorder can see.
+  // Header: what was recorded, and how completely.
   trace: [
     "The first line of a trace. With `clock=order`, no line precedes one that caused it.",
     {
-      version: ["number", "Version of this vocabulary: 1."],
+      version: ["number", "The format version: 2. Version 1 is still read."],
       clock: [["order", "wall", "logical"], "What the order of the lines is based on."],
       error: [
         "micros?",
-        "With `clock=wall`: the largest difference between the clocks of any two nodes, at any " +
-        "time. In microseconds.",
+        "Required with `clock=wall`: the largest difference between the clocks of any two nodes, " +
+        "in microseconds. Every event then needs `t`.",
       ],
       system: ["text?", "The recorded system and its version, in words."],
       terms: [
         "flag",
-        "A record is named by its term and LSN: a new leader may reuse LSNs, and its election " +
-        "annuls nothing (Raft, timelines of PostgreSQL).",
+        "LSNs may be reused, so a record is named by its term and LSN (Raft terms, PostgreSQL " +
+        "timelines). Every `write` then needs `term` or `vepoch`.",
+      ],
+      profile: [
+        ["aurora", "neighbours"],
+        "`aurora`: also check Aurora's own limits and policies. `neighbours`: allow the kinds of " +
+        "the designs that Aurora is compared with.",
+        "optional",
       ],
     },
   ],
   declares: [
-    "The event kinds that the recorder can see.",
+    "The kinds of event that are recorded. Required before the first event.",
     {
-      kinds: ["names", "The kinds. Those of the header need no mention."],
+      kinds: [
+        "names",
+        "The kinds that are complete: no line means no such event. Header kinds need not be listed.",
+      ],
       except: [
         "names?",
-        "The copies of which it cannot see what they hold, or which epochs they know.",
+        "The segments whose records and epochs are not recorded.",
+      ],
+      polled: [
+        "names?",
+        "The kinds that are sampled, such as `scl`: a line is a lower bound, and some are missing.",
       ],
     },
   ],
@@ -156,17 +165,30 @@ export const EVENTS = {
     { name: ["name", "Its name."], value: ["text", "Its value."] },
   ],
   group: [
-    "A protection group: its members, each in its AZ (`a1@A`; `a1` where no AZs are known), and its two quorum rules.",
+    "A protection group: its members and its two quorum rules.",
     {
       pg: ["name", "The group."],
-      members: ["members", "The segments, each with its AZ where one is known."],
+      members: ["members", "The segments, each with its AZ if known: `a1@A` or `a1`."],
       write: ["quorum", "The write quorum."],
       read: ["quorum", "The read quorum, which recovery and repair need."],
+      learners: ["names?", "Segments that store records and count in no quorum."],
+    },
+  ],
+  initial: [
+    "The state before the first event: the log up to `lsn` is durable and committed. With `seg` or `page`, the state of that segment or page. `initial lsn=0` is an empty volume.",
+    {
+      lsn: ["lsn", "The last record of the volume, segment or page; 0 if there is none."],
+      seg: ["name?", "The segment that holds every record of its group up to `lsn`."],
+      page: ["name?", "The page whose last change is `lsn`."],
+      value: [
+        "text?",
+        "The value of `page`; without `page`, of every page that was never written.",
+      ],
     },
   ],
   lal: [
-    "How many LSNs may be allocated above VDL (S17 §4.2.1).",
-    { records: ["lsn", "How many."] },
+    "The LSN allocation limit: how many LSNs may be allocated above VDL (S17 §4.2.1).",
+    { records: ["lsn", "The limit."] },
   ],
   instance: [
     "An instance of the cluster and its priority in a failover; repeated when that changes.",
@@ -174,78 +196,85 @@ export const EVENTS = {
       name: ["name", "The instance."],
       az: ["name?", "The AZ in which it runs."],
       tier: ["number?", "Its promotion tier: the lowest is promoted first. From 0 to 15."],
-      size: ["number?", "Its size, in one unit for all: the largest of a tier is promoted first."],
+      size: ["number?", "Its size, in any one unit. Within a tier, the largest is promoted first."],
     },
   ],
   "size-limit": [
     "How many protection groups the volume may have: 6400 of 10 GB make 64 TB.",
-    { groups: ["number", "How many."] },
+    { groups: ["number", "The limit."] },
   ],
   "clone-limit": [
-    "How many clones of a family of volumes may share pages; the next clone is a full copy.",
-    { clones: ["number", "How many."] },
+    "How many clones in a family of volumes may share pages; the next clone is a full copy.",
+    { clones: ["number", "The limit."] },
   ],
   "backtrack-window": [
     "How long changes are kept, so that the volume can be rewound.",
-    { keeps: ["micros", "How long, in microseconds."] },
+    { keeps: ["micros", "The window, in microseconds."] },
   ],
 
-  // Log: a record on its way from the writer to the copies, and what a copy does with it.
-  write: ["The writer allocated an LSN to a record. `prev` is the back-link within the group.", {
+  // Log: a record on its way from the writer to the segments, and what a segment does with it.
+  write: ["The writer allocated an LSN to a record. LSNs start at 1.", {
     lsn: ["lsn", "Its LSN."],
-    pg: ["name", "The group that owns the block."],
-    prev: ["lsn", "The record before it in the same group."],
-    vprev: ["lsn?", "Back-link of the volume chain."],
-    page: ["name?", "The block it changes."],
-    pprev: ["lsn?", "Back-link of the block chain."],
+    pg: ["name", "The group that stores the record."],
+    prev: ["lsn", "The previous record of the group; 0 if there is none."],
+    vprev: ["lsn?", "The previous record of the volume, if there are several groups."],
+    page: ["name?", "The page that it changes."],
+    pprev: ["lsn?", "The previous record that changed the page."],
     mtr: ["name?", "The mini-transaction it belongs to."],
     txn: ["name?", "The user transaction it belongs to."],
     undoes: [
       "lsn?",
-      "The record of `txn` whose change it takes back: it is a compensation record.",
+      "For a compensation record: the record of `txn` that it undoes.",
     ],
-    cpl: ["flag", "Last record of its mini-transaction."],
+    cpl: ["flag", "It is a consistency point: the last record of its mini-transaction."],
     commit: ["flag", "The commit record of `txn`: its LSN is the SCN."],
     time: [
       "micros?",
-      "When `txn` committed, by its commit record; restores to a time use it. In microseconds.",
+      "The commit time in a commit record, in microseconds. Point-in-time restores use it.",
     ],
-    vepoch: ["number?", "The volume epoch of its writer: in a log with `terms`, its term."],
+    vepoch: ["number?", "The volume epoch of the writer. With `terms`, it can stand for `term`."],
+    pterm: ["number?", "With `terms`: the term of the previous record, where that is ambiguous."],
+    value: ["text?", "The value of `page` after this record, or a checksum of the value."],
   }],
-  ship: ["An instance sent a record to a copy.", { seg: SEGMENT, lsn: RECORD, ...EPOCHS }],
+  ship: ["An instance sent a record to a segment.", { seg: SEGMENT, lsn: RECORD, ...EPOCHS }],
   receive: [
-    "A record reached the incoming queue of a copy: in memory, not durable.",
+    "A record reached the incoming queue of a segment. It is in memory, not yet durable.",
     { seg: SEGMENT, lsn: RECORD, ...EPOCHS },
   ],
-  store: ["A record is durable on a copy.", { seg: SEGMENT, lsn: RECORD, ...EPOCHS }],
+  store: ["A record is durable on a segment.", { seg: SEGMENT, lsn: RECORD, ...EPOCHS }],
   ack: [
-    "The writer learned that a copy holds a record, and the SCL that the copy reported with it.",
-    { seg: SEGMENT, lsn: RECORD, scl: ["lsn", "The SCL that came with it."], ...EPOCHS },
+    "The writer received a segment's acknowledgement of a record.",
+    {
+      seg: SEGMENT,
+      lsn: RECORD,
+      scl: ["lsn", "The SCL that the segment reported with it."],
+      ...EPOCHS,
+    },
   ],
   gossip: [
-    "A copy fetched a record from a peer; it is durable there now.",
+    "A segment fetched a record from a peer; it is durable there now.",
     { seg: SEGMENT, from: ["name", "The peer."], lsn: RECORD, ...EPOCHS },
   ],
   baseline: [
-    "A copy took the blocks of its group from a peer instead of the log up to `upto`. It cannot serve reads at earlier points.",
+    "A segment fetched the pages of its group from a peer, in place of the log up to `upto`. It cannot serve reads at earlier points.",
     { seg: SEGMENT, from: ["name", "The peer."], upto: UP_TO, ...EPOCHS },
   ],
-  coalesce: ["A copy applied one record to its block.", { seg: SEGMENT, lsn: RECORD }],
+  coalesce: ["A segment applied one record to its page.", { seg: SEGMENT, lsn: RECORD }],
   stage: [
-    "A copy has sent its log up to `upto` to the backup store.",
+    "A segment has sent its log up to `upto` to the backup store.",
     { seg: SEGMENT, upto: UP_TO },
   ],
-  collect: ["A copy garbage-collected its log up to `upto`.", { seg: SEGMENT, upto: UP_TO }],
-  scrub: ["A copy checked a block, or repaired it from a good one.", {
+  collect: ["A segment garbage-collected its log up to `upto`.", { seg: SEGMENT, upto: UP_TO }],
+  scrub: ["A segment verified a page, or repaired it from a peer.", {
     seg: SEGMENT,
-    page: ["name", "The block."],
-    result: [["ok", "bad", "repaired"], "What it found."],
-    from: ["name?", "The copy whose block it was repaired from."],
+    page: ["name", "The page."],
+    result: [["ok", "bad", "repaired"], "The outcome."],
+    from: ["name?", "The peer that supplied the good page."],
   }],
 
   // Points: what a node announces.
   scl: [
-    "A copy announces its SCL (Segment Complete LSN): it holds every record of its group up to it.",
+    "A segment announces its SCL (Segment Complete LSN): it holds every record of its group up to it.",
     { seg: SEGMENT, lsn: ["lsn", "The SCL."] },
   ],
   pgcl: [
@@ -260,112 +289,119 @@ export const EVENTS = {
     instance: ["name?", "The instance that may still read there."],
   }],
   "replica-vdl": [
-    "A replica was told VDL: it may apply the records up to there and show them to its readers.",
-    { instance: REPLICA, lsn: ["lsn", "The VDL that it was told."] },
+    "A replica received VDL: it may apply the records up to VDL and serve them to readers.",
+    { instance: REPLICA, lsn: ["lsn", "The VDL that it received."] },
   ],
 
-  // Client: what was asked and what was promised.
+  // Client: requests and their results.
   begin: ["A client opened a transaction.", { txn: TRANSACTION }],
-  "commit-requested": ["A client asked for a commit.", { txn: TRANSACTION, scn: SCN }],
+  "commit-requested": ["A client requested a commit.", { txn: TRANSACTION, scn: SCN }],
   "commit-acked": [
-    "A client was told that its commit is durable; with `async`, only that it is done.",
+    "A client was told that its commit is durable; with `async`, only that it was accepted.",
     {
       txn: TRANSACTION,
       scn: SCN,
-      async: ["flag", "By design it waited for no copy, as an asynchronous commit does."],
+      async: ["flag", "The commit is asynchronous: by design it waits for no segment."],
     },
   ],
   "commit-failed": [
     "A client was told that its transaction did not commit.",
-    { txn: TRANSACTION, why: ["text?", "What the client was told, in words."] },
+    { txn: TRANSACTION, why: ["text?", "The error that the client received."] },
   ],
   "commit-unknown": [
-    "A client cannot know what became of its commit: it lost its connection or timed out.",
-    { txn: TRANSACTION, why: ["text?", "What ended its wait, in words."] },
+    "A client does not know the outcome of its commit: it lost its connection or timed out.",
+    { txn: TRANSACTION, why: ["text?", "The reason, in words."] },
   ],
   "rolled-back": ["A transaction was rolled back: none of its changes is visible any more.", {
     txn: TRANSACTION,
     lsn: ["lsn?", "The record that ends the transaction; by default the last one written."],
   }],
-  read: ["A client read a page (or key) at a read point, from a copy or from a cache.", {
+  read: ["A client read a page (or key) from a segment or a cache.", {
     page: ["name", "The page or key."],
-    at: ["lsn", "The read point."],
-    seg: ["name?", "The copy that served it."],
+    at: ["lsn?", "The read point. Without it, the read asks for the latest value."],
+    seg: ["name?", "The segment that served it."],
     instance: ["name?", "The instance that read."],
     view: ["name?", "The read view of that instance through which it was read."],
     txn: ["name?", "The transaction that read."],
     lsn: ["lsn?", "The page LSN: the last record applied to the page that was read, or 0."],
-    value: ["text?", "What was read, or a digest of it."],
+    value: ["text?", "The value that was read, or its checksum. An unwritten page is empty."],
     vepoch: ["number?", "The volume epoch of the request."],
   }],
 
   // Faults.
   crash: [
-    "A node went down and lost what it had in memory.",
+    "A node crashed and lost its memory.",
     { node: NODE },
   ],
-  restart: ["A node is back with what it had on disk.", { node: NODE }],
+  restart: ["A node restarted with the data on its disk.", { node: NODE }],
   freeze: ["A node stops answering and keeps its memory.", { node: NODE }],
   thaw: ["A frozen node answers again.", { node: NODE }],
   "az-down": ["No node of an AZ can be reached.", { az: ["name", "The AZ."] }],
-  "az-up": ["An AZ is back.", { az: ["name", "The AZ."] }],
+  "az-up": ["An AZ can be reached again.", { az: ["name", "The AZ."] }],
   partition: [
     "These nodes can no longer reach the others.",
-    { nodes: ["names", "The nodes: copies and instances."] },
+    { nodes: ["names", "The nodes: segments and instances."] },
   ],
-  heal: ["Every network partition is over.", {}],
-  "disk-loss": ["A copy lost all it had on disk.", { node: ["name", "The copy."] }],
+  heal: ["All network partitions ended.", {}],
+  "disk-loss": ["A segment lost all data on its disk.", { node: ["name", "The segment."] }],
   damage: [
-    "A block of a copy was corrupted on disk.",
-    { seg: SEGMENT, page: ["name", "The block."] },
+    "A page of a segment was corrupted on disk.",
+    { seg: SEGMENT, page: ["name", "The page."] },
   ],
 
   // Epochs, and the recovery that opens one.
-  "volume-epoch": ["A volume epoch was raised in the metadata service, or installed on a copy.", {
-    vepoch: ["number", "The epoch."],
-    seg: ["name?", "The copy that installed it; absent for the metadata service."],
-    instance: ["name?", "The instance that asked for it."],
-  }],
+  "volume-epoch": [
+    "A volume epoch was raised in the metadata service, or installed on a segment.",
+    {
+      vepoch: ["number", "The epoch."],
+      seg: ["name?", "The segment that installed it; absent for the metadata service."],
+      instance: ["name?", "The instance that requested it."],
+    },
+  ],
   "membership-epoch": [
     "A membership epoch was raised (the `group` line after it lists the new members), or installed.",
     {
       pg: ["name", "The group."],
       mepoch: ["number", "The epoch."],
-      seg: ["name?", "The copy that installed it; absent for the metadata service."],
+      seg: ["name?", "The segment that installed it; absent for the metadata service."],
       instance: [
         "name?",
-        "The instance that was told of it and uses it in its requests from now on.",
+        "The instance that learned the epoch and uses it in its requests from now on.",
       ],
     },
   ],
   "geometry-epoch": [
-    "A geometry epoch was raised: the volume grows by the group in the `group` line after it, or changes its quorum model. Or an instance was told of it.",
+    "A geometry epoch was raised: the volume grows by the group in the `group` line after it, or changes its quorum model. With `instance`, an instance learned the epoch.",
     {
       gepoch: ["number", "The epoch."],
-      instance: ["name?", "The instance that was told of it; absent for the metadata service."],
+      instance: ["name?", "The instance that learned the epoch; absent for the metadata service."],
     },
   ],
   "out-of-space": [
     "The volume could not grow: it has reached its `size-limit`.",
-    { instance: ["name?", "The instance that was refused."] },
+    { instance: ["name?", "The instance whose request was rejected."] },
   ],
   discard: [
-    "A copy that is no longer a member was deleted, with all it had on disk.",
+    "A segment that is no longer a member was deleted with its data.",
     { seg: SEGMENT },
   ],
+  start: [
+    "An operation that takes time has started. A `recovery`, `open` or `backtrack` line ends it.",
+    { op: [["recovery", "failover", "backtrack"], "The operation."] },
+  ],
   recovery: [
-    "A recovery computed its points and annulled the LSNs above `from` up to `to`, inclusive.",
+    "A recovery or election finished: the log continues from `from`, and the records above it are annulled.",
     {
       vepoch: ["number", "The volume epoch that the recovery opens."],
-      responders: ["names", "The copies that answered."],
-      vcl: ["lsn", "The VCL that it computed."],
-      vdl: ["lsn", "The VDL that it computed."],
-      from: ["lsn", "The annulled LSNs are above this."],
-      to: ["lsn", "The last annulled LSN."],
+      responders: ["names?", "The segments that answered."],
+      vcl: ["lsn?", "The VCL that it computed."],
+      vdl: ["lsn?", "The VDL that it computed."],
+      from: ["lsn", "The last record that is kept: the new writer continues from it."],
+      to: ["lsn?", "The last annulled LSN."],
     },
   ],
   truncate: [
-    "A copy dropped its records above `from` up to `to`, inclusive: a recovery annulled them.",
+    "A segment dropped its records above `from` up to `to`, inclusive: a recovery annulled them.",
     {
       seg: SEGMENT,
       vepoch: ["number", "The volume epoch of the recovery that annulled them."],
@@ -373,35 +409,35 @@ export const EVENTS = {
       to: ["lsn", "The last annulled LSN."],
     },
   ],
-  fence: ["A copy refused a request made in an older epoch.", {
+  fence: ["A segment rejected a request from an older epoch.", {
     seg: SEGMENT,
     vepoch: ["number", "The volume epoch of the request."],
-    lsn: ["lsn?", "The record that was refused."],
+    lsn: ["lsn?", "The record that was rejected."],
   }],
 
   // Instances.
   open: ["An instance opened the volume.", {
     instance: INSTANCE,
-    role: [["writer", "replica"], "What it may do."],
+    role: [["writer", "replica"], "Its role."],
     vepoch: ["number?", "The volume epoch."],
   }],
   apply: ["A replica applied a record to a cached page.", { instance: INSTANCE, lsn: RECORD }],
   "commit-noted": [
-    "A replica learned of a commit: read views that it opens from now on show it.",
+    "A replica learned of a commit: the commit is visible in read views opened from now on.",
     { instance: REPLICA, txn: TRANSACTION, scn: SCN },
   ],
   "read-view": ["An instance opened or closed a read view.", {
     instance: INSTANCE,
     view: ["name", "The read view."],
     at: ["lsn", "Its read point."],
-    closed: ["flag", "It was closed; otherwise opened."],
+    closed: ["flag", "The view was closed; without this flag, opened."],
   }],
   promote: ["A replica became the writer.", {
     instance: INSTANCE,
-    asked: ["flag", "A user asked for this instance; otherwise the cluster chose it."],
+    asked: ["flag", "A user chose this instance; otherwise the cluster chose it."],
   }],
   endpoint: [
-    "An endpoint leads to exactly these instances from now on; to none if `instances` is absent.",
+    "An endpoint routes to exactly these instances from now on; to none if `instances` is absent.",
     {
       name: ["name", "The endpoint."],
       role: [
@@ -412,18 +448,18 @@ export const EVENTS = {
     },
   ],
   "custom-endpoint": [
-    "A user created or changed a custom endpoint: for a list of instances, for all but some, or all.",
+    "A user created or changed a custom endpoint. Without `members` and `excluded`, it covers all instances.",
     {
       name: ["name", "The endpoint."],
-      type: [["reader", "any"], "Whether it leads to readers only, or to any instance."],
-      members: ["names?", "The instances that it is for; new instances do not join."],
-      excluded: ["names?", "The instances that it is not for, if there is no list of members."],
+      type: [["reader", "any"], "Whether it routes to readers only, or to any instance."],
+      members: ["names?", "The instances that it covers; new instances are not added."],
+      excluded: ["names?", "Without `members`: the instances that it does not cover."],
     },
   ],
   cache: ["An instance kept or dropped a cached page.", {
     instance: INSTANCE,
     page: ["name", "The page."],
-    lsn: ["lsn", "The page holds what was written up to this LSN."],
+    lsn: ["lsn", "The page contains the changes up to this LSN."],
     result: [["kept", "dropped"], "What happened to the page."],
   }],
 
@@ -444,102 +480,106 @@ export const EVENTS = {
   "instance-status": ["An instance has this status from now on.", {
     instance: INSTANCE,
     status: [INSTANCE_STATUSES, "The status."],
-    writer: ["flag", "It is the one that writes."],
+    writer: ["flag", "The instance is the writer."],
   }],
-  admin: ["A user sent a request to the service, which accepted or refused it.", {
+  admin: ["A user sent a request to the service, which accepted or rejected it.", {
     request: [REQUESTS, "The request."],
-    instance: ["name?", "The instance that it is about."],
-    snapshot: ["name?", "The final snapshot, where a cluster is to be deleted with one."],
-    refused: ["flag", "It was refused."],
+    instance: ["name?", "The instance that the request names."],
+    snapshot: ["name?", "The final snapshot of a cluster that is to be deleted."],
+    refused: ["flag", "The request was rejected."],
   }],
 
   // Volumes and their history.
   backtrack: [
     "The volume was rewound, back or forward, to its state at `actual`, and is in use again.",
     {
-      target: ["lsn?", "The LSN that was asked for."],
+      target: ["lsn?", "The requested LSN."],
       actual: ["lsn", "The LSN that was reached."],
       time: [
         "micros?",
-        "The time that was asked for. In microseconds, by the clock of the commit records.",
+        "The requested time, in microseconds by the clock of the commit records.",
       ],
     },
   ],
   rewindable: ["How far the volume can be rewound from now on; not at all if no field is given.", {
     earliest: [
       "micros?",
-      "EarliestBacktrackTime. In microseconds, by the clock of the commit records.",
+      "EarliestBacktrackTime, in microseconds by the clock of the commit records.",
     ],
     latest: ["micros?", "The current time, by the same clock."],
     at: ["lsn?", "The LSN of the earliest state that is kept."],
   }],
   clone: [
-    "A volume was cloned at an LSN: it shares pages from then on, unless it is a full copy.",
+    "A volume was cloned at an LSN: the clone shares pages with its source unless it is `full`.",
     {
       of: ["name", "The source volume."],
       as: ["name", "The new volume."],
-      at: ["lsn", "The clone holds what was written up to this LSN."],
-      full: ["flag", "It has a copy of every page, and shares none."],
+      at: ["lsn", "The clone contains the log up to this LSN."],
+      full: ["flag", "The clone has its own copy of every page."],
     },
   ],
   page: ["A page of a volume is stored in this physical page, or that page got a new version.", {
     page: ["name", "The page."],
     physical: ["name", "The physical page, which volumes may share."],
-    lsn: ["lsn?", "The last record applied to the page, or 0."],
+    lsn: ["lsn?", "The last record applied to the page, or 0. Default: the last one written."],
   }],
   free: [
     "A physical page was freed; its contents are gone.",
     { physical: ["name", "The physical page."] },
   ],
   usage: [
-    "How many physical pages a family of volumes is charged for, all together.",
+    "How many physical pages a family of volumes is charged for in total.",
     { of: ["name", "A volume of the family."], pages: ["number", "How many physical pages."] },
   ],
-  "delete-volume": ["A volume was deleted.", { name: ["name", "The volume."] }],
+  "delete-volume": ["A volume or a snapshot was deleted.", { name: ["name", "Its name."] }],
   restorable: [
     "The times to which the volume can be restored from now on; to none if no field is given.",
     {
       earliest: [
         "micros?",
-        "EarliestRestorableTime. In microseconds, by the clock of the commit records.",
+        "EarliestRestorableTime, in microseconds by the clock of the commit records.",
       ],
       latest: ["micros?", "LatestRestorableTime."],
     },
   ],
   snapshot: [
     "A snapshot of the volume at an LSN.",
-    { name: ["name", "The snapshot."], at: ["lsn", "It holds what was written up to this LSN."] },
+    { name: ["name", "The snapshot."], at: ["lsn", "It contains the log up to this LSN."] },
   ],
   restore: ["A new volume was restored from another, to a time or from a snapshot.", {
     of: ["name", "The source volume."],
     as: ["name", "The new volume."],
-    at: ["lsn", "The new volume holds what was written up to this LSN."],
+    at: ["lsn", "The new volume contains the log up to this LSN."],
     time: [
       "micros?",
-      "The time that was asked for. In microseconds, by the clock of the commit records.",
+      "The requested time, in microseconds by the clock of the commit records.",
     ],
     snapshot: ["name?", "The snapshot that it was restored from."],
   }],
-  ...NEIGHBOUR_EVENTS,
   end: ["The last line, if the recorder knows that no message is in flight any more.", {}],
 } as const satisfies Readonly<Record<string, readonly [summary: string, fields: Row]>>;
 
-/** The optional fields that every event has after its own, and before vendor fields. */
+/** The fields that every event may have besides its own. */
 export const TAIL_FIELDS = {
-  volume: ["name?", "The volume, where a trace tells of more than one."],
-  by: ["name?", "The node that recorded the event. Events of one node stand in their true order."],
-  t: ["micros?", "When it was recorded, by the clock of that node. In microseconds."],
+  term: [
+    "number?",
+    "With `terms`: the term whose log contains the LSNs of this line. On `write`, the record's term.",
+  ],
+  volume: ["name?", "The volume, if the trace has several."],
+  by: ["name?", "The node that recorded the event. The lines of one node are in their true order."],
+  t: ["micros?", "The time of the event, in microseconds by the clock of that node."],
 } as const satisfies Row;
 
-/** The name of a vendor event or field: passed through, never judged. */
+/** The name of a vendor event or field: passed through, never checked. */
 export const VENDOR_NAME: RegExp = /^x-[A-Za-z0-9_.-]+$/;
 
 /** The kinds of header lines. */
-export const HEADER_KINDS: ReadonlySet<string> = new Set<keyof typeof EVENTS>([
+export const HEADER_KINDS: ReadonlySet<string> = new Set([
   "trace",
   "declares",
   "setting",
   "group",
+  "initial",
   "lal",
   "instance",
   "size-limit",
@@ -556,5 +596,5 @@ export const FORMER_KINDS: ReadonlyMap<string, keyof typeof EVENTS> = new Map([
   ["sees", "declares"],
 ]);
 
-/** The version of this vocabulary. */
-export const VERSION = 1;
+/** The current version of the trace format. */
+export const VERSION = 2;

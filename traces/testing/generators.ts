@@ -6,6 +6,7 @@
 import fc from "fast-check";
 import type { Member, QuorumRule } from "../../model/basics.ts";
 import { allFieldsOf, type Field, type FieldType, KINDS, type TraceEvent } from "../events.ts";
+import { NEIGHBOUR_EVENTS } from "../neighbour_events.ts";
 import { LSN_MAX } from "../values.ts";
 
 /** The seed of every property test of traces. */
@@ -87,7 +88,7 @@ const vendorFields = fc.dictionary(vendorName, text, {
   noNullPrototype: true,
 });
 
-/** An event of one kind, every field that may be absent at times absent. */
+/** An event of one kind, with or without each optional field. */
 export function eventOfKind(kind: string): fc.Arbitrary<TraceEvent> {
   const row = allFieldsOf(kind);
   const required = row.filter((field) => !field.optional).map((field) => field.name);
@@ -103,6 +104,10 @@ export function eventOfKind(kind: string): fc.Arbitrary<TraceEvent> {
   }) as unknown as fc.Arbitrary<TraceEvent>;
 }
 
+/** Every kind, including those of `profile=neighbours`. */
+export const ALL_KINDS: readonly string[] = [...KINDS, ...Object.keys(NEIGHBOUR_EVENTS)];
+
+/** An event of a storage trace, or a vendor event. */
 export const anyEvent: fc.Arbitrary<TraceEvent> = fc.oneof(
   ...KINDS.map(eventOfKind),
   vendorName.chain(eventOfKind),
