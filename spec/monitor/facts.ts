@@ -1,0 +1,223 @@
+/**
+ * The facts: everything that an invariant can ask about a volume, as of the moment before the line
+ * that it checks.
+ *
+ * @module
+ */
+import type { SegmentId } from "../../model/basics.ts";
+import { Blocks } from "./facts/blocks.ts";
+import { Acks } from "./facts/acks.ts";
+import { Disk } from "./facts/disk.ts";
+import { Durability } from "./facts/durability.ts";
+import { Epochs } from "./facts/epochs.ts";
+import { Endpoints } from "./facts/endpoints.ts";
+import { Faults } from "./facts/faults.ts";
+import { Groups } from "./facts/groups.ts";
+import { Instances } from "./facts/instances.ts";
+import { Layout } from "./facts/layout.ts";
+import { Lifecycle } from "./facts/lifecycle.ts";
+import { Log } from "./facts/log.ts";
+import { Promises } from "./facts/promises.ts";
+import { NeighbourFacts } from "../neighbours/facts.ts";
+import { Times } from "./facts/times.ts";
+import { Recoveries } from "./facts/recoveries.ts";
+import { Points, Scl } from "./facts/points.ts";
+import { ReadPoints } from "./facts/read_points.ts";
+import { Transactions } from "./facts/transactions.ts";
+import { Pages } from "./facts/pages.ts";
+import { ReadViews } from "./facts/read_views.ts";
+import { Replica } from "./facts/replica.ts";
+import { Readers } from "./facts/readers.ts";
+import { Seen } from "./facts/seen.ts";
+import { Availability } from "./facts/availability.ts";
+import { Changes } from "./facts/changes.ts";
+import { Failures } from "./facts/failures.ts";
+import { Catalog, type Volume } from "./facts/catalog.ts";
+import { PhysicalPages } from "./facts/physical.ts";
+import { Past } from "./facts/past.ts";
+import { Backtracks } from "./facts/backtracks.ts";
+import type { Naming } from "./naming.ts";
+import type { Part, PartType } from "./part.ts";
+import type { Line } from "./volumes.ts";
+
+/**
+ * The facts by subject.
+ *
+ * @ignore The classes of the parts are documented in `facts/`, and are not exported.
+ */
+export interface Subjects {
+  /** The records of the volume. */
+  readonly log: Log;
+  /** The protection groups, their members and their quorums. */
+  readonly groups: Groups;
+  /** The membership and geometry epochs, and the size of the volume. */
+  readonly layout: Layout;
+  /** The acknowledgements that the writer may count. */
+  readonly acks: Acks;
+  /** The nodes and AZs that are down or cut off. */
+  readonly faults: Faults;
+  /** The writer and the replicas. */
+  readonly instances: Instances;
+  /** The records on the disk of a segment. */
+  disk(segment: SegmentId): Disk;
+  /** The statuses and settings of the cluster and of its instances. */
+  readonly lifecycle: Lifecycle;
+  /** The endpoints of the cluster. */
+  readonly endpoints: Endpoints;
+  /** The state of a neighbouring design, in a trace with `profile=neighbours`. @internal */
+  readonly neighbours: NeighbourFacts;
+  /** The incoming queue, the blocks and the GC point of a segment. */
+  blocks(segment: SegmentId): Blocks;
+  /** The volume epoch of a segment; by default, of the metadata service. */
+  epochs(segment?: SegmentId): Epochs;
+  /** The recoveries, and the LSNs that they have annulled. */
+  readonly recoveries: Recoveries;
+  /** The records that have reached a write quorum. */
+  readonly durability: Durability;
+  /** What was acknowledged or announced, and must therefore survive. */
+  readonly promises: Promises;
+  /** The times of the commit records. */
+  readonly times: Times;
+  /** PGCL, VCL and VDL, as the writer of the line has announced them. */
+  readonly points: Points;
+  /** The SCL that a segment has announced. */
+  scl(segment: SegmentId): Scl;
+  /** The lowest read points that instances have announced (PGMRPL). */
+  readonly readPoints: ReadPoints;
+  /** What clients have asked and were told. */
+  readonly transactions: Transactions;
+  /** The versions of pages and their values. */
+  readonly pages: Pages;
+  /** The read views that are open. */
+  readonly views: ReadViews;
+  /** The VDL, the cache and the visible commits of a replica. */
+  replica(instance: string): Replica;
+  /** Who reads, and which logs it may follow. */
+  readonly readers: Readers;
+  /** What earlier reads have found. */
+  readonly seen: Seen;
+  /** The changes of transactions, and which of them are undone. */
+  readonly changes: Changes;
+  /** The commit records of transactions that were reported as failed. */
+  readonly failures: Failures;
+  /** Whether the writer and its clients can still act. */
+  readonly availability: Availability;
+  /** The volumes and snapshots that exist. */
+  readonly catalog: Catalog;
+  /** The physical pages of all volumes. */
+  readonly physical: PhysicalPages;
+  /** The past states of the volume, and how far back it can be rewound and restored. */
+  readonly past: Past;
+  /** The backtracks of the volume. */
+  readonly backtracks: Backtracks;
+}
+
+/** The name of a class of parts. */
+export type PartName = keyof Subjects;
+
+/** Every class of parts. A line is applied to them in this order. */
+export const PARTS: Readonly<Record<PartName, PartType>> = {
+  log: Log,
+  groups: Groups,
+  faults: Faults,
+  lifecycle: Lifecycle,
+  instances: Instances,
+  disk: Disk,
+  blocks: Blocks,
+  epochs: Epochs,
+  recoveries: Recoveries,
+  durability: Durability,
+  promises: Promises,
+  layout: Layout,
+  acks: Acks,
+  endpoints: Endpoints,
+  neighbours: NeighbourFacts,
+  times: Times,
+  points: Points,
+  scl: Scl,
+  readPoints: ReadPoints,
+  transactions: Transactions,
+  pages: Pages,
+  views: ReadViews,
+  replica: Replica,
+  readers: Readers,
+  seen: Seen,
+  changes: Changes,
+  failures: Failures,
+  availability: Availability,
+  catalog: Catalog,
+  physical: PhysicalPages,
+  past: Past,
+  backtracks: Backtracks,
+};
+
+/** The classes of parts are numbered, because an array is searched faster than a map. */
+export const PART_NAMES = Object.keys(PARTS) as PartName[];
+
+/** Where facts come from: the lines of a trace, or a state of the model. */
+export interface FactSource {
+  /** The line that is being checked. */
+  readonly line: Line;
+  /** The facts about another volume. */
+  factsOf(volume: Naming): Facts;
+  /** Where a volume keeps the parts of one class, by key. Shared parts have one place for all. */
+  partsOf(name: PartName): Map<string, Part>;
+  /** Makes a part, adds it to `parts`, and applies the lines that precede it. */
+  create(name: PartName, volume: Naming, key: string, parts: Map<string, Part>): Part;
+  /** Asks a question with the effect of the current line included. */
+  after<T>(ask: () => T): T;
+}
+
+/** The facts about one volume: a property or a method for each of the {@link Subjects}. */
+export interface Facts extends Subjects {}
+
+/** @ignore The interface of the same name describes it. */
+export class Facts {
+  readonly #source: FactSource;
+  readonly #volume: Naming;
+  /** By the number of their class: the parts by key, and the one part of a class without keys. */
+  readonly #parts: Map<string, Part>[] = [];
+  readonly #single: Part[] = [];
+
+  /** @internal */
+  constructor(source: FactSource, volume: Naming) {
+    this.#source = source;
+    this.#volume = volume;
+  }
+
+  static {
+    for (const [number, name] of PART_NAMES.entries()) {
+      const get = function (this: Facts, key?: string): Part {
+        return Facts.part(this, number, key);
+      };
+      Object.defineProperty(this.prototype, name, PARTS[name].keyOf ? { value: get } : { get });
+    }
+  }
+
+  /** One part, which is made when it is first used. */
+  static part(facts: Facts, number: number, key?: string): Part {
+    if (key === undefined) return facts.#single[number] ??= Facts.part(facts, number, "");
+    const parts = facts.#parts[number] ??= facts.#source.partsOf(PART_NAMES[number]!);
+    return parts.get(key) ?? facts.#source.create(PART_NAMES[number]!, facts.#volume, key, parts);
+  }
+
+  /** The parts that have been used, for the monitor to prune. */
+  static parts(facts: Facts): Part[] {
+    return facts.#parts.flatMap((parts) => [...parts.values()]);
+  }
+
+  /** The line that is being checked, and its place in the tree. */
+  get line(): Omit<Line, "volume" | "created"> {
+    return this.#source.line;
+  }
+
+  /** Asks a question as of the moment after the line that is being checked. */
+  after<T>(ask: () => T): T {
+    return this.#source.after(ask);
+  }
+
+  /** The facts about another volume of the catalog. */
+  of({ naming }: Volume): Facts {
+    return this.#source.factsOf(naming);
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * Facts about the acknowledgements that a writer may count towards a PGCL. An acknowledgement from
+ * a membership epoch that the writer has left does not count. Source: S18 §2.3, §4.1.
+ *
+ * @module
+ */
+import { type Lsn, maxLsn, type PgId, type SegmentId } from "../../../model/basics.ts";
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import type { GroupConfig } from "../group_config.ts";
+import { Part } from "../part.ts";
+import { type RecordSet, runWith, withPrefix, withRecord } from "../record_set.ts";
+import { commonLsn, type LogRecord, type Position } from "../tree.ts";
+import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** A membership epoch that an instance has learned, and the ones that it knew before. */
+interface Learned {
+  readonly epoch: number;
+  readonly earlier?: Learned;
+}
+
+/** What a segment had acknowledged by the time the writer left a membership epoch. */
+interface Acked {
+  readonly epoch: number;
+  readonly records: RecordSet;
+  readonly earlier?: Acked | undefined;
+}
+
+/** The acknowledgements that the writers of a volume have received. */
+export class Acks extends Part {
+  static readonly kinds = ["ack", "membership-epoch", "pgcl"] as const;
+  readonly #acked = this.table<Acked | undefined>([], undefined);
+  readonly #learned = this.table<Learned>([], { epoch: 0 });
+  readonly #pgcl = this.table<Position | undefined>([], undefined);
+  #hasEpochs = false;
+
+  apply(event: TraceEvent, { position }: Line): void {
+    if (event.kind === "pgcl") this.#pgcl.set(event.pg, position);
+    else if (event.kind === "ack" && this.context.recording.declares("pgcl")) this.#count(event);
+    else if (event.kind === "membership-epoch" && event.instance !== undefined) {
+      const key = `${event.pg} ${event.instance}`;
+      this.#learned.set(key, { epoch: event.mepoch, earlier: this.#learned.latest(key) });
+      this.#hasEpochs = true;
+    }
+  }
+
+  #count({ seg, lsn, scl, mepoch = Infinity }: EventOf<"ack">): void {
+    const { groups, log } = this.context.facts;
+    const pg = this.#hasEpochs ? groups.homeOf(seg) : undefined;
+    const epoch = typeof pg === "string" ? this.#learned.latest(this.#writerIn(pg)).epoch : 0;
+    if (mepoch < epoch) return;
+    const last = this.#acked.latest(seg);
+    const record = log.position(lsn);
+    const complete = withPrefix(last?.records, log.position(scl));
+    const records = record.lsn === lsn ? withRecord(complete, record) : complete;
+    this.#acked.set(seg, { epoch, records, earlier: last?.epoch === epoch ? last.earlier : last });
+  }
+
+  /** The key of the writer of the current line. A writer that no line names is called `writer`. */
+  #writerIn(pg: PgId): string {
+    const { line, instances } = this.context.facts;
+    const writer = line.event.by ?? instances.writer();
+    return `${pg} ${typeof writer === "string" ? writer : "writer"}`;
+  }
+
+  /** Has a segment acknowledged a record, by the time the writer left a membership epoch? */
+  has(segment: SegmentId, record: Position, epoch = Infinity): Truth {
+    return given(this.#acked.recorded(segment), (acked) => {
+      while (acked !== undefined && acked.epoch > epoch) acked = acked.earlier;
+      if (runWith(acked?.records, record) !== undefined) return true;
+      const isUnrecorded = this.context.recording.unrecordedSegments.has(segment);
+      return this.gap("ack") ?? (isUnrecorded && new Unknown(`record the events of ${segment}`));
+    });
+  }
+
+  /** Has a write quorum acknowledged a record, by the membership that the writer knew at the time? */
+  hasQuorum(record: LogRecord): Truth {
+    const { groups, layout, line, instances } = this.context.facts;
+    const { pg } = record.write;
+    const hasQuorumIn = ({ epoch, earlier }: Learned): Truth => {
+      const isMet = (group: GroupConfig) =>
+        group.writeQuorum((segment) => this.has(segment, record, epoch));
+      const known = epoch === 0 ? undefined : layout.groupIn(pg, epoch);
+      const truth = known ? isMet(known) : groups.someSince(pg, record.at, isMet);
+      return truth === true || earlier === undefined ? truth : or(truth, hasQuorumIn(earlier));
+    };
+    if (!this.#hasEpochs) return hasQuorumIn({ epoch: 0 });
+    const writer = line.event.by ?? instances.writer();
+    if (writer instanceof Unknown && writer.candidates) return new Unknown(writer.unknown);
+    return given(this.#learned.recorded(this.#writerIn(pg)), hasQuorumIn);
+  }
+
+  /**
+   * The LSN up to which the writer of the current line needs no more acknowledgements: it has
+   * announced those records before, or has started from them.
+   */
+  settledBelow(pg: PgId, position: Position): Known<Lsn> {
+    const { volume: { start }, facts: { line: { writer } } } = this.context;
+    const inherited = maxLsn(start?.lsn ?? 0n, writer.fork?.lsn ?? 0n);
+    return derive(
+      this.#pgcl.recorded(pg),
+      (pgcl) => maxLsn(inherited, pgcl === undefined ? 0n : commonLsn(pgcl, position)),
+    );
+  }
+}

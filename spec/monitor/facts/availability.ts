@@ -1,0 +1,113 @@
+/**
+ * Facts about whether the writer and its clients can still act. An invariant that demands progress
+ * at the `end` of a trace depends on them.
+ *
+ * @module
+ */
+import type { EventOf } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import type { Moment } from "../time.ts";
+import { all, and, given, not, or, some, type Truth, Unknown } from "../truth.ts";
+import type { ClientRequest } from "./transactions.ts";
+
+/** The availability of a volume. */
+export class Availability extends Part {
+  static readonly kinds = [
+    ...["start", "promote", "volume-epoch", "recovery", "open", "backtrack"] as const,
+    ...["crash", "freeze", "partition"] as const,
+  ];
+  readonly #isChangingWriter = this.timeline(false);
+  /** When the writer took over. */
+  #since: Moment | undefined;
+  #epoch = 0;
+  /** The nodes that any fault has named, with their last crash. */
+  readonly #faulty = new Map<string, Moment | undefined>();
+
+  apply(event: EventOf<typeof Availability.kinds[number]>): void {
+    const { clock, recording } = this.context;
+    if (event.kind === "promote" || event.kind === "start") {
+      if (event.kind === "promote" || event.op !== "backtrack") this.#isChangingWriter.set(true);
+    } else if (event.kind === "volume-epoch") {
+      this.#epoch = Math.max(this.#epoch, event.vepoch);
+    } else if (event.kind === "crash") {
+      this.#faulty.set(event.node, clock.now);
+    } else if (event.kind === "freeze" || event.kind === "partition") {
+      const nodes = event.kind === "freeze" ? [event.node] : event.nodes;
+      for (const node of nodes) this.#faulty.set(node, this.#faulty.get(node));
+    } else if (event.kind !== "open" || event.role === "writer") {
+      this.#since = clock.now;
+      // Where `open` is recorded, a writer serves only after it has opened the volume.
+      const awaitsOpen = event.kind === "recovery" && !recording.hasTerms && !this.gap("open");
+      this.#isChangingWriter.set(awaitsOpen);
+    }
+  }
+
+  /** Has a recovery or a failover started, and no writer opened the volume since? */
+  isChangingWriter(): Truth {
+    return given(this.#isChangingWriter.get(), Boolean);
+  }
+
+  /** At the end: is the last writer still in charge and reachable, without a crash since it took over? */
+  isWriterUp(): Truth {
+    const { facts, recording } = this.context;
+    const { term = 1, writer } = facts.line.writer;
+    const mayBeDeposed = this.gap("commit-unknown") && (recording.hasTerms || this.gap("recovery"))
+      ? this.gap("volume-epoch")
+      : undefined;
+    return not(or(
+      this.#epoch > term || (mayBeDeposed ?? false),
+      this.isChangingWriter(),
+      facts.promises.isRewinding() === true,
+      writer === undefined ? this.#mayWriterBeDown() : this.#isGone(writer, this.#since),
+    ));
+  }
+
+  #mayWriterBeDown(): Truth {
+    const { groups, instances, transactions } = this.context.facts;
+    const clients = new Set([...transactions.all()].map(({ request }) => request?.event.by));
+    const mayBeWriter = (node: string) =>
+      !instances.hasOpened(node) && !clients.has(node) && groups.homeOf(node) instanceof Unknown;
+    const suspects = [...this.#faulty.keys()]
+      .filter((node) => node === instances.writer() || mayBeWriter(node));
+    const isGone = some(suspects, (node) => this.#isGone(node, this.#since));
+    return isGone === true
+      ? new Unknown("a node that failed may be the writer: name the writer by `open` or `by=`")
+      : or(isGone, this.gap("crash") ?? false);
+  }
+
+  /** Has a node ever crashed, and lost its memory? */
+  hasCrashed(node: string): Truth {
+    return this.#faulty.get(node) !== undefined || (this.gap("crash") ?? false);
+  }
+
+  /** Has a node crashed since a moment, or is it out of reach now? */
+  #isGone(node: string, since: Moment | undefined): Truth {
+    const { clock, facts: { faults, instances } } = this.context;
+    const crash = this.#faulty.get(node);
+    return or(
+      crash !== undefined && (since === undefined || clock.before(since, crash)),
+      faults.isFrozen(node),
+      faults.isPartitioned(node),
+      given(instances.attributesOf(node), ({ az }) => az !== undefined && faults.isAzDown(az)),
+      this.gap("crash") ?? false,
+    );
+  }
+
+  /** At the end: did a request go to the last writer, and is its client still there? */
+  isPending({ event: { by }, at }: ClientRequest): Truth {
+    return and(
+      this.#since === undefined || this.context.clock.before(this.#since, at),
+      by === undefined || not(this.#isGone(by, at)),
+    );
+  }
+
+  /** Does every group have a write quorum of segments that are up? */
+  areWriteQuorumsUp(): Truth {
+    const { groups, faults } = this.context.facts;
+    return all(groups.names(), (pg) =>
+      given(groups.get(pg), (group) => {
+        const azOf = (segment: string) => group.members.find((one) => one.segment === segment)?.az;
+        return group.writeQuorum((segment) => not(faults.isDown(segment, azOf(segment))));
+      }));
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * Facts about backtracks: where they have gone, and where they can go.
+ *
+ * @module
+ */
+import type { TxnId } from "../../../model/basics.ts";
+import type { EventOf } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { contains, type LogRecord, type Position } from "../tree.ts";
+import { derive, type Known, type Truth } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** A backtrack that has ended. */
+interface Backtrack {
+  readonly line: Line;
+  /** The furthest position that the volume can go forward to, until something is written. */
+  readonly furthest: Position;
+}
+
+/** The backtracks of a volume. Source: User Guide (Backtracking an Aurora DB cluster). */
+export class Backtracks extends Part {
+  static readonly kinds = ["write", "rolled-back", "backtrack"] as const;
+  readonly #isDeclared = this.context.recording.declares("backtrack");
+  readonly #last = this.timeline<Backtrack | undefined>(undefined);
+  /** The transactions that have written a record and have not ended. */
+  readonly #open = new Set<TxnId>();
+  /** The commit records at which another transaction was open. */
+  readonly #busy = new WeakSet<LogRecord>();
+
+  apply(event: EventOf<typeof Backtracks.kinds[number]>, line: Line): void {
+    if (event.kind === "rolled-back") return void this.#open.delete(event.txn);
+    if (event.kind === "backtrack") {
+      const before = this.#furthest(this.context.volume.newest.preceding.end, this.#last.latest);
+      const furthest = contains(before, line.position!) === true ? before : line.position!;
+      this.#open.clear();
+      return this.#last.set({ line, furthest });
+    }
+    if (!this.#isDeclared) return;
+    if (event.txn !== undefined) this.#open[event.commit ? "delete" : "add"](event.txn);
+    if (event.commit && this.#open.size > 0) this.#busy.add(line.written!.record);
+  }
+
+  #furthest(tip: Position, last: Backtrack | undefined): Position {
+    return last !== undefined && contains(last.furthest, tip) === true ? last.furthest : tip;
+  }
+
+  /** The line of the last backtrack, if there was one. */
+  last(): Known<Line | undefined> {
+    return derive(this.#last.get(), (last) => last?.line);
+  }
+
+  /** The end of the log, with the undone records that a backtrack forward would bring back. */
+  furthest(): Known<Position> {
+    const tip = this.context.facts.log.tip();
+    return derive(tip, (tip) => derive(this.#last.get(), (last) => this.#furthest(tip, last)));
+  }
+
+  /** Was no other transaction open when a commit record was written? */
+  isQuiet(commit: LogRecord): Truth {
+    const { volume: { source, origin }, factsOf } = this.context;
+    const isInherited = source && contains(origin!, commit) === true;
+    if (isInherited) return factsOf(source).backtracks.isQuiet(commit);
+    return this.#busy.has(commit) ? this.gap("rolled-back") ?? false : this.unknownStart ?? true;
+  }
+}

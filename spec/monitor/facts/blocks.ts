@@ -1,0 +1,174 @@
+/**
+ * Facts about what one segment does with its records: it queues them, applies them to blocks, stages
+ * them to the backup store and collects them. Source: S17 §3.3.
+ *
+ * @module
+ */
+import type { PageId } from "../../../model/basics.ts";
+import type { TraceEvent } from "../../../traces/mod.ts";
+import type { Naming } from "../naming.ts";
+import { Part } from "../part.ts";
+import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "../record_set.ts";
+import { countWhile } from "../sorted.ts";
+import type { Moment, Timeline } from "../time.ts";
+import { type Branch, contains, isRecord, type Position, UNKNOWN_START } from "../tree.ts";
+import { given, type Known, or, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** A GC point, and the rank of the newest branch of any volume when it was set. */
+interface Collection {
+  readonly upto: Position | undefined;
+  readonly rank: number;
+  readonly at: Moment;
+}
+
+/** The incoming queue, the blocks and the GC point of one segment. */
+export class Blocks extends Part {
+  static readonly kinds = [
+    ...["receive", "coalesce", "stage", "collect", "baseline", "truncate"] as const,
+    ...["damage", "scrub", "crash", "disk-loss", "discard"] as const,
+  ];
+
+  static keyOf(event: TraceEvent): string | undefined {
+    return "node" in event ? event.node : "seg" in event ? event.seg : undefined;
+  }
+
+  readonly #inherited = this.context.volume.origin &&
+    withPrefix(undefined, this.context.volume.origin);
+  /** The records that have arrived since the last crash. */
+  readonly #received = this.timeline<RecordSet>(undefined);
+  readonly #coalesced = this.timeline(this.#inherited);
+  /** A crash, a truncation or a new branch may make a segment build its blocks again. */
+  readonly #build = this.timeline<{ branch: Branch; records: RecordSet } | undefined>(undefined);
+  readonly #staged = this.timeline(this.#inherited);
+  readonly #collected = this.timeline<Position | undefined>(undefined);
+  /** The last GC point before each new branch: what a clone inherits. */
+  readonly #collections: Collection[] = [];
+  readonly #hasBaseline = this.timeline(false);
+  readonly #damaged = this.table([], false);
+
+  apply(event: TraceEvent, { position }: Line): void {
+    switch (event.kind) {
+      case "receive":
+        if (position!.lsn !== event.lsn) return;
+        return this.#received.set(withRecord(this.#received.latest, position!));
+      case "coalesce":
+        return position!.lsn === event.lsn ? this.#coalesce(position!) : undefined;
+      case "stage":
+        return this.#staged.set(withPrefix(this.#staged.latest, position!));
+      case "collect":
+        return this.#collect(position!);
+      case "baseline":
+        this.#hasBaseline.set(true);
+        this.#coalesced.set(withPrefix(this.#coalesced.latest, position!));
+        this.#staged.set(withPrefix(this.#staged.latest, position!));
+        return this.#collect(position!);
+      case "truncate":
+        this.#build.set(undefined);
+        return this.#coalesced.set(truncated(this.#coalesced.latest, event.from, event.to));
+      case "damage":
+        return this.#damaged.set(event.page, true);
+      case "scrub":
+        if (event.result !== "ok") this.#damaged.set(event.page, event.result === "bad");
+        return;
+      default:
+        this.#received.set(undefined);
+        this.#build.set(undefined);
+        if (event.kind === "crash") return;
+        this.#coalesced.set(undefined);
+        for (const page of this.#damaged.keys()) this.#damaged.set(page, false);
+        return this.#collect(undefined);
+    }
+  }
+
+  #coalesce(record: Position): void {
+    const branch = this.context.volume.newest.latest;
+    const build = this.#build.latest;
+    const earlier = build?.branch === branch ? build.records : undefined;
+    this.#build.set({ branch, records: withRecord(earlier, record) });
+    this.#coalesced.set(withRecord(this.#coalesced.latest, record));
+  }
+
+  #collect(upto: Position | undefined): void {
+    const { volumes: { rank }, clock } = this.context;
+    const last = this.#collected.latest;
+    if (upto && last && contains(last, upto) === true) return;
+    this.#collected.set(upto);
+    if (this.#collections.at(-1)?.rank === rank) this.#collections.pop();
+    this.#collections.push({ upto, rank, at: clock.now });
+  }
+
+  /** The GC point: the highest recorded `collect` or `baseline`. A clone starts with that of its source. */
+  collected(): Known<Position | undefined> {
+    return this.#collected.get() ?? this.#inheritedGcPoint(this.context.volume);
+  }
+
+  #inheritedGcPoint(volume: Naming): Known<Position | undefined> {
+    const { clock, factsOf, key } = this.context;
+    for (let clone = volume; clone.source !== undefined; clone = clone.source) {
+      const all = factsOf(clone.source).blocks(key).#collections;
+      const last = all[countWhile(all, ({ rank }) => rank < clone.first.rank) - 1];
+      if (last === undefined) continue;
+      if (clock.isBefore(last.at, clone.createdAt)) return last.upto;
+      return clock.unordered(last.at, clone.createdAt);
+    }
+    return undefined;
+  }
+
+  /** Is the GC point a proper descendant of a position, so that the blocks as of there are gone? */
+  hasCollectedPast(position: Position): Truth {
+    const isPast = (point: Position | undefined) =>
+      point !== undefined && point.lsn > position.lsn && contains(point, position);
+    return or(given(this.collected(), isPast), this.gap("collect") ?? false);
+  }
+
+  /** Has a line recorded that the segment fetched a baseline? */
+  hasBaseline(): Known<boolean> {
+    return this.#hasBaseline.get();
+  }
+
+  /** Has the segment sent its log up to a position to the backup store? */
+  hasStaged(upto: Position): Truth {
+    return upto.lsn === 0n || this.#isIn(this.#staged, upto, this.#gapBefore("stage", upto));
+  }
+
+  /** Has the segment applied a record to its block? */
+  hasApplied(record: Position): Truth {
+    return this.#isIn(this.#coalesced, record, this.#gapBefore("coalesce", record));
+  }
+
+  /** How far down from a record the segment has certainly applied all records of its group. */
+  appliedDownTo(record: Position): bigint | undefined {
+    return runWith(this.#coalesced.least, record)?.after;
+  }
+
+  /** Has the segment applied a record, and had no reason since to build its blocks again? */
+  keepsApplied(record: Position): Truth {
+    const branch = this.context.volume.newest.most;
+    return given(
+      this.#build.get(),
+      (one) => one?.branch === branch && !!runWith(one.records, record),
+    );
+  }
+
+  /** Has the segment received a record since it last crashed? */
+  hasReceived(record: Position): Truth {
+    return this.#isIn(this.#received, record, this.gap("receive") ?? false);
+  }
+
+  /** Has a line recorded damage to a block, which is not repaired? */
+  isDamaged(page: PageId): Truth {
+    return given(this.#damaged.recorded(page), (is) => is && (this.gap("scrub") ?? true));
+  }
+
+  #isIn(set: Timeline<RecordSet>, record: Position, otherwise: Truth): Truth {
+    return given(set.get(), (runs) => runWith(runs, record) !== undefined || otherwise);
+  }
+
+  /** Why the segment may have done something with a record without a line; false if it cannot have. */
+  #gapBefore(kind: "stage" | "coalesce", record: Position): Truth {
+    const { recording, key } = this.context;
+    if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
+    return this.gap(kind) ?? (!isRecord(record) && (this.gap("write") ?? UNKNOWN_START));
+  }
+}

@@ -1,0 +1,173 @@
+/**
+ * Facts about the volumes and snapshots that exist, and about which volumes share pages.
+ *
+ * @module
+ */
+import type { EventOf } from "../../../traces/mod.ts";
+import type { Naming } from "../naming.ts";
+import { Part } from "../part.ts";
+import { countWhile } from "../sorted.ts";
+import type { Moment, Timeline } from "../time.ts";
+import type { Position } from "../tree.ts";
+import { and, derive, type Known, not, some, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+const UNKNOWN_PAST = new Unknown<never>(
+  "the snapshots, clones and pages from before the trace are not known: record from an empty volume on",
+);
+
+/** The kinds of events that show that a volume exists. */
+const NAMING_KINDS = ["initial", "write", "page", "clone", "restore", "snapshot"] as const;
+
+interface Entry {
+  readonly name: string;
+  /** `undefined` for a volume that the trace starts with. */
+  readonly created: Moment | undefined;
+  deleted?: Moment;
+}
+
+/** A volume, and what was made from it. */
+export interface Volume extends Entry {
+  readonly naming: Naming;
+  /** The volume that it was cloned from, unless it is a full copy. */
+  readonly parent: Volume | undefined;
+  readonly family: Family;
+  /** The clones that share its pages, oldest first. */
+  clones: Volume[];
+  /** Its snapshots, by LSN. */
+  snapshots: Snapshot[];
+}
+
+/** A position of a volume that is kept under a name. */
+export interface Snapshot extends Entry {
+  readonly of: Volume;
+  readonly position: Position;
+}
+
+/** A volume and all clones that share pages with it, directly or not. */
+export interface Family {
+  readonly root: Naming;
+  /** How many of those clones exist. */
+  readonly clones: Timeline<number>;
+}
+
+/** The volumes and snapshots of a trace. Source: User Guide (Cloning a volume; Snapshots). */
+export class Catalog extends Part {
+  static readonly kinds = [...NAMING_KINDS, "clone-limit", "delete-volume"] as const;
+  static readonly isShared = true;
+  /** Several volumes may each have a snapshot of one name. */
+  readonly #byName = this.table<readonly (Volume | Snapshot)[]>([], []);
+  readonly #volumes = new WeakMap<Naming, Volume>();
+  readonly #families = new Map<string, Family>();
+  /** How many clones of a family may share pages, if the trace states it. */
+  cloneLimit: number | undefined;
+
+  apply(event: EventOf<typeof Catalog.kinds[number]>, line: Line): void {
+    if (event.kind === "clone-limit") return void (this.cloneLimit = event.clones);
+    if (event.kind === "delete-volume") return this.#delete(event);
+    const volume = this.entryOf(line.volume);
+    const name = "of" in event ? event.of : event.volume;
+    if (name !== undefined && !volume.deleted && this.#byName.latest(name).length === 0) {
+      this.#byName.set(name, [volume]);
+    }
+    if (event.kind === "snapshot") return this.#addSnapshot(event.name, volume, line);
+    if (line.created === undefined) return;
+    const parent = event.kind === "clone" && !event.full ? volume : undefined;
+    const created = this.#add(line.created, line.at, parent);
+    this.#byName.set(created.name, [created]);
+    parent?.clones.push(created);
+    parent?.family.clones.set(parent.family.clones.latest + 1);
+  }
+
+  #add(naming: Naming, created?: Moment, parent?: Volume): Volume {
+    const family = parent?.family ?? { root: naming, clones: this.timeline(0) };
+    const { name } = naming;
+    const volume = { name, created, naming, parent, family, clones: [], snapshots: [] };
+    this.#volumes.set(naming, volume);
+    this.#families.set(name, family);
+    return volume;
+  }
+
+  #addSnapshot(name: string, of: Volume, line: Line): void {
+    const position = line.position!;
+    const snapshot = { name, created: line.at, of, position };
+    position.branch.pin(position.lsn);
+    const place = countWhile(of.snapshots, (other) => other.position.lsn <= position.lsn);
+    of.snapshots.splice(place, 0, snapshot);
+    this.#remove(name, (entry) => "of" in entry && entry.of === of);
+    this.#byName.set(name, [...this.#byName.latest(name), snapshot]);
+  }
+
+  #delete({ name, volume }: EventOf<"delete-volume">): void {
+    const owner = volume === undefined ? undefined : this.context.volumes.find(volume);
+    this.#remove(name, (entry) => !owner || !("of" in entry) || entry.of.naming === owner);
+  }
+
+  #remove(name: string, isMeant: (entry: Volume | Snapshot) => boolean): void {
+    const entries = this.#byName.latest(name);
+    this.#byName.set(name, entries.filter((entry) => !isMeant(entry)));
+    for (const entry of entries.filter(isMeant)) {
+      entry.deleted = this.context.clock.now;
+      if ("of" in entry) entry.of.snapshots = entry.of.snapshots.filter(this.#matters);
+      else if (entry.parent) {
+        entry.family.clones.set(entry.family.clones.latest - 1);
+        entry.parent.clones = entry.parent.clones.filter(this.#matters);
+      }
+    }
+  }
+
+  /** Can a check still ask about an entry? Others are unlinked, to keep searches short. */
+  readonly #matters = (entry: Volume | Snapshot): boolean => {
+    const { horizon, error } = this.context.clock;
+    const hasHeirs = "clones" in entry && entry.clones.length + entry.snapshots.length > 0;
+    return hasHeirs || entry.deleted === undefined || entry.deleted.reached + error >= horizon;
+  };
+
+  /** The entry of a volume. For other parts. */
+  entryOf(naming: Naming): Volume {
+    return this.#volumes.get(naming) ?? this.#add(naming);
+  }
+
+  /** The volume that the current line is about; for a clone or a restore, its source. */
+  get current(): Volume {
+    return this.entryOf((this.context.facts.line as Line).volume);
+  }
+
+  /** Has a volume or a snapshot been created, and not been deleted? */
+  exists({ created, deleted }: Volume | Snapshot): Truth {
+    const { clock } = this.context;
+    return and(!created || clock.hasHappened(created), !deleted || not(clock.hasHappened(deleted)));
+  }
+
+  /** The volume that has a name, if a line has named it. */
+  volumeNamed(name: string): Known<Volume | undefined> {
+    return derive(this.#byName.recorded(name), (all) => all.find((entry) => "naming" in entry));
+  }
+
+  /** The family of the volume that has or last had a name. */
+  familyNamed(name: string): Family {
+    return this.#families.get(name) ?? this.current.family;
+  }
+
+  /** The snapshot of the current volume that has a name; `undefined` if there is none. */
+  snapshotNamed(name: string): Known<Snapshot | undefined> {
+    const { current } = this;
+    const isOwn = (entry: Volume | Snapshot): entry is Snapshot =>
+      "of" in entry && entry.of === current;
+    const unrecorded = () => this.gap("snapshot") ?? this.unknownPastOf(current.naming);
+    return derive(this.#byName.recorded(name), (all) => all.find(isOwn) ?? unrecorded());
+  }
+
+  /** Does a snapshot of the current volume keep a position? */
+  hasSnapshotAt({ branch, lsn }: Position): Truth {
+    const { snapshots } = this.current;
+    const countUpTo = (upto: bigint) => countWhile(snapshots, (one) => one.position.lsn <= upto);
+    const atLsn = snapshots.slice(countUpTo(lsn - 1n), countUpTo(lsn));
+    return some(atLsn, (one) => one.position.branch === branch && this.exists(one));
+  }
+
+  /** Why a volume may have had snapshots, clones and pages before the trace began, if it may. */
+  unknownPastOf({ start, origin }: Naming): Unknown<never> | undefined {
+    return origin !== undefined || start?.lsn === 0n ? undefined : UNKNOWN_PAST;
+  }
+}

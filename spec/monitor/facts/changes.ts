@@ -1,0 +1,147 @@
+/**
+ * Facts about the changes of transactions, and the compensation records that undo them.
+ * Source: S17 §4.3, S18 §2.4.
+ *
+ * @module
+ */
+import type { PageId } from "../../../model/basics.ts";
+import type { EventOf } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { undeclared } from "../recording.ts";
+import type { Moment } from "../time.ts";
+import { contains, isRecord, type LogRecord, type Position } from "../tree.ts";
+import type { Known } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** The changes of one transaction to one page that are not undone, the last one first. */
+interface Stack {
+  readonly change: LogRecord;
+  readonly below: Stack | undefined;
+}
+
+/** A record or a `rolled-back` line, and the changes to a page that remain after it. */
+interface Step {
+  readonly position: Position;
+  readonly at: Moment;
+  readonly remaining: Stack | undefined;
+}
+
+const NO_COMPENSATION = undeclared("`undoes` on compensation records");
+
+/** The changes of the transactions of a volume. Questions are about the log of the line's writer. */
+export class Changes extends Part {
+  static readonly kinds = ["write", "rolled-back"] as const;
+  /** By transaction and page. */
+  readonly #steps = new Map<string, Map<PageId | undefined, Step[]>>();
+  /** The last commit record of each transaction that has steps. */
+  readonly #commits = new Map<string, LogRecord>();
+  #hasPages = false;
+  #hasCompensations = false;
+
+  apply(event: EventOf<"write" | "rolled-back">, { written, writer, at }: Line): void {
+    if (event.kind === "write") {
+      if (written!.conflict === undefined) this.#add(written!.record, written!.parent);
+      return;
+    }
+    const position = event.lsn === undefined ? writer.end : writer.at(event.lsn);
+    for (const steps of this.#steps.get(event.txn)?.values() ?? []) {
+      steps.push({ position, at, remaining: undefined });
+    }
+  }
+
+  #add(record: LogRecord, parent: Position): void {
+    const { undoes, commit } = record.write;
+    const { txn, page } = undoes === undefined ? record.write : this.undoneBy(record);
+    if (txn === undefined) return;
+    if (commit) return void (this.#steps.has(txn) && this.#commits.set(txn, record));
+    let remaining = this.#remaining(txn, page, parent);
+    if (undoes === undefined) remaining = { change: record, below: remaining };
+    else {
+      while (remaining !== undefined && remaining.change.lsn >= undoes) remaining = remaining.below;
+      this.#hasCompensations = true;
+    }
+    this.#hasPages ||= page !== undefined;
+    const pages = this.#steps.get(txn) ?? this.#steps.set(txn, new Map()).get(txn)!;
+    const step = { position: record, at: record.at, remaining };
+    if (!pages.get(page)?.push(step)) pages.set(page, [step]);
+  }
+
+  #remaining(txn: string, page: PageId | undefined, tip: Position): Stack | undefined {
+    const { clock, facts } = this.context;
+    const step = this.#steps.get(txn)?.get(page)?.findLast(({ position, at }) =>
+      !clock.isFuture(at) && contains(tip, position) === true
+    );
+    const stack = step?.remaining;
+    return stack && facts.transactions.owns(txn, stack.change) === true ? stack : undefined;
+  }
+
+  override prune(index: number): void {
+    const tip = this.context.volume.newest.latest.end;
+    const mayRollBack = this.#hasCompensations || !this.gap("rolled-back");
+    for (const [txn, pages] of this.#steps) {
+      const commit = this.#commits.get(txn);
+      const committed = commit && contains(tip, commit) === true ? commit.at.index : -1;
+      const isOver = ({ at, remaining }: Step) =>
+        at.index <= index &&
+        (!mayRollBack || !remaining || at.index < committed && committed <= index);
+      for (const [page, steps] of pages) {
+        if (isOver(steps.at(-1)!)) pages.delete(page);
+        else steps.splice(0, steps.findLastIndex(({ at }) => at.index <= index));
+      }
+      if (pages.size === 0 && this.#steps.delete(txn)) this.#commits.delete(txn);
+    }
+  }
+
+  /** The transaction and page of the change that a compensation record undoes. */
+  undoneBy({ branch, write }: LogRecord): { txn: string | undefined; page: PageId | undefined } {
+    const change = branch.at(write.undoes!);
+    if (!isRecord(change) || change.lsn !== write.undoes) {
+      return { txn: write.txn, page: write.page };
+    }
+    return { txn: change.write.txn ?? write.txn, page: change.write.page };
+  }
+
+  /** The last change of a transaction to a page that is not undone. */
+  lastRemaining(txn: string, page: PageId | undefined): LogRecord | undefined {
+    return this.#remaining(txn, page, this.context.facts.line.writer.end)?.change;
+  }
+
+  /** A change of a transaction that is not undone. Where changes name pages, other records are none. */
+  #anyRemaining(txn: string): LogRecord | undefined {
+    for (const page of this.#steps.get(txn)?.keys() ?? []) {
+      if (page === undefined && this.#hasPages) continue;
+      const change = this.lastRemaining(txn, page);
+      if (change !== undefined) return change;
+    }
+    return undefined;
+  }
+
+  /** A change of a transaction that no compensation record undoes, in a store that writes them. */
+  uncompensated(txn: string): Known<LogRecord | undefined> {
+    return this.#hasCompensations ? this.#anyRemaining(txn) : NO_COMPENSATION;
+  }
+
+  /** The commit record of a transaction in the log of the writer. */
+  commitOf(txn: string): LogRecord | undefined {
+    const { transactions, line } = this.context.facts;
+    const commit = transactions.commitRecordOf(txn);
+    return commit && contains(line.writer.end, commit) === true ? commit : undefined;
+  }
+
+  /** For each transaction that an earlier writer left without a commit: a change that is not undone. */
+  orphans(): Known<LogRecord[]> {
+    const { writer } = this.context.facts.line;
+    const orphanOf = (txn: string) => {
+      const change = this.#anyRemaining(txn);
+      if (change === undefined || change.branch === writer) return [];
+      const commit = this.#commits.get(txn);
+      if (commit === undefined || commit.lsn < change.lsn) return [change];
+      // A transaction that was retried on an abandoned branch has a commit record on each.
+      const isCommit = ({ write }: LogRecord) => write.commit === true && write.txn === txn;
+      const isCommitted = contains(writer.end, commit) === true ||
+        writer.find(change.lsn, commit.lsn, isCommit) !== undefined;
+      return isCommitted ? [] : [change];
+    };
+    return this.gap("write", "rolled-back") ?? [...this.#steps.keys()].flatMap(orphanOf);
+  }
+}

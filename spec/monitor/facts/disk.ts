@@ -1,0 +1,190 @@
+/**
+ * Facts about the records on the disk of one segment.
+ *
+ * Where `store` is declared, only `store`, `gossip` and `baseline` lines show what a segment holds.
+ * Otherwise its reports do: `scl` and `ack`.
+ *
+ * @module
+ */
+import type { TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "../record_set.ts";
+import { undeclared } from "../recording.ts";
+import type { Moment } from "../time.ts";
+import { contains, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
+import { given, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+const NO_HOLDINGS = undeclared("`store`, `scl` or `ack`");
+const LOWER_BOUND = new Unknown(
+  "a segment may hold more than it has reported: record every `store`",
+);
+const CONCURRENT = new Unknown(
+  "the clocks cannot tell whether a segment stored a record before this line: that takes an " +
+    "earlier `ack` on the writer, or a smaller `error`",
+);
+const UNORDERED_REPORT = undeclared(
+  "`store` and `ack` by one clock; wall clocks cannot order a message and its receipt",
+);
+
+/** The disk of one segment. Its answers are meaningful for the records of its own group. */
+export class Disk extends Part {
+  static readonly kinds = [
+    ...["initial", "store", "gossip", "baseline", "scl", "ack"] as const,
+    ...["truncate", "disk-loss", "discard"] as const,
+  ];
+
+  static keyOf(event: TraceEvent): string | undefined {
+    return event.kind === "disk-loss" ? event.node : "seg" in event ? event.seg : undefined;
+  }
+
+  readonly #inherited = this.context.volume.origin &&
+    withPrefix(undefined, this.context.volume.origin);
+  readonly #now = this.timeline<RecordSet>(this.#inherited);
+  readonly #ever = this.timeline<RecordSet>(this.#inherited);
+  /** What the segment has acknowledged. An ack follows its store, whatever the clocks say. */
+  readonly #acked = this.timeline<RecordSet>(undefined);
+  readonly #drops = new WeakSet<Moment>();
+  readonly #hasStores = this.context.recording.isComplete("store");
+  #scl: Position | undefined;
+  /** The first line that tells all that the segment holds. */
+  #knownSince: Moment | undefined;
+
+  apply(event: TraceEvent, { position, at }: Line): void {
+    switch (event.kind) {
+      case "initial":
+        this.#knownSince ??= at;
+        return this.#add(withPrefix, position!);
+      case "store":
+      case "gossip":
+        if (position!.lsn === event.lsn) this.#add(withRecord, position!);
+        return;
+      case "baseline":
+        return this.#add(withPrefix, position!);
+      case "scl":
+        return this.#hasStores ? undefined : this.#report(position!, at);
+      case "ack":
+        return this.#acknowledge(event.lsn, event.scl);
+      case "truncate": {
+        const to = this.context.recording.hasTerms ? NO_LIMIT : event.to;
+        return this.#drop(truncated(this.#now.latest, event.from, to));
+      }
+      default:
+        this.#knownSince ??= this.context.volume.start?.lsn === 0n ? at : undefined;
+        return this.#drop(undefined);
+    }
+  }
+
+  #add(add: (set: RecordSet, position: Position) => RecordSet, position: Position): void {
+    const now = this.#now.latest;
+    const added = add(now, position);
+    this.#now.set(added);
+    this.#ever.set(this.#ever.latest === now ? added : add(this.#ever.latest, position));
+  }
+
+  #drop(rest: RecordSet): void {
+    this.#drops.add(this.context.clock.now);
+    this.#now.set(rest);
+    this.#scl = undefined;
+  }
+
+  #report(scl: Position, at: Moment): void {
+    if (this.#scl !== undefined && contains(scl, this.#scl) === false) this.#drop(undefined);
+    this.#scl = scl;
+    this.#knownSince ??= at;
+    this.#add(withPrefix, scl);
+  }
+
+  #acknowledge(lsn: bigint, scl: bigint): void {
+    const { clock, facts: { log } } = this.context;
+    if (this.#hasStores && clock.now.node === 0) return;
+    const record = log.position(lsn);
+    const add = (set: RecordSet) =>
+      withPrefix(record.lsn === lsn ? withRecord(set, record) : set, log.position(scl));
+    this.#acked.set(add(this.#acked.latest));
+    if (!this.#hasStores) this.#now.set(add(this.#now.latest));
+  }
+
+  /** Is a record on the disk? */
+  holds(record: Position): Truth {
+    return given(
+      this.#now.get(),
+      (set) => runWith(set, record) !== undefined || this.#absent(record, set),
+    );
+  }
+
+  /** Has a record ever been on the disk? Losing it later does not change the answer. */
+  held(record: Position): Truth {
+    if (runWith(this.#ever.least, record)) return true;
+    const most = this.#ever.most;
+    const mayBeStored = runWith(most, record) !== undefined;
+    if (mayBeStored || !this.#hasStores) {
+      if (runWith(this.#acked.least, record)) return true;
+      if (mayBeStored || runWith(this.#acked.most, record)) return CONCURRENT;
+    }
+    return this.#absent(record, most);
+  }
+
+  /** As {@link held}, but by `store` lines alone: the answer that a report is checked against. */
+  stored(record: Position): Truth {
+    if (!this.#hasStores) return this.gap("store")!;
+    if (runWith(this.#ever.least, record)) return true;
+    const most = this.#ever.most;
+    return runWith(most, record) ? UNORDERED_REPORT : this.#absent(record, most);
+  }
+
+  /**
+   * How far down from a record the segment certainly has the records of its group without a gap.
+   *
+   * @returns The LSN below the lowest such record; `undefined` if it may lack the record itself.
+   */
+  reach(record: Position, sense: Sense): bigint | undefined {
+    if (sense === "holds") {
+      const sets = this.#now.get();
+      const runs = (sets instanceof Unknown ? sets.candidates! : [sets]).map((set) =>
+        runWith(set, record)
+      );
+      return runs.reduce((a, b) => a && b && (a.after > b.after ? a : b))?.after;
+    }
+    const run = runWith(this.#ever.least, record);
+    return (run ?? (sense === "held" ? runWith(this.#acked.least, record) : undefined))?.after;
+  }
+
+  /** Is any record on the disk? */
+  get hasRecords(): Truth {
+    return given(this.#now.get(), (set) => set !== undefined || (this.gap("store") ?? false));
+  }
+
+  /** Does the current line take records off the disk? */
+  get isDropping(): boolean {
+    return this.#drops.has(this.context.clock.now);
+  }
+
+  /** Whether the segment has a record, given that no line says so; `set` is what lines do say. */
+  #absent(record: Position, set: RecordSet): Truth {
+    const { recording, volume, clock, key } = this.context;
+    if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
+    // Aurora's segments acknowledge a record before they sort it and raise their SCL (S17 §3.3).
+    const isExact = this.#hasStores || recording.isComplete("scl") && !recording.isAurora;
+    if (!isExact) {
+      const kinds = ["store", "scl", "ack"] as const;
+      return kinds.some((kind) => recording.declares(kind)) ? LOWER_BOUND : NO_HOLDINGS;
+    }
+    const mayPrecedeTrace = !isRecord(record) && record.branch.fork === undefined &&
+      record.lsn <= (volume.start?.lsn ?? NO_LIMIT);
+    if (mayPrecedeTrace && !(this.#knownSince && clock.isPast(this.#knownSince))) {
+      return UNKNOWN_START;
+    }
+    for (let run = set; run !== undefined && run.last.lsn >= record.lsn; run = run.lower) {
+      const isOnRun = run.after < record.lsn && contains(run.last, record);
+      if (isOnRun !== false) return isOnRun;
+    }
+    // An SCL does not show the records behind a gap. A log with terms has no gaps.
+    const mayBeBehindGap = !this.#hasStores && !recording.hasTerms && isRecord(record) &&
+      record.groupParent > 0n && !runWith(set, record.branch.at(record.groupParent));
+    return mayBeBehindGap && LOWER_BOUND;
+  }
+}
+
+/** One of the three questions about a record on a {@link Disk}. */
+export type Sense = "holds" | "held" | "stored";

@@ -1,0 +1,156 @@
+/**
+ * Facts about whole prefixes of the log: which records are durable, and which a set of segments has.
+ *
+ * @module
+ */
+import type { Lsn, PgId, SegmentId } from "../../../model/basics.ts";
+import { Part } from "../part.ts";
+import { Prefix } from "../prefix.ts";
+import type { Moment } from "../time.ts";
+import { isRecord, type LogRecord, type Position } from "../tree.ts";
+import { given, type Known, some, type Truth, Unknown } from "../truth.ts";
+import { decide, type GroupConfig } from "../group_config.ts";
+import type { Sense } from "./disk.ts";
+
+/** A record that lacks a property, and its group. */
+export interface Shortfall {
+  readonly record: Position;
+  readonly pg: PgId;
+}
+
+type GroupTest = (group: GroupConfig, has: (segment: SegmentId) => Truth) => Truth;
+
+const onWriteQuorum: GroupTest = (group, has) => group.writeQuorum(has);
+const beyondLosses: GroupTest = (group, has) => group.survivesToleratedLosses(has);
+const onFullSegment: GroupTest = ({ segments, fullSegments }, has) =>
+  fullSegments.length === segments.length || some(fullSegments, has);
+
+/** The durability of the records of a volume. Source: S17 §2.1, S18 §2.3. */
+export class Durability extends Part {
+  static readonly kinds = [];
+  readonly #durable = new Prefix(this.context, (record) => this.isDurable(record));
+  readonly #redundant = new Prefix(this.context, (record) => this.#passes(record, beyondLosses));
+  readonly #onFull = new Prefix(this.context, (record) => this.#passes(record, onFullSegment));
+
+  apply(): void {}
+
+  /** Has a record been on a write quorum, of any membership since it was written? */
+  isDurable(record: Position): Truth {
+    if (isRecord(record)) return this.#passes(record, onWriteQuorum);
+    return given(this.firstNotDurable(record), (first) => first === undefined);
+  }
+
+  /** Has the log been durable up to `upto`, by default the end of a record's mini-transaction? */
+  isSettled(record: Position, upto?: Position): Truth {
+    const end = upto ?? this.context.facts.log.endOfMtr(record);
+    const isDurable = !isRecord(record) || this.isDurable(record);
+    if (isDurable !== true) return isDurable;
+    return end !== undefined && given(this.firstNotDurable(end), (missing) => !missing);
+  }
+
+  #passes(record: LogRecord, test: GroupTest): Truth {
+    const { facts } = this.context;
+    const has = (segment: SegmentId) => facts.disk(segment).held(record);
+    return facts.groups.someSince(record.write.pg, record.at, (group) => test(group, has));
+  }
+
+  /** The first record up to a position, of one group or of all, that has not been on a write quorum. */
+  firstNotDurable(upto: Position, pg?: PgId): Known<Shortfall | undefined> {
+    return this.#firstFailing(this.#durable, onWriteQuorum, upto, pg);
+  }
+
+  /** The first record up to a position that a loss which its group must tolerate would destroy. */
+  firstAtRisk(upto: Position): Known<Shortfall | undefined> {
+    return this.#firstFailing(this.#redundant, beyondLosses, upto);
+  }
+
+  /** The first record up to a position, in a group with tail segments, that no full segment has held. */
+  firstOnTailsOnly(upto: Position): Known<Shortfall | undefined> {
+    return this.#firstFailing(this.#onFull, onFullSegment, upto);
+  }
+
+  #firstFailing(
+    prefix: Prefix,
+    test: GroupTest,
+    upto: Position,
+    only?: PgId,
+  ): Known<Shortfall | undefined> {
+    const { facts, volume, recording } = this.context;
+    const record = prefix.firstFailing(upto, only) as LogRecord | Unknown<never> | undefined;
+    if (!(record instanceof Unknown)) return record && { record, pg: record.write.pg };
+    const [pg, ...others] = only === undefined ? volume.groups : [only];
+    if (pg === undefined || others.length > 0 || upto.branch.unlisted?.isUndeclared !== true) {
+      return record;
+    }
+    // Without `write` lines, the positions of the segments can still decide for a single group.
+    const passes = (has: (segment: SegmentId) => Truth, since?: Moment) =>
+      facts.groups.someSince(pg, since, (group) => test(group, has));
+    const isComplete = (segment: SegmentId) =>
+      facts.disk(segment).reach(upto, "held")! <= (volume.start?.lsn ?? 0n);
+    // After a recovery without a line, a higher position may lie on another branch.
+    const mayBeForked = !recording.hasTerms && facts.promises.mayHaveRecovered;
+    if (passes(isComplete, facts.line.at) === true) return mayBeForked ? record : undefined;
+    const own = passes((segment) => facts.disk(segment).held(upto));
+    return own === false ? { record: upto, pg } : own === true ? record : own as Unknown<never>;
+  }
+
+  /** The members of its group that certainly have held a record. For the text of a violation. */
+  holders({ record, pg }: Shortfall): SegmentId[] {
+    const { facts } = this.context;
+    const group = facts.groups.get(pg);
+    const { segments = [] } = group instanceof Unknown ? group.candidates?.[0] ?? {} : group;
+    return segments.filter((segment) => facts.disk(segment).held(record) === true);
+  }
+
+  /** The last record of its group, up to a position, that a segment does not hold or has never stored. */
+  lastLacking(segment: SegmentId, upto: Position, sense: Sense): Known<Position | undefined> {
+    const { facts, facts: { groups, log: { startLsn } } } = this.context;
+    const hasAllUpTo = (last: Position) => facts.disk(segment).reach(last, sense)! <= startLsn;
+    if (upto.lsn <= startLsn || hasAllUpTo(upto)) return undefined;
+    const stored = facts.disk(segment).stored(upto);
+    const pg = stored instanceof Unknown && stored.isUndeclared ? stored : groups.homeOf(segment);
+    if (pg instanceof Unknown) return pg as Unknown<never>;
+    const last = facts.log.lastOfGroup(pg, upto);
+    if (last === undefined || !(last instanceof Unknown) && hasAllUpTo(last)) return undefined;
+    return this.lastMissing([segment], pg, upto, sense);
+  }
+
+  /**
+   * The last record of a group, up to a position, that none of these segments has.
+   *
+   * @param areEnough A stricter condition on the segments that have a record.
+   */
+  lastMissing(
+    segments: readonly SegmentId[],
+    pg: PgId,
+    upto: Position,
+    sense: Sense,
+    areEnough = (has: (segment: SegmentId) => boolean): boolean => segments.some(has),
+  ): Known<Position | undefined> {
+    const { facts, volume } = this.context;
+    const last = facts.log.lastOfGroup(pg, upto);
+    let record = last instanceof Unknown ? upto : last;
+    while (record !== undefined && record.lsn > 0n) {
+      const top = record;
+      const reachOf = (segment: SegmentId) => facts.disk(segment).reach(top, sense);
+      const coverDownTo = (lsn: Lsn) => areEnough((segment) => reachOf(segment)! <= lsn);
+      if (coverDownTo(0n)) return undefined;
+      const reach = segments.flatMap((segment) => reachOf(segment) ?? [])
+        .sort((a, b) => a < b ? -1 : 1).find(coverDownTo);
+      if (reach === undefined) break;
+      record = record.branch.at(reach);
+    }
+    if (record === undefined || record.lsn === 0n) return undefined;
+    const missing = record;
+    if (isRecord(missing) && missing.write.pg !== pg && last instanceof Unknown) return last;
+    const isThere = decide((segment) => facts.disk(segment)[sense](missing), areEnough);
+    const exists = isRecord(missing) || missing === upto && volume.groups.size === 1 ||
+      missing.branch.gap(missing.lsn - 1n, missing.lsn)!;
+    const isMissing = isThere === false ? exists : given(isThere, () => false);
+    return isMissing instanceof Unknown
+      ? isMissing as Unknown<never>
+      : isMissing
+      ? missing
+      : undefined;
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Facts about the volume epoch of one segment, or of the metadata service, and about the annulled
+ * ranges that the segment knows. Source: S17 §4.3, S18 §2.4.
+ *
+ * @module
+ */
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { given, type Known, or, type Truth, Unknown } from "../truth.ts";
+import type { Annulment } from "./recoveries.ts";
+
+type Truncations = readonly EventOf<"truncate">[];
+
+/** The volume epoch of a segment; with the empty key, of the metadata service. */
+export class Epochs extends Part {
+  static readonly kinds = ["volume-epoch", "truncate", "disk-loss", "discard"] as const;
+
+  static keyOf(event: TraceEvent): string {
+    return "node" in event ? event.node : "seg" in event ? event.seg ?? "" : "";
+  }
+
+  readonly #current = this.timeline(0);
+  readonly #highest = this.timeline(0);
+  /** The truncations of the highest epoch that has any. */
+  readonly #truncations = this.timeline<Truncations>([]);
+  /** The truncations that the last lost disk had. */
+  readonly #lost = this.timeline<Truncations>([]);
+
+  apply(event: TraceEvent): void {
+    if (event.kind === "volume-epoch") {
+      this.#current.set(event.vepoch);
+      if (event.vepoch > this.#highest.latest) this.#highest.set(event.vepoch);
+    } else if (event.kind === "truncate") {
+      const known = this.#truncations.latest;
+      if (event.vepoch < (known[0]?.vepoch ?? 0)) return;
+      const isKept = ({ vepoch, from, to }: EventOf<"truncate">) =>
+        vepoch === event.vepoch && (from < event.from || to > event.to);
+      this.#truncations.set([event, ...known.filter(isKept)]);
+    } else {
+      this.#current.set(0);
+      if (this.#truncations.latest.length > 0) this.#lost.set(this.#truncations.latest);
+      this.#truncations.set([]);
+    }
+  }
+
+  /** The epoch that the last line stated; 0 if none has, or if the disk was lost since. */
+  current(): Known<number> {
+    return this.#current.get();
+  }
+
+  /** Has this epoch, or a higher one, ever been installed? */
+  hasReached(vepoch: number): Truth {
+    return given(
+      this.#highest.get(),
+      (highest) => highest >= vepoch || this.#mayBeUnrecorded("volume-epoch", vepoch),
+    );
+  }
+
+  /** The epoch of the latest recovery whose annulled range the segment was told; 0 if there is none. */
+  get truncationEpoch(): number {
+    return this.#truncations.most[0]?.vepoch ?? 0;
+  }
+
+  /** Does the segment know which LSNs a recovery annulled? */
+  knows(recovery: Annulment): Truth {
+    return this.#covers(this.#truncations.get(), recovery);
+  }
+
+  /** Has the segment stored the range of a recovery, even if it has lost its disk since? */
+  hasStored(recovery: Annulment): Truth {
+    return or(this.knows(recovery), this.#covers(this.#lost.get(), recovery));
+  }
+
+  #covers(
+    truncations: Known<Truncations>,
+    { vepoch, from, to }: Annulment,
+  ): Truth {
+    // An earlier recovery may have told the same. A line may list only what the segment dropped.
+    const covers = (known: EventOf<"truncate">) =>
+      known.vepoch > vepoch || known.to >= to && (known.from <= from || known.vepoch === vepoch);
+    return given(
+      truncations,
+      (known) => known.some(covers) || this.#mayBeUnrecorded("truncate", vepoch),
+    );
+  }
+
+  #mayBeUnrecorded(kind: "volume-epoch" | "truncate", vepoch: number): Truth {
+    const { recording, facts, key } = this.context;
+    if (this.gap(kind)) return this.gap(kind)!;
+    if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
+    // Nothing of an epoch precedes the line that raises it.
+    return this.unknownStart !== undefined && facts.epochs().#highest.least < vepoch &&
+      this.unknownStart;
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * Facts about faults: crashes, pauses, lost AZs and partitions.
+ *
+ * @module
+ */
+import type { EventKind, TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { given, or, type Truth } from "../truth.ts";
+
+/** The faults of all nodes. A fault that is not declared was not injected, but a node may crash unseen. */
+export class Faults extends Part {
+  static readonly isShared = true;
+  static readonly kinds = [
+    ...["crash", "restart", "freeze", "thaw", "az-down", "az-up", "partition", "heal"] as const,
+    "open" as const,
+  ];
+  /** For each node: the volumes that it is down for. `undefined` stands for all of them. */
+  readonly #crashed = this.table<readonly (string | undefined)[]>([], []);
+  readonly #frozen = this.table([], false);
+  readonly #lostAzs = this.table([], false);
+  readonly #partitioned = this.timeline<readonly string[]>([]);
+
+  apply(event: TraceEvent): void {
+    switch (event.kind) {
+      case "crash":
+      case "restart": {
+        const { node, volume } = event;
+        const others = this.#crashed.latest(node).filter((one) => one && volume && one !== volume);
+        this.#frozen.set(node, false);
+        return this.#crashed.set(node, event.kind === "crash" ? [...others, volume] : others);
+      }
+      case "open":
+        return this.#crashed.set(event.instance, []);
+      case "freeze":
+      case "thaw":
+        return this.#frozen.set(event.node, event.kind === "freeze");
+      case "az-down":
+      case "az-up":
+        return this.#lostAzs.set(event.az, event.kind === "az-down");
+      case "partition":
+        return this.#partitioned.set([...this.#partitioned.latest, ...event.nodes]);
+      case "heal":
+        return this.#partitioned.set([]);
+    }
+  }
+
+  /** A fault that a line started still lasts only if its end would have had a line. */
+  #lasts(isRecorded: boolean, end: EventKind): Truth {
+    return isRecorded && (this.gap(end) ?? true);
+  }
+
+  /** Has a node crashed, and not restarted? */
+  isCrashed(node: string): Truth {
+    const applies = (one?: string) => !one || one === this.context.facts.line.event.volume;
+    return given(
+      this.#crashed.recorded(node),
+      (volumes) => this.#lasts(volumes.some(applies), "restart") || (this.gap("crash") ?? false),
+    );
+  }
+
+  /** Is a node paused? */
+  isFrozen(node: string): Truth {
+    return given(this.#frozen.recorded(node), (isFrozen) => this.#lasts(isFrozen, "thaw"));
+  }
+
+  /** Is an AZ down? */
+  isAzDown(az: string): Truth {
+    return given(this.#lostAzs.recorded(az), (isDown) => this.#lasts(isDown, "az-up"));
+  }
+
+  /** Does a partition name the node? */
+  isPartitioned(node: string): Truth {
+    return given(this.#partitioned.get(), (nodes) => this.#lasts(nodes.includes(node), "heal"));
+  }
+
+  /** Is a node out of reach for any reason: crashed, paused, partitioned, or in an AZ that is down? */
+  isDown(node: string, az?: string): Truth {
+    const isAzDown = az !== undefined && this.isAzDown(az);
+    return or(this.isCrashed(node), this.isFrozen(node), this.isPartitioned(node), isAzDown);
+  }
+}

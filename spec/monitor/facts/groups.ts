@@ -1,0 +1,115 @@
+/**
+ * Facts about protection groups: their members and quorum rules over time. Source: S17 §2.1, S18 §4.1.
+ *
+ * @module
+ */
+import type { PgId, SegmentId } from "../../../model/basics.ts";
+import type { EventOf } from "../../../traces/mod.ts";
+import { GroupConfig } from "../group_config.ts";
+import { Part } from "../part.ts";
+import { undeclared } from "../recording.ts";
+import type { Moment } from "../time.ts";
+import { and, each, type Finding, given, type Known, not, or, type Truth } from "../truth.ts";
+
+const NO_GROUP = undeclared("a `group` line with the members and quorums");
+
+interface Membership {
+  readonly config: GroupConfig;
+  readonly from: Moment;
+  readonly previous: Membership | undefined;
+}
+
+/** The protection groups of a volume. A clone has those of its source until it states its own. */
+export class Groups extends Part {
+  static readonly kinds = ["group"] as const;
+  readonly #configs = this.table<GroupConfig | undefined>([], undefined);
+  readonly #history = new Map<PgId, Membership>();
+  readonly #homes = new Map<SegmentId, PgId>();
+  readonly #voters = this.table<PgId | undefined>([], undefined);
+  readonly #changed = new Set<PgId>();
+  #hasTails = false;
+
+  apply(event: EventOf<"group">): void {
+    const { pg } = event;
+    const previous = this.#history.get(pg);
+    const config = GroupConfig.of(event);
+    this.#configs.set(pg, config);
+    this.#hasTails ||= config.fullSegments.length < config.segments.length;
+    this.#history.set(pg, { config, from: this.context.clock.now, previous });
+    if (previous !== undefined) this.#changed.add(pg);
+    for (const segment of [...config.segments, ...event.learners ?? []]) {
+      this.#homes.set(segment, pg);
+    }
+    for (const segment of previous?.config.segments ?? []) this.#voters.set(segment, undefined);
+    for (const segment of config.segments) this.#voters.set(segment, pg);
+  }
+
+  get #inherited(): Groups | undefined {
+    const { volume: { source }, factsOf } = this.context;
+    return source && factsOf(source).groups;
+  }
+
+  /** The names of the groups that any line has described. */
+  names(): PgId[] {
+    return [...new Set([...this.#inherited?.names() ?? [], ...this.#history.keys()])];
+  }
+
+  /** Checks the current members and rules of every group. */
+  each(check: (group: GroupConfig) => Finding): Finding {
+    const names = this.names();
+    return names.length === 0 ? NO_GROUP : each(names, (pg) => given(this.get(pg), check));
+  }
+
+  /** Whether any group has had a tail segment. */
+  get hasTails(): boolean {
+    return this.#hasTails || this.#inherited?.hasTails === true;
+  }
+
+  /** The members and rules of a group. */
+  get(pg: PgId): Known<GroupConfig> {
+    const config = this.#configs.recorded(pg);
+    if (config === undefined) return this.#inherited?.get(pg) ?? NO_GROUP;
+    return config instanceof GroupConfig || !config.candidates?.includes(undefined)
+      ? config as Known<GroupConfig>
+      : this.#configs.latest(pg) ?? NO_GROUP;
+  }
+
+  /** The members and rules that this volume stated for a group, if it did: a `group` line changes them. */
+  stated(pg: PgId): Known<GroupConfig | undefined> {
+    return this.#configs.recorded(pg);
+  }
+
+  /** The group that a segment is or was a member or learner of. */
+  homeOf(segment: SegmentId): Known<PgId> {
+    return this.#homes.get(segment) ?? this.#inherited?.homeOf(segment) ?? NO_GROUP;
+  }
+
+  /** The group that a segment is a voting member of, by the `group` lines of this volume. */
+  memberOf(segment: SegmentId): Known<PgId | undefined> {
+    return this.#voters.recorded(segment);
+  }
+
+  /** Checks the current members and rules of the groups that more than one line has described. */
+  eachChanged(check: (group: GroupConfig) => Finding): Finding {
+    return each(this.#changed, (pg) => given(this.get(pg), check));
+  }
+
+  /** Does the volume have this group, as its own or from its source? */
+  has(pg: PgId): Truth {
+    return or(given(this.stated(pg), Boolean), this.#inherited?.has(pg) ?? false);
+  }
+
+  /** Does a test hold for some membership that the group has had since a moment, or ever? */
+  someSince(pg: PgId, since: Moment | undefined, test: (config: GroupConfig) => Truth): Truth {
+    const { clock } = this.context;
+    let membership = this.#history.get(pg);
+    if (membership === undefined) return this.#inherited?.someSince(pg, since, test) ?? NO_GROUP;
+    let [result, isLateEnough]: Truth[] = [false, true];
+    for (; membership && result !== true && isLateEnough; membership = membership.previous) {
+      const hasBegun = membership.previous === undefined || clock.hasHappened(membership.from);
+      if (hasBegun) result = or(result!, and(hasBegun, isLateEnough, test(membership.config)));
+      isLateEnough = since === undefined || not(clock.before(membership.from, since));
+    }
+    return result!;
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * Facts about the instances that have a volume open: one writer, and replicas that a failover
+ * may promote.
+ *
+ * @module
+ */
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import type { Moment } from "../time.ts";
+import { and, derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** What an instance does with a volume. A `replaced` writer may not know yet that it is. */
+export type Role = "writer" | "replica" | "replaced" | "closed";
+
+const NO_START = new Unknown(
+  "an instance changed around the time of the failover: record `start op=failover`",
+);
+
+/** The statuses in which an instance serves nobody. */
+const IDLE_STATUS = /^(creating|deleting|deleted|failed|starting|stopped|stopping)$/;
+
+/** The instances of a volume. */
+export class Instances extends Part {
+  static readonly kinds = [
+    ...["instance", "instance-status", "open", "promote", "start", "recovery"] as const,
+    ...["crash", "restart", "freeze", "thaw", "az-down", "az-up", "partition", "heal"] as const,
+  ];
+  readonly #roles = this.table<Role>(["open"], "closed");
+  readonly #writer = this.timeline<string | undefined>(undefined);
+  readonly #attributes = this.table<Partial<EventOf<"instance">>>([], {});
+  /** When each instance last changed its rank, or may have come back. */
+  readonly #changedAt = this.table<Moment | undefined>([], undefined);
+  /** The `start` line of the next failover, or else the line that took the writer out. */
+  readonly #beginning = this.timeline<Line | undefined>(undefined);
+  readonly #isFailingOver = this.timeline(false);
+  #epoch = 0;
+
+  apply(event: TraceEvent, line: Line): void {
+    if (event.kind === "promote" || event.kind === "open" && event.role === "writer") {
+      // A replica may open the volume to write before its `promote` line.
+      const isEarly = event.kind === "open" && this.#roles.latest(event.instance) === "replica";
+      if (!isEarly) this.#beginning.set(undefined);
+      this.#isFailingOver.set(false);
+      return this.#takeOver(event.instance, event.kind === "open" ? event.vepoch : undefined);
+    }
+    if (event.kind === "open") this.#roles.set(event.instance, "replica");
+    if (event.kind === "crash" && this.hasOpened(event.node)) this.#roles.set(event.node, "closed");
+    if (event.kind === "instance") {
+      this.#attributes.set(event.name, { ...this.#attributes.latest(event.name), ...event });
+    }
+    const isStart = event.kind === "start" && event.op === "failover";
+    if (isStart || event.kind === "recovery") this.#isFailingOver.set(true);
+    if (isStart || !this.#beginning.latest && this.#leavesWriterOut()) this.#beginning.set(line);
+    for (const name of this.#changedBy(event)) this.#changedAt.set(name, line.at);
+  }
+
+  #leavesWriterOut(): boolean {
+    const writer = this.#writer.latest;
+    return writer !== undefined && this.context.facts.after(() => this.isOut(writer)) === true;
+  }
+
+  #changedBy(event: TraceEvent): string[] {
+    if (event.kind === "instance") return [event.name];
+    if (event.kind === "instance-status" || event.kind === "open") return [event.instance];
+    return [...this.names()].filter((name) => {
+      if (event.kind === "az-up") return this.#attributes.latest(name).az === event.az;
+      if (event.kind === "heal") return this.context.facts.faults.isPartitioned(name) !== false;
+      return (event.kind === "restart" || event.kind === "thaw") && name === event.node;
+    });
+  }
+
+  #takeOver(instance: string, epoch = this.#epoch): void {
+    if (epoch < this.#epoch) return this.#roles.set(instance, "replaced");
+    const previous = this.#writer.latest;
+    if (previous !== undefined && this.#roles.latest(previous) === "writer") {
+      this.#roles.set(previous, "replaced");
+    }
+    this.#epoch = epoch;
+    this.#writer.set(instance);
+    this.#roles.set(instance, "writer");
+  }
+
+  /** The instances that have ever opened the volume. */
+  names(): Iterable<string> {
+    return this.#roles.keys();
+  }
+
+  /** Has any line recorded that an instance opened the volume? */
+  hasOpened(instance: string): boolean {
+    return this.#roles.has(instance);
+  }
+
+  /** May a replica have crashed without a line? */
+  get hasUnrecordedExit(): Known<boolean> {
+    return this.gap("crash") ?? false;
+  }
+
+  /** The role of an instance. */
+  roleOf(instance: string): Known<Role> {
+    return this.#roles.get(instance);
+  }
+
+  /** The instance that opened the volume last to write; `undefined` if none has. */
+  writer(): Known<string | undefined> {
+    return this.gap("open") ?? derive(this.#writer.get(), (writer) => writer ?? this.unknownStart);
+  }
+
+  /** The AZ, promotion tier and size of an instance, as far as lines have stated them. */
+  attributesOf(instance: string): Known<Partial<EventOf<"instance">>> {
+    return this.#attributes.recorded(instance);
+  }
+
+  /** Is an instance unreachable, or in a status in which it serves nobody? */
+  isOut(instance: string): Truth {
+    const { faults, lifecycle } = this.context.facts;
+    return or(
+      given(this.attributesOf(instance), ({ az }) => faults.isDown(instance, az)),
+      given(lifecycle.statusOf(instance), (status) => IDLE_STATUS.test(status ?? "")),
+    );
+  }
+
+  /** Has an instance opened the volume in one of these roles, and is it reachable and available? */
+  isServing(instance: string, ...roles: Role[]): Truth {
+    const { lifecycle } = this.context.facts;
+    return and(
+      given(this.roleOf(instance), (role) => roles.includes(role)),
+      given(lifecycle.statusOf(instance), (status = "available") => status === "available"),
+      not(this.isOut(instance)),
+    );
+  }
+
+  /** Has a failover started, or a recovery finished, without a writer that has taken over since? */
+  isFailingOver(): Truth {
+    return given(this.#isFailingOver.get(), Boolean);
+  }
+
+  /** Has an instance come back, or changed its rank, since the current failover began? */
+  isLate(instance: string): Truth {
+    return given(this.#changedAt.recorded(instance), (changed) => {
+      return changed !== undefined && given(this.#beginning.get(), (beginning) => {
+        if (beginning === undefined) return NO_START;
+        const isEarly = this.context.clock.before(changed, beginning.at);
+        return beginning.event.kind === "start" || isEarly === true ? not(isEarly) : NO_START;
+      });
+    });
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Facts about changes to the layout of a volume: the membership epoch of each group, and the
+ * geometry epoch that counts the additions of groups. Source: S18 §4.1.
+ *
+ * @module
+ */
+import type { PgId, SegmentId } from "../../../model/basics.ts";
+import type { TraceEvent } from "../../../traces/mod.ts";
+import { GroupConfig } from "../group_config.ts";
+import { Part } from "../part.ts";
+import { type Finding, given, type Known, type Truth } from "../truth.ts";
+
+/** Membership and geometry epochs, and the size of a volume. An epoch is 0 until a line states it. */
+export class Layout extends Part {
+  static readonly kinds = [
+    ...["membership-epoch", "geometry-epoch", "group", "size-limit"] as const,
+    ...["store", "disk-loss", "discard"] as const,
+  ];
+  /** By group and instance. No group stands for the geometry, no instance for the metadata service. */
+  readonly #epochs = this.table([], 0);
+  readonly #onSegment = this.table([], 0);
+  readonly #firstStoredIn = this.table([], 0);
+  /** The epoch in which each group was last described; without a group, in which one was added. */
+  readonly #statedIn = this.table([], 0);
+  readonly #configs = new Map<string, GroupConfig>();
+  readonly #names = new Set(this.context.volume.source?.groups);
+  readonly #size = this.timeline(this.#names.size);
+  readonly #limit = this.timeline<number | undefined>(undefined);
+
+  apply(event: TraceEvent): void {
+    switch (event.kind) {
+      case "membership-epoch":
+        if (event.seg !== undefined) return this.#onSegment.set(event.seg, event.mepoch);
+        return this.#epochs.set(`${event.pg} ${event.instance ?? ""}`, event.mepoch);
+      case "geometry-epoch":
+        return this.#epochs.set(` ${event.instance ?? ""}`, event.gepoch);
+      case "group":
+        return this.#describe(GroupConfig.of(event));
+      case "size-limit":
+        return this.#limit.set(event.groups);
+      case "store":
+        if (event.mepoch === undefined || this.#firstStoredIn.latest(event.seg) > 0) return;
+        return this.#firstStoredIn.set(event.seg, event.mepoch);
+      case "disk-loss":
+        return this.#onSegment.set(event.node, 0);
+      case "discard":
+        return this.#onSegment.set(event.seg, 0);
+    }
+  }
+
+  #describe(group: GroupConfig): void {
+    const epoch = this.#epochs.latest(`${group.pg} `);
+    this.#statedIn.set(group.pg, epoch);
+    if (epoch > 0) this.#configs.set(`${group.pg} ${epoch}`, group);
+    if (this.#names.has(group.pg)) return;
+    this.#size.set(this.#names.add(group.pg).size);
+    this.#statedIn.set("", this.#epochs.latest(" "));
+  }
+
+  /** The membership epoch of a group in the metadata service, or as an instance knows it. */
+  membershipEpoch(pg: PgId, instance = ""): Known<number> {
+    return this.gap("membership-epoch") ?? this.#epochs.recorded(`${pg} ${instance}`);
+  }
+
+  /** The membership epoch that a segment has installed, at least. */
+  membershipEpochOn(segment: SegmentId): Known<number> {
+    return this.#onSegment.recorded(segment);
+  }
+
+  /** The membership epoch of the first `store` on a segment that states one. */
+  firstStoredIn(segment: SegmentId): Known<number> {
+    return this.#firstStoredIn.recorded(segment);
+  }
+
+  /** The geometry epoch in the metadata service, or as an instance knows it. */
+  geometryEpoch(instance = ""): Known<number> {
+    return this.gap("geometry-epoch") ?? this.#epochs.recorded(` ${instance}`);
+  }
+
+  /** The members and rules of a group in a membership epoch, if a line states them. */
+  groupIn(pg: PgId, epoch: number): GroupConfig | undefined {
+    return this.#configs.get(`${pg} ${epoch}`);
+  }
+
+  /** Has the epoch of a group risen since its last `group` line, or the geometry's since it grew? */
+  hasNewEpoch(pg: PgId = ""): Truth {
+    const epoch = pg === "" ? this.geometryEpoch() : this.membershipEpoch(pg);
+    if (epoch === 0) return this.unknownStart ?? false;
+    return given(epoch, (now) => given(this.#statedIn.recorded(pg), (old) => now > old));
+  }
+
+  /** Has a line stated a geometry epoch? A volume without one does not grow. */
+  get hasGeometry(): boolean {
+    return this.#epochs.latest(" ") > 0;
+  }
+
+  /** The number of groups that the volume has. */
+  size(): Known<number> {
+    return this.#size.get();
+  }
+
+  /** Checks the number of groups, if a line states how many the volume may have. */
+  checkSize(check: (size: number, limit: number) => Finding): Finding {
+    return given(this.#limit.get(), (limit) => {
+      return limit === undefined ? undefined : given(this.size(), (size) => check(size, limit));
+    });
+  }
+}

@@ -1,0 +1,133 @@
+/**
+ * Facts about the past states of a volume: which exist, which it promises to keep (its backtrack
+ * window and its restore window), and from what they can still be built.
+ *
+ * @module
+ */
+import type { Lsn, PgId } from "../../../model/basics.ts";
+import type { EventOf } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { contains, type Position } from "../tree.ts";
+import { all, and, derive, given, type Known, some, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** The states that a volume can go back to. Times are by the clock of the commit records. */
+export interface Window {
+  readonly earliest: bigint | undefined;
+  readonly latest: bigint | undefined;
+  /** The earliest position in the window; `undefined` if the line does not bound it. */
+  readonly from: Known<Position> | undefined;
+  /** True if the window has no state at all. */
+  readonly isEmpty: boolean;
+}
+
+type WindowName = "restore window" | "backtrack window";
+
+/** The past of a volume. Source: User Guide (Backtrack window; Overview of backing up). */
+export class Past extends Part {
+  static readonly kinds = ["backtrack-window", "rewindable", "restorable"] as const;
+  readonly #rewindable = this.timeline<Window | undefined>(undefined);
+  readonly #restorable = this.timeline<Window | undefined>(undefined);
+  readonly #everRestorable = this.timeline<Window | undefined>(undefined);
+  /** For how many microseconds the volume keeps changes for backtracks, if the trace states it. */
+  keeps: bigint | undefined;
+
+  apply(event: EventOf<typeof Past.kinds[number]>, { position, writer: { end } }: Line): void {
+    if (event.kind === "backtrack-window") return void (this.keeps = event.keeps);
+    const { earliest, latest } = event;
+    const { times } = this.context.facts;
+    const from = position || earliest === undefined ? position : times.positionAt(earliest, end);
+    if (from !== undefined && !(from instanceof Unknown)) from.branch.pin(from.lsn);
+    const window = { earliest, latest, from, isEmpty: (from ?? latest) === undefined };
+    if (event.kind === "rewindable") return this.#rewindable.set(window);
+    this.#restorable.set(window);
+    const widest = this.#everRestorable.latest;
+    const isWider = !window.isEmpty && (earliest ?? -1n) < (widest?.earliest ?? -1n);
+    if (widest === undefined || widest.isEmpty || isWider) this.#everRestorable.set(window);
+  }
+
+  /** The backtrack window that was announced last, if any was. */
+  rewindable(): Known<Window | undefined> {
+    return this.#rewindable.get();
+  }
+
+  /** The earliest position that a backtrack is promised to reach; `undefined` without a promise. */
+  earliestRewindable(): Known<Position | undefined> {
+    return derive(this.rewindable(), (window) => window?.from);
+  }
+
+  /** The restore window that was announced last, if any was. */
+  restorable(): Known<Window | undefined> {
+    return this.#restorable.get();
+  }
+
+  /** The restore window that has reached back furthest: a restore may have been requested then. */
+  everRestorable(): Known<Window | undefined> {
+    return this.#everRestorable.get();
+  }
+
+  /** For each window: its first state that can contain a version of the log that ends at `end`. */
+  firstStatesWith(version: Position, end: Position): [WindowName, Known<Position | undefined>][] {
+    const restorable = derive(this.restorable(), (window) => {
+      if (window?.from === undefined || contains(end, version) === false) return undefined;
+      const next = this.context.facts.times.nextCommit(version.lsn - 1n, end);
+      const isTooLate = (time: bigint) => time > (window.latest ?? time);
+      const commit = derive(next, (one) => one && isTooLate(one.write.time!) ? undefined : one);
+      return derive(window.from, (from) => from.lsn >= version.lsn ? from : commit);
+    });
+    const later = (from?: Position) => from && from.lsn < version.lsn ? version : from;
+    const rewindable = derive(this.earliestRewindable(), later);
+    return [["restore window", restorable], ["backtrack window", rewindable]];
+  }
+
+  /** The protection groups that any line has named. */
+  get groups(): Iterable<PgId> {
+    return this.context.volume.groups;
+  }
+
+  /** Has the log reached an LSN of the current line? An LSN may lie between two records. */
+  hasReached(lsn: Lsn): Truth {
+    const { facts: { log }, volume } = this.context;
+    const position = log.position(lsn);
+    if (this.gap("write")) return this.gap("write")!;
+    if (lsn <= (volume.start?.lsn ?? 0n)) return true;
+    const isPassedBy = (end: Position) => end.lsn > lsn && contains(end, position) === true;
+    const ends = [position.branch.end, volume.newest.preceding.end];
+    return volume.highest > 0n && ends.some(isPassedBy) || given(log.record(lsn), Boolean);
+  }
+
+  /** Has a segment of a group sent the group's records up to a position to the backup store? */
+  isStaged(pg: PgId, upto: Known<Position>): Truth {
+    return this.gap("stage") ?? given(upto, (position) => this.#isStaged(pg, position));
+  }
+
+  #isStaged(pg: PgId, position: Position): Truth {
+    const { facts, volume: { start } } = this.context;
+    const last = facts.log.lastOfGroup(pg, position);
+    if (last instanceof Unknown && last === position.branch.root.unlisted && start) return true;
+    return given(last, (record) =>
+      record === undefined || facts.groups.someSince(
+        pg,
+        undefined,
+        ({ segments }) => some(segments, (segment) => facts.blocks(segment).hasStaged(record)),
+      ));
+  }
+
+  /** Does the backup store have the log of every group up to a position? */
+  isBackedUp(position: Position): Truth {
+    return this.gap("stage") ?? all(this.groups, (pg) => this.isStaged(pg, position));
+  }
+
+  /** Has every segment of a group collected a later record of the group, and the old pages with it? */
+  isCollected(pg: PgId, position: Position): Truth {
+    const { facts } = this.context;
+    const hasLaterRecord = (point: Position | undefined) =>
+      !point || given(facts.log.lastOfGroup(pg, point), (last) => (last?.lsn ?? 0n) > position.lsn);
+    return this.gap("collect") ??
+      given(facts.groups.get(pg), ({ segments }) =>
+        all(segments, (segment) => {
+          const blocks = facts.blocks(segment);
+          return and(blocks.hasCollectedPast(position), given(blocks.collected(), hasLaterRecord));
+        }));
+  }
+}

@@ -1,0 +1,277 @@
+/**
+ * Facts about physical pages: which version of a page each holds, and who needs it.
+ *
+ * Nothing is copied when a volume is cloned or rewound. A page without a later `page` line is looked
+ * up when it is asked for, among the versions that were stored at that time.
+ *
+ * @module
+ */
+import { minLsn, type PageId, type PhysicalId } from "../../../model/basics.ts";
+import type { EventOf } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { undeclared } from "../recording.ts";
+import { countWhile } from "../sorted.ts";
+import type { Moment, Timeline } from "../time.ts";
+import { contains, type Position } from "../tree.ts";
+import {
+  and,
+  derive,
+  each,
+  type Finding,
+  given,
+  type Known,
+  not,
+  or,
+  type Truth,
+  Unknown,
+  when,
+} from "../truth.ts";
+import type { Line } from "../volumes.ts";
+import type { Family, Volume } from "./catalog.ts";
+
+/** A physical page, from its first `page` line until it is freed. */
+interface PhysicalPage {
+  readonly name: PhysicalId;
+  readonly family: Family;
+  /** For each page in it: the first line of each volume that stored the page here. */
+  readonly users: Map<PageId, Map<Volume, Placement>>;
+  /** For each page in it: what it holds. */
+  readonly contents: Map<PageId, Timeline<Placement | undefined>>;
+  freed?: Moment;
+}
+
+/** A `page` line: a volume has stored a version of a page in a physical page. */
+export interface Placement {
+  readonly physical: PhysicalPage;
+  readonly version: Position;
+  readonly at: Moment;
+  /** The next line for the same page in the same physical page. */
+  next?: Placement;
+}
+
+/** Who points at a physical page, and for which page. */
+export interface Need {
+  readonly kind: "volume" | "snapshot" | "restore window" | "backtrack window";
+  /** The name of the snapshot, or else of the volume. */
+  readonly name: string;
+  readonly volume: Volume;
+  readonly page: PageId;
+  /** The state that the page is needed for. */
+  readonly position: Position;
+}
+
+/** The `page` lines of one volume, for each page: all of them by LSN, and the last one. */
+type PageTable = Map<PageId, { all: Placement[]; last: Timeline<Placement | undefined> }>;
+
+/** The physical pages that a family has not freed. */
+interface Allocation {
+  readonly pages: Set<PhysicalPage>;
+  readonly count: Timeline<number>;
+}
+
+/** The physical pages of all volumes. Source: User Guide (Cloning a volume). */
+export class PhysicalPages extends Part {
+  static readonly kinds = ["page", "free"] as const;
+  static readonly isShared = true;
+  readonly #catalog = this.context.facts.catalog;
+  readonly #byName = this.table<PhysicalPage | undefined>([], undefined);
+  readonly #tables = new WeakMap<Volume, PageTable>();
+  readonly #allocations = new Map<Family, Allocation>();
+  /** Why the pointers of volumes are not known, if they are not. */
+  #gap = this.gap("page");
+
+  apply(event: EventOf<typeof PhysicalPages.kinds[number]>, line: Line): void {
+    if (event.kind === "page") return this.#place(event, line);
+    const physical = this.#byName.latest(event.physical);
+    if (physical === undefined) return;
+    physical.freed = line.at;
+    this.#byName.set(event.physical, undefined);
+    const { pages, count } = this.#allocationOf(physical.family);
+    pages.delete(physical);
+    count.set(pages.size);
+  }
+
+  #allocationOf(family: Family): Allocation {
+    const empty = (): Allocation => ({ pages: new Set(), count: this.timeline(0) });
+    return getOrAdd(this.#allocations, family, empty);
+  }
+
+  #allocate(name: PhysicalId, family: Family): PhysicalPage {
+    const physical = { name, family, users: new Map(), contents: new Map() };
+    const { pages, count } = this.#allocationOf(family);
+    count.set(pages.add(physical).size);
+    this.#byName.set(name, physical);
+    return physical;
+  }
+
+  #place({ page, physical: name }: EventOf<"page">, line: Line): void {
+    const volume = this.#catalog.entryOf(line.volume);
+    const physical = this.#byName.latest(name) ?? this.#allocate(name, volume.family);
+    const version = line.position ?? this.#lastWritten(page, line.writer.end);
+    const placement: Placement = { physical, version, at: line.at };
+    const unplaced = () => this.timeline<Placement | undefined>(undefined);
+    const content = getOrAdd(physical.contents, page, unplaced);
+    if (content.latest !== undefined) content.latest.next = placement;
+    content.set(placement);
+    getOrAdd(getOrAdd(physical.users, page, () => new Map()), volume, () => placement);
+    const table = getOrAdd(this.#tables, volume, () => new Map());
+    const { all, last } = getOrAdd(table, page, () => ({ all: [], last: unplaced() }));
+    all.splice(countWhile(all, (other) => other.version.lsn <= version.lsn), 0, placement);
+    last.set(placement);
+  }
+
+  #lastWritten(page: PageId, { branch, lsn }: Position): Position {
+    if (this.gap("write")) this.#gap ??= undeclared("`write`, or `lsn` on each `page` line");
+    const record = branch.last("page", page, lsn);
+    return record === undefined || record instanceof Unknown ? branch.at(0n) : record;
+  }
+
+  /** The line by which a volume points at the physical page of one of its pages, if it has one. */
+  placementOf(volume: Volume, page: PageId): Known<Placement | undefined> {
+    const { parent, naming, created } = volume;
+    const stored = this.#tables.get(volume)?.get(page)?.last.get();
+    const inherited = () => parent && this.#storedAt(parent, page, naming.origin!, created!);
+    const pointer = (own?: Placement, backtrack?: Line): Known<Placement | undefined> => {
+      if (backtrack === undefined) return own ?? inherited();
+      const isNewer = own !== undefined && this.context.clock.before(backtrack.at, own.at);
+      const rewound = () => this.#storedAt(volume, page, backtrack.position!, backtrack.at);
+      return derive(isNewer as Known<boolean>, (is) => is ? own : rewound());
+    };
+    const last = this.context.factsOf(naming).backtracks.last();
+    return derive(stored, (own) => derive(last, (backtrack) => pointer(own, backtrack)));
+  }
+
+  /** The newest version of a page up to a position that a volume had stored at a moment. */
+  #storedAt(of: Volume, page: PageId, upto: Position, at: Moment): Known<Placement | undefined> {
+    let [volume, lsn, until] = [of, upto.lsn, at];
+    while (true) {
+      const all = this.#tables.get(volume)?.get(page)?.all ?? [];
+      for (let i = countWhile(all, ({ version }) => version.lsn <= lsn) - 1; i >= 0; i--) {
+        const one = all[i]!;
+        const fits = and(contains(upto, one.version), this.context.clock.before(one.at, until));
+        if (fits === false) continue;
+        const isUsable = and(fits, this.#isIntact(one, upto, at)) as Known<boolean>;
+        return derive(isUsable, (is) => is ? one : undefined);
+      }
+      const { parent, naming, created } = volume;
+      if (parent === undefined) return undefined;
+      [volume, lsn, until] = [parent, minLsn(lsn, naming.origin!.lsn), created!];
+    }
+  }
+
+  /** Did the physical page of a placement still hold a version up to a position, at a moment? */
+  #isIntact({ physical: { freed }, next }: Placement, upto: Position, at: Moment): Truth {
+    const { clock } = this.context;
+    let isLost = freed !== undefined && clock.before(freed, at);
+    for (; next && isLost !== true && !clock.isBefore(at, next.at); next = next.next) {
+      isLost = or(isLost, and(clock.before(next.at, at), not(contains(upto, next.version))));
+    }
+    return not(isLost);
+  }
+
+  /** What a physical page holds of a page; `undefined` if nothing. */
+  contentOf(name: PhysicalId, page: PageId): Known<Placement | undefined> {
+    return derive(this.#byName.recorded(name), (physical) => physical?.contents.get(page)?.get());
+  }
+
+  /** Checks everybody who points at a physical page, for any page in it or `only` for one. */
+  eachNeed(name: PhysicalId, check: (need: Need) => Finding, only?: PageId): Finding {
+    return this.#gap ?? given(this.#byName.recorded(name), (physical) => {
+      if (physical === undefined) return this.#earlierPages() ?? true;
+      const pages = only === undefined ? physical.users.keys() : [only];
+      return each(pages, (page) => this.#eachNeed(physical, page, check)) ?? true;
+    });
+  }
+
+  /** Why a physical page without a line may be in use, if it may. */
+  #earlierPages(): Unknown | undefined {
+    const filled = this.context.volumes.all().find(({ origin, start }) => !origin && start?.lsn);
+    return this.unknownStart ?? (filled && this.#catalog.unknownPastOf(filled));
+  }
+
+  #eachNeed(physical: PhysicalPage, page: PageId, check: (need: Need) => Finding): Finding {
+    return each(physical.users.get(page) ?? [], ([user, first]) => {
+      // Only a clone that was made after a volume stored the page can have inherited it.
+      const isOlder = ({ created }: Volume) =>
+        created!.reached + this.context.clock.error < first.at.t;
+      const volumes = [user, ...user.clones.slice(countWhile(user.clones, isOlder))];
+      for (let i = 1; i < volumes.length; i++) volumes.push(...volumes[i]!.clones);
+      return each(this.#candidates(volumes, page, first.version), ([need, exists]) => {
+        if (exists === false) return undefined;
+        const placement = need.kind === "volume"
+          ? this.placementOf(need.volume, page)
+          : this.#storedAt(need.volume, page, need.position, this.context.clock.now);
+        const points = given(placement, (one) => one?.physical === physical);
+        return when(and(exists, points), () => check(need));
+      });
+    });
+  }
+
+  /** The volumes, and those of their snapshots and windows that may contain a version. */
+  *#candidates(volumes: Volume[], page: PageId, version: Position): Iterable<[Need, Truth]> {
+    for (const volume of volumes) {
+      const { name, naming, snapshots } = volume;
+      const [exists, end] = [this.#catalog.exists(volume), naming.newest.most.end];
+      yield [{ kind: "volume", name, volume, page, position: end }, exists];
+      const first = countWhile(snapshots, ({ position }) => position.lsn < version.lsn);
+      for (let i = first; i < snapshots.length; i++) {
+        const { name, position } = snapshots[i]!;
+        const isKept = this.#catalog.exists(snapshots[i]!);
+        yield [{ kind: "snapshot", name, volume, page, position }, isKept];
+      }
+      const { past } = this.context.factsOf(naming);
+      for (const [kind, state] of past.firstStatesWith(version, end)) {
+        const [position, isInWindow] = state instanceof Unknown ? [version, state] : [state, true];
+        if (position) yield [{ kind, name, volume, page, position }, and(exists, isInWindow)];
+      }
+    }
+  }
+
+  #isNeeded(physical: PhysicalPage, counts: (need: Need) => boolean): Truth {
+    const isUnneeded = (page: PageId) => this.#eachNeed(physical, page, (need) => !counts(need));
+    return not(each(physical.users.keys(), isUnneeded) as Truth | undefined ?? true);
+  }
+
+  /** Do the volumes of a family point at more than so many physical pages? */
+  usesMoreThan(family: Family, limit: number): Truth {
+    const { pages, count } = this.#allocationOf(family);
+    let [certain, possible] = [0, Math.max(pages.size, count.most)];
+    let doubt: Truth = this.#gap ?? false;
+    for (const physical of pages) {
+      if (certain > limit || possible <= limit) break;
+      const isUsed = this.#isNeeded(physical, ({ kind }) => kind === "volume");
+      if (isUsed === true) certain++;
+      else if (isUsed === false) possible--;
+      else doubt = isUsed;
+    }
+    return this.#gap ?? (certain > limit || possible > limit && doubt);
+  }
+
+  /** How many physical pages a family has stored pages in and not freed. */
+  allocatedBy(family: Family): Known<number> {
+    return this.#gap ?? this.gap("free") ?? this.#catalog.unknownPastOf(family.root) ??
+      this.#allocationOf(family).count.get();
+  }
+
+  /** Checks the physical pages that nobody points at and that are not freed. */
+  eachUnneeded(check: (physical: PhysicalId) => Finding): Finding {
+    return this.#gap ?? this.gap("free") ??
+      each(this.#allocations, ([{ root }, { pages }]) =>
+        each(pages, (physical) => {
+          const isNeeded = this.#isNeeded(physical, () => true);
+          const isLeft = not(or(isNeeded, this.#catalog.unknownPastOf(root) ?? false));
+          return when(isLeft, () => check(physical.name));
+        })) ??
+      true;
+  }
+}
+
+function getOrAdd<K, V>(
+  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
+  key: K,
+  create: () => NoInfer<V>,
+): V {
+  let value = map.get(key);
+  if (value === undefined) map.set(key, value = create());
+  return value;
+}

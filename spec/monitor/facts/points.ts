@@ -1,0 +1,94 @@
+/**
+ * Facts about the points that writers and segments announce: PGCL, VCL, VDL and SCL. Source: S18 §2.3.
+ *
+ * @module
+ */
+import type { Lsn, PgId } from "../../../model/basics.ts";
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import { Part, type Table } from "../part.ts";
+import { type Branch, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
+import { derive, type Known, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** A line on which a writer announces a point. */
+export type Announcement = EventOf<"pgcl" | "vcl" | "vdl">;
+
+/** The points of each writer. Questions are about the writer of the current line. */
+export class Points extends Part {
+  static readonly kinds = ["pgcl", "vcl", "vdl", "recovery"] as const;
+  readonly #byWriter = new WeakMap<Branch, Table<Announcement | undefined>>();
+  readonly #annulled = new WeakMap<Branch, Lsn>();
+
+  apply(event: EventOf<typeof Points.kinds[number]>, { writer }: Line): void {
+    if (event.kind === "recovery") {
+      if (event.to !== undefined) this.#annulled.set(writer, event.to);
+    } else {
+      if (!this.#byWriter.has(writer)) this.#byWriter.set(writer, this.table([], undefined));
+      this.#byWriter.get(writer)!.set(event.kind === "pgcl" ? ` ${event.pg}` : event.kind, event);
+    }
+  }
+
+  /** The last line on which the writer announced a point, whatever else may have happened. */
+  recorded(kind: Announcement["kind"], pg?: PgId): Known<Announcement | undefined> {
+    const table = this.#byWriter.get(this.context.facts.line.writer);
+    return table?.recorded(kind === "pgcl" ? ` ${pg}` : kind);
+  }
+
+  /** VCL, VDL or the PGCL of a group; before the first announcement, the LSN that the writer started from. */
+  current(kind: Announcement["kind"], pg?: PgId): Known<Lsn> {
+    const { facts: { line: { writer } }, volume } = this.context;
+    const start = (writer.fork ?? volume.start)?.lsn ?? UNKNOWN_START;
+    return this.gap(kind) ?? derive(this.recorded(kind, pg), (last) => last?.lsn ?? start);
+  }
+
+  /**
+   * The last LSN that the writer must skip because earlier writers may have used it: as its recovery
+   * states, or else the LSN below its first record.
+   */
+  lastSkipped(): Lsn {
+    const { facts: { line: { writer } }, volume } = this.context;
+    if (writer.fork === undefined && volume.start?.lsn === 0n && !this.gap("recovery")) return 0n;
+    return this.#annulled.get(writer) ??
+      (writer.find(writer.fork?.lsn ?? 0n, NO_LIMIT, () => true)?.lsn ?? 1n) - 1n;
+  }
+}
+
+/** The SCL that one segment has announced. */
+export class Scl extends Part {
+  static readonly kinds = ["scl", "truncate", "crash", "restart", "disk-loss", "discard"] as const;
+
+  static keyOf(event: TraceEvent): string | undefined {
+    return "node" in event ? event.node : "seg" in event ? event.seg : undefined;
+  }
+
+  readonly #scl = this.timeline<Position | undefined>(undefined);
+
+  apply(event: TraceEvent, { position }: Line): void {
+    const scl = this.#scl.latest;
+    if (event.kind === "scl") this.#scl.set({ branch: position!.branch, lsn: event.lsn });
+    else if (event.kind !== "truncate") this.#scl.set(undefined);
+    else if (scl && scl.lsn > event.from && (scl.lsn <= event.to || scl.branch.hasTerms)) {
+      const pg = this.context.facts.groups.homeOf(event.seg);
+      const kept = pg instanceof Unknown ? undefined : scl.branch.last("pg", pg, event.from);
+      this.#scl.set(kept instanceof Unknown ? undefined : kept);
+    }
+  }
+
+  /**
+   * The last SCL that a line announced, without the records that were truncated since. `undefined`
+   * if the segment has announced none since its last crash or disk loss.
+   */
+  recorded(): Known<Position | undefined> {
+    return this.#scl.get();
+  }
+
+  /** Whether every change of the SCL has a line, so that the recorded one is the current one. */
+  get isCurrent(): boolean {
+    return this.gap("scl") === undefined;
+  }
+
+  /** May the segment have crashed or truncated its log without a line? */
+  get mayHaveFallen(): Truth {
+    return this.gap("crash", "truncate") ?? false;
+  }
+}

@@ -1,0 +1,221 @@
+/**
+ * Facts about promises: the commits that were acknowledged and the VDL that was announced. Every
+ * later writer must keep them, until an operator takes them back by a backtrack.
+ *
+ * @module
+ */
+import type { TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { undeclared } from "../recording.ts";
+import type { Timeline } from "../time.ts";
+import { type Branch, contains, isRecord, type Position } from "../tree.ts";
+import { given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
+import { text } from "../violation.ts";
+import type { Line } from "../volumes.ts";
+
+/** A position that must stay in the log, with all its ancestors. */
+export interface Promised {
+  readonly position: Position;
+  /** The event that made the promise. */
+  readonly event: TraceEvent | undefined;
+}
+
+/** The highest promise of one kind, over time. */
+export type Watermark = Pick<Timeline<Promised | undefined>, "get" | "preceding" | "least">;
+
+/** How a promise was made, as a sentence for a violation. */
+export function describePromise({ position, event }: Promised): string {
+  switch (event?.kind) {
+    case "commit-acked":
+      return text`${event.txn} was acknowledged at ${position}`;
+    case "vdl":
+      return text`VDL was announced at ${position}`;
+    case "read":
+      return text`a client has read page ${event.page} with ${position}`;
+    case "backtrack":
+      return text`the volume was rewound to a state with ${position}`;
+    default:
+      return text`the volume was opened with ${position}`;
+  }
+}
+
+function showsNewWriter(event: TraceEvent): boolean {
+  if (event.kind === "start") return event.op !== "backtrack";
+  if (event.kind === "open") return event.role === "writer" && event.vepoch! > 1;
+  return (event.kind === "volume-epoch" || event.kind === "truncate") && event.vepoch > 1;
+}
+
+const NO_FORKS = undeclared("`write` or `recovery`");
+
+/** The promises of a volume. Source: S17 §4.2.2, §4.3; S18 §2.3, §2.4. */
+export class Promises extends Part {
+  static readonly kinds = [
+    ...["initial", "commit-acked", "vdl", "recovery", "open", "backtrack", "start"] as const,
+    ...["volume-epoch", "truncate"] as const,
+  ];
+  readonly #origin = this.context.volume.origin;
+  /** The last commit that a clone or a restored volume has from its source. */
+  readonly inherited: Promised | undefined = this.#origin && this.#lastCommit(this.#origin);
+  readonly #acked = this.timeline(this.inherited);
+  readonly #announced = this.timeline<Promised | undefined>(
+    this.#origin && { position: this.#origin, event: undefined },
+  );
+  readonly #vdl = this.timeline(this.#origin);
+  /** The last VDL that a replaced writer announced outside the log of the leader. */
+  readonly #strayVdl = this.timeline<Position | undefined>(undefined);
+  readonly #leader = this.timeline(this.context.volume.first);
+  /** The index of the last line that shows a new writer. */
+  readonly #newWriter = this.timeline(0);
+  readonly #isRewinding = this.timeline(false);
+  readonly #lastBacktrack = this.timeline<Branch | undefined>(undefined);
+
+  apply(event: TraceEvent, line: Line): void {
+    const { position, writer, at } = line;
+    if (showsNewWriter(event)) this.#newWriter.set(at.index);
+    switch (event.kind) {
+      case "commit-acked":
+        return position && !event.async ? this.#promise(this.#acked, position, line) : undefined;
+      case "vdl":
+        this.#promise(this.#announced, position!, line);
+        return this.#raiseVdl(position!);
+      case "recovery":
+        if (writer.rank < this.#leader.latest.rank) return;
+        this.#leader.set(writer);
+        // An elected leader may keep records that are not committed yet.
+        return writer.hasTerms ? undefined : this.#vdl.set(position);
+      case "open":
+        // An elected leader opens the volume with records that may not be committed yet.
+        if (event.role === "replica" || writer.fork === undefined) return;
+        if (!this.context.facts.recoveries.hasAnnulled) return;
+        return this.#promise(this.#announced, writer.fork, line);
+      case "start":
+        if (event.op !== "backtrack") return;
+        // The target is not known yet, so nothing is promised until the backtrack ends.
+        for (const mark of [this.#acked, this.#announced]) mark.set(undefined);
+        return this.#isRewinding.set(true);
+      case "backtrack":
+        this.#leader.set(writer);
+        this.#lastBacktrack.set(writer);
+        this.#isRewinding.set(false);
+        return this.#restart(position!, event);
+      case "initial":
+        if (event.seg === undefined && event.page === undefined) this.#restart(position!, event);
+    }
+  }
+
+  #lastCommit(position: Position, event?: TraceEvent): Promised | undefined {
+    // A change outside a transaction needs no commit record.
+    const isPlain = isRecord(position) && position.write.txn === undefined;
+    const commit = position.branch.last("commit", "", position.lsn) ??
+      (isPlain ? position : undefined);
+    return commit && { position: commit instanceof Unknown ? position : commit, event };
+  }
+
+  #restart(position: Position, event: TraceEvent): void {
+    this.#acked.set(this.#lastCommit(position, event));
+    this.#announced.set(position.lsn > 0n ? { position, event } : undefined);
+    this.#vdl.set(position);
+  }
+
+  #raiseVdl(position: Position): void {
+    if (contains(this.#leader.latest.end, position) === false) return this.#strayVdl.set(position);
+    const vdl = this.#vdl.latest;
+    if (vdl === undefined || contains(vdl, position) !== true) this.#vdl.set(position);
+  }
+
+  #promise(mark: Timeline<Promised | undefined>, position: Position, line: Line): void {
+    const { event, writer } = line;
+    // The records from before the trace have no rank: a promise of one ranks as its writer does.
+    const branch = position.branch.rank === 0 && !isRecord(position) ? writer : position.branch;
+    if (branch.rank > this.#leader.latest.rank) this.#leader.set(branch);
+    if (this.#isRewinding.latest || contains(this.#leader.latest.end, position) === false) return;
+    const highest = mark.latest?.position;
+    if (!highest || contains(highest, position) !== true) mark.set({ position, event });
+  }
+
+  /** The highest commit that was acknowledged, or that the volume started with. */
+  get acked(): Watermark {
+    return this.#acked;
+  }
+
+  /** The highest VDL that was announced, or that a writer opened the volume with. */
+  get announced(): Watermark {
+    const gap = this.gap("vdl");
+    return gap?.isUndeclared
+      ? { get: () => gap, preceding: undefined, least: undefined }
+      : this.#announced;
+  }
+
+  /** Has VDL reached a position, by an announcement or as the result of a recovery? */
+  vdlHasReached(position: Position): Truth {
+    return given(
+      this.#vdl.get(),
+      (vdl) =>
+        or(
+          position.lsn === 0n || vdl !== undefined && contains(vdl, position),
+          given(this.#strayVdl.get(), (stray) => stray !== undefined && contains(stray, position)),
+          this.#mayBeRecovered(position),
+          this.gap("vdl") ??
+            (vdl === undefined && !isRecord(position) && this.unknownStart || false),
+        ),
+    );
+  }
+
+  /** May a recovery without a line have raised VDL? Only if some line shows a new writer. */
+  get mayHaveRecovered(): Truth {
+    return this.#newWriter.most > 0 && (this.gap("recovery") ?? false);
+  }
+
+  /** May a recovery without a line have made a position VDL? A new writer since then suggests so. */
+  #mayBeRecovered(position: Position): Truth {
+    const { recording, volume, facts } = this.context;
+    const gap = recording.hasTerms ? undefined : this.gap("recovery");
+    if (gap === undefined) return false;
+    // Aurora's replicas learn the VDL of a recovery at once. Its clients are disconnected.
+    if (recording.isAurora && facts.line.event.kind !== "commit-acked") return gap;
+    const { fork, rank } = volume.newest.most;
+    const isKept = fork && rank > position.branch.rank && contains(fork, position) !== false;
+    return (isKept || this.#newWriter.most > (isRecord(position) ? position.at.index : 0)) && gap;
+  }
+
+  /** The last VDL that a line has stated, if any. For the text of a violation, and for displays. */
+  get lastVdl(): Position | undefined {
+    return this.#vdl.most;
+  }
+
+  /**
+   * The newest branch that may have taken over: by a recovery or a backtrack, or because a promise
+   * was made on it. A newer branch than this one is only a proposal.
+   */
+  leader(): Known<Branch> {
+    const hasForks = !this.gap("write") || !this.gap("recovery");
+    return hasForks ? this.context.facts.after(() => this.#leader.most) : NO_FORKS;
+  }
+
+  /** The newest branch that has certainly taken over. */
+  get certainLeader(): Branch {
+    return this.#leader.least;
+  }
+
+  /** May a branch that is newer than the leader have taken over without a line? */
+  get hasUnrecordedTakeover(): Truth {
+    return this.gap("recovery") ?? false;
+  }
+
+  /** Is a promise void because a backtrack is under way, or has undone its position? */
+  isTakenBack(position: Position): Truth {
+    const isUndone = (backtrack: Branch | undefined) =>
+      backtrack !== undefined && backtrack.rank > position.branch.rank &&
+      not(contains(backtrack.fork!, position));
+    return or(given(this.#isRewinding.get(), Boolean), given(this.#lastBacktrack.get(), isUndone));
+  }
+
+  /** Is a backtrack under way? Segments and instances may already have gone back. */
+  isRewinding(): Truth {
+    const mayBeUnrecorded = this.context.recording.declares("backtrack") && this.gap("start");
+    return given(
+      this.#isRewinding.get(),
+      (isRewinding) => isRewinding || (mayBeUnrecorded ?? false),
+    );
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * Facts about the lowest read points that instances announce (PGMRPL). Source: S18 §3.4.
+ *
+ * @module
+ */
+import { type Lsn, minLsn, type PgId } from "../../../model/basics.ts";
+import type { TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { derive, type Known } from "../truth.ts";
+
+/** Stands for the instance of a `pgmrpl` line that applies to all instances. */
+const ALL = "";
+
+/** The PGMRPL of each group and instance. */
+export class ReadPoints extends Part {
+  static readonly kinds = ["pgmrpl", "open", "promote", "crash", "backtrack"] as const;
+  readonly #announced = this.table<Lsn | undefined>([], undefined);
+  /** For an instance that has the volume open: the PGMRPL when it opened the volume. */
+  readonly #atOpen = this.table<Lsn | undefined>([], undefined);
+  readonly #isOpen = this.table([], false);
+  readonly #groups = new Set<PgId>();
+  readonly #instances = new Set([ALL]);
+  readonly #replicas = new Set<string>();
+
+  apply(event: TraceEvent): void {
+    switch (event.kind) {
+      case "pgmrpl": {
+        const instance = this.announcer(event);
+        this.#groups.add(event.pg);
+        this.#instances.add(instance);
+        return this.#announced.set(`${event.pg} ${instance}`, event.lsn);
+      }
+      case "open":
+        return this.#open(event.instance, event.role === "replica");
+      case "promote":
+        return void this.#replicas.delete(event.instance);
+      case "crash":
+        if (!this.#instances.has(event.node)) return;
+        this.#isOpen.set(event.node, false);
+        return this.#reset(event.node);
+      case "backtrack":
+        return this.#instances.forEach((instance) => this.#reset(instance));
+    }
+  }
+
+  #open(instance: string, isReplica: boolean): void {
+    for (const pg of this.#groups) {
+      const points = [...this.#instances].flatMap((one) =>
+        this.#announced.latest(`${pg} ${one}`) ?? this.#atOpen.latest(`${pg} ${one}`) ?? []
+      );
+      this.#atOpen.set(`${pg} ${instance}`, points.length > 0 ? minLsn(...points) : undefined);
+    }
+    this.#instances.add(instance);
+    this.#isOpen.set(instance, true);
+    if (isReplica) this.#replicas.add(instance);
+    else this.#replicas.delete(instance);
+  }
+
+  #reset(instance: string): void {
+    for (const pg of this.#groups) {
+      this.#announced.set(`${pg} ${instance}`, undefined);
+      this.#atOpen.set(`${pg} ${instance}`, undefined);
+    }
+  }
+
+  /** The instance that a `pgmrpl` line is about; empty if the line applies to all instances. */
+  announcer({ instance, by }: { readonly instance?: string; readonly by?: string }): string {
+    return instance ?? (by !== undefined && this.#replicas.has(by) ? by : ALL);
+  }
+
+  /**
+   * The last PGMRPL that a line announced for an instance, or else the PGMRPL of the group when the
+   * instance opened the volume. Without `instance`, the last one that applies to all instances.
+   */
+  recorded(pg: PgId, instance: string = ALL): Known<Lsn | undefined> {
+    const key = `${pg} ${instance}`;
+    return derive(this.#announced.recorded(key), (lsn) => lsn ?? this.#atOpen.recorded(key));
+  }
+
+  /** The lowest read point that an instance may use: its own PGMRPL, or the one for all instances. */
+  lowestOf(pg: PgId, instance: string = ALL): Known<Lsn> {
+    const own = this.#announced.recorded(`${pg} ${instance}`);
+    const stated = derive(own, (lsn) => lsn ?? this.recorded(pg));
+    const lowest = derive(stated, (lsn) => lsn ?? this.recorded(pg, instance));
+    return this.gap("pgmrpl") ?? derive(lowest, (lsn) => lsn ?? this.unknownStart ?? 0n);
+  }
+
+  /**
+   * The PGMRPL of a group: the lowest read point that a live instance may use. It is 0 before the
+   * first announcement, and `undefined` once all instances are gone.
+   */
+  pgmrpl(pg: PgId): Known<Lsn | undefined> {
+    if (!this.#groups.has(pg)) return this.gap("pgmrpl") ?? this.unknownStart ?? 0n;
+    const ifOpen = (one: string) =>
+      derive(this.#isOpen.recorded(one), (isOpen) => isOpen ? this.lowestOf(pg, one) : undefined);
+    let lowest: Known<Lsn | undefined> = this.gap("pgmrpl");
+    for (const instance of this.#instances) {
+      const own = derive(
+        this.#announced.recorded(`${pg} ${instance}`),
+        (lsn) => lsn ?? ifOpen(instance),
+      );
+      lowest = derive(lowest, (a) => derive(own, (b) => a === undefined ? b : minLsn(a, b ?? a)));
+    }
+    return lowest;
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Facts about the read views that instances have open.
+ *
+ * @module
+ */
+import type { Lsn } from "../../../model/basics.ts";
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { countWhile } from "../sorted.ts";
+import type { Moment } from "../time.ts";
+import type { Branch, Position } from "../tree.ts";
+import { each, type Finding, given, type Known, unless, when } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** A read view, as the line that opened it describes it. */
+export interface ReadView {
+  readonly name: string;
+  readonly instance: string;
+  /** Its read point, as an LSN and as a place in the tree. */
+  readonly lsn: Lsn;
+  readonly point: Position;
+  readonly opened: Moment;
+  /** The branch that was in charge then. */
+  readonly leader: Branch;
+}
+
+const keyOf = (instance: string, view: string) => `${instance} ${view}`;
+
+/** The read views of all instances. An instance loses its views when it crashes, restarts or reopens. */
+export class ReadViews extends Part {
+  static readonly kinds = ["read-view", "crash", "restart", "open", "backtrack"] as const;
+  readonly #byName = this.table<ReadView | undefined>([], undefined);
+  /** For each instance: the views since the last backtrack that may be open, by read point. */
+  readonly #sorted = new Map<string, ReadView[]>();
+
+  apply(event: TraceEvent, line: Line): void {
+    if (event.kind === "read-view") this.#take(event, line);
+    if (event.kind === "backtrack") this.#sorted.clear();
+    if (event.kind !== "crash" && event.kind !== "restart" && event.kind !== "open") return;
+    const instance = event.kind === "open" ? event.instance : event.node;
+    // With wall clocks, the checks that are still pending need the views that were closed since.
+    const views = this.context.clock.error > 0
+      ? this.#sorted.get(instance) ?? []
+      : this.#withoutClosed(instance, Infinity);
+    for (const { name } of views) {
+      this.#byName.set(keyOf(instance, name), undefined);
+    }
+  }
+
+  #take({ instance, view: name, at: lsn, closed }: EventOf<"read-view">, line: Line): void {
+    const [point, leader] = [line.position!, this.context.facts.promises.certainLeader];
+    const view = { name, instance, lsn, point, opened: line.at, leader };
+    this.#byName.set(keyOf(instance, name), closed ? undefined : view);
+    if (closed) return;
+    const views = this.#sorted.get(instance) ?? this.#sorted.set(instance, []).get(instance)!;
+    views.splice(countWhile(views, (other) => other.lsn <= lsn), 0, view);
+  }
+
+  /** The lowest `count` views of an instance, after those that are closed for good are dropped. */
+  #withoutClosed(instance: string, count: number): ReadView[] {
+    const views = this.#sorted.get(instance) ?? [];
+    const lowest = views.splice(0, count).filter((view) =>
+      this.context.clock.isFuture(view.opened) || this.#isOpen(view) !== false ||
+      this.#byName.latest(keyOf(instance, view.name)) === view
+    );
+    if (lowest.length > 0) this.#sorted.set(instance, lowest.concat(views));
+    return lowest;
+  }
+
+  #isOpen(view: ReadView) {
+    return given(this.find(view.instance, view.name), (open) => open === view);
+  }
+
+  /** The open view with a name; `undefined` if no line has opened it. */
+  find(instance: string, name: string): Known<ReadView | undefined> {
+    return this.#byName.recorded(keyOf(instance, name));
+  }
+
+  /** The instances that have opened a view. */
+  instances(): Iterable<string> {
+    return this.#sorted.keys();
+  }
+
+  /** Checks the open views of an instance whose read point is below an LSN. */
+  eachBelow(instance: string, lsn: Lsn, check: (view: ReadView) => Finding): Finding {
+    const count = countWhile(this.#sorted.get(instance) ?? [], (view) => view.lsn < lsn);
+    const views = this.#withoutClosed(instance, count);
+    const mayHaveRestarted = () => this.gap("open") && this.gap("crash") || false;
+    const checkOpen = (view: ReadView) => when(this.#isOpen(view), () => check(view));
+    return unless(mayHaveRestarted, each(views, checkOpen)) ?? this.gap("read-view");
+  }
+
+  override prune(): void {
+    for (const key of this.#byName.keys()) {
+      const isClosed = !this.#byName.recorded(key) && !this.#byName.latest(key);
+      if (isClosed) this.#byName.delete(key);
+    }
+  }
+}

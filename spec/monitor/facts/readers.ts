@@ -1,0 +1,137 @@
+/**
+ * Facts about who reads: which logs a reader may still follow, and what had been acknowledged when
+ * its transaction began.
+ *
+ * @module
+ */
+import type { TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import type { Moment } from "../time.ts";
+import type { Branch, Position } from "../tree.ts";
+import { and, derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+import type { Read } from "./pages.ts";
+import type { Promised } from "./promises.ts";
+import type { ReadView } from "./read_views.ts";
+
+/** The state of the volume when a transaction began. */
+interface Beginning {
+  readonly at: Moment;
+  readonly acked: Known<Promised | undefined>;
+  readonly leader: Branch;
+}
+
+const NO_BEGIN = new Unknown<never>("record the `begin` of each transaction that reads");
+
+/** The readers of a volume. Its methods are about the `read` on the current line. */
+export class Readers extends Part {
+  static readonly kinds = ["begin", "start", "backtrack"] as const;
+  readonly #beginnings = this.table<Beginning | undefined>([], undefined);
+  readonly #isRewinding = this.timeline(false);
+
+  apply(event: TraceEvent, { at }: Line): void {
+    const { recording, facts } = this.context;
+    if (!recording.declares("read") && !recording.declares("backtrack")) return;
+    if (event.kind === "begin") {
+      const { acked, certainLeader: leader } = facts.promises;
+      this.#beginnings.set(event.txn, { at, acked: acked.get(), leader });
+    } else if (event.kind === "backtrack") this.#isRewinding.set(false);
+    else if (event.kind === "start" && event.op === "backtrack") this.#isRewinding.set(true);
+  }
+
+  /** The instance that reads, if the line names one: `by` may also name a segment or a client. */
+  instanceOf({ instance, by }: Read): string | undefined {
+    if (instance !== undefined || by === undefined) return instance;
+    const { volume, facts } = this.context;
+    const isInstance = volume.branchOf(by) !== undefined || facts.instances.hasOpened(by);
+    return isInstance ? by : undefined;
+  }
+
+  /** The open read view that a read names. */
+  viewOf(read: Read): Known<ReadView | undefined> {
+    const instance = read.view === undefined ? undefined : this.instanceOf(read);
+    return instance === undefined ? undefined : this.context.facts.views.find(instance, read.view!);
+  }
+
+  /** The point that a read asks for, by `at` or through its view; `undefined` for the latest value. */
+  pointOf(read: Read): Known<Position | undefined> {
+    return this.context.facts.line.position ?? derive(this.viewOf(read), (view) => view?.point);
+  }
+
+  /** Is the reader the writer, and not yet replaced? A read that names no instance is the writer's. */
+  isWriter(read: Read): Truth {
+    const [instance, own] = [this.instanceOf(read), this.#ownLog(read)];
+    const isReplaced = own !== undefined && own.rank < this.context.volume.newest.most.rank &&
+      given(this.context.facts.promises.leader(), ({ rank }) => own.rank < rank);
+    return and(not(isReplaced), instance === undefined || this.#hasRole(instance, "writer"));
+  }
+
+  /** The branch that the reader has written, if it has. `term` only names records, not the reader. */
+  #ownLog(read: Read): Branch | undefined {
+    const { facts, volume } = this.context;
+    return read.vepoch === undefined
+      ? volume.branchOf(this.instanceOf(read) ?? "")
+      : facts.line.writer;
+  }
+
+  #hasRole(instance: string, role: string): Truth {
+    return given(this.context.facts.instances.roleOf(instance), (actual) => actual === role);
+  }
+
+  /** Did a transaction begin before a moment, and not again after it? */
+  hasBegunBefore(txn: string, at: Moment): Truth {
+    const isBefore = (begin?: Beginning) => !!begin && this.context.clock.before(begin.at, at);
+    return this.gap("begin") ?? given(this.#beginnings.recorded(txn), isBefore);
+  }
+
+  /** Checks the highest commit that was acknowledged before the reader's transaction began. */
+  withAckedBefore({ txn }: Read, test: (acked: Promised | undefined) => Truth): Truth {
+    const now = () => given(this.context.facts.promises.acked.get(), test);
+    const result = txn === undefined ? now() : given(
+      this.#beginnings.recorded(txn),
+      (beginning) => beginning === undefined ? or(now(), NO_BEGIN) : given(beginning.acked, test),
+    );
+    return result && (this.gap("commit-acked") ?? result);
+  }
+
+  /** Does a test hold for one of the logs that the reader may follow? The newest is tried first. */
+  onSomeLog(read: Read, test: (log: Branch) => Truth): Truth {
+    const { volume } = this.context;
+    const instance = this.instanceOf(read);
+    const { branches } = volume;
+    let result: Truth = false;
+    for (let i = branches.length - 1; i >= 0 && result !== true; i--) {
+      const log = branches[i]!;
+      const mayFollow = log.rank <= volume.newest.most.rank && this.#mayFollow(read, instance, log);
+      if (mayFollow !== false) result = or(result, and(mayFollow, test(log)));
+      else if (log.rank <= volume.newest.least.rank) break;
+    }
+    // A replaced writer goes on reading its own log.
+    const own = this.#ownLog(read);
+    if (result === true || own === undefined || own.rank >= volume.newest.least.rank) return result;
+    return or(result, and(!instance || this.#hasRole(instance, "replica") !== true, test(own)));
+  }
+
+  /** May the reader follow a log? If not, it may not follow an older log either. */
+  #mayFollow(read: Read, instance: string | undefined, { rank }: Branch): Truth {
+    const { facts } = this.context;
+    if (rank >= facts.promises.certainLeader.rank) return true;
+    const wasCurrent = read.txn !== undefined && given(
+      this.#beginnings.recorded(read.txn),
+      (beginning) => beginning === undefined ? NO_BEGIN : rank >= beginning.leader.rank,
+    );
+    const isKept = given(facts.backtracks.last(), (last) => rank >= (last?.writer.rank ?? 0));
+    const lags = instance !== undefined &&
+      and(isKept, this.#hasRole(instance, "replica"), facts.replica(instance).mayFollow(rank));
+    const isInView = given(this.viewOf(read), (view) => !!view && rank >= view.leader.rank);
+    return or(given(this.#isRewinding.get(), Boolean), wasCurrent, lags, isInView);
+  }
+
+  override prune(index: number): void {
+    for (const txn of this.#beginnings.keys()) {
+      if ((this.#beginnings.latest(txn)?.at.index ?? Infinity) <= index) {
+        this.#beginnings.delete(txn);
+      }
+    }
+  }
+}

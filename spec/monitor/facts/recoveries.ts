@@ -1,0 +1,152 @@
+/**
+ * Facts about recoveries: the LSNs that they annul, and who has used each volume epoch.
+ * Source: S17 §4.3, S18 §2.4.
+ *
+ * @module
+ */
+import { type Lsn, maxLsn } from "../../../model/basics.ts";
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { countWhile } from "../sorted.ts";
+import type { Moment } from "../time.ts";
+import { type Branch, contains, isRecord } from "../tree.ts";
+import { derive, type Known, type Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/**
+ * A recovery that gives up a range of LSNs for good, as Aurora's does. An election does not: a later
+ * leader may bring back a record that this one lacks.
+ */
+export interface Annulment {
+  readonly vepoch: number;
+  /** The annulled LSNs are above this one. */
+  readonly from: Lsn;
+  /** The last annulled LSN. */
+  readonly to: Lsn;
+  /** The highest `to` of this recovery and of all before it. */
+  readonly highest: Lsn;
+  /** The branch that the recovery starts. */
+  readonly branch: Branch;
+  /** The LSN of the last record that the previous writer had written by then, or 0. */
+  readonly lastWritten: Lsn;
+  readonly at: Moment;
+}
+
+/** A line that uses a volume epoch. */
+export type EpochUse = EventOf<"recovery" | "open">;
+
+/** The recoveries of a volume. */
+export class Recoveries extends Part {
+  static readonly kinds = ["lal", "recovery", "open", "promote"] as const;
+  readonly #annulments: Annulment[] = [];
+  readonly #last = this.timeline<Annulment | undefined>(undefined);
+  readonly #unopened = this.timeline<Annulment | undefined>(undefined);
+  readonly #epoch = this.timeline(0);
+  readonly #firstUses = new Map<string, Line>();
+  #lal: Lsn | undefined;
+
+  apply(event: TraceEvent, line: Line): void {
+    if (event.kind === "lal") this.#lal = event.records;
+    else if (event.kind === "recovery") this.#recover(event, line);
+    else if (event.kind === "promote") this.#unopened.set(undefined);
+    else if (event.kind === "open" && event.role === "writer") {
+      if ((event.vepoch ?? Infinity) >= this.#epoch.latest) this.#unopened.set(undefined);
+      this.#use(event, line);
+    }
+  }
+
+  #use({ kind, vepoch }: EpochUse, line: Line): void {
+    if (vepoch === undefined) return;
+    if (vepoch > this.#epoch.latest) this.#epoch.set(vepoch);
+    if (!this.#firstUses.has(`${kind} ${vepoch}`)) this.#firstUses.set(`${kind} ${vepoch}`, line);
+  }
+
+  #recover(event: EventOf<"recovery">, line: Line): void {
+    const { vepoch, from, to } = event;
+    const { writer: branch, at } = line;
+    this.#use(event, line);
+    if (vepoch < this.#epoch.latest || to === undefined || branch.hasTerms) return;
+    if (to <= from && !this.areRangesStored) return;
+    const previous = this.context.volume.newest.preceding;
+    const lastWritten = previous !== branch && isRecord(previous.end) ? previous.end.lsn : 0n;
+    const highest = maxLsn(to, this.#last.latest?.highest ?? 0n);
+    const annulment = { vepoch, from, to, highest, branch, lastWritten, at };
+    this.#annulments.push(annulment);
+    this.#last.set(annulment);
+    this.#unopened.set(annulment);
+  }
+
+  /** The LSN allocation limit, if the trace states it. */
+  get lal(): Lsn | undefined {
+    return this.#lal;
+  }
+
+  /** Whether segments store annulled ranges, as in Aurora: under its profile, or with a stated `lal`. */
+  get areRangesStored(): boolean {
+    const { isAurora, hasTerms } = this.context.recording;
+    return !hasTerms && (isAurora || this.#lal !== undefined);
+  }
+
+  /** Why a recovery may have written records back without a line: no `ack` shows that it did. */
+  get unrecordedWriteBack(): Unknown<never> | undefined {
+    return this.gap("store");
+  }
+
+  /** The highest epoch of a recovery or of a writer that opened the volume; 0 if there is none. */
+  epoch(): Known<number> {
+    return this.#epoch.get();
+  }
+
+  /** The last recovery that annulled a range. */
+  last(): Known<Annulment | undefined> {
+    return this.#last.get();
+  }
+
+  /** Whether a recovery may have annulled a range before the current line. */
+  get hasAnnulled(): boolean {
+    return this.#annulments.length > 0 && this.#last.most !== undefined;
+  }
+
+  /** The range that the current line annuls, if it does. */
+  get annulledNow(): Annulment | undefined {
+    const last = this.#last.latest;
+    return last?.at === this.context.clock.now ? last : undefined;
+  }
+
+  /** The last recovery that annulled a range, unless a writer has opened the volume since. */
+  unopened(): Known<Annulment | undefined> {
+    return this.#unopened.get();
+  }
+
+  /** The end of the last annulled range if a writer may have started above it, and 0 otherwise. */
+  lastSkippedByWriter(): Known<Lsn> {
+    const skipped = (last: Annulment) =>
+      derive(this.unopened(), (unopened) => unopened && last.branch.isEmpty ? 0n : last.to);
+    return derive(this.last(), (last) => last === undefined ? 0n : skipped(last));
+  }
+
+  /** The first line of a kind that used an epoch, unless that is the current line. */
+  earlierUse(kind: EpochUse["kind"], vepoch: number): EpochUse | undefined {
+    const line = this.#firstUses.get(`${kind} ${vepoch}`);
+    return line && line.at.index < this.context.clock.now.index
+      ? line.event as EpochUse
+      : undefined;
+  }
+
+  /** The first recovery that annulled an LSN, unless a backtrack has brought its record back. */
+  annulling(lsn: Lsn): Known<Annulment | undefined> {
+    const { clock, volume } = this.context;
+    const all = this.#annulments;
+    if (lsn > (all.at(-1)?.highest ?? 0n)) return undefined;
+    const position = volume.resolve(lsn, undefined);
+    if (position.lsn === lsn && contains(volume.newest.most.end, position) === true) {
+      return undefined;
+    }
+    for (let i = countWhile(all, ({ highest }) => highest < lsn); i < all.length; i++) {
+      const { from, to, at } = all[i]!;
+      if (lsn <= from || lsn > to || clock.isFuture(at)) continue;
+      return clock.isPast(at) ? all[i] : clock.unordered(at, clock.now, [all[i], undefined]);
+    }
+    return undefined;
+  }
+}

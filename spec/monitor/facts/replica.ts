@@ -1,0 +1,157 @@
+/**
+ * Facts about one replica since it last opened the volume: its VDL, its cache, and the commits that
+ * it shows. Source: S17 §4.2.4, S18 §3.2-3.4.
+ *
+ * @module
+ */
+import { type Lsn, maxLsn, minLsn, type PageId } from "../../../model/basics.ts";
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { type Branch, contains, isRecord, NO_LIMIT, type Position } from "../tree.ts";
+import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+/** A page that a replica may have in its cache, with all its records up to `least` and none above `most`. */
+export interface CachedPage {
+  readonly least: Lsn;
+  readonly most: Lsn;
+  /** False if it was only fetched: the reply of the segment may have been lost. */
+  readonly isCertain: boolean;
+  /** The newest branch when it last changed. */
+  readonly branch?: Branch;
+}
+
+/** The commits that a replica shows: all up to `prefix`, and some up to `highest`. */
+interface Noted {
+  readonly prefix: Lsn;
+  readonly highest?: Position | undefined;
+}
+
+const ANY_PAGE: CachedPage = { least: 0n, most: NO_LIMIT, isCertain: false };
+const NOT_OPENED = new Unknown<never>("record the line on which the replica opened the volume");
+
+/** One replica. */
+export class Replica extends Part {
+  static readonly kinds = [
+    ...["open", "crash", "replica-vdl", "apply", "commit-noted", "read", "cache"] as const,
+  ];
+
+  static keyOf(event: TraceEvent): string | undefined {
+    return "node" in event ? event.node : "instance" in event ? event.instance : undefined;
+  }
+
+  readonly #isOpened = this.timeline(false);
+  readonly #rank = this.timeline(0);
+  readonly #vdl = this.timeline<Position | undefined>(undefined);
+  readonly #applied = this.timeline<Position | undefined>(undefined);
+  readonly #noted = this.timeline<Noted | undefined>(undefined);
+  readonly #notedSingly = new Set<Lsn>();
+  readonly #cache = this.timeline(this.table<CachedPage | undefined>([], undefined));
+
+  apply(event: EventOf<typeof Replica.kinds[number]>, { position }: Line): void {
+    if (event.kind === "open" || event.kind === "crash") return this.#restart(event.kind);
+    if (event.kind === "read" || event.kind === "cache") return this.#takePage(event);
+    if (position === undefined) return;
+    this.follow(position.branch);
+    if (event.kind === "commit-noted") return this.#note(position);
+    if (event.kind === "replica-vdl") {
+      const last = this.#vdl.latest;
+      // A replica that starts, or starts over on another branch, shows all commits up to its VDL.
+      if (!last || contains(position, last) === false) this.#noted.set({ prefix: event.lsn });
+      return this.#vdl.set(position);
+    }
+    const last = this.#applied.latest;
+    if (!last || contains(last, position) !== true) this.#applied.set(position);
+    const page = isRecord(position) ? position.write.page : undefined;
+    if (page !== undefined) this.#keep(page, event.lsn, event.lsn, true);
+  }
+
+  #restart(kind: "open" | "crash"): void {
+    this.#isOpened.set(kind === "open");
+    for (const timeline of [this.#vdl, this.#applied, this.#noted]) timeline.set(undefined);
+    this.#notedSingly.clear();
+    if (kind === "open") this.follow(this.context.facts.promises.certainLeader);
+    this.#cache.set(this.table([], undefined));
+  }
+
+  /** Takes note that it shows a record of a branch. For other parts, not for invariants. */
+  follow({ rank }: Branch): void {
+    if (rank > this.#rank.latest) this.#rank.set(rank);
+  }
+
+  #note(commit: Position): void {
+    let { prefix, highest } = this.#noted.latest ?? { prefix: commit.lsn };
+    if (!highest || contains(highest, commit) !== true) highest = commit;
+    if (commit.lsn > prefix) this.#notedSingly.add(commit.lsn);
+    const next = () => highest.branch.first("commit", "", prefix)?.lsn;
+    for (let lsn = next(); lsn && this.#notedSingly.delete(lsn); lsn = next()) prefix = lsn;
+    this.#noted.set({ prefix, highest });
+  }
+
+  #takePage(event: EventOf<"read" | "cache">): void {
+    const { page, lsn } = event;
+    if (!this.context.recording.declares("apply")) return;
+    if (event.kind === "cache") {
+      const isKept = event.result === "kept";
+      return isKept ? this.#keep(page, lsn!, lsn!, true) : this.#cache.latest.set(page, undefined);
+    }
+    const old = this.#current(this.#cache.latest.latest(page));
+    if (event.seg === undefined) return this.#keep(page, old?.least ?? 0n, old?.most, true);
+    const [least, most] = [event.at ?? lsn ?? 0n, event.at ?? lsn ?? NO_LIMIT];
+    if (old === undefined) return this.#keep(page, least, most, false);
+    const lowest = old.isCertain ? old.least : minLsn(old.least, least);
+    this.#keep(page, lowest, maxLsn(old.most, most), old.isCertain);
+  }
+
+  #keep(page: PageId, least: Lsn, most = NO_LIMIT, isCertain: boolean): void {
+    const branch = this.context.volume.newest.latest;
+    this.#cache.latest.set(page, { least, most, isCertain, branch });
+  }
+
+  /** After a failover or a backtrack, a replica may have dropped or rewound any page. */
+  #current(page: CachedPage | undefined): CachedPage | undefined {
+    return page && page.branch !== this.context.volume.newest.most ? ANY_PAGE : page;
+  }
+
+  /** Why the replica may know something from before the first line about it. */
+  get #unknownPast(): Known<undefined> {
+    return derive(this.#isOpened.get(), (is) => is ? undefined : this.gap("open") ?? NOT_OPENED);
+  }
+
+  /** May it still follow the branch with this rank, because no line shows it on a newer one? */
+  mayFollow(rank: number): boolean {
+    return rank >= this.#rank.least;
+  }
+
+  /** The last VDL that it received, if a line records one. */
+  vdl(): Known<Position | undefined> {
+    return this.#vdl.get();
+  }
+
+  /** Has it received a VDL at or above a position? */
+  vdlHasReached(position: Position): Truth {
+    const without = (vdl: Position | undefined) =>
+      this.gap("replica-vdl") ?? (vdl === undefined && this.#unknownPast || false);
+    return position.lsn === 0n ||
+      given(this.vdl(), (vdl) => or(vdl !== undefined && contains(vdl, position), without(vdl)));
+  }
+
+  /** The highest record that it has applied. */
+  lastApplied(): Known<Position | undefined> {
+    return this.gap("apply") ?? this.#applied.get();
+  }
+
+  /** A page in its cache; `undefined` if it does not have the page. */
+  cached(page: PageId): Known<CachedPage | undefined> {
+    return this.gap("apply", "read", "cache") ??
+      derive(
+        this.#cache.get(),
+        (cache) => derive(cache.recorded(page), (one) => this.#current(one) ?? this.#unknownPast),
+      );
+  }
+
+  /** The commits that it shows, if a line records any. */
+  noted(): Known<Noted | undefined> {
+    return this.gap("commit-noted", "replica-vdl") ?? this.#noted.get();
+  }
+}

@@ -1,0 +1,240 @@
+/**
+ * Facts about what earlier reads have found: the values of versions, how far each reader has seen the
+ * log, and the highest commit that any client has seen.
+ *
+ * @module
+ */
+import type { TraceEvent } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import type { Moment } from "../time.ts";
+import {
+  type Branch,
+  commonLsn,
+  contains,
+  isRecord,
+  type LogRecord,
+  type Position,
+} from "../tree.ts";
+import { derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+import type { Read, Version } from "./pages.ts";
+import type { Promised, Watermark } from "./promises.ts";
+
+/** A read, and when it happened. */
+export interface EarlierRead {
+  readonly read: Read;
+  readonly at: Moment;
+}
+
+/** The reads of the latest values in one view, in one transaction, or on one replica. */
+export interface Session extends EarlierRead {
+  /** The reader has seen the log at least up to here; `read` is the read that showed it. */
+  readonly floor: Position;
+  /** In a view: the earlier reads, the last one first. */
+  readonly reads?: ReadList | undefined;
+}
+
+interface ReadList extends EarlierRead {
+  readonly previous: ReadList | undefined;
+}
+
+/** What the readers of a volume have seen. Its methods are about the `read` on the current line. */
+export class Seen extends Part {
+  static readonly kinds = ["read", "crash", "open", "backtrack"] as const;
+  /** The first read of each version. A clone shares the versions of its source. */
+  readonly #values: WeakMap<Version, EarlierRead> = this.context.volume.source
+    ? this.context.factsOf(this.context.volume.source).seen.#values
+    : new WeakMap();
+  readonly #sessions = this.table<Session | undefined>([], undefined);
+  /** How often each instance has started again. Its sessions do not outlive that. */
+  readonly #restarts = this.table([], 0);
+  readonly #commits = new WeakMap<Read, Position>();
+  readonly #commit = this.timeline<Promised | undefined>(undefined);
+
+  apply(event: TraceEvent, { at }: Line): void {
+    if (!this.context.recording.declares("read")) return;
+    if (event.kind === "read") return this.#take(event, at);
+    if (event.kind === "backtrack") return this.#commit.set(undefined);
+    const instance = event.kind === "crash" ? event.node : event.kind === "open" && event.instance;
+    if (instance) this.#restarts.set(instance, this.#restarts.latest(instance) + 1);
+  }
+
+  #take(read: Read, at: Moment): void {
+    const { facts } = this.context;
+    const version = this.#found(read);
+    const instance = facts.readers.instanceOf(read);
+    if (version && instance !== undefined) facts.replica(instance).follow(version.branch);
+    const claimed = read.value === undefined ? undefined : this.versionOf(read);
+    if (claimed && !(claimed instanceof Unknown) && !this.#values.has(claimed)) {
+      this.#values.set(claimed, { read, at });
+    }
+    const commit = version && this.#commitShown(read, version);
+    if (commit) this.#commits.set(read, commit);
+    const highest = this.#commit.latest?.position;
+    if (commit && !(highest && contains(highest, commit) === true)) {
+      this.#commit.set({ position: commit, event: read });
+    }
+    const key = this.#keyOf(read);
+    if (key !== undefined) this.#advance(key, read, at);
+  }
+
+  #advance(key: string, read: Read, at: Moment): void {
+    const session = this.#sessions.latest(key);
+    const floors: Position[] = [];
+    this.context.facts.readers.onSomeLog(read, (log) => {
+      const floor = this.#floorAfter(session, read, log);
+      if (floor) floors.push(floor instanceof Unknown ? this.#floorOn(session, log) : floor);
+      return false;
+    });
+    // Where the read fits several logs, the reader may be on the oldest of them.
+    const floor = floors.reduce((a, b) => b.branch.at(commonLsn(a, b)), floors[0]!);
+    if (floor === undefined) return;
+    const shownBy = session?.floor === floor ? session : { read, at };
+    const reads = read.view === undefined ? undefined : { read, at, previous: session?.reads };
+    this.#sessions.set(key, { read: shownBy.read, at: shownBy.at, floor, reads });
+  }
+
+  /** The session of a read; `undefined` if it asks for a point, or is on its own. */
+  #keyOf(read: Read): string | undefined {
+    const { readers } = this.context.facts;
+    const instance = readers.instanceOf(read);
+    const isAlone = (read.view ?? read.txn ?? instance) === undefined;
+    if (isAlone || readers.pointOf(read) !== undefined) return undefined;
+    const name = read.view === undefined ? `txn ${read.txn}` : `view ${read.view}`;
+    return `${instance} ${this.#restarts.latest(instance ?? "")} ${name}`;
+  }
+
+  /** Is a log older than what a session has seen, or does it lack a record that the leader has kept? */
+  #hasPassed({ floor }: Session, log: Branch): boolean {
+    const { certainLeader } = this.context.facts.promises;
+    return log.rank < floor.branch.rank || log.rank < certainLeader.rank &&
+        contains(log.end, floor) === false && contains(certainLeader.end, floor) === true;
+  }
+
+  /** The floor of a session in a log, which may have forked below it. */
+  #floorOn(session: Session | undefined, log: Branch): Position {
+    return log.at(session === undefined ? 0n : commonLsn(log.end, session.floor));
+  }
+
+  /** The lowest point of a log that fits a read after a session; `undefined` if there is none. */
+  #floorAfter(session: Session | undefined, read: Read, log: Branch): Known<Position | undefined> {
+    const { facts, facts: { pages }, clock } = this.context;
+    if (session !== undefined && this.#hasPassed(session, log)) return undefined;
+    let floor = this.#floorOn(session, log);
+    let pending: ReadList | undefined = { read, at: clock.now, previous: undefined };
+    while (pending !== undefined) {
+      const version: Known<Version | undefined> = pages.oldestFit(pending.read, log, floor);
+      if (version === undefined || version instanceof Unknown) return version;
+      if (isRecord(version) && clock.isBefore(pending.at, version.at)) return undefined;
+      const isRaised: boolean = version.lsn > floor.lsn;
+      // A reader sees a mini-transaction whole, once all of it is written.
+      const end = isRaised ? facts.log.endOfMtr(version, log) : undefined;
+      if (isRaised) floor = end && isRecord(end) && clock.isPast(end.at) ? end : version;
+      // All reads of a view are as of one point, so they must fit the higher floor, too.
+      pending = isRaised && session?.reads
+        ? { read, at: clock.now, previous: session.reads }
+        : pending.previous;
+    }
+    return floor;
+  }
+
+  /** The earlier reads that a read of the latest value must be consistent with, if there are any. */
+  sessionOf(read: Read): Known<Session | undefined> {
+    const key = this.#keyOf(read);
+    return key === undefined ? undefined : this.#sessions.recorded(key);
+  }
+
+  /** Does a read go on from what its session has seen? A restart without a line would excuse it. */
+  continues(session: Session, read: Read): Truth {
+    const { facts: { readers, pages }, clock } = this.context;
+    const goesOn = readers.onSomeLog(read, (log) => {
+      if (read.view !== undefined) return given(this.#floorAfter(session, read, log), Boolean);
+      return !this.#hasPassed(session, log) &&
+        pages.fitsSince(read, log, this.#floorOn(session, log));
+    });
+    if (goesOn === true) return this.gap("write") ?? true;
+    if (read.view !== undefined) return goesOn;
+    const mayHaveRestarted = read.txn === undefined && this.gap("open") || false;
+    const excuse = or(not(clock.before(session.at, clock.now)), mayHaveRestarted);
+    return excuse instanceof Unknown ? new Unknown(excuse.unknown) : goesOn;
+  }
+
+  /** The version that a read claims to have found, by its point or its LSN; `undefined` if neither tells. */
+  versionOf(read: Read): Known<Version | undefined> {
+    const { readers, pages } = this.context.facts;
+    const { page, lsn } = read;
+    return derive(readers.pointOf(read), (point) => {
+      if (point === undefined) return lsn === undefined ? undefined : this.#oldestFit(read);
+      const version = pages.versionAt(page, point);
+      return derive(version, (one) => lsn === undefined || lsn === one.lsn ? one : undefined);
+    });
+  }
+
+  /** The oldest version that fits a read, if it is the same in all logs that the reader may follow. */
+  #oldestFit(read: Read): Known<Version | undefined> {
+    const { readers, pages } = this.context.facts;
+    const versions = new Set<Known<Version>>();
+    readers.onSomeLog(read, (log) => {
+      const version = pages.oldestFit(read, log, log.at(0n));
+      if (version !== undefined) versions.add(version as Known<Version>);
+      return false;
+    });
+    // Where the leader's log has none of them, any one shows that the reader saw a lost record.
+    const { end } = this.context.facts.promises.certainLeader;
+    const isLost = (one: Known<Version>) =>
+      !(one instanceof Unknown) && contains(end, one) === false;
+    return versions.size === 1 || versions.values().every(isLost) ? [...versions][0] : undefined;
+  }
+
+  /** The first read that found a value for a version, in this volume or a related one. */
+  firstValueOf(version: Version): EarlierRead | undefined {
+    return this.#values.get(version);
+  }
+
+  /** The record whose version a read has certainly found. */
+  #found(read: Read): LogRecord | undefined {
+    const { readers, pages } = this.context.facts;
+    const isLatest = readers.pointOf(read) === undefined;
+    const version = isLatest ? this.#oldestFit(read) : this.versionOf(read);
+    if (!version || version instanceof Unknown || !isRecord(version)) return undefined;
+    return pages.fits(read, version) === true ? version : undefined;
+  }
+
+  /** The commit record of another transaction whose change a read has certainly shown. */
+  commitOf(read: Read): Position | undefined {
+    const commit = this.#commits.get(read);
+    return commit && !this.#isAsync(commit) ? commit : undefined;
+  }
+
+  #commitShown(read: Read, version: LogRecord): Position | undefined {
+    const { readers, pages } = this.context.facts;
+    const point = readers.pointOf(read);
+    const isOwn = read.txn !== undefined && version.write.txn === read.txn;
+    const commit = isOwn ? undefined : pages.commitOf(version);
+    const isShown = commit && !(point instanceof Unknown) && contains(commit, version) === true &&
+      (point ? contains(point, commit) === true : this.context.clock.isPast(commit.at));
+    return isShown && !this.#isAsync(commit) ? commit : undefined;
+  }
+
+  /** An asynchronous commit is visible before it is durable, by design. */
+  #isAsync(commit: Position): boolean {
+    const txn = isRecord(commit) ? commit.write.txn : undefined;
+    const answer = txn === undefined ? undefined : this.context.facts.transactions.get(txn)?.answer;
+    return answer !== undefined && "async" in answer.event && answer.event.async === true;
+  }
+
+  /** The highest commit that a client has read since the last backtrack. */
+  get commit(): Watermark {
+    const unlessAsync = (seen?: Promised) =>
+      seen && !this.#isAsync(seen.position) ? seen : undefined;
+    const get = () => derive(this.#commit.get(), unlessAsync);
+    const { preceding, least } = this.#commit;
+    return { get, preceding: unlessAsync(preceding), least: unlessAsync(least) };
+  }
+
+  override prune(index: number): void {
+    for (const key of this.#sessions.keys()) {
+      if ((this.#sessions.latest(key)?.at.index ?? Infinity) <= index) this.#sessions.delete(key);
+    }
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * Facts about the times of commit records, which restores and backtracks are requested by. A commit
+ * counts as no earlier than the commits before it in the log, because a state is a prefix of the log.
+ *
+ * @module
+ */
+import type { EventOf } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import { undeclared } from "../recording.ts";
+import type { LogRecord, Position } from "../tree.ts";
+import { derive, type Known, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+
+const NO_TIMES = undeclared("`time` on each commit record");
+
+/** The commit times of all volumes. */
+export class Times extends Part {
+  static readonly kinds = ["write"] as const;
+  static readonly isShared = true;
+  /** For a commit whose time is out of order: the ancestor with the latest time. */
+  readonly #overtakenBy = new WeakMap<LogRecord, LogRecord>();
+
+  apply({ commit, time }: EventOf<"write">, { written }: Line): void {
+    if (!commit || time === undefined) return;
+    const latest = this.latestCommit(written!.parent);
+    if (latest === undefined || latest instanceof Unknown || latest.write.time! <= time) return;
+    this.#overtakenBy.set(written!.record, latest);
+  }
+
+  /** The commit record with the latest time, among a position and its ancestors. */
+  latestCommit({ branch, lsn }: Position): Known<LogRecord | undefined> {
+    const last = branch.last("commit", "", lsn);
+    if (last === undefined || last instanceof Unknown) return last;
+    return last.write.time === undefined ? NO_TIMES : this.#overtakenBy.get(last) ?? last;
+  }
+
+  /** The first commit record above an LSN, in the log that ends at `end`. */
+  nextCommit(after: bigint, { branch, lsn }: Position): Known<LogRecord | undefined> {
+    const next = branch.find(after, lsn, ({ write }) => write.commit === true);
+    const gap = branch.gap(after, next?.lsn ?? lsn);
+    if (gap !== undefined || next === undefined) return gap;
+    if (this.context.clock.isFuture(next.at)) return undefined;
+    return next.write.time === undefined ? NO_TIMES : next;
+  }
+
+  /** The last commit up to a time in the log that ends at `end`, or the empty log if there is none. */
+  positionAt(time: bigint, end: Position): Known<Position> {
+    const { branch } = end;
+    let [low, high] = [0n, end.lsn];
+    while (low < high) {
+      const middle = (low + high + 1n) / 2n;
+      const latest = this.latestCommit(branch.at(middle));
+      // Records that are not listed are the oldest ones, so the search goes on above them.
+      if (latest instanceof Unknown || !latest || latest.write.time! <= time) low = middle;
+      else high = middle - 1n;
+    }
+    return derive(
+      this.latestCommit(branch.at(low)),
+      () => derive(branch.last("commit", "", low), (last) => last ?? branch.at(0n)),
+    );
+  }
+}

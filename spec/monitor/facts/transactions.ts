@@ -1,0 +1,197 @@
+/**
+ * Facts about what clients ask and are told. Transaction names are per volume. A name starts a new
+ * transaction with `begin`, with a request after a failure, and after a backtrack has undone it.
+ *
+ * @module
+ */
+import type { Lsn } from "../../../model/basics.ts";
+import { type EventOf, Names } from "../../../traces/mod.ts";
+import { Part } from "../part.ts";
+import type { Moment } from "../time.ts";
+import { type Branch, contains, type LogRecord, type Position, PRUNED } from "../tree.ts";
+import { type Known, not, type Truth } from "../truth.ts";
+import type { Line } from "../volumes.ts";
+import type { Promised } from "./promises.ts";
+
+/** A `begin` or `commit-requested` line. */
+export interface ClientRequest {
+  readonly event: EventOf<"begin" | "commit-requested">;
+  readonly at: Moment;
+  /** The SCN that a request names, if it does. */
+  readonly scn?: Lsn | undefined;
+  /** The branch of the writer at that moment. */
+  readonly writer: Branch;
+  /** The highest commit that had certainly been acknowledged before. */
+  readonly follows: Promised | undefined;
+}
+
+/** An acknowledgement or a failure. */
+export interface Answer {
+  readonly event: EventOf<"commit-acked" | "commit-failed">;
+  readonly at: Moment;
+  /** The commit record, if the trace identifies it. */
+  readonly position: Position | undefined;
+}
+
+/** One use of a transaction name. With wall clocks it may include later lines: compare their `at`. */
+export interface Transaction {
+  readonly name: string;
+  /** The first client line of the transaction. */
+  readonly since: Moment;
+  /** Whether earlier records with this name belong to other transactions. */
+  readonly isRenewed: boolean;
+  previous: Transaction | undefined;
+  begin?: ClientRequest;
+  /** The first request for its commit. */
+  request?: ClientRequest;
+  /** The last request, which differs from the first after a retry. */
+  lastRequest?: ClientRequest;
+  /** The first answer. */
+  answer?: Answer;
+  /** When it was first answered, rolled back, or given up by its client. */
+  end?: Moment;
+}
+
+type ClientEvent = EventOf<Exclude<typeof Transactions.kinds[number], "backtrack">>;
+
+/** The transactions of a volume, as their clients see them. */
+export class Transactions extends Part {
+  static readonly kinds = [
+    ...["begin", "commit-requested", "commit-acked", "commit-failed", "commit-unknown"] as const,
+    ...["rolled-back", "backtrack"] as const,
+  ];
+  readonly #byName = new Map<string, Transaction>();
+  /** The synchronous acknowledgements of each SCN. */
+  readonly #byScn = new Map<Lsn, Answer[]>();
+  readonly #prunedNames = new Names();
+  #prunedScn = -1n;
+  #backtrack: Line | undefined;
+
+  apply(event: EventOf<typeof Transactions.kinds[number]>, line: Line): void {
+    if (event.kind === "backtrack") return void (this.#backtrack = line);
+    const { at, writer, position } = line;
+    const transaction = this.#transactionOf(event, at);
+    if (event.kind === "begin" || event.kind === "commit-requested") {
+      const request = { event, at, writer, follows: this.context.facts.promises.acked.least };
+      if (event.kind === "begin") return void (transaction.begin = request);
+      transaction.lastRequest = { ...request, scn: event.scn };
+      return void (transaction.request ??= transaction.lastRequest);
+    }
+    transaction.end ??= at;
+    if (event.kind !== "commit-acked" && event.kind !== "commit-failed") return;
+    const answer = { event, at, position };
+    transaction.answer ??= answer;
+    if (event.kind === "commit-failed" || event.async || position === undefined) return;
+    const scn = event.scn ?? position.lsn;
+    if (!this.#byScn.get(scn)?.push(answer)) this.#byScn.set(scn, [answer]);
+  }
+
+  #transactionOf({ kind, txn: name }: ClientEvent, since: Moment): Transaction {
+    const previous = this.#byName.get(name);
+    const answer = previous?.answer;
+    const isRenewed = kind === "begin" ||
+      kind === "commit-requested" && answer?.event.kind === "commit-failed";
+    // With wall clocks, a `begin` may be processed after a later line of its transaction.
+    const isSame = isRenewed
+      ? kind === "begin" && previous && !previous.begin &&
+        !this.context.clock.isBefore(previous.since, since)
+      : previous && !(answer && this.#isUndone(answer));
+    if (isSame) return previous!;
+    const transaction = { name, since, isRenewed, previous };
+    this.#byName.set(name, transaction);
+    return transaction;
+  }
+
+  #isUndone({ at, position }: Answer): boolean {
+    const backtrack = this.#backtrack;
+    return backtrack !== undefined && backtrack.at.index > at.index &&
+      (position === undefined || contains(backtrack.position!, position) !== true);
+  }
+
+  override prune(index: number): void {
+    for (const [name, transaction] of this.#byName) {
+      if (transaction.end !== undefined && transaction.end.index <= index) {
+        this.#byName.delete(name);
+        if (transaction.answer) this.#prunedNames.add(name);
+      }
+      for (let one: Transaction | undefined = transaction; one; one = one.previous) {
+        if (one.since.index <= index) one.previous = undefined;
+      }
+    }
+    for (const [scn, answers] of this.#byScn) {
+      if (answers.at(-1)!.at.index > index) continue;
+      this.#byScn.delete(scn);
+      if (scn > this.#prunedScn) this.#prunedScn = scn;
+    }
+  }
+
+  /** Unknown if the clocks allow that a request follows a higher commit of another branch. */
+  mayFollowRival({ at }: ClientRequest, commit: Position): Truth {
+    const rival = this.context.facts.promises.acked.preceding?.position;
+    if (!rival || rival.lsn < commit.lsn || contains(rival, commit) !== false) return false;
+    const answer = this.#byScn.get(rival.lsn)?.[0];
+    const isEarlier = answer !== undefined && this.context.clock.before(answer.at, at);
+    return isEarlier !== true && isEarlier;
+  }
+
+  /** The transaction that a name means on the current line, if a client line has mentioned it. */
+  get(name: string): Transaction | undefined {
+    let transaction = this.#byName.get(name);
+    const { index } = this.context.clock.now;
+    while (transaction?.previous && transaction.since.index > index) {
+      transaction = transaction.previous;
+    }
+    return transaction;
+  }
+
+  /** The last transaction of each name that is not pruned. */
+  all(): Iterable<Transaction> {
+    return this.#byName.values();
+  }
+
+  /** The first answer to a transaction, unless that is the current line or a later one. */
+  answerTo(name: string): Known<Answer | undefined> {
+    const { answer, isRenewed } = this.get(name) ?? {};
+    if (answer !== undefined && answer.at.index < this.context.clock.now.index) return answer;
+    return !isRenewed && this.#prunedNames.has(name) ? PRUNED : this.gap("commit-acked");
+  }
+
+  /** An earlier acknowledgement of another transaction with the same SCN, which nothing has undone. */
+  otherAckOf(name: string, scn: Lsn, { branch }: Position): Known<Answer | undefined> {
+    const { index } = this.context.clock.now;
+    // Without `write` lines, nothing else shows that one of two terms has lost its commit.
+    const isAnyBranch = !this.#backtrack && this.gap("write") !== undefined;
+    const other = this.#byScn.get(scn)?.find(({ event, at, position }) =>
+      at.index < index && event.txn !== name && (position!.branch === branch || isAnyBranch)
+    );
+    return other ?? (scn <= this.#prunedScn && !branch.hasTerms ? PRUNED : undefined);
+  }
+
+  /** Does a record with its name belong to the transaction, and not to an earlier use of the name? */
+  owns(name: string, record: LogRecord): Truth {
+    const transaction = this.get(name);
+    if (!transaction?.isRenewed) return true;
+    const isEarlier = this.context.clock.before(record.at, transaction.since);
+    // Without an earlier use of the name, a record that is concurrent with `begin` follows it.
+    return transaction.previous === undefined ? isEarlier !== true : not(isEarlier);
+  }
+
+  /** The last commit record of a transaction, on any branch. */
+  commitRecordOf(name: string): LogRecord | undefined {
+    const record = this.context.facts.log.commitRecordOf(name);
+    return record && this.owns(name, record) === true ? record : undefined;
+  }
+
+  /** The transactions whose clients have requested a commit, and have no answer. */
+  waiting(): Known<Transaction[]> {
+    const { clock } = this.context;
+    const isWaiting = ({ request, end }: Transaction) =>
+      request !== undefined && clock.isPast(request.at) && (!end || clock.isFuture(end));
+    return this.gap("commit-requested", "commit-acked") ?? [...this.all()].filter(isWaiting);
+  }
+
+  /** May a commit have been requested without a line, or before the trace began? */
+  get hasUnrecordedRequest(): Truth {
+    return this.gap("commit-requested") ?? this.unknownStart ?? false;
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * The members and quorum rules of a protection group, and the losses that it must tolerate.
+ * Source: S17 §2.1, S18 §4.1.
+ *
+ * @module
+ */
+import {
+  type AzId,
+  disjointQuorums,
+  type Group,
+  isMetBy,
+  type Member,
+  type PgId,
+  type QuorumRule,
+  type SegmentId,
+  segmentsByAz,
+} from "../../model/basics.ts";
+import { type Truth, Unknown } from "./truth.ts";
+
+/** What a `group` line states. */
+type GroupLine = Group & { readonly pg: PgId };
+
+const configs = new WeakMap<GroupLine, GroupConfig>();
+
+/** One configuration of a protection group. */
+export class GroupConfig implements Group {
+  /** The name of the group. */
+  readonly pg: PgId;
+  /** The voting members, each once. */
+  readonly members: readonly Member[];
+  /** The rule for a write quorum. */
+  readonly write: QuorumRule;
+  /** The rule for a read quorum. */
+  readonly read: QuorumRule;
+  /** The names of the members. */
+  readonly segments: readonly SegmentId[];
+  /** The members that count in some read quorum: a recovery finds nothing on the others. */
+  readonly #readable: readonly SegmentId[];
+  /** The members in each AZ. */
+  readonly azs: ReadonlyMap<AzId, readonly SegmentId[]>;
+  /** The memberships that a change in progress may end in; otherwise only the current one. */
+  readonly memberships: readonly (readonly Member[])[];
+  /**
+   * Must the group tolerate the loss of an AZ? Only if it states at least three: no majority
+   * survives the loss of either of two. That also exempts a group that has given up an AZ.
+   */
+  readonly toleratesAzLoss: boolean;
+  /** Must it tolerate the loss of an AZ and one more segment (AZ+1)? Only with two in each AZ. */
+  readonly toleratesAzPlusOne: boolean;
+
+  /** The configuration that a `group` line states. */
+  static of(line: GroupLine): GroupConfig {
+    return configs.get(line) ?? configs.set(line, new GroupConfig(line)).get(line)!;
+  }
+
+  private constructor({ pg, members, write, read }: GroupLine) {
+    this.pg = pg;
+    this.members = [...new Map(members.map((member) => [member.segment, member])).values()];
+    this.write = write;
+    this.read = read;
+    this.segments = this.members.map(({ segment }) => segment);
+    this.#readable = this.members.filter((one) => countsIn(read, one)).map((one) => one.segment);
+    this.azs = segmentsByAz(this.members);
+    this.memberships = membershipsOf(this);
+    this.toleratesAzLoss = members.every(({ az }) => az !== undefined) &&
+      this.memberships.every((membership) => segmentsByAz(membership).size >= 3);
+    this.toleratesAzPlusOne = this.toleratesAzLoss && this.memberships.every(allowsAzPlusOne);
+  }
+
+  /** Is a membership change in progress, so that the rules name several memberships? */
+  get isJoint(): boolean {
+    return this.memberships.length > 1;
+  }
+
+  /** The write rule of each membership. */
+  get writeRules(): readonly QuorumRule[] {
+    return this.isJoint ? partsOf(this.write) : [this.write];
+  }
+
+  /** The read rule of each membership that may answer a read on its own. */
+  get readRules(): readonly QuorumRule[] {
+    return this.isJoint && "or" in this.read ? this.read.or : [this.read];
+  }
+
+  /** The members that store pages as well as the log. */
+  get fullSegments(): readonly SegmentId[] {
+    return this.members.filter(({ kind }) => kind === "full").map(({ segment }) => segment);
+  }
+
+  /** Is the segment a voting member? */
+  has(segment: SegmentId): boolean {
+    return this.segments.includes(segment);
+  }
+
+  /** Does another configuration have the same members and rules, in any order? */
+  equals(other: GroupConfig): boolean {
+    return keyOf(this) === keyOf(other);
+  }
+
+  /** Do the members, or those that pass a test, meet the write rule? */
+  isWriteQuorum(passes?: (segment: SegmentId) => boolean): boolean {
+    return isMetBy(this.write, this.members, passes);
+  }
+
+  /** Do the members, or those that pass a test, meet the read rule? */
+  isReadQuorum(passes?: (segment: SegmentId) => boolean): boolean {
+    return isMetBy(this.read, this.members, passes);
+  }
+
+  /** Do the members that pass a three-valued test meet the write rule? */
+  writeQuorum(passes: (segment: SegmentId) => Truth): Truth {
+    return decide(passes, (has) => this.isWriteQuorum(has));
+  }
+
+  /** Do the members that pass a three-valued test meet the read rule? */
+  readQuorum(passes: (segment: SegmentId) => Truth): Truth {
+    return decide(passes, (has) => this.isReadQuorum(has));
+  }
+
+  /** Does each loss that the group must tolerate leave a member that passes the test? */
+  survivesToleratedLosses(passes: (segment: SegmentId) => Truth): Truth {
+    return decide(passes, (has) => this.lossOfAll(this.#readable.filter(has)) === undefined);
+  }
+
+  /**
+   * A loss that the group must tolerate and that destroys all of these segments, if there is one:
+   * AZ+1, an AZ, or else a single segment. A group of one member tolerates no loss.
+   */
+  lossOfAll(segments: readonly SegmentId[]): SegmentId[] | undefined {
+    if (!this.toleratesAzLoss) {
+      return segments.length > Math.min(1, this.segments.length - 1) ? undefined : [...segments];
+    }
+    const more = this.toleratesAzPlusOne ? 1 : 0;
+    for (const inAz of this.azs.values()) {
+      if (segments.length > inAz.length + more) continue;
+      const others = segments.filter((segment) => !inAz.includes(segment));
+      if (others.length <= more) return [...inAz, ...others];
+    }
+    return undefined;
+  }
+}
+
+/** Can any quorum rules both write without an AZ, and read without one more segment? */
+function allowsAzPlusOne(members: readonly Member[]): boolean {
+  const sizes = [...segmentsByAz(members).values()].map(({ length }) => length);
+  return Math.min(...sizes) > 1 && members.length > 2 * Math.max(...sizes) + 1;
+}
+
+const partsOf = (rule: QuorumRule) => "and" in rule ? rule.and : "or" in rule ? rule.or : [rule];
+
+function countsIn(rule: QuorumRule, member: Member): boolean {
+  if ("count" in rule) return isMetBy({ ...rule, count: 1 }, [member]);
+  return partsOf(rule).some((part) => countsIn(part, member));
+}
+
+/** A group is joint if the parts of both its rules name the same overlapping sets of members. */
+function membershipsOf({ members, write, read }: Group): readonly (readonly Member[])[] {
+  const [written, answering] = [setsNamedIn(write), setsNamedIn(read)];
+  const [first, ...others] = written.values();
+  const isJoint = others.length > 0 && others.every((set) => !set.isDisjointFrom(first!)) &&
+    answering.size === written.size && written.keys().every((key) => answering.has(key));
+  if (!isJoint) return [members];
+  // Alternatives whose quorums all overlap, such as any two of three AZs, are one membership.
+  const writes = { rule: write, members };
+  const isChoice = "or" in write &&
+    [write, read].every((rule) => disjointQuorums(writes, { rule, members }) === undefined);
+  if (isChoice) return [members];
+  return [...written.values()].map((set) => members.filter(({ segment }) => set.has(segment)));
+}
+
+/** The distinct sets that the parts of a rule list; none if a part counts `all`, `full` or `tail`. */
+function setsNamedIn(rule: QuorumRule): Map<string, ReadonlySet<SegmentId>> {
+  const namesIn = (part: QuorumRule): readonly (SegmentId | undefined)[] =>
+    "count" in part
+      ? typeof part.of === "string" ? [undefined] : part.of
+      : partsOf(part).flatMap(namesIn);
+  if (namesIn(rule).includes(undefined)) return new Map();
+  const sets = partsOf(rule).map((part) => new Set(namesIn(part) as SegmentId[]));
+  return new Map(sets.map((set) => [[...set].sort().join(), set]));
+}
+
+function keyOf({ members, write, read }: Group): string {
+  const ruleKey = (rule: QuorumRule): string =>
+    "count" in rule
+      ? `${rule.count}/${typeof rule.of === "string" ? rule.of : `{${rule.of.toSorted()}}`}`
+      : `(${partsOf(rule).map(ruleKey).sort().join("and" in rule ? "&" : "|")})`;
+  const names = members.map(({ segment, az, kind }) => `${segment}@${az}:${kind}`).sort();
+  return `${names} ${ruleKey(write)} ${ruleKey(read)}`;
+}
+
+/** Lifts a monotone condition on a set of segments to a three-valued test of each segment. */
+export function decide(
+  passes: (segment: SegmentId) => Truth,
+  condition: (has: (segment: SegmentId) => boolean) => boolean,
+): Truth {
+  let unknown: Unknown | undefined;
+  const certainly = (segment: SegmentId) => {
+    const truth = passes(segment);
+    if (truth instanceof Unknown) unknown ??= truth;
+    return truth === true;
+  };
+  if (condition(certainly)) return true;
+  return unknown !== undefined && condition((segment) => passes(segment) !== false) && unknown;
+}

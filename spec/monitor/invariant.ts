@@ -1,0 +1,67 @@
+/**
+ * How an invariant is defined: one sentence, and a check for each kind of event that can break it.
+ *
+ * @module
+ */
+import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
+import type { Facts } from "./facts.ts";
+import type { Finding } from "./truth.ts";
+
+/** What an invariant states. */
+export interface InvariantStatement {
+  /** Its name: the statement in a few words, with hyphens. */
+  readonly id: string;
+  /** Its short name, such as `L3` or `D1a`. */
+  readonly code: string;
+  /** The statement, in one sentence. */
+  readonly statement: string;
+  /** Where the statement comes from: paper and section. */
+  readonly source: string;
+}
+
+/** A rule that is checked on every line of a trace and on every step of the model. */
+export interface Invariant extends InvariantStatement {
+  /** The check for each kind of event that triggers it. */
+  readonly checks: EventChecks;
+}
+
+/** For each kind of event: may it happen, given the facts as of the moment before it? */
+export type EventChecks = {
+  readonly [K in EventKind]?: (facts: Facts, event: EventOf<K>) => Finding;
+};
+
+/** A check of an event of any kind. */
+export type Check = (facts: Facts, event: TraceEvent) => Finding;
+
+/** The description of an invariant. */
+export interface InvariantDefinition {
+  /** Its name: the statement in a few words, with hyphens. */
+  readonly id: string;
+  /** Its short name. Default: the id. */
+  readonly code?: string;
+  /** The statement, in one sentence. */
+  readonly statement: string;
+  /** Where the statement comes from. */
+  readonly source?: string;
+}
+
+/**
+ * Defines an invariant.
+ *
+ * @param checks Each returns `true`, `false` or a violation, an unknown fact, or `undefined` if the
+ * event does not trigger the invariant.
+ */
+export function defineInvariant(
+  { id, code = id, statement, source = "" }: InvariantDefinition,
+  checks: EventChecks,
+): Invariant {
+  return { id, code, statement, source, checks };
+}
+
+/** The same check for several kinds of events. */
+export function onEach<K extends EventKind>(
+  kinds: readonly K[],
+  check: (facts: Facts, event: EventOf<K>) => Finding,
+): EventChecks {
+  return Object.fromEntries(kinds.map((kind) => [kind, check]));
+}

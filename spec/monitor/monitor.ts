@@ -1,0 +1,247 @@
+/**
+ * The monitor: checks invariants on a trace, line by line, and gives the verdicts.
+ *
+ *     lines -> schedule -> tree -> facts -> invariants -> verdicts
+ *
+ * @module
+ */
+import { errorAt, HEADER_KINDS, type Located, type TraceEvent } from "../../traces/mod.ts";
+import { FactStore } from "./fact_store.ts";
+import type { Facts } from "./facts.ts";
+import type { Check, Invariant } from "./invariant.ts";
+import { Ambiguity, type Naming } from "./naming.ts";
+import { Recording } from "./recording.ts";
+import { Schedule } from "./schedule.ts";
+import { Clock, type Moment, orderedMoment } from "./time.ts";
+import type { Branch, LogRecord } from "./tree.ts";
+import { type Finding, isFalse, Unknown } from "./truth.ts";
+import { printLsns, Violation } from "./violation.ts";
+import { type Line, Volumes } from "./volumes.ts";
+
+/** The first violation of an invariant. */
+export interface FirstViolation {
+  readonly invariant: Invariant;
+  /** The number of the line that violates it. */
+  readonly line: number;
+  /** The text of that line. */
+  readonly text: string;
+  readonly event: TraceEvent;
+  readonly violation: Violation;
+}
+
+/** What a trace shows about one invariant. */
+export interface Verdict {
+  readonly invariant: Invariant;
+  /**
+   * - `holds`: triggered, and true every time.
+   * - `violated`: false in every run that fits the trace.
+   * - `unknown`: triggered, and the trace cannot decide.
+   * - `not-applicable`: never triggered, or the events that it is about are not declared.
+   */
+  readonly verdict: "holds" | "violated" | "unknown" | "not-applicable";
+  /** How many lines passed it. */
+  readonly checks: number;
+  /** How many lines violated it. */
+  readonly violations: number;
+  /** How many lines could not be decided. */
+  readonly unknowns: number;
+  /** The first violation. */
+  readonly found?: FirstViolation;
+  /** For `unknown`, and for `not-applicable` if it was triggered: the first such line, and what to record. */
+  readonly undecided?: { readonly line: number; readonly reason: string };
+}
+
+/** How a trace is monitored. */
+export interface MonitorOptions {
+  /** The name of the trace in errors. Default: `trace`. */
+  readonly file?: string;
+  /** The invariants that are unknown, rather than not applicable, if their events are not declared. */
+  readonly required?: readonly Invariant[];
+  /** At least this many of the latest records are kept. Questions about older ones are unknown. */
+  readonly retain?: number;
+  /** Called for every check that is triggered. */
+  readonly onFinding?: (invariant: Invariant, finding: Finding, line: Located) => void;
+}
+
+/** The default of {@link MonitorOptions.retain}. */
+export const RETAINED_RECORDS = 100_000;
+
+class Tally {
+  checks = 0;
+  violations = 0;
+  unknowns = 0;
+  found: FirstViolation | undefined;
+  unknown: Verdict["undecided"];
+  undeclared: Verdict["undecided"];
+
+  constructor(readonly invariant: Invariant, readonly isRequired: boolean) {}
+
+  get verdict(): Verdict {
+    const { invariant, checks, violations, unknowns, found, unknown, undeclared } = this;
+    const counts = { invariant, checks, violations, unknowns };
+    if (found) return { ...counts, verdict: "violated", found };
+    if (unknown) return { ...counts, verdict: "unknown", undecided: unknown };
+    if (undeclared) return { ...counts, verdict: "not-applicable", undecided: undeclared };
+    return { ...counts, verdict: checks > 0 ? "holds" : "not-applicable" };
+  }
+}
+
+const HEX_LSN = /\b(lsn|scn|at|from)(=|"\s*:\s*")[\da-f]+\//i;
+
+/** Checks invariants on the lines of one trace. */
+export class Monitor {
+  /** The first violation of each invariant so far. Causes come before their effects. */
+  readonly violations: FirstViolation[] = [];
+  readonly #options: MonitorOptions;
+  readonly #tallies: readonly Tally[];
+  readonly #checks = new Map<string, { readonly tally: Tally; readonly check: Check }[]>();
+  readonly #recording = new Recording();
+  readonly #clock = new Clock();
+  readonly #volumes = new Volumes(this.#recording, this.#clock);
+  readonly #store = new FactStore(this.#volumes);
+  /** The records that are not pruned, oldest first. */
+  readonly #retained: { readonly record: LogRecord; readonly volume: Naming }[] = [];
+  #schedule: Schedule<Line> | undefined;
+  #current: Located | undefined;
+  #index = 0;
+  #isHex: boolean | undefined;
+  #isTriggered = false;
+
+  constructor(invariants: readonly Invariant[], options: MonitorOptions = {}) {
+    this.#options = options;
+    this.#tallies = invariants.map((one) =>
+      new Tally(one, options.required?.includes(one) ?? false)
+    );
+    for (const tally of this.#tallies) {
+      for (const [kind, check] of Object.entries(tally.invariant.checks)) {
+        this.#checks.set(kind, [...this.#checks.get(kind) ?? [], { tally, check: check as Check }]);
+      }
+    }
+  }
+
+  /** Has a line after the header passed an invariant, violated one, or made one unknown? */
+  get isTriggered(): boolean {
+    return this.#isTriggered;
+  }
+
+  /**
+   * Takes the next line. With wall clocks, its checks run later, at the latest in {@link finish}.
+   *
+   * @throws {TraceError} For a line that does not say which record it means.
+   */
+  take(located: Located): void {
+    const { event } = located;
+    this.#recording.take(event);
+    if (event.kind === "trace" && event.clock === "wall") this.#useWallClocks(Number(event.error));
+    this.#rejecting(() => {
+      if (this.#schedule !== undefined) return this.#schedule.take(located);
+      const line = this.#process(located, orderedMoment(++this.#index, located.line));
+      this.#clock.horizon = this.#index;
+      this.#check(located, line);
+    });
+  }
+
+  /**
+   * Runs the remaining checks, and gives the verdicts in the order of the invariants.
+   *
+   * @throws {TraceError} As {@link take} does.
+   */
+  finish(): Verdict[] {
+    this.#rejecting(() => this.#schedule?.finish());
+    return this.#tallies.map(({ verdict }) => verdict);
+  }
+
+  /** Asks about a volume as of the moment after the last line that was checked. */
+  inspect<T>(ask: (facts: Facts) => T, volume = ""): T {
+    return this.#store.after(() => ask(this.#store.factsOf(this.#volumes.named(volume))));
+  }
+
+  #useWallClocks(error: number): void {
+    this.#clock.error = error;
+    this.#schedule = new Schedule(this.#options.file ?? "trace", this.#clock, {
+      lacksCause: ({ event }) => this.#volumes.lacksCause(event),
+      process: (located, at) => this.#process(located, at),
+      check: (located, line) => {
+        this.#check(located, line);
+        // A concurrent line may have given the LSN a second record since the line was placed.
+        if (this.#recording.hasTerms) this.#volumes.positionOf(line.event, line.volume);
+      },
+    });
+  }
+
+  /** Reports an ambiguity as an error of the line that was being processed or checked. */
+  #rejecting(run: () => void): void {
+    try {
+      run();
+    } catch (error) {
+      if (!(error instanceof Ambiguity)) throw error;
+      const { line, text } = this.#current!;
+      const file = this.#options.file ?? "trace";
+      throw errorAt({ line, text, file }, error.field, error.expected, error.message);
+    }
+  }
+
+  #process(located: Located, at: Moment): Line {
+    this.#clock.now = at;
+    this.#current = located;
+    const line = this.#volumes.place(located.event);
+    if (line.position?.lsn) this.#isHex ??= HEX_LSN.test(located.text);
+    this.#store.apply(line);
+    return line;
+  }
+
+  #check(located: Located, line: Line): void {
+    const { event, written, volume } = line;
+    const checks = this.#checks.get(event.kind);
+    this.#current = located;
+    this.#store.moveTo(line);
+    for (const one of checks === undefined ? [] : this.#store.volumesOf(line)) {
+      const facts = this.#store.factsOf(one);
+      for (const { tally, check } of checks!) {
+        const finding = check(facts, event);
+        if (finding !== undefined) this.#count(tally, finding, located);
+      }
+    }
+    if (written && written.conflict === undefined) this.#retain(written.record, volume);
+    // Without `write` lines there are no records to count, so lines count instead.
+    const { retain = RETAINED_RECORDS } = this.#options;
+    if (line.at.index % retain === 0 && !this.#recording.isComplete("write")) {
+      this.#store.prune(line.at.index - retain);
+    }
+  }
+
+  #count(tally: Tally, finding: Finding, located: Located): void {
+    const { invariant } = tally;
+    const { line, event } = located;
+    this.#options.onFinding?.(invariant, finding, located);
+    if (finding === true) tally.checks++;
+    else if (finding instanceof Unknown) {
+      const kind = finding.isUndeclared && !tally.isRequired ? "undeclared" : "unknown";
+      tally[kind] ??= { line, reason: printLsns(finding.unknown, this.#isHex ?? false) };
+      if (kind === "undeclared") return;
+      tally.unknowns++;
+    } else if (!isFalse(finding)) {
+      throw new TypeError(`${invariant.id} returned ${String(finding)}, which is not a finding`);
+    } else if (tally.violations++ === 0) {
+      const violation = (finding || new Violation(invariant.statement)).printed(
+        this.#isHex ?? false,
+      );
+      this.violations.push(tally.found = { invariant, line, text: located.text, event, violation });
+    }
+    this.#isTriggered ||= !HEADER_KINDS.has(event.kind);
+  }
+
+  /** Keeps a record, and advances the checkpoints once twice as many are kept as required. */
+  #retain(record: LogRecord, volume: Naming): void {
+    const { retain = RETAINED_RECORDS } = this.#options;
+    if (this.#retained.push({ record, volume }) < 2 * retain) return;
+    const checkpoints = new Map<Branch, LogRecord>();
+    const pruned = this.#retained.splice(0, retain);
+    for (const { record, volume } of pruned) {
+      volume.prune(record);
+      checkpoints.set(record.branch, record);
+    }
+    for (const [branch, { lsn }] of checkpoints) branch.prune(lsn);
+    this.#store.prune(pruned.at(-1)!.record.at.index);
+  }
+}

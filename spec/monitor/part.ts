@@ -1,0 +1,147 @@
+/**
+ * The building blocks of facts: a part folds some kinds of events, and keeps what they say in
+ * tables whose answers are three-valued.
+ *
+ * @module
+ */
+import type { EventKind, TraceEvent } from "../../traces/mod.ts";
+import type { Facts } from "./facts.ts";
+import type { Naming } from "./naming.ts";
+import type { Recording } from "./recording.ts";
+import { type Clock, Timeline } from "./time.ts";
+import { UNKNOWN_START } from "./tree.ts";
+import { derive, type Known, type Unknown } from "./truth.ts";
+import type { Line, Volumes } from "./volumes.ts";
+
+/** What a part can consult, and an invariant cannot. */
+export interface PartContext {
+  readonly recording: Recording;
+  readonly clock: Clock;
+  readonly volumes: Volumes;
+  /** The volume that the part belongs to. A shared part must use the volume of each line instead. */
+  readonly volume: Naming;
+  /** The other facts of that volume. */
+  readonly facts: Facts;
+  /** The segment or instance that the part is about, if its class has `keyOf`. */
+  readonly key: string;
+  /** The facts of another volume. */
+  factsOf(volume: Naming): Facts;
+}
+
+/** A class of parts. */
+export interface PartType<P extends Part = Part> {
+  new (context: PartContext): P;
+  /** The kinds of events that change it. */
+  readonly kinds: readonly EventKind[];
+  /** True if all volumes share one part. */
+  readonly isShared?: true;
+  /** Where each segment or instance has a part of its own: the one that an event changes. */
+  keyOf?(event: TraceEvent): string | undefined;
+}
+
+/** One group of facts. Its public methods answer as of the moment before the current line. */
+export abstract class Part {
+  constructor(protected readonly context: PartContext) {}
+
+  /** Applies a line of one of its kinds. For the monitor, not for invariants. */
+  abstract apply(event: TraceEvent, line: Line): void;
+
+  /** Drops what only the lines up to `index` could be asked about. For the monitor. */
+  prune(_index: number): void {}
+
+  /** A value that lines change. */
+  protected timeline<T>(initial: T): Timeline<T> {
+    return new Timeline(this.context.clock, initial);
+  }
+
+  /** Values by name. Only lines of these kinds change them; `empty` is a value in a new volume. */
+  protected table<T>(kinds: readonly EventKind[], empty: T): Table<T> {
+    return new Table(this.context, kinds, empty);
+  }
+
+  /** Why an event of one of these kinds may have happened without a line, if one may have. */
+  protected gap(...kinds: EventKind[]): Unknown<never> | undefined {
+    return gapIn(this.context.recording, kinds);
+  }
+
+  /** Why the state before the first line is unknown, if it is. */
+  protected get unknownStart(): Unknown<never> | undefined {
+    return unknownStartOf(this.context);
+  }
+}
+
+function gapIn(recording: Recording, kinds: readonly EventKind[]): Unknown<never> | undefined {
+  for (const kind of kinds) if (!recording.isComplete(kind)) return recording.gap(kind);
+  return undefined;
+}
+
+function unknownStartOf({ volume, volumes }: PartContext): Unknown<never> | undefined {
+  const hasNoLog = volume.highest === 0n && volume.name === "";
+  return volume.start !== undefined || hasNoLog && volumes.hasKnownStart
+    ? undefined
+    : UNKNOWN_START;
+}
+
+const UNSET: unique symbol = Symbol("unset");
+
+/** Values by name, each with its history. */
+export class Table<T> {
+  readonly #context: PartContext;
+  readonly #kinds: readonly EventKind[];
+  readonly #empty: T;
+  readonly #timelines = new Map<string, Timeline<T | typeof UNSET>>();
+
+  constructor(context: PartContext, kinds: readonly EventKind[], empty: T) {
+    this.#context = context;
+    this.#kinds = kinds;
+    this.#empty = empty;
+  }
+
+  /** Changes a value, as of the current line. */
+  set(key: string, value: T): void {
+    let timeline = this.#timelines.get(key);
+    if (!timeline) this.#timelines.set(key, timeline = new Timeline(this.#context.clock, UNSET));
+    timeline.set(value);
+  }
+
+  /** The value. Unknown if a change may have no line, or may precede the trace. */
+  get(key: string): Known<T> {
+    return gapIn(this.#context.recording, this.#kinds) ??
+      derive(
+        this.#raw(key),
+        (value) => value === UNSET ? unknownStartOf(this.#context) ?? this.#empty : value,
+      );
+  }
+
+  /** The value that the last line gave it, or `empty`, whatever else may have happened. */
+  recorded(key: string): Known<T> {
+    return derive(this.#raw(key), (value) => value === UNSET ? this.#empty : value);
+  }
+
+  #raw(key: string): Known<T | typeof UNSET> {
+    const timeline = this.#timelines.get(key);
+    return timeline === undefined ? UNSET : timeline.get();
+  }
+
+  /** The value in the order of processing, with the current line. Changes build on this value. */
+  latest(key: string): T {
+    const timeline = this.#timelines.get(key);
+    const value = timeline === undefined ? UNSET : timeline.latest;
+    return value === UNSET ? this.#empty : value;
+  }
+
+  /** Has any processed line set this name? */
+  has(key: string): boolean {
+    return this.#timelines.has(key);
+  }
+
+  /** The names that any processed line has set. */
+  keys(): Iterable<string> {
+    return this.#timelines.keys();
+  }
+
+  /** Forgets a name and its history. */
+  delete(key: string): void {
+    this.#timelines.delete(key);
+  }
+}

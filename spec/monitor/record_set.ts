@@ -1,0 +1,81 @@
+/**
+ * Immutable sets of the records of one protection group, stored as runs without a gap. A segment
+ * that is up to date has one run, however long the log is.
+ *
+ * @module
+ */
+import { type Lsn, minLsn } from "../../model/basics.ts";
+import { commonLsn, contains, isRecord, type Position } from "./tree.ts";
+
+/** The records of the group among `last` and its ancestors whose LSNs are above `after`. */
+export interface Run {
+  readonly after: Lsn;
+  readonly last: Position;
+  /** The runs that end at a lower LSN. */
+  readonly lower: RecordSet;
+}
+
+/** A list of runs, the highest first; `undefined` is the empty set. */
+export type RecordSet = Run | undefined;
+
+/** The run that has a record, if the set has it. */
+export function runWith(set: RecordSet, record: Position): Run | undefined {
+  for (let run = set; run !== undefined && run.last.lsn >= record.lsn; run = run.lower) {
+    if (run.after < record.lsn && contains(run.last, record) === true) return run;
+  }
+  return undefined;
+}
+
+/** The set with one more record. */
+export function withRecord(set: RecordSet, record: Position): RecordSet {
+  return withRun(set, isRecord(record) ? record.groupParent : record.lsn - 1n, record);
+}
+
+/** The set with all records of the group up to a position. */
+export function withPrefix(set: RecordSet, upto: Position): RecordSet {
+  return withRun(set, 0n, upto);
+}
+
+function withRun(set: RecordSet, from: Lsn, last: Position): RecordSet {
+  if (last.lsn === 0n) return set;
+  const passed: Run[] = [];
+  let after = from;
+  let rest = set;
+  while (rest !== undefined && rest.last.lsn >= from) {
+    const run: Run = rest;
+    rest = run.lower;
+    if (run.after > last.lsn) passed.push(run);
+    else if (contains(run.last, last) === true) {
+      if (run.after <= after) return set;
+      last = run.last;
+    } else if (contains(last, run.last) === true) after = minLsn(after, run.after);
+    else {
+      passed.push(run);
+      if (commonLsn(run.last, last) >= after) after = minLsn(after, run.after);
+    }
+    if (after === 0n && run.after === 0n) break;
+  }
+  if (passed.length === 0) return { after, last, lower: rest };
+  return linked([...passed, { after, last, lower: undefined }], rest);
+}
+
+/** The set without the ends of the runs that end above `from` and up to `to`. */
+export function truncated(set: RecordSet, from: Lsn, to: Lsn): RecordSet {
+  const kept: Run[] = [];
+  let rest = set;
+  for (; rest !== undefined && rest.last.lsn > from; rest = rest.lower) {
+    if (rest.last.lsn > to) kept.push(rest);
+    else if (rest.after < from) kept.push({ ...rest, last: rest.last.branch.at(from) });
+  }
+  return linked(kept, rest);
+}
+
+/** Puts runs in front of a set, in order. */
+function linked(runs: Run[], rest: RecordSet): RecordSet {
+  const lowest = runs.reduce((lsn, { last }) => minLsn(lsn, last.lsn), runs[0]?.last.lsn ?? 0n);
+  for (; runs.length > 0 && rest !== undefined && rest.last.lsn > lowest; rest = rest.lower) {
+    runs.push(rest);
+  }
+  return runs.sort((a, b) => a.last.lsn < b.last.lsn ? -1 : 1)
+    .reduce((lower: RecordSet, { after, last }) => ({ after, last, lower }), rest);
+}

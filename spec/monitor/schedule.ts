@@ -1,0 +1,159 @@
+/**
+ * Puts the lines of several wall clocks into one order that fits the trace, and delays each check
+ * until every line that may have preceded it is processed.
+ *
+ * @module
+ */
+import { errorAt, HEADER_KINDS, type Located, recorderOf } from "../../traces/mod.ts";
+import { type Clock, Moment } from "./time.ts";
+import { TREE_KINDS } from "./volumes.ts";
+
+/** A trace of up to this many lines may be in any order. */
+const SHORT_TRACE = 16_384;
+
+/** In a longer trace, a line may stand this many lines later than its timestamp says. */
+const SORTED_WITHIN = 512;
+
+/** What the schedule drives. */
+export interface Stages<T> {
+  /** Does the line need a record, a branch or a volume that no processed line has made? */
+  lacksCause(line: Located): boolean;
+  /** Applies a line to the facts. */
+  process(line: Located, at: Moment): T;
+  /** Checks the invariants on a processed line. */
+  check(line: Located, processed: T): void;
+}
+
+/** A line and its time. A class, so that V8 does not move all of them to the old heap. */
+class Timed {
+  constructor(readonly located: Located, readonly node: number, readonly t: number) {}
+}
+
+interface Unchecked<T> {
+  readonly located: Located;
+  readonly at: Moment;
+  readonly processed: T;
+}
+
+/** The lines of a trace with wall clocks, between the file and their checks. */
+export class Schedule<T> {
+  readonly #file: string;
+  readonly #clock: Clock;
+  readonly #stages: Stages<T>;
+  /** The lines that an earlier one may still arrive after, by time. */
+  readonly #buffered: Timed[] = [];
+  /** For some nodes: a line that waits for its cause, and the later lines of that node. */
+  readonly #waiting: Timed[][] = [];
+  readonly #unchecked: Unchecked<T>[] = [];
+  /** How many of those have been checked since. */
+  #checked = 0;
+  /** The last line of each node: a clock that steps back does not reorder the lines of its node. */
+  readonly #lastOf = new Map<string, Timed>();
+  #epoch: bigint | undefined;
+  #released = -Infinity;
+  #reached = -Infinity;
+  #index = 0;
+  #nodes = 0;
+
+  constructor(file: string, clock: Clock, stages: Stages<T>) {
+    this.#file = file;
+    this.#clock = clock;
+    this.#stages = stages;
+  }
+
+  /**
+   * Takes the next line of the file.
+   *
+   * @throws {TraceError} If its time lies before lines that were already processed.
+   */
+  take(located: Located): void {
+    const { event } = located;
+    const node = event.t === undefined ? "" : recorderOf(event);
+    const untimed = HEADER_KINDS.has(event.kind) ? -Infinity : Infinity;
+    const own = event.t === undefined ? untimed : Number(event.t - (this.#epoch ??= event.t));
+    const last = this.#lastOf.get(node);
+    const t = Math.max(own, last?.t ?? own);
+    if (t < this.#released) {
+      const hint =
+        `this line is more than ${SORTED_WITHIN} lines out of order: sort the file by \`t\``;
+      throw errorAt({ ...located, file: this.#file }, "t", "a later time", hint);
+    }
+    const lines = this.#buffered;
+    let i = lines.length;
+    for (; i > 0 && lines[i - 1]!.t > t; i--) lines[i] = lines[i - 1]!;
+    this.#lastOf.set(node, lines[i] = new Timed(located, last?.node ?? ++this.#nodes, t));
+    const limit = this.#index === 0 ? SHORT_TRACE : 2 * SORTED_WITHIN;
+    if (lines.length >= limit) this.#release(SORTED_WITHIN);
+  }
+
+  /** Processes and checks all remaining lines. */
+  finish(): void {
+    this.#release(0);
+    this.#advanceTo(Infinity);
+    while (this.#checked < this.#unchecked.length) this.#checkNext();
+  }
+
+  /** Passes on the earliest lines, all but `kept`. */
+  #release(kept: number): void {
+    for (const line of this.#buffered.splice(0, this.#buffered.length - kept)) {
+      this.#advanceTo(this.#released = line.t);
+      if (this.#waiting.find((lines) => lines[0]!.node === line.node)?.push(line)) continue;
+      if (Number.isFinite(line.t) && this.#stages.lacksCause(line.located)) {
+        this.#waiting.push([line]);
+      } else {
+        this.#process(line);
+        if (TREE_KINDS.has(line.located.event.kind)) this.#resume();
+      }
+    }
+    const oldest = this.#released - this.#clock.error;
+    for (const [node, { t }] of this.#lastOf) if (t < oldest) this.#lastOf.delete(node);
+  }
+
+  /** Processes the lines whose cause cannot come at time `t` or later, and runs the checks that are due. */
+  #advanceTo(t: number): void {
+    const { error } = this.#clock;
+    let unprocessed = t;
+    while (this.#waiting.length > 0) {
+      const first = this.#waiting.reduce((a, b) => b[0]!.t < a[0]!.t ? b : a);
+      if (first[0]!.t + error >= t) {
+        unprocessed = first[0]!.t;
+        break;
+      }
+      // A waiting `write` may itself be the cause that the first line waits for.
+      const write = this.#waiting.find((lines) => lines[0]!.located.event.kind === "write");
+      this.#processNextOf(write ?? first);
+      this.#resume();
+    }
+    while ((this.#unchecked[this.#checked]?.at.t ?? Infinity) + error < unprocessed) {
+      this.#checkNext();
+    }
+  }
+
+  /** Processes the waiting lines whose causes have come. */
+  #resume(): void {
+    const isReady = (lines: Timed[]) => !this.#stages.lacksCause(lines[0]!.located);
+    for (let ready; (ready = this.#waiting.find(isReady));) this.#processNextOf(ready);
+  }
+
+  #processNextOf(lines: Timed[]): void {
+    this.#process(lines.shift()!);
+    if (lines.length === 0) this.#waiting.splice(this.#waiting.indexOf(lines), 1);
+  }
+
+  #process({ located, node, t }: Timed): void {
+    this.#reached = Math.max(this.#reached, t);
+    const at = new Moment(located.line, node, t, ++this.#index, this.#reached);
+    this.#unchecked.push({ located, at, processed: this.#stages.process(located, at) });
+  }
+
+  #checkNext(): void {
+    const { located, at, processed } = this.#unchecked[this.#checked++]!;
+    if (2 * this.#checked > this.#unchecked.length) {
+      this.#unchecked.splice(0, this.#checked);
+      this.#checked = 0;
+    }
+    // A line that waited for its cause is at most one clock error behind `reached`.
+    this.#clock.horizon = at.reached - 2 * this.#clock.error;
+    this.#stages.check(located, processed);
+  }
+}

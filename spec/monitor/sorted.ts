@@ -1,0 +1,19 @@
+/**
+ * Binary search.
+ *
+ * @module
+ */
+
+/** How many elements pass a test that is true for a prefix of the list and false for the rest. */
+export function countWhile<T>(list: readonly T[], passes: (element: T) => boolean): number {
+  let low = 0;
+  let high = list.length;
+  // Most questions are about the end of a log.
+  if (high === 0 || passes(list[--high]!)) return list.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (passes(list[middle]!)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,183 @@
+/**
+ * Time as a partial order, and values that change over it.
+ *
+ * One line precedes another if the same node recorded it earlier, or if their timestamps differ by
+ * more than the clock error. A trace with one clock is the case of one node.
+ *
+ * @module
+ */
+import { countWhile } from "./sorted.ts";
+import { type Known, type Truth, Unknown } from "./truth.ts";
+
+/**
+ * When a line was recorded.
+ *
+ * @internal
+ */
+export class Moment {
+  constructor(
+    /** The number of the line, from 1. */
+    readonly line: number,
+    /** A number for the node whose clock `t` was read from; 0 in a trace with one clock. */
+    readonly node: number,
+    /** In microseconds; with one clock, equal to `index`. */
+    readonly t: number,
+    /** The place of the line in the order of processing, which is one order that fits the trace. */
+    readonly index: number,
+    /** The highest `t` of this line and of all that were processed before it. */
+    readonly reached: number,
+  ) {}
+}
+
+/** The moment of a line in a trace with one clock. */
+export function orderedMoment(index: number, line: number): Moment {
+  return new Moment(line, 0, index, index, index);
+}
+
+/** The order of the lines, and the line that is being processed. */
+export class Clock {
+  /** The largest difference between the clocks of two nodes, in microseconds. */
+  error = 0;
+  /** The line that facts are asked for or changed by. */
+  now: Moment = orderedMoment(0, 0);
+  /** Whether facts include the effect of the current line. */
+  includesNow = false;
+  /** No question will be asked about a time below this one. */
+  horizon = -Infinity;
+
+  /** Does `a` precede `b` in every run that fits the trace? */
+  isBefore(a: Moment, b: Moment): boolean {
+    return a.node === b.node ? a.index < b.index : a.t + this.error < b.t;
+  }
+
+  /** Does `a` precede `b`? Unknown if the clocks allow both orders. */
+  before(a: Moment, b: Moment): Truth {
+    if (this.isBefore(a, b)) return true;
+    return a === b || a.node === b.node || this.isBefore(b, a) ? false : this.unordered(a, b);
+  }
+
+  /** Has a line taken effect, in every run that fits the trace? */
+  isPast(at: Moment): boolean {
+    return at === this.now ? this.includesNow : this.isBefore(at, this.now);
+  }
+
+  /** Is a line still to take effect, in every run that fits the trace? */
+  isFuture(at: Moment): boolean {
+    return at === this.now ? !this.includesNow : this.isBefore(this.now, at);
+  }
+
+  /** Has a line taken effect? */
+  hasHappened(at: Moment): Truth {
+    return this.isPast(at) || !this.isFuture(at) && this.unordered(at, this.now);
+  }
+
+  /** The answer to a question that depends on the order of two concurrent lines. */
+  unordered<T = never>(a: Moment, b: Moment, candidates?: readonly T[]): Unknown<T> {
+    const reason = `lines ${a.line} and ${b.line} are closer in time than the clock error: ` +
+      "use one clock, or a smaller `error`";
+    return new Unknown(reason, candidates);
+  }
+}
+
+interface Change<T> {
+  readonly at: Moment;
+  value: T;
+}
+
+/** A value that lines change. It keeps the changes that a pending check can still ask about. */
+export class Timeline<T> {
+  readonly #clock: Clock;
+  readonly #initial: T;
+  #changes: Change<T>[] = [];
+  #last: Change<T> | undefined;
+  #hasSeveralNodes = false;
+  #trimAt = 2;
+
+  constructor(clock: Clock, initial: T) {
+    this.#clock = clock;
+    this.#initial = initial;
+  }
+
+  /** Changes the value, as of the current line. */
+  set(value: T): void {
+    const at = this.#clock.now;
+    if (this.#changes.length >= this.#trimAt) this.#trim();
+    const last = this.#last;
+    if (last?.at === at) return void (last.value = value);
+    if (last !== undefined && last.at.node !== at.node) this.#hasSeveralNodes = true;
+    this.#changes.push(this.#last = { at, value });
+  }
+
+  /** The value before the current line; unknown, with candidates, if it depends on the clocks. */
+  get(): Known<T> {
+    const clock = this.#clock;
+    if (!this.#hasSeveralNodes && (this.#last?.at.node ?? clock.now.node) === clock.now.node) {
+      return clock.includesNow ? this.latest : this.preceding;
+    }
+    const candidates: T[] = [];
+    let past: Moment | undefined;
+    let concurrent: readonly [Moment, Moment] | undefined;
+    for (let i = this.#changes.length - 1; i >= 0; i--) {
+      const { at, value } = this.#changes[i]!;
+      if (past !== undefined && (!this.#hasSeveralNodes || at.reached + clock.error < past.t)) {
+        break;
+      }
+      if (clock.isFuture(at) || past !== undefined && clock.isBefore(at, past)) continue;
+      if (past === undefined && clock.isPast(at)) past = at;
+      else concurrent ??= [at, past ?? clock.now];
+      if (candidates.length === 0 || candidates.at(-1) !== value) candidates.push(value);
+    }
+    if (past === undefined && !candidates.includes(this.#initial)) candidates.push(this.#initial);
+    return candidates.length === 1 ? candidates[0]! : clock.unordered(...concurrent!, candidates);
+  }
+
+  /** For a value that only grows: the least that it can be before the current line. */
+  get least(): T {
+    const clock = this.#clock;
+    const changes = this.#changes;
+    if (!this.#hasSeveralNodes) {
+      if (this.#last !== undefined && clock.isPast(this.#last.at)) return this.#last.value;
+      return this.#after(countWhile(changes, ({ at }) => clock.isPast(at)));
+    }
+    let count = countWhile(changes, ({ at }) => at.reached + clock.error < clock.now.t);
+    while (count < changes.length && clock.isPast(changes[count]!.at)) count++;
+    return this.#after(count);
+  }
+
+  /** For a value that only grows: the most that it can be before the current line. */
+  get most(): T {
+    let count = this.#changes.length;
+    while (count > 0 && this.#clock.isFuture(this.#changes[count - 1]!.at)) count--;
+    return this.#after(count);
+  }
+
+  /** The value in the order of processing, with the current line. Changes build on this value. */
+  get latest(): T {
+    return this.#upTo(this.#clock.now.index);
+  }
+
+  /** The value in the order of processing, without the current line. */
+  get preceding(): T {
+    return this.#upTo(this.#clock.now.index - 1);
+  }
+
+  #upTo(index: number): T {
+    if (this.#last !== undefined && this.#last.at.index <= index) return this.#last.value;
+    return this.#after(countWhile(this.#changes, ({ at }) => at.index <= index));
+  }
+
+  #after(count: number): T {
+    return count === 0 ? this.#initial : this.#changes[count - 1]!.value;
+  }
+
+  /** Drops the changes that were certainly overwritten before the horizon. */
+  #trim(): void {
+    const [clock, changes] = [this.#clock, this.#changes];
+    const last = changes[countWhile(changes, ({ at }) => at.reached < clock.horizon) - 1];
+    if (last !== undefined) {
+      this.#changes = changes.slice(changes.findIndex(({ at }) => !clock.isBefore(at, last.at)));
+      this.#hasSeveralNodes &&= this.#changes.some(({ at }) => at.node !== last.at.node);
+    }
+    this.#trimAt = 2 * this.#changes.length + 4;
+  }
+}

@@ -1,0 +1,281 @@
+/**
+ * The log as a tree. A recovery, an election, a backtrack, a restore and a clone each start a branch
+ * at an existing record. "Annulled", "undone" and "belongs to another volume" all mean: not an
+ * ancestor. LSNs increase along every path from the root.
+ *
+ * @module
+ */
+import type { Lsn } from "../../model/basics.ts";
+import type { EventOf } from "../../traces/mod.ts";
+import { countWhile } from "./sorted.ts";
+import type { Moment } from "./time.ts";
+import { type Known, type Truth, Unknown } from "./truth.ts";
+
+/** A place in the tree: a record, or an LSN whose record the trace does not list. */
+export interface Position {
+  /** The branch that the LSN was written on. */
+  readonly branch: Branch;
+  /** The LSN; 0 stands before the first record. */
+  readonly lsn: Lsn;
+}
+
+/** A record that a `write` line lists. */
+export interface LogRecord extends Position {
+  /** The line that wrote the record. */
+  readonly write: EventOf<"write">;
+  /** When the record was written. */
+  readonly at: Moment;
+  /** The LSN of its nearest ancestor in the same protection group, or 0. */
+  readonly groupParent: Lsn;
+}
+
+/** The sequences of records that a branch indexes: of a page, of a group, commits, and by {@link valueKey}. */
+export type Index = "page" | "pg" | "commit" | "value";
+
+/** The key of the records that give a page one value, or that do not state its value. */
+export function valueKey(page: string, value: string | undefined): string {
+  return value === undefined ? page : `${page}\0${value}`;
+}
+
+/** Higher than every LSN. */
+export const NO_LIMIT: Lsn = 1n << 64n;
+
+/** The answer to a question about the time before the first line. */
+export const UNKNOWN_START: Unknown<never> = new Unknown(
+  "the trace starts in the middle of the log: state the start in `initial` lines",
+);
+
+/** The answer to a question about a record below the checkpoint. */
+export const PRUNED: Unknown<never> = new Unknown<never>(
+  "the record is too old and was pruned: raise `--retain`",
+);
+
+/** Is the position a listed record? */
+export function isRecord(position: Position): position is LogRecord {
+  return "write" in position;
+}
+
+/** Is `position` equal to `tip`, or one of its ancestors? */
+export function contains(tip: Position, position: Position): Truth {
+  if (position.lsn === 0n) return true;
+  if (position.lsn > tip.lsn) return false;
+  const { root } = position.branch;
+  if (tip.branch.root !== root) return tip.branch.root.unlisted ?? root.unlisted ?? false;
+  return tip.branch.ownerOf(position.lsn) === position.branch;
+}
+
+/** The LSN of the last common ancestor of two positions; 0 if there is none. */
+export function commonLsn(a: Position, b: Position): Lsn {
+  if (a.branch.root !== b.branch.root) return 0n;
+  while (a.branch !== b.branch) {
+    if (a.branch.depth >= b.branch.depth) a = a.branch.fork!;
+    else b = b.branch.fork!;
+  }
+  return a.lsn < b.lsn ? a.lsn : b.lsn;
+}
+
+const recordsUpTo = (list: readonly LogRecord[], lsn: Lsn) =>
+  countWhile(list, (record) => record.lsn <= lsn);
+
+/**
+ * A run of records without a fork. Its log is the ancestors of its fork, and then its own records.
+ *
+ * @internal
+ */
+export class Branch {
+  /** The branch that starts the tree. */
+  readonly root: Branch;
+  /** The number of branches between this one and the root. */
+  readonly depth: number;
+  /** The term or volume epoch of its writer, if a line states it. */
+  term: number | undefined;
+  /** The node that writes to it, if a line names it. */
+  writer: string | undefined;
+  /** Higher for a branch that superseded another; 0 if it was outdated from the start. */
+  rank = 0;
+  /** Without terms: every LSN up to this one belongs to an earlier branch. */
+  floor: Lsn;
+  /** Its own records are listed above this LSN only. */
+  checkpoint: Lsn;
+  /** Why records up to the checkpoint were never listed; `undefined` if all were. */
+  unlisted: Unknown<never> | undefined;
+  /** Its own LSNs are above this one. */
+  readonly #base: Lsn;
+  /** An ancestor that makes searches logarithmic (Myers, "An applicative random-access stack", 1983). */
+  readonly #jump: Branch;
+  #records: LogRecord[] = [];
+  readonly #indexes: { [I in Index]?: Map<string, LogRecord[]> } = {};
+  #inherited: Map<string, Known<LogRecord | undefined>> | undefined;
+  #pins: Set<Lsn> | undefined;
+
+  /** A branch after `fork`, or a root. */
+  constructor(
+    readonly fork: Position | undefined,
+    /** Whether a record is named by its term, too. */
+    readonly hasTerms: boolean,
+    /** Why its records are not listed, if they are not. */
+    unlisted?: Unknown<never>,
+  ) {
+    const parent = fork?.branch;
+    this.root = parent?.root ?? this;
+    this.depth = parent === undefined ? 0 : parent.depth + 1;
+    this.#base = fork?.lsn ?? -1n;
+    this.floor = fork?.lsn ?? 0n;
+    this.checkpoint = unlisted === undefined ? this.floor : NO_LIMIT;
+    this.unlisted = unlisted;
+    this.#jump = parent === undefined ? this : parent.#jumpOfChild();
+    parent?.pin(this.#base);
+  }
+
+  #jumpOfChild(): Branch {
+    const jump = this.#jump;
+    return this.depth - jump.depth === jump.depth - jump.#jump.depth ? jump.#jump : this;
+  }
+
+  /** Has no record been written to it? */
+  get isEmpty(): boolean {
+    return this.#records.length === 0 &&
+      (this.checkpoint <= (this.fork?.lsn ?? 0n) || this.unlisted !== undefined);
+  }
+
+  /** The last position of its log. */
+  get end(): Position {
+    return this.at(NO_LIMIT);
+  }
+
+  /** The branch of its log that an LSN lies on. */
+  ownerOf(lsn: Lsn): Branch {
+    let branch = this as Branch;
+    while (branch.#base >= lsn) {
+      branch = branch.#jump.#base >= lsn ? branch.#jump : branch.fork!.branch;
+    }
+    return branch;
+  }
+
+  /** The last position of its log at or below an LSN. Nothing lies before LSN 0. */
+  at(lsn: Lsn): Position {
+    if (lsn < 0n) return this.at(0n);
+    const branch = this.ownerOf(lsn);
+    if (lsn <= branch.checkpoint) return { branch, lsn };
+    return branch.#records[recordsUpTo(branch.#records, lsn) - 1] ??
+      (branch.checkpoint > branch.#base ? { branch, lsn: branch.checkpoint } : branch.fork!);
+  }
+
+  /** Appends a record, whose LSN must be above the end. */
+  append(record: LogRecord): void {
+    const { page, pg, commit } = record.write;
+    this.#records.push(record);
+    this.#addTo("pg", pg, record);
+    if (page !== undefined) this.#addTo("page", page, record);
+    if (commit) this.#addTo("commit", "", record);
+    if (this.#indexes.value !== undefined) this.#addByValue(record);
+  }
+
+  #addByValue(record: LogRecord): void {
+    const { page, value } = record.write;
+    if (page !== undefined) this.#addTo("value", valueKey(page, value), record);
+  }
+
+  /** The first record of its log above an LSN that has a key in an index and is not pruned. */
+  first(index: Index, key: string, after: Lsn): LogRecord | undefined {
+    for (const { branch, lsn } of this.#pieces(after, NO_LIMIT)) {
+      // Few traces have reads without an LSN, so the index of values is built on first use.
+      if (index === "value" && branch.#indexes.value === undefined) {
+        branch.#indexes.value = new Map();
+        for (const record of branch.#records) branch.#addByValue(record);
+      }
+      const list = branch.#indexes[index]?.get(key) ?? [];
+      const record = list[recordsUpTo(list, after)];
+      if (record !== undefined && record.lsn <= lsn) return record;
+    }
+    return undefined;
+  }
+
+  #addTo(index: Index, key: string, record: LogRecord): void {
+    const lists = this.#indexes[index] ??= new Map();
+    if (lists.get(key)?.push(record) === undefined) lists.set(key, [record]);
+  }
+
+  /** The last record of a page or a group, or the last commit record, in its log up to an LSN. */
+  last(index: Index, key: string, upto: Lsn): Known<LogRecord | undefined> {
+    const branch = this.ownerOf(upto);
+    const own = branch.#lastOwn(index, key, upto);
+    if (own !== undefined || branch.fork === undefined) return own;
+    const name = `${index} ${key}`;
+    let found: Known<LogRecord | undefined>;
+    for (let child = branch; child.fork !== undefined && !found; child = child.fork.branch) {
+      if (child.#inherited?.has(name)) {
+        found = child.#inherited.get(name);
+        break;
+      }
+      found = child.fork.branch.#lastOwn(index, key, child.fork.lsn);
+    }
+    (branch.#inherited ??= new Map()).set(name, found);
+    return found;
+  }
+
+  #lastOwn(index: Index, key: string, upto: Lsn): Known<LogRecord | undefined> {
+    if (upto === 0n) return undefined;
+    if (upto < this.checkpoint && !this.#pins?.has(upto)) return this.unlisted ?? PRUNED;
+    const list = this.#indexes[index]?.get(key);
+    return list?.[recordsUpTo(list, upto) - 1] ?? this.unlisted;
+  }
+
+  /**
+   * The first listed record of its log above `after` and up to `upto` that passes a test.
+   *
+   * @param pg Only the records of this group.
+   */
+  find(
+    after: Lsn,
+    upto: Lsn,
+    test: (record: LogRecord) => boolean,
+    pg?: string,
+  ): LogRecord | undefined {
+    for (const { branch, lsn } of this.#pieces(after, upto)) {
+      const list = pg === undefined ? branch.#records : branch.#indexes.pg?.get(pg) ?? [];
+      const first = recordsUpTo(list, after > branch.checkpoint ? after : branch.checkpoint);
+      for (let i = first; i < list.length && list[i]!.lsn <= lsn; i++) {
+        if (test(list[i]!)) return list[i];
+      }
+    }
+    return undefined;
+  }
+
+  /** Why some records of its log above `after` and up to `upto` are not listed, if that is so. */
+  gap(after: Lsn, upto: Lsn): Unknown<never> | undefined {
+    for (const { branch } of this.#pieces(after, upto)) {
+      const { checkpoint, unlisted } = branch;
+      if (checkpoint > after && checkpoint > branch.#base) return unlisted ?? PRUNED;
+    }
+    return undefined;
+  }
+
+  /** The branches of a range of its log, oldest first, each with the LSN at which the range leaves it. */
+  #pieces(after: Lsn, upto: Lsn): Position[] {
+    const pieces: Position[] = [];
+    let piece: Position | undefined = { branch: this.ownerOf(upto), lsn: upto };
+    for (; piece !== undefined && piece.lsn > after; piece = piece.branch.fork) pieces.push(piece);
+    return pieces.reverse();
+  }
+
+  /** Keeps the pages as of one of its own LSNs available when the records around it are pruned. */
+  pin(lsn: Lsn): void {
+    if (lsn >= this.checkpoint) (this.#pins ??= new Set()).add(lsn);
+  }
+
+  /** Advances the checkpoint. Of older records it keeps only the page versions at pinned LSNs. */
+  prune(checkpoint: Lsn): void {
+    this.pin(checkpoint);
+    delete this.#indexes.value;
+    const pins = [...this.#pins!].sort((a, b) => a < b ? -1 : 1);
+    const isKept = ({ lsn }: LogRecord, i: number, list: LogRecord[]) =>
+      lsn > checkpoint ||
+      pins[countWhile(pins, (pin) => pin < lsn)]! < (list[i + 1]?.lsn ?? NO_LIMIT);
+    for (const lists of Object.values(this.#indexes)) {
+      for (const [key, list] of lists) if (list.length > 1) lists.set(key, list.filter(isKept));
+    }
+    this.#records = this.#records.slice(recordsUpTo(this.#records, checkpoint));
+    this.checkpoint = checkpoint;
+  }
+}

@@ -1,0 +1,100 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import fc from "fast-check";
+import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "./record_set.ts";
+import { orderedMoment } from "./time.ts";
+import { Branch, commonLsn, contains, type LogRecord } from "./tree.ts";
+import { Unknown } from "./truth.ts";
+
+/** A random tree, and the path from the root to each of its records as a plain list. */
+const trees = fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.nat(2)), { minLength: 1, maxLength: 40 })
+  .map((steps) => {
+    const paths = new Map<LogRecord, LogRecord[]>();
+    for (const [choice, step, page] of steps) {
+      const records = [...paths.keys()];
+      const parent = step === 0 ? records[choice % records.length] : records.at(-1);
+      const lsn = (parent?.lsn ?? 0n) + BigInt(1 + step % 2);
+      const branch = parent && parent.branch.end === parent
+        ? parent.branch
+        : new Branch(parent, true);
+      const write = { kind: "write", lsn, pg: "p", prev: 0n, page: `${page}` } as const;
+      const record = {
+        branch,
+        lsn,
+        write,
+        at: orderedMoment(0, 0),
+        groupParent: parent?.lsn ?? 0n,
+      };
+      branch.append(record);
+      paths.set(record, [...paths.get(parent!) ?? [], record]);
+    }
+    return paths;
+  });
+
+const seed = 2017;
+
+describe("the tree", () => {
+  it("knows the ancestors of a record, and the last change of a page among them", () => {
+    fc.assert(
+      fc.property(trees, (paths) => {
+        for (const [tip, path] of paths) {
+          for (const [other, otherPath] of paths) {
+            assertEquals(contains(tip, other), path.includes(other));
+            assertEquals(commonLsn(tip, other), path.findLast((r) => otherPath.includes(r))!.lsn);
+          }
+          const version = path.findLast(({ write }) => write.page === "1");
+          assertEquals(tip.branch.last("page", "1", tip.lsn) === version, true);
+          const visited: LogRecord[] = [];
+          tip.branch.find(2n, tip.lsn, (record) => visited.push(record) < 0);
+          assertEquals(
+            visited.map(({ lsn }) => lsn),
+            path.flatMap(({ lsn }) => lsn > 2n ? lsn : []),
+          );
+        }
+      }),
+      { seed },
+    );
+  });
+
+  it("is right or unknown after pruning, and right about the last record of each branch", () => {
+    fc.assert(
+      fc.property(trees, fc.nat(), (paths, choice) => {
+        const records = [...paths.keys()];
+        for (const { branch, lsn } of records.slice(0, choice % records.length)) branch.prune(lsn);
+        for (const [{ branch, lsn }, path] of paths) {
+          const found = branch.last("page", "1", lsn);
+          if (found instanceof Unknown && lsn < branch.checkpoint) continue;
+          assertEquals(found === path.findLast(({ write }) => write.page === "1"), true);
+        }
+      }),
+      { seed },
+    );
+  });
+});
+
+describe("a set of records", () => {
+  it("has exactly the records and the prefixes that were added", () => {
+    fc.assert(
+      fc.property(trees, fc.array(fc.tuple(fc.nat(), fc.nat(4))), (paths, steps) => {
+        const records = [...paths.keys()];
+        let set: RecordSet;
+        let plain: LogRecord[] = [];
+        for (const [choice, step] of steps) {
+          const record = records[choice % records.length]!;
+          if (step === 0) {
+            [set, plain] = [withPrefix(set, record), [...plain, ...paths.get(record)!]];
+          } else if (step < 4) [set, plain] = [withRecord(set, record), [...plain, record]];
+          else {[set, plain] = [
+              truncated(set, record.lsn, 99n),
+              plain.filter((r) => r.lsn <= record.lsn),
+            ];}
+          assertEquals(
+            records.map((r) => !!runWith(set, r)),
+            records.map((r) => plain.includes(r)),
+          );
+        }
+      }),
+      { seed, numRuns: 300 },
+    );
+  });
+});

@@ -1,0 +1,61 @@
+import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { undeclared } from "./recording.ts";
+import {
+  all,
+  and,
+  derive,
+  each,
+  type Finding,
+  given,
+  isFalse,
+  not,
+  or,
+  some,
+  Unknown,
+  unless,
+  when,
+} from "./truth.ts";
+import { Violation } from "./violation.ts";
+
+const [unknown, missing, violated] = [new Unknown("?"), undeclared("`store`"), new Violation("no")];
+
+/** One letter for each kind of finding. */
+function letter(finding: Finding): string {
+  if (finding instanceof Unknown) return finding.isUndeclared ? "m" : "?";
+  return finding === undefined ? "-" : isFalse(finding) ? "F" : "T";
+}
+
+const TRUTHS = [true, false, unknown, missing];
+const table = (connect: (a: typeof TRUTHS[0], b: typeof TRUTHS[0]) => Finding) =>
+  TRUTHS.map((a) => TRUTHS.map((b) => letter(connect(a, b))).join("")).join(" ");
+
+describe("three-valued logic", () => {
+  it("has Kleene's connectives, and keeps the reason that is most worth acting on", () => {
+    assertEquals(table((a, b) => and(a, b)), "TF?m FFFF ?F?m mFmm");
+    assertEquals(table((a, b) => or(a, b)), "TTTT TF?m T??? Tm?m");
+    assertEquals(TRUTHS.map(not).map(letter).join(""), "FT?m");
+  });
+
+  it("tells an empty conjunction from a check that was never triggered", () => {
+    assertEquals([all([], () => false), some([], () => true)], [true, false]);
+    assertEquals(each([1, 2], () => undefined), undefined);
+    assertStrictEquals(each([unknown, violated, true], (finding) => finding), violated);
+  });
+
+  it("weighs a violation by its premise and by its excuse", () => {
+    assertEquals(table((premise, finding) => when(premise, () => finding)), "TF?m ---- T??m Tm?m");
+    assertEquals(table((excuse, finding) => unless(() => excuse, finding)), "T--- TF?m T??m T??m");
+  });
+
+  it("decides on an unknown value if all its candidates agree", () => {
+    const value = new Unknown("?", [2, 3]);
+    assertEquals([1, 2, 3].map((limit) => letter(given(value, (n) => n > limit))), ["T", "?", "F"]);
+    assertEquals(derive(value, (n) => n > 1), true);
+    assertStrictEquals(given(missing, () => true), missing);
+  });
+
+  it("does not let an unknown pass for a number", () => {
+    assertThrows(() => (unknown as unknown as number) >= 1, TypeError, "given()");
+  });
+});

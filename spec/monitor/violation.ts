@@ -1,0 +1,101 @@
+/**
+ * How a violation is told: one sentence, the facts that are given, and what follows from them.
+ *
+ * @module
+ */
+import type { Lsn } from "../../model/basics.ts";
+import { hexOf } from "../../traces/mod.ts";
+
+/** Why an event violates an invariant. */
+export class Violation {
+  /** Makes a violation. The `violation` template is the usual way to get one. */
+  constructor(
+    /** What is wrong, in one sentence with names and numbers. */
+    readonly why: string,
+    /** The facts of the trace that the argument uses. */
+    readonly given: readonly string[] = [],
+    /** What follows from those facts, step by step. */
+    readonly so: readonly string[] = [],
+    /** The field of the event to blame. */
+    readonly field?: string,
+    /** The argument without its names and numbers: equal for violations of the same kind. */
+    readonly reason: string = "",
+  ) {}
+
+  /** The same violation with its LSNs written in decimal, or in two hexadecimal halves. */
+  printed(isHex: boolean): Violation {
+    const print = (text: string) => printLsns(text, isHex);
+    const { why, given, so, field, reason } = this;
+    return new Violation(print(why), given.map(print), so.map(print), field, reason);
+  }
+}
+
+/** Marks an LSN in a text until the notation of the trace is known. */
+const MARK = "\u2063";
+
+/** Writes the LSNs that {@link text} has marked. */
+export function printLsns(marked: string, isHex: boolean): string {
+  return marked.replace(
+    /\u2063(\d+)/g,
+    (_, lsn) => isHex && lsn !== "0" ? hexOf(BigInt(lsn)) : lsn,
+  );
+}
+
+/**
+ * A value in a sentence: a `bigint` is an LSN, a position reads `LSN 5 of term 2`, `false` is nothing.
+ *
+ * @internal
+ */
+export type TextValue = string | number | Lsn | false | undefined | {
+  readonly lsn: Lsn;
+  readonly branch: { readonly term: number | undefined; readonly hasTerms: boolean };
+};
+
+function textOf(value: TextValue): string {
+  if (typeof value === "bigint") return `${MARK}${value}`;
+  if (typeof value !== "object") return value === false || value === undefined ? "" : `${value}`;
+  const { term, hasTerms } = value.branch;
+  const hasTerm = hasTerms && term !== undefined && value.lsn > 0n;
+  return `LSN ${MARK}${value.lsn}${hasTerm ? ` of term ${term}` : ""}`;
+}
+
+/** A template for a part of a sentence that contains LSNs or positions. */
+export function text(parts: TemplateStringsArray, ...values: readonly TextValue[]): string {
+  return String.raw({ raw: parts }, ...values.map(textOf));
+}
+
+/**
+ * A template for a violation. The first line says what is wrong, each `given:` line states a fact,
+ * and each `so:` line a consequence. Other lines continue the line above; empty ones are left out.
+ *
+ * @param field The field of the event to blame.
+ */
+export function violation(
+  field?: string,
+): (parts: TemplateStringsArray, ...values: readonly TextValue[]) => Violation {
+  return (parts, ...values) => {
+    const [why, ...lines] = text(parts, ...values).trim().split(/\n\s*(?=given:|so:)/)
+      .map((line) => line.replace(/\s*\n\s*/g, " "));
+    const marked = (mark: string) =>
+      lines.flatMap((line) => line.startsWith(mark) && line.slice(mark.length).trim() || []);
+    return new Violation(why!, marked("given:"), marked("so:"), field, parts.join("_"));
+  };
+}
+
+const MAX_LISTED = 16;
+
+/** `a1, a2 and b1`, or `none`. A long list is abbreviated. */
+export function listNames(names: readonly string[]): string {
+  const last = names.length > MAX_LISTED ? `${names.length - MAX_LISTED + 1} more` : names.at(-1);
+  const others = names.slice(0, Math.min(names.length, MAX_LISTED) - 1);
+  return last === undefined
+    ? "none"
+    : others.length === 0
+    ? last
+    : `${others.join(", ")} and ${last}`;
+}
+
+/** `only a1 and b1`, or `no segment`. */
+export function onlySegments(names: readonly string[]): string {
+  return names.length === 0 ? "no segment" : `only ${listNames(names)}`;
+}

@@ -1,0 +1,216 @@
+/**
+ * The volumes of a trace. Each line is assigned to a volume, and the record that it is about to a
+ * position in the tree.
+ *
+ * @module
+ */
+import { type Lsn, maxLsn } from "../../model/basics.ts";
+import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import { Naming, type NamingContext, termOf, type Written } from "./naming.ts";
+import type { Recording } from "./recording.ts";
+import type { Clock, Moment } from "./time.ts";
+import type { Branch, Position } from "./tree.ts";
+
+/** An event, and its place in time and in the tree. */
+export interface Line {
+  readonly event: TraceEvent;
+  readonly at: Moment;
+  /** The volume that the event belongs to; for a clone or a restore, its source. */
+  readonly volume: Naming;
+  /**
+   * The last position at or below the LSN that the event is about: the record, the point that is
+   * announced or read at, the SCN, or the fork of a new branch.
+   */
+  readonly position: Position | undefined;
+  /** The branch of the writer that recorded the event, or the branch that the event starts. */
+  readonly writer: Branch;
+  /** For a `write`: what it did to the tree. */
+  readonly written?: Written;
+  /** For a `clone` or a `restore`: the new volume. */
+  readonly created?: Naming;
+}
+
+/** The field with the LSN that an event is about. */
+function subjectOf(
+  event: TraceEvent,
+): "lsn" | "scl" | "upto" | "at" | "scn" | "from" | "actual" | "" {
+  switch (event.kind) {
+    case "ship":
+    case "receive":
+    case "store":
+    case "gossip":
+    case "coalesce":
+    case "scl":
+    case "pgcl":
+    case "vcl":
+    case "vdl":
+    case "pgmrpl":
+    case "replica-vdl":
+    case "apply":
+    case "cache":
+    case "page":
+    case "initial":
+      return "lsn";
+    case "ack":
+      return event.scl > event.lsn ? "scl" : "lsn";
+    case "baseline":
+    case "stage":
+    case "collect":
+      return "upto";
+    case "read":
+    case "read-view":
+    case "clone":
+    case "restore":
+    case "snapshot":
+    case "rewindable":
+      return "at";
+    case "commit-acked":
+    case "commit-noted":
+      return "scn";
+    case "recovery":
+      return "from";
+    case "backtrack":
+      return "actual";
+    default:
+      return "";
+  }
+}
+
+const lsnIn = (event: TraceEvent, field: string) =>
+  (event as unknown as Record<string, Lsn | undefined>)[field];
+
+/** The kinds of events that change the tree or its names. */
+export const TREE_KINDS: ReadonlySet<string> = new Set([
+  ...["write", "recovery", "backtrack", "clone", "restore", "snapshot", "delete-volume"],
+  ...["open", "group", "initial"],
+]);
+
+/** The kinds that a writer records about its own log, so that `by` tells their term. */
+const WRITER_KINDS: ReadonlySet<string> = new Set(["ack", "pgcl", "vcl", "vdl", "commit-acked"]);
+
+/** The volumes of a trace, by name. Events without `volume` belong to the one named `""`. */
+export class Volumes implements NamingContext {
+  rank = 0;
+  /** Whether some volume is recorded from a known state on. */
+  hasKnownStart = false;
+  readonly #byName = new Map<string, Naming>();
+  /** The last `snapshot` line of each name. */
+  readonly #snapshots = new Map<string, Line>();
+
+  constructor(readonly recording: Recording, readonly clock: Clock) {}
+
+  /** The volumes that exist. */
+  all(): Naming[] {
+    return [...new Set(this.#byName.values())];
+  }
+
+  /** The volume with this name, if a line has named it and none has deleted it. */
+  find(name: string): Naming | undefined {
+    return this.#byName.get(name);
+  }
+
+  /** The volume with this name; one that no line has named yet has an unknown past. */
+  named(name: string): Naming {
+    return this.#byName.get(name) ?? this.#byName.set(name, new Naming(name, this)).get(name)!;
+  }
+
+  #volumeOf(event: TraceEvent): Naming {
+    if (event.kind === "clone" || event.kind === "restore") {
+      const snapshot = this.#snapshotOf(event);
+      if (snapshot !== undefined && snapshot.volume.name !== "") return snapshot.volume;
+      // The lines of the source need not name it while it is the only volume.
+      const unnamed = this.find("");
+      const isUnnamed = !this.#byName.has(event.of) && unnamed !== undefined &&
+        (unnamed.highest > 0n || unnamed.start !== undefined);
+      if (isUnnamed) this.#byName.set(event.of, unnamed);
+      return this.named(event.of);
+    }
+    const name = event.kind === "delete-volume" ? event.name : event.kind === "usage" && event.of;
+    return name && this.find(name) || this.named(event.volume ?? "");
+  }
+
+  /** The snapshot that an event restores. A snapshot outlives its volume, and the volume's name. */
+  #snapshotOf(event: TraceEvent): Line | undefined {
+    if (event.kind !== "restore" || event.snapshot === undefined) return undefined;
+    const [snapshot, source] = [this.#snapshots.get(event.snapshot), this.find(event.of)];
+    const isMeant = !source || source === snapshot?.volume || snapshot?.volume.name === event.of;
+    return isMeant ? snapshot : undefined;
+  }
+
+  /** Does the event need a record, a branch or a volume that no line has made yet? */
+  lacksCause(event: TraceEvent): boolean {
+    const name = event.kind === "clone" || event.kind === "restore" ? undefined : event.volume;
+    const volume = name === undefined ? this.#volumeOf(event) : this.find(name);
+    const { recording } = this;
+    if (volume === undefined) return recording.declares("clone") || recording.declares("restore");
+    if (!recording.isComplete("write")) return false;
+    if (event.kind === "commit-acked" && !volume.commits.has(event.txn)) return true;
+    const hasForkLines = recording.declares("backtrack") || recording.declares("recovery");
+    if (event.kind === "write" && hasForkLines && volume.startsBranch(event)) return true;
+    const [lsn, term] = event.kind === "write"
+      ? [event.vprev ?? event.prev, event.pterm]
+      : [lsnIn(event, subjectOf(event)), termOf(event)];
+    return lsn !== undefined && lsn > 0n && !volume.isWritten(lsn, term);
+  }
+
+  /**
+   * Places the event of the current moment, and applies it to the tree.
+   *
+   * @throws {Ambiguity} If it does not say which record it means.
+   */
+  place(event: TraceEvent): Line {
+    const at = this.clock.now;
+    if (event.kind === "trace" || event.kind === "declares") this.#byName.clear();
+    const volume = this.#volumeOf(event);
+    if (event.kind === "write") {
+      const written = volume.write(event);
+      const { record } = written;
+      this.hasKnownStart ||= volume.start !== undefined;
+      return { event, at, volume, position: record, writer: record.branch, written };
+    }
+    if (event.kind === "initial" && event.seg === undefined && event.page === undefined) {
+      volume.startAt(event.lsn);
+      this.hasKnownStart = true;
+    }
+    const position = this.positionOf(event, volume);
+    if (position && !this.recording.isComplete("write")) {
+      volume.highest = maxLsn(volume.highest, position.lsn);
+    }
+    const line = { event, at, volume, position, writer: this.#apply(event, volume, position!) };
+    if (event.kind === "snapshot") this.#snapshots.set(event.name, line);
+    if (event.kind !== "clone" && event.kind !== "restore") return line;
+    const created = new Naming(event.as, this, volume, position);
+    this.#byName.set(event.as, created);
+    return { ...line, created };
+  }
+
+  /** Applies an event to the tree, and returns the branch of its writer. */
+  #apply(event: TraceEvent, volume: Naming, position: Position): Branch {
+    if (event.kind === "recovery") return volume.recover(event, position);
+    if (event.kind === "backtrack") return volume.rewind(position);
+    if (event.kind === "open" && event.role === "writer") return volume.openWriter(event);
+    if (event.kind === "group") volume.groups.add(event.pg);
+    if (event.kind === "delete-volume") this.#byName.delete(event.name);
+    return volume.writerOf(event);
+  }
+
+  /**
+   * The position that an event is about.
+   *
+   * @throws {Ambiguity} If its LSN fits several records.
+   */
+  positionOf(event: TraceEvent, volume: Naming): Position | undefined {
+    const field = subjectOf(event);
+    if (field === "") return undefined;
+    const lsn = lsnIn(event, field);
+    const snapshot = this.#snapshotOf(event);
+    if (snapshot && lsnIn(snapshot.event, "at") === lsn) return snapshot.position;
+    const commit = field === "scn"
+      ? volume.commits.get((event as EventOf<"commit-acked">).txn)
+      : undefined;
+    if (lsn === undefined || commit?.lsn === lsn && event.term === undefined) return commit;
+    const { by, kind } = event;
+    const writer = by !== undefined && WRITER_KINDS.has(kind) ? volume.branchOf(by) : undefined;
+    return volume.resolve(lsn, termOf(event) ?? writer?.term, field);
+  }
+}
