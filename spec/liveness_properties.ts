@@ -7,6 +7,7 @@ import { type Fairness, type Move, strongEach, weak, weakEach } from "../checker
 import {
   type ActionLabel,
   type Bounds,
+  FIRST_EPOCH,
   type Lsn,
   NO_LSN,
   type PgId,
@@ -15,14 +16,15 @@ import {
   type TxnId,
 } from "../model/basics.ts";
 import { segmentLocations } from "../model/mod.ts";
-import type { View } from "./view.ts";
+import { all, and, type Facts, given, some, type Truth } from "./monitor/mod.ts";
+import { NO_LIMIT } from "./monitor/tree.ts";
 
 /** A temporal property: `from` leads to `goal` or, without `from`, eventually always `goal`. */
 export interface EventualGoal {
   /** The goal in words, for reports. */
   readonly of: string;
-  readonly from?: (view: View) => boolean;
-  readonly goal: (view: View) => boolean;
+  readonly from?: (facts: Facts) => Truth;
+  readonly goal: (facts: Facts) => Truth;
 }
 
 /** What must eventually happen, in every behaviour that is fair. */
@@ -35,7 +37,7 @@ export interface LivenessRequirement {
   readonly statement: string;
   /** Paper and section. */
   readonly source: string;
-  /** The scopes in which it must be put to the test. */
+  /** The scopes in which it must be triggered. */
   readonly scopes: readonly string[];
   /** Names of the mutants that it must catch, in their scopes. */
   readonly catches: readonly string[];
@@ -135,17 +137,18 @@ const durableCommitIsAcknowledgedEventually: LivenessRequirement = {
   goals: ({ workload }) =>
     committedTransactions(workload).map((txn) => ({
       of: `the acknowledgement of ${txn}`,
-      from: (view) => isCommitDurable(view, txn),
-      goal: (view) => view.commits.isAcked(txn),
+      from: (facts) => isCommitDurable(facts, txn),
+      goal: ({ transactions }) => transactions.answerTo(txn) !== undefined,
     })),
   assumes: () => "acknowledgements arrive (weak fairness)",
   fairness: () => acksArriveFairly,
 };
 
 /** Is the mini-transaction of a commit durable, with every lower record? */
-function isCommitDurable(view: View, txn: TxnId): boolean {
-  const scn = view.commits.scnOf(txn);
-  return scn !== undefined && scn <= (view.durableCpl() ?? NO_LSN);
+function isCommitDurable({ log, durability }: Facts, txn: TxnId): boolean {
+  const commit = log.commitRecordOf(txn);
+  const cpl = commit?.branch.find(commit.lsn - 1n, NO_LIMIT, ({ write }) => write.cpl === true);
+  return cpl !== undefined && durability.firstNotDurable(cpl) === undefined;
 }
 
 /** The purpose of the write path. Any deadlock on that path violates it. */
@@ -163,7 +166,7 @@ const noClientWaitsForEver: LivenessRequirement = {
   ],
   goals: () => [{
     of: "an answer to every client",
-    goal: (view) => view.commits.open.size === 0,
+    goal: ({ transactions }) => given(transactions.waiting(), ({ length }) => length === 0),
   }],
   assumes: (bounds) =>
     hasFaults(bounds)
@@ -187,23 +190,27 @@ const endpointsFindTheirInstances: LivenessRequirement = {
     cluster === undefined ? [] : [
       {
         of: "an endpoint that finds the writer",
-        goal: (view) => doEndpointsLeadTo(view, "writer"),
+        goal: (facts) => doEndpointsLeadTo(facts, "writer"),
       },
-      { of: "an endpoint that finds readers", goal: (view) => doEndpointsLeadTo(view, "reader") },
+      { of: "an endpoint that finds readers", goal: (facts) => doEndpointsLeadTo(facts, "reader") },
     ],
   assumes: () => "an outdated endpoint is eventually updated",
   fairness: () => [weak("cluster.points.writer.endpoint"), weak("cluster.points.reader.endpoint")],
 };
 
 /** Do all endpoints of a role lead where they should? */
-function doEndpointsLeadTo(
-  { cluster, instances: { writer } }: View,
-  wanted: "writer" | "reader",
-): boolean {
+function doEndpointsLeadTo({ endpoints, instances }: Facts, wanted: "writer" | "reader"): Truth {
+  const hasReplicas = [...instances.names()].some((name) => instances.roleOf(name) === "replica");
   const isRight = (name: string) =>
-    wanted === "writer" ? name === writer : name !== writer || cluster.replicas.size === 0;
-  return [...cluster.endpoints.values()].filter(({ role }) => role === wanted)
-    .every(({ instances }) => instances.every(isRight));
+    wanted === "writer" ? name === instances.writer() : name !== instances.writer() || !hasReplicas;
+  return all(
+    endpoints.names(),
+    (name) =>
+      given(
+        endpoints.routeOf(name),
+        (route) => route?.role !== wanted || (route.instances ?? []).every(isRight),
+      ),
+  );
 }
 
 /** What the network loses costs nothing as long as one peer has it, and all below it. */
@@ -217,8 +224,10 @@ const holeIsClosedByGossip: LivenessRequirement = {
   goals: (bounds) =>
     recordsBySegment(bounds).map(({ segment, lsn, pg }) => ({
       of: `record ${lsn} on ${segment}`,
-      from: (view) => isCoveredByPeerScl(view, segment, pg, lsn),
-      goal: (view) => view.segment(segment).holds(lsn),
+      from: (facts) => isCoveredByPeerScl(facts, segment, pg, lsn),
+      goal: (facts) =>
+        given(facts.log.record(lsn), (record) =>
+          record !== undefined && facts.disk(segment).holds(record)),
     })),
   assumes: (bounds) =>
     hasFaults(bounds)
@@ -229,9 +238,18 @@ const holeIsClosedByGossip: LivenessRequirement = {
   fairness: gossipArrives,
 };
 
-function isCoveredByPeerScl(view: View, segment: SegmentId, pg: PgId, lsn: Lsn): boolean {
-  const members = view.config.group(pg)?.members ?? [];
-  return members.some((peer) => peer.segment !== segment && view.segment(peer.segment).scl >= lsn);
+function isCoveredByPeerScl(facts: Facts, segment: SegmentId, pg: PgId, lsn: Lsn): Truth {
+  const covers = (peer: SegmentId) =>
+    peer !== segment && given(facts.scl(peer).recorded(), (scl) => (scl?.lsn ?? NO_LSN) >= lsn);
+  return given(facts.groups.get(pg), ({ segments }) => some(segments, covers));
+}
+
+function isComplete(facts: Facts, segment: SegmentId, pg: PgId): Truth {
+  return given(
+    facts.log.lastOfGroup(pg, facts.line.writer.end),
+    (last) =>
+      given(facts.scl(segment).recorded(), (scl) => (scl?.lsn ?? NO_LSN) === (last?.lsn ?? NO_LSN)),
+  );
 }
 
 /** A segment that lags for ever can serve no read, and its SCL is of no use to a recovery. */
@@ -247,7 +265,7 @@ const copyIsCompleteEventually: LivenessRequirement = {
   goals: (bounds) =>
     segmentLocations(bounds).map(({ segment, pg }) => ({
       of: `the end of the log on ${segment}`,
-      goal: (view) => view.segment(segment).scl === (view.log.chain(pg)?.end ?? NO_LSN),
+      goal: (facts) => isComplete(facts, segment, pg),
     })),
   assumes: (bounds) =>
     "writers allocate when they can, " +
@@ -279,8 +297,8 @@ export const writesGoOnWhileMembersChange: LivenessRequirement = {
   goals: ({ workload, membership }) =>
     membership === undefined ? [] : committedTransactions(workload).map((txn) => ({
       of: `the acknowledgement of ${txn}`,
-      from: (view) => view.commits.scnOf(txn) !== undefined,
-      goal: (view) => view.commits.isAcked(txn),
+      from: ({ log }) => log.commitRecordOf(txn) !== undefined,
+      goal: ({ transactions }) => transactions.answerTo(txn) !== undefined,
     })),
   assumes: () =>
     "records and acknowledgements arrive (weak fairness), a transition that " +
@@ -301,8 +319,8 @@ const pageIsReadEventually: LivenessRequirement = {
   goals: ({ reads }) =>
     reads === undefined ? [] : [{
       of: "the pages of a read view",
-      from: (view) => view.readViews.instances.length > 0,
-      goal: (view) => view.readViews.instances.length === 0,
+      from: hasOpenReadView,
+      goal: (facts) => !hasOpenReadView(facts),
     }],
   assumes: (bounds) =>
     "the instance reads, asks and closes its view when it can, each record arrives, " +
@@ -319,6 +337,11 @@ const pageIsReadEventually: LivenessRequirement = {
   ],
 };
 
+function hasOpenReadView({ views }: Facts): boolean {
+  return [...views.instances()]
+    .some((instance) => views.eachBelow(instance, NO_LIMIT, () => false) === false);
+}
+
 /** The copies that are down need not come back: enough of them are up at any time. */
 const recoveryEnds: LivenessRequirement = {
   id: "recovery-ends",
@@ -333,8 +356,9 @@ const recoveryEnds: LivenessRequirement = {
   goals: ({ recovery }) =>
     recovery === undefined ? [] : [{
       of: "a volume that is open",
-      from: (view) => view.points.epoch("volume") > view.recoveries.vepoch,
-      goal: (view) => view.recoveries.vepoch > 0 && view.recoveries.isOpen,
+      from: (facts) =>
+        given(facts.epochs().current(), (epoch) => epoch > (facts.line.writer.term ?? FIRST_EPOCH)),
+      goal: ({ line }) => line.writer.fork !== undefined,
     }],
   assumes: (bounds) =>
     "a recovery takes each step that it can, and restarts after each of finitely many crashes; " +
@@ -347,7 +371,7 @@ const recoveryEnds: LivenessRequirement = {
 /** A trace is held to the same promise at its `end`. */
 const uncommittedChangesAreUndoneEventually: LivenessRequirement = {
   id: "uncommitted-changes-are-undone-at-last",
-  code: "U1",
+  code: "U1c",
   statement: "Every uncommitted transaction that a recovery finds is eventually rolled back.",
   source: "S17 §4.3, S18 §2.4",
   scopes: ["undo-alone"],
@@ -355,12 +379,18 @@ const uncommittedChangesAreUndoneEventually: LivenessRequirement = {
   goals: ({ recovery, workload }) =>
     recovery === undefined || workload.flat().every(({ txn }) => txn === undefined) ? [] : [{
       of: "the rollback of unfinished transactions",
-      from: (view) => view.transactions.firstToRollBack() !== undefined,
-      goal: (view) => view.transactions.firstToRollBack() === undefined,
+      from: hasRollbackToDo,
+      goal: (facts) => !hasRollbackToDo(facts),
     }],
   assumes: () => "the writer after a recovery undoes when it can",
   fairness: () => [weak("newWriter.undoes")],
 };
+
+/** A recovery that has crashed leaves the rollback to the next one. */
+function hasRollbackToDo({ changes, availability }: Facts): boolean {
+  const hasOrphans = given(changes.orphans(), ({ length }) => length > 0);
+  return and(hasOrphans, availability.isWriterUp()) === true;
+}
 
 export const livenessRequirements: readonly LivenessRequirement[] = [
   writesGoOnWhileMembersChange,

@@ -1,16 +1,10 @@
 /**
- * What must be true of what can be seen: the view of a volume, and the invariants over it.
+ * What must be true of a store: the invariants, and the monitor that checks them on a trace.
  *
  * @module
  */
 
-export { applyEvent } from "./apply.ts";
-export type { Invariant, InvariantStatement } from "./invariant.ts";
-export { invariants } from "./invariants.ts";
-export { lsnText, withLsnsAsWritten } from "./lsn_text.ts";
+export { allInvariants, invariants, invariantsFor } from "./invariants.ts";
+export * from "./monitor/mod.ts";
 export type { Mutant } from "./mutant.ts";
-export { nameRecords } from "./recovery/record_names.ts";
 export type { ObservableSystem } from "./observable_system.ts";
-export { type LineOrders, ORDERS_NOT_TRIED, ordersOf } from "./reordering/linearizations.ts";
-export { type FirstViolation, TraceChecker, type Verdict } from "./trace_checker.ts";
-export { View } from "./view.ts";

@@ -28,9 +28,10 @@ import {
   type VolumeId,
 } from "../model/basics.ts";
 import { groupOf, layoutOf, type Scopes, type StorageSystem } from "../model/mod.ts";
-import type { Epochs, EventKind, TraceEvent } from "../traces/mod.ts";
+import { type Epochs, type EventKind, type TraceEvent, VERSION } from "../traces/mod.ts";
 import { type Mutant, withMutant } from "./mutant.ts";
-import type { ViewSource } from "./view_parts.ts";
+import type { Facts } from "./monitor/mod.ts";
+import { StateFacts, type Summary } from "./monitor/state_facts.ts";
 
 /** A system that shows its steps as events, and its states as views. */
 export interface ObservableSystem extends System {
@@ -38,17 +39,39 @@ export interface ObservableSystem extends System {
   readonly size: string;
   /** The kinds of events that its steps can show. */
   readonly eventKinds: readonly EventKind[];
-  /** What is true before its first step. */
+  /** The profile of its traces. Default: `aurora`. */
+  readonly profile?: "aurora" | "neighbours";
+  /** The lines that follow `declares` in its traces. Default: one empty volume. */
   readonly header?: readonly TraceEvent[];
   /** The events of a step, in the order in which they become true. */
   eventsOf(step: Transition): TraceEvent[];
-  /** The volumes that its events name, where there are several. */
-  readonly volumes?: readonly VolumeId[];
-  /**
-   * The view of a state, where there are several volumes that of one of them, or of none. A part is
-   * read from the state only when somebody asks for it.
-   */
-  viewSource(state: GlobalState, volume?: VolumeId): ViewSource;
+  /** The events that describe a state. Each part reads the state only when it is asked for. */
+  summary(state: GlobalState): Summary;
+}
+
+/** The lines that a trace of a system begins with. */
+export function headerOf(system: ObservableSystem): TraceEvent[] {
+  const { name, eventKinds, profile = "aurora", header = [{ kind: "initial", lsn: NO_LSN }] } =
+    system;
+  return [
+    {
+      kind: "trace",
+      version: VERSION,
+      clock: "order",
+      system: `the model, scope ${name}`,
+      profile,
+    },
+    { kind: "declares", kinds: eventKinds },
+    ...header,
+  ];
+}
+
+/** Gives the facts about a volume in a state of a system. Only the facts given last are valid. */
+export function stateFactsOf(
+  system: ObservableSystem,
+): (state: GlobalState, volume?: VolumeId) => Facts {
+  const facts = new StateFacts(headerOf(system));
+  return (state, volume) => facts.of(system.summary(state), volume);
 }
 
 /** The kinds of systems: each has its own machines and its own refinement mapping. */

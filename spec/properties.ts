@@ -13,51 +13,21 @@ import {
   type Properties,
   type PropertyResults,
 } from "../checker/mod.ts";
-import type { VolumeId } from "../model/basics.ts";
-import type { EventKind, TraceEvent } from "../traces/mod.ts";
-import { applyEvent } from "./apply.ts";
-import { BACKTRACK_EVENT_KINDS } from "./backtrack/refinement.ts";
-import { BACKUP_EVENT_KINDS } from "./backup/refinement.ts";
-import { CLONE_EVENT_KINDS } from "./clones/refinement.ts";
-import { applyCloneEvent } from "./clones/view.ts";
-import { GROWTH_EVENT_KINDS } from "./growth/refinement.ts";
-import { type Finding, type Invariant, needsAreMet } from "./invariant.ts";
-import { invariants } from "./invariants.ts";
-import { LIFECYCLE_EVENT_KINDS } from "./lifecycle/refinement.ts";
-import { NEIGHBOUR_EVENT_KINDS } from "./neighbours/refinement.ts";
-import type { ObservableSystem } from "./observable_system.ts";
-import { STORAGE_EVENT_KINDS } from "./refinement.ts";
-import { View } from "./view.ts";
+import type { TraceEvent } from "../traces/mod.ts";
+import type { Check } from "./monitor/invariant.ts";
+import { each, type Finding, type Invariant, isFalse, Unknown } from "./monitor/mod.ts";
+import { StateFacts } from "./monitor/state_facts.ts";
+import { headerOf, type ObservableSystem } from "./observable_system.ts";
 import type { Witness } from "./witness.ts";
 
-/** What the systems of each kind can show. */
-const EVENT_KINDS_BY_SYSTEM = [
-  STORAGE_EVENT_KINDS,
-  BACKUP_EVENT_KINDS,
-  BACKTRACK_EVENT_KINDS,
-  CLONE_EVENT_KINDS,
-  LIFECYCLE_EVENT_KINDS,
-  GROWTH_EVENT_KINDS,
-  NEIGHBOUR_EVENT_KINDS,
-];
-
-/** The invariants that a step of the model can put to the test: some system shows what they need. */
-export const checkableInvariants: readonly Invariant[] = invariants.filter(({ needs }) =>
-  EVENT_KINDS_BY_SYSTEM.some((shown) => needsAreMet(needs, shown))
-);
-
-// The invariants of the spec, asked of every step of the model. The same invariants judge recorded traces:
-// here the view is what the model shows, and the events are what the step shows.
-
 /** The part of an invariant that a search needs. */
-export type CheckedInvariant =
-  & Pick<Invariant, "code" | "on" | "check">
-  & Partial<Pick<Invariant, "needs">>;
+export type CheckedInvariant = Pick<Invariant, "code" | "statement" | "checks">;
 
 /** One invariant about one event of a step, by its index. Asked of the state before the step. */
 interface InvariantCheck {
   readonly invariant: number;
-  readonly ask: (before: GlobalState) => Finding;
+  /** Whether the event triggers the invariant, or why it violates it. */
+  readonly ask: (before: GlobalState) => boolean | string;
 }
 
 /** One witness, likewise. */
@@ -76,10 +46,7 @@ interface StepChecks {
 
 type InvariantResults = Pick<PropertyResults, "checks" | "violation">;
 
-/**
- * Asks invariants and witnesses of a system of the model. As of a trace, an invariant is asked only if what
- * it needs can be seen.
- */
+/** The invariants and witnesses of a system of the model, as properties for the model checker. */
 export function modelProperties(
   system: ObservableSystem,
   checked: readonly CheckedInvariant[],
@@ -90,7 +57,7 @@ export function modelProperties(
     questionsAbout(system.eventsOf(transition))
   );
   const atEnd = questionsAbout([{ kind: "end" }]);
-  const judge = (
+  const evaluate = (
     questions: StepChecks,
     before: GlobalState,
     isSought: IsWitnessSought,
@@ -109,8 +76,8 @@ export function modelProperties(
     always: checked.map(({ code }) => code),
     sometimes: witnesses.map(({ id }) => id),
     onTransition: (transition, isSought, isAsked) =>
-      judge(questionsOf(transition), transition.before, isSought, isAsked),
-    onTerminalState: (state, isAsked) => judge(atEnd, state, () => true, isAsked),
+      evaluate(questionsOf(transition), transition.before, isSought, isAsked),
+    onTerminalState: (state, isAsked) => evaluate(atEnd, state, () => true, isAsked),
   };
 }
 
@@ -123,8 +90,8 @@ function runInvariantChecks(
   const checks = new Array<number>(checked).fill(0);
   for (const { invariant: property, ask } of questions) {
     const finding = ask(before);
-    if (typeof finding !== "number") return { checks, violation: { property, why: finding.why } };
-    checks[property]! += finding;
+    if (typeof finding === "string") return { checks, violation: { property, why: finding } };
+    if (finding) checks[property]!++;
   }
   return { checks };
 }
@@ -138,28 +105,28 @@ function stepChecksFor(
   checked: readonly CheckedInvariant[],
   witnesses: readonly Witness[],
 ): (events: readonly TraceEvent[]) => StepChecks {
-  const asked = indexByKind(checked, ({ needs = [] }) => needsAreMet(needs, system.eventKinds));
-  const sought = indexByKind(witnesses);
+  const facts = new StateFacts(headerOf(system));
   const known = new Map<string, StepChecks>();
   const questionsAbout = (events: readonly TraceEvent[]): StepChecks => {
-    const viewAt = (before: GlobalState, at: number) =>
-      viewAfterEvents(system, before, events[at]!.volume, events.slice(0, at));
-    const about = events.flatMap((event, at) =>
-      (asked.get(event.kind) ?? []).map(([invariant, { check }]) => ({
-        invariant,
-        ask: memoizeRule((before) => check(viewAt(before, at), event)),
-      }))
-    );
-    return {
-      checked: about,
-      verdict: memoizeRule((before) => runInvariantChecks(about, checked.length, before)),
-      witnesses: events.flatMap((event, at) =>
-        (sought.get(event.kind) ?? []).map(([witness, { seen }]) => ({
-          witness,
-          ask: memoizeRule((before) => seen(viewAt(before, at), event)),
-        }))
-      ),
-    };
+    const asked: InvariantCheck[] = [];
+    const sought: WitnessCheck[] = [];
+    events.forEach((event, i) => {
+      const upToEvent = events.slice(0, i + 1);
+      const factsIn = (before: GlobalState) => facts.at(system.summary(before), upToEvent);
+      checked.forEach((one, invariant) => {
+        const check = (one.checks as Record<string, Check | undefined>)[event.kind];
+        if (check === undefined) return;
+        const findingIn = (before: GlobalState) => each(factsIn(before), (at) => check(at, event));
+        asked.push({ invariant, ask: memoizeRule((before) => outcomeOf(one, findingIn(before))) });
+      });
+      witnesses.forEach(({ on, seen }, witness) => {
+        const isSeen = (before: GlobalState) =>
+          factsIn(before).some((at) => seen(at, event) === true);
+        if (on === event.kind) sought.push({ witness, ask: memoizeRule(isSeen) });
+      });
+    });
+    const verdict = memoizeRule((before) => runInvariantChecks(asked, checked.length, before));
+    return { checked: asked, witnesses: sought, verdict };
   };
   return (events) => {
     const key = keyOf(events);
@@ -169,34 +136,11 @@ function stepChecksFor(
   };
 }
 
-/** The view of a volume after some events, with the state that all volumes share. */
-export function viewAfterEvents(
-  system: ObservableSystem,
-  before: GlobalState,
-  volume: VolumeId | undefined,
-  events: readonly TraceEvent[],
-): View {
-  const source = system.viewSource(before, volume);
-  const isShared = volume !== undefined && system.viewSource(before).volumes !== undefined;
-  const volumes = () => viewAfterEvents(system, before, undefined, events).volumes;
-  const view = new View(isShared ? { ...source, volumes } : source);
-  for (const event of events) {
-    if (system.volumes === undefined || event.volume === volume) applyEvent(view, event);
-    else if (view.clones !== undefined) applyCloneEvent(view.clones, event);
+/** A state of the model determines every fact whose events the system declares. */
+function outcomeOf({ code, statement }: CheckedInvariant, finding: Finding): boolean | string {
+  if (isFalse(finding)) return finding ? finding.printed(false).why : statement;
+  if (finding instanceof Unknown && !finding.isUndeclared) {
+    throw new Error(`${code} is unknown on a step of the model: ${finding.unknown}`);
   }
-  return view;
-}
-
-function indexByKind<T extends { readonly on: EventKind | readonly EventKind[] }>(
-  listeners: readonly T[],
-  hears: (listener: T) => boolean = () => true,
-) {
-  const lists = new Map<string, [number, T][]>();
-  listeners.forEach((listener, index) => {
-    if (!hears(listener)) return;
-    for (const kind of [listener.on].flat()) {
-      lists.set(kind, [...lists.get(kind) ?? [], [index, listener]]);
-    }
-  });
-  return lists;
+  return finding === true;
 }

@@ -1,60 +1,37 @@
 /**
- * The storage of the model as an observer sees it: the view of a state, part by part, and the events
- * that a step shows, as a recorder would write them.
+ * The storage of the model as an observer sees it: the events of a step, as a recorder
+ * would write them.
  *
  * @module
  */
-import type { GlobalState } from "../checker/mod.ts";
 import {
   type Bounds,
   describeBounds,
-  faultsIn,
-  type FinishedRecovery,
   FIRST_EPOCH,
   type Lsn,
   NO_LSN,
-  pageOfRecord,
-  type SegmentId,
   type StorageMove,
-  storageScopes,
-  type WriterContext,
 } from "../model/basics.ts";
 import { groupOf, type StorageSystem, type VolumeContext } from "../model/mod.ts";
 import type { EventKind, TraceEvent } from "../traces/mod.ts";
-import {
-  clusterEvents,
-  clusterFacts,
-  firstOpenEvents,
-  instanceNameOf,
-  unreachableInstances,
-} from "./cluster/refinement.ts";
-import { NO_CLUSTER, NO_INSTANCE } from "./cluster/view.ts";
+import { clusterEvents, firstOpenEvents } from "./cluster/refinement.ts";
 import {
   changingGroup,
-  changingGroupFacts,
+  currentGroup,
+  discardEvents,
   epochEntryEvents,
-  markAckedRecords,
   membershipChangeEvents,
   writerNoticeEvents,
 } from "./membership/refinement.ts";
 import type { ObservableSystem, StorageStep, StorageTransition } from "./observable_system.ts";
-import type { ConfigFacts } from "./quorum/view.ts";
 import {
   cacheReadEvents,
   evictionEvents,
   readViewEvents,
-  readViewFacts,
   storageReadEvents,
 } from "./reads/refinement.ts";
 import { recoveryEvents, rollbackEvents } from "./recovery/events.ts";
-import { finishedRecoveries, isNewWriterDown, lastRecovery } from "./recovery/refinement.ts";
-import { NO_RECOVERY, Recoveries, type RecoveryFacts } from "./recovery/view.ts";
-import {
-  attachedReplicas,
-  crashedReplicas,
-  replicaEvents,
-  replicaFacts,
-} from "./replica/refinement.ts";
+import { replicaEvents } from "./replica/refinement.ts";
 import {
   baselineEvents,
   blockEvent,
@@ -62,136 +39,11 @@ import {
   gossipEvents,
   pipelineEvents,
   sclEvents,
-  segmentFacts,
   truncationEvents,
   volumeEpochEvent,
 } from "./segment/refinement.ts";
-import { UNSEEN_SEGMENT } from "./segment/view.ts";
-import type { ViewSource } from "./view_parts.ts";
-import type { RecordFacts } from "./writer/log.ts";
-import {
-  ackEvent,
-  ackFacts,
-  commitFacts,
-  currentLog,
-  exposedVdlBeforeCrash,
-  exposedVdlOfWriter,
-  isClosed,
-  isDeposed,
-  pointEvents,
-  pointFacts,
-  transactionFacts,
-  withPoints,
-  writeEvents,
-} from "./writer/refinement.ts";
-
-/** The view of a state. A part is read from the state only when somebody asks for it. */
-function storageViewSource(
-  system: StorageSystem,
-  seen: readonly EventKind[],
-  state: GlobalState,
-): ViewSource {
-  const { bounds } = system;
-  const isCopy = (id: SegmentId) => system.locations.some(({ segment }) => segment === id);
-  return {
-    config() {
-      const groups = groupFacts(state.local("volume").context);
-      const pg = changingGroup(system);
-      if (pg !== undefined && groups[pg] !== undefined) {
-        const changing = changingGroupFacts(system, state);
-        return {
-          ...changing,
-          groups: { ...groups, ...changing.groups },
-          lal: bounds.lal,
-          declared: seen,
-        };
-      }
-      return { groups, ...Object.keys(groups).length > 0 && { lal: bounds.lal }, declared: seen };
-    },
-    log() {
-      const after = lastRecovery(system, state);
-      const records = logRecordFacts(currentLog(system, state));
-      const pg = changingGroup(system);
-      return {
-        records: pg === undefined ? records : markAckedRecords(state, pg, records),
-        ...after && { annulled: after.ranges.at(-1)!.to },
-      };
-    },
-    points: () => pointFacts(system, state),
-    commits: () => commitFacts(system, state),
-    transactions: () => transactionFacts(system, state),
-    segment: (id) => isCopy(id) ? segmentFacts(system, state, id) : UNSEEN_SEGMENT,
-    acks: (id) => ackFacts(system, state, id),
-    recoveries() {
-      const over = finishedRecoveries(system, state);
-      return over.length === 0 ? NO_RECOVERY : {
-        ...recoveryFacts(over),
-        exposed: [
-          ...over.slice(0, -1).map(({ vdl }) => vdl),
-          state.part("newWriter", exposedVdlBeforeCrash),
-        ]
-          .reduce((a, b) => a > b ? a : b, state.part("writer", exposedVdlOfWriter)),
-      };
-    },
-    instances() {
-      const after = lastRecovery(system, state);
-      const first = instanceNameOf(system, state, "writer");
-      if (after !== undefined) {
-        const writer = instanceNameOf(system, state, "newWriter");
-        return { writer, former: writer === first ? [] : [first], vepoch: after.epoch };
-      }
-      const isOpen = bounds.recovery && !state.part("writer", isClosed);
-      if (!isOpen) return NO_INSTANCE;
-      return { writer: first, former: [], vepoch: FIRST_EPOCH, candidates: ["newWriter"] };
-    },
-    cluster: () =>
-      bounds.replicas && !bounds.cluster
-        ? { ...NO_CLUSTER, replicas: attachedReplicas(system, state) }
-        : clusterFacts(system, state),
-    replicas: () => replicaFacts(system, state),
-    readViews: () => readViewFacts(system, state),
-    faults() {
-      const { azs, copies } = "faults" in system.actors ? faultsIn(state) : { azs: {}, copies: {} };
-      const out = unreachableInstances(system, state);
-      const isWriterGone = !bounds.cluster && bounds.recovery?.writer === "dead" &&
-        state.part("writer", isDeposed);
-      const crashed = [
-        ...Object.keys(copies),
-        ...out.crashed,
-        ...isWriterGone ? ["writer"] : [],
-        ...crashedReplicas(system, state),
-        ...isNewWriterDown(system, state) ? ["newWriter"] : [],
-      ];
-      return { azs: Object.keys(azs), crashed, frozen: [], partitioned: out.cut };
-    },
-  };
-}
-
-/** A function of local states, which never change: each is asked about once. */
-function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
-  const known = new WeakMap<K, V>();
-  return (key) => {
-    if (!known.has(key)) known.set(key, compute(key));
-    return known.get(key)!;
-  };
-}
-
-const groupFacts = memoizeByIdentity(({ groups }: VolumeContext): ConfigFacts["groups"] =>
-  Object.fromEntries(Object.entries(groups).map(([pg, group]) => [pg, groupOf(group)]))
-);
-
-const logRecordFacts = memoizeByIdentity((log: WriterContext["log"]): readonly RecordFacts[] =>
-  log.map((record) => ({ ...record, page: pageOfRecord(record) }))
-);
-
-/** What recoveries did, one after the other: what one annulled stays with it. */
-const recoveryFacts = memoizeByIdentity((over: readonly FinishedRecovery[]): RecoveryFacts => {
-  const recoveries = new Recoveries(NO_RECOVERY);
-  for (const { epoch: vepoch, ranges, vdl } of over) {
-    recoveries.take({ vepoch, vdl, ...ranges.at(-1)! }, NO_LSN);
-  }
-  return { ...recoveries.facts(), isOpen: true };
-});
+import { storageSummary } from "./storage_summary.ts";
+import { ackEvent, pointEvents, withPoints, writeEvents } from "./writer/refinement.ts";
 
 /** A storage system, seen from outside. */
 export type ObservableStorage = StorageSystem & ObservableSystem;
@@ -215,7 +67,7 @@ export function observableStorage(system: StorageSystem): ObservableStorage {
     eventKinds,
     eventsOf: ({ move, before, after }) =>
       storageEvents(system, { move: move as StorageMove, before, after }),
-    viewSource: (state) => storageViewSource(system, eventKinds, state),
+    summary: (state) => storageSummary(system, state),
   };
 }
 
@@ -249,7 +101,7 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     "membership-epoch": membership,
     discard: membership,
     truncate: recovery,
-    recovery,
+    recovery: true,
     open: recovery ?? replicas,
     promote: cluster ?? replicas,
     endpoint: cluster,
@@ -272,11 +124,6 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
   } satisfies { readonly [Kind in EventKind]?: unknown };
   return Object.entries(isShown).flatMap(([kind, shown]) => shown ? [kind as EventKind] : []);
 }
-
-/** What the steps of all scopes can show. */
-export const STORAGE_EVENT_KINDS: readonly EventKind[] = [
-  ...new Set(Object.values(storageScopes).flatMap(({ bounds }) => storageEventKinds(bounds))),
-];
 
 // What a step of the model shows to the outside: the same events that a recorder would write.
 
@@ -311,7 +158,7 @@ function storageEvents(
     case "learn":
       return withPoints(step, writerNoticeEvents(step));
     case "discard":
-      return [{ kind: "discard", seg: label.segment }];
+      return discardEvents(step, label.segment);
     case "gossip":
       return [
         ...epochEntryEvents(step, label.segment),
@@ -368,9 +215,7 @@ function volumeCreationEvents(step: StorageStep, lal: Lsn): TraceEvent[] {
     events.push({ kind: "membership-epoch", pg: changing, mepoch: FIRST_EPOCH });
   }
   for (const [pg, placement] of Object.entries(groups)) {
-    const group = pg === changing
-      ? changingGroupFacts(system, after).groups[pg]!
-      : groupOf(placement);
+    const group = pg === changing ? currentGroup(system, after) : groupOf(placement);
     events.push({ kind: "group", pg, ...group });
     // Otherwise a trace would know of no reader but the replicas, until the writer announces a point.
     if (system.bounds.reads && system.bounds.replicas) {

@@ -15,7 +15,9 @@ export {
 } from "./coverage.ts";
 export { type LivenessRequirement, livenessRequirements } from "./liveness_properties.ts";
 export { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
-export { checkableInvariants, modelProperties } from "./properties.ts";
+export { allInvariants as checkableInvariants } from "./invariants.ts";
+export { headerOf } from "./observable_system.ts";
+export { modelProperties } from "./properties.ts";
 export {
   largeScopes,
   type RecordedRun,
@@ -28,7 +30,6 @@ export {
 } from "./scopes.ts";
 export { refutedClaims, witnesses, witnessesOf } from "./witnesses.ts";
 export {
-  headerOf,
   type LivenessFinding,
   type LivenessVerification,
   type PathStep,

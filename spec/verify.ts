@@ -21,20 +21,19 @@ import {
   type Simulation,
   walkPath,
 } from "../checker/mod.ts";
-import type { TraceEvent } from "../traces/mod.ts";
-import type { Invariant } from "./invariant.ts";
+import { print, type TraceEvent } from "../traces/mod.ts";
+import { invariantsFor } from "./invariants.ts";
+import { type FirstViolation, type Invariant, Monitor } from "./monitor/mod.ts";
 import {
   type EventualGoal,
   type LivenessRequirement,
   livenessRequirements,
 } from "./liveness_properties.ts";
 import type { Mutant } from "./mutant.ts";
-import type { ObservableSystem } from "./observable_system.ts";
+import { headerOf, type ObservableSystem, stateFactsOf } from "./observable_system.ts";
 import type { ObservableStorage } from "./refinement.ts";
-import { checkableInvariants, modelProperties } from "./properties.ts";
+import { modelProperties } from "./properties.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
-import { type FirstViolation, TraceChecker } from "./trace_checker.ts";
-import { View } from "./view.ts";
 import { witnessesOf } from "./witnesses.ts";
 
 /** What the results of all kinds of searches have in common. */
@@ -49,7 +48,7 @@ export interface ScopeRun {
 export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   /** A mutant to verify instead of the correct machines. */
   readonly mutant?: Mutant | undefined;
-  /** The invariants that are asked. Default: all that the model can put to the test. */
+  /** The invariants that are checked. Default: those of the scope's profile. */
   readonly invariants?: readonly Invariant[] | undefined;
   /** False: no symmetry reduction. Default: true. */
   readonly symmetry?: boolean;
@@ -69,9 +68,13 @@ export interface Verification extends ScopeRun {
 
 /** Explores a scope to the end, or to the first violation. */
 export function verify(scope: string, options: VerifyOptions = {}): Verification {
-  const { mutant, invariants = checkableInvariants, symmetry, instrument, ...explored } = options;
+  const { mutant, invariants, symmetry, instrument, ...explored } = options;
   const system = systemOfScope(scope, mutant, symmetry);
-  const properties = modelProperties(system, invariants, witnessesOf(scope));
+  const properties = modelProperties(
+    system,
+    invariants ?? invariantsFor(system),
+    witnessesOf(scope),
+  );
   const exploration = explore(instrument?.(system) ?? system, { ...explored, properties });
   const { violation } = exploration;
   return {
@@ -111,21 +114,12 @@ export function traceOfPath(
   ];
 }
 
-/** The lines that a trace of the model begins with. */
-export function headerOf({ name, eventKinds, header = [] }: ObservableSystem): TraceEvent[] {
-  return [
-    { kind: "trace", version: 1, clock: "order", system: `the model, scope ${name}` },
-    { kind: "declares", kinds: eventKinds },
-    ...header,
-  ];
-}
-
 // Random walks through one scope, with every invariant and every witness.
 
 export interface SimulateScopeOptions extends Omit<SimulateOptions, "properties"> {
   /** A mutant to walk through instead of the correct machines. */
   readonly mutant?: Mutant;
-  /** The invariants that are asked. Default: all that the model can put to the test. */
+  /** The invariants that are checked. Default: those of the scope's profile. */
   readonly invariants?: readonly Invariant[];
   /** False: states that differ only by names count as different. The walks stay the same. */
   readonly symmetry?: boolean;
@@ -139,9 +133,13 @@ export interface SimulationResult extends ScopeRun {
 
 /** Walks through a scope, up to the first violation or to a limit. */
 export function simulateScope(scope: string, options: SimulateScopeOptions = {}): SimulationResult {
-  const { mutant, invariants = checkableInvariants, symmetry, ...walked } = options;
+  const { mutant, invariants, symmetry, ...walked } = options;
   const system = systemOfScope(scope, mutant, symmetry);
-  const properties = modelProperties(system, invariants, witnessesOf(scope));
+  const properties = modelProperties(
+    system,
+    invariants ?? invariantsFor(system),
+    witnessesOf(scope),
+  );
   return {
     scope,
     size: system.size,
@@ -180,12 +178,12 @@ export function verifyPath(
   path: readonly string[],
   asked: readonly Invariant[],
 ): PathVerdict {
-  const checker = new TraceChecker(asked);
+  const monitor = new Monitor(asked);
   let line = 0;
   const take = (name: string, events: readonly TraceEvent[]): PathStep => {
     const before = line;
-    for (const event of events) checker.take(event, ++line);
-    return { name, events, broken: checker.violations.filter((found) => found.line > before) };
+    for (const event of events) monitor.take({ event, line: ++line, text: print(event) });
+    return { name, events, broken: monitor.violations.filter((found) => found.line > before) };
   };
   take("header", headerOf(system));
   const played = replay(system, path);
@@ -194,7 +192,8 @@ export function verifyPath(
   if (played.impossible === undefined && played.isTerminal()) {
     steps.push(take("end", [{ kind: "end" }]));
   }
-  return { replay: played, steps, violations: checker.violations, checks: checker.checks };
+  const checks = monitor.finish().reduce((sum, verdict) => sum + verdict.checks, 0);
+  return { replay: played, steps, violations: monitor.violations, checks };
 }
 
 // Liveness of one scope: what must eventually happen, judged over all fair behaviours.
@@ -263,8 +262,8 @@ function temporalProperty(
   system: ObservableSystem,
   { of, from, goal }: EventualGoal,
 ): LivenessProperty {
-  const seen = (is: (view: View) => boolean) =>
-    memoizeRule((state) => is(new View(system.viewSource(state))));
+  const factsIn = stateFactsOf(system);
+  const seen = (is: EventualGoal["goal"]) => memoizeRule((state) => is(factsIn(state)) === true);
   return from === undefined
     ? eventuallyAlways(of, seen(goal))
     : leadsTo(of, seen(from), seen(goal));

@@ -5,7 +5,7 @@
  * @module
  */
 import type { EventKind, EventOf, TraceEvent } from "../traces/mod.ts";
-import type { View } from "./view.ts";
+import type { Facts, Finding } from "./monitor/mod.ts";
 
 /** A plausible claim that is false. */
 export interface RefutedClaim {
@@ -22,7 +22,7 @@ export interface RefutedClaim {
   /** A shortest path from the first state to one that refutes it. */
   readonly path: readonly string[];
   /** Is the claim true in this state? */
-  holds(view: View): boolean;
+  holds(facts: Facts): Finding;
 }
 
 /** A situation that must be reachable: an exploration that never meets it proves little. */
@@ -35,14 +35,14 @@ export interface Witness {
   readonly scopes: readonly string[];
   /** The kind of event at which it comes about. */
   readonly on: EventKind;
-  /** Is this event the situation? `view` is all that was seen before it. */
-  seen(view: View, event: TraceEvent): boolean;
+  /** Is this event the situation? `facts` are as of the moment before it. */
+  seen(facts: Facts, event: TraceEvent): Finding;
 }
 
 /** A witness as it is written down: `seen` gets the event of the kind that `on` names. */
 export type WitnessDefinition = {
   [Kind in EventKind]: Omit<Witness, "on" | "seen"> & {
     readonly on: Kind;
-    seen(view: View, event: EventOf<Kind>): boolean;
+    seen(facts: Facts, event: EventOf<Kind>): Finding;
   };
 }[EventKind];

@@ -68,7 +68,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     number: 86,
     summary: "A backtrack leads to the very LSN that is asked for, amid a mini-transaction.",
     scope: "backtrack",
-    caughtBy: "B1",
+    caughtBy: "K2a",
     rule: "backtrack.choose",
     replacement: choosePoint((_, target) => target),
   },
@@ -77,7 +77,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     number: 87,
     summary: "A backtrack is begun whether or not the changes since then are kept.",
     scope: "backtrack-window",
-    caughtBy: "B2",
+    caughtBy: "B2a",
     rule: "history.isInWindow",
     replacement: ({ context, event }) => event.type === "pause" && event.target <= context.highest,
   },
@@ -95,7 +95,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     number: 89,
     summary: "After a backtrack LSNs go on from the point that it led to.",
     scope: "backtrack",
-    caughtBy: "B4",
+    caughtBy: "L1",
     rule: "history.append",
     replacement: assign(({ context, event }) => {
       if (event.type !== "write") return {};
@@ -110,7 +110,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     summary:
       "A segment that was away fetches records from a peer, and does not ask which are undone.",
     scope: "backtrack-absent",
-    caughtBy: "B1",
+    caughtBy: "P1a",
     rule: "copy.takeUndone",
     replacement: () => {},
   },
@@ -118,7 +118,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     name: "copy-that-missed-a-backtrack-serves",
     summary: "A segment answers reads though it missed a backtrack or lacks records.",
     scope: "backtrack-absent",
-    caughtBy: "B1",
+    caughtBy: "P1a",
     rule: "copy.mayServe",
     replacement: () => true,
   },
@@ -127,7 +127,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     number: 91,
     summary: "A replica keeps the pages that it had when the volume is rewound.",
     scope: "backtrack-replica",
-    caughtBy: "B1",
+    caughtBy: "P1a",
     rule: "cache.drop",
     replacement: () => {},
   },
@@ -137,7 +137,7 @@ export const backtrackMutants: readonly BacktrackMutant[] = [
     summary:
       "A segment only adds to the records that are undone, so that a backtrack forwards brings none back.",
     scope: "backtrack",
-    caughtBy: "B5",
+    caughtBy: "P1a",
     rule: "copy.hide",
     replacement: assign(({ context: { undone }, event }) =>
       event.type === "tell"

@@ -1,10 +1,16 @@
 /**
- * A model with backtracks as an observer sees it, and the events that its steps show.
+ * A model with backtracks as an observer sees it: the events of its steps, and summaries of its
+ * states.
  *
  * @module
  */
-import type { GlobalState, Transition } from "../../checker/mod.ts";
-import { type Lsn, NO_LSN, type PgId } from "../../model/basics.ts";
+import {
+  type GlobalState,
+  type LocalState,
+  memoizeByName,
+  type Transition,
+} from "../../checker/mod.ts";
+import { type Lsn, NO_LSN, type PgId, type TxnId } from "../../model/basics.ts";
 import {
   type BacktrackBounds,
   backtrackIn,
@@ -26,102 +32,80 @@ import {
   THREE_COPIES,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import { NO_BACKUPS } from "../backup/view.ts";
-import { NO_FAULTS } from "../faults/view.ts";
+import type { Summary } from "../monitor/state_facts.ts";
 import {
   groupEvents,
   pageAnswerOf,
   type SystemKind,
   threeCopyGroups,
-  withPagePredecessors,
 } from "../observable_system.ts";
-import { UNSEEN_SEGMENT } from "../segment/view.ts";
-import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
-import { NO_POINTS } from "../writer/view.ts";
-import type { RecordFacts } from "../writer/log.ts";
-import type { BranchFacts } from "./view.ts";
 
 /** The one group of the volume. */
 const ONLY_GROUP: PgId = "p0";
 
-/** The view of a state. */
-function backtrackViewSource({ bounds }: BacktrackSystem, state: GlobalState): ViewSource {
-  const history = () => historyIn(state);
-  const isCreated = () => !state.part("history", isNotCreated);
+/** The summary of a state. */
+function backtrackSummary({ bounds }: BacktrackSystem, state: GlobalState): Summary {
   return {
-    ...EMPTY_SOURCE,
-    config: () => ({
-      groups: isCreated() ? threeCopyGroups([ONLY_GROUP]) : {},
-      declared: BACKTRACK_EVENT_KINDS,
-    }),
-    log() {
-      const { lastBacktrack, log } = history();
-      const reachable = reachableRecordFacts(history());
-      const [records, undone] = [reachable.slice(0, log.length), reachable.slice(log.length)];
-      return { records, undone, ...lastBacktrack && { annulled: lastBacktrack.highest } };
+    history: () => state.part("history", historyWith(state.part("client", openTransaction))),
+    past: () =>
+      state.part("history", isNotCreated) ? [] : [
+        { kind: "backtrack-window", keeps: BigInt(bounds.window) },
+        rewindWindowEvent(historyIn(state)),
+      ],
+    blocks(seg) {
+      const upto = THREE_COPIES.includes(seg) ? copyIn(state, seg).collected : NO_LSN;
+      return upto > NO_LSN ? [{ kind: "collect", seg, upto }] : [];
     },
-    points() {
-      const { lastBacktrack } = history();
-      return { ...NO_POINTS, vcl: lastBacktrack?.to ?? NO_LSN, vdl: historyVdl(history()) };
-    },
-    commits: () => ({ open: {}, failed: [], acked: clientIn(state).committed }),
-    segment: (id) =>
-      THREE_COPIES.includes(id)
-        ? { ...UNSEEN_SEGMENT, collected: copyIn(state, id).collected }
-        : UNSEEN_SEGMENT,
-    faults: () => ({
-      ...NO_FAULTS,
-      frozen: THREE_COPIES.filter((segment) => !isPresent(state, segment)),
-    }),
-    backups: () => ({ ...NO_BACKUPS, start: history().lastBacktrack?.highest ?? NO_LSN }),
-    branches: () => ({
-      ...branchFacts(history()),
-      begun: openTransactions(clientIn(state)).filter((txn) => !history().cutOff.includes(txn)),
-      ...isCreated() && {
-        keeps: BigInt(bounds.window),
-        window: { earliest: BigInt(history().earliest), at: earliestPoint(history()) },
-      },
-    }),
+    faults: () =>
+      THREE_COPIES.filter((node) => !isPresent(state, node)).map((node) => ({
+        kind: "freeze",
+        node,
+      })),
   };
 }
+
+const openTransaction = ({ context }: LocalState) =>
+  openTransactions(context as ReturnType<typeof clientIn>)[0] ?? "";
 
 function isNotCreated(state: { matches(value: string): boolean }): boolean {
   return state.matches("absent");
 }
 
-function branchFacts(history: HistoryContext): BranchFacts {
-  const { undone, discarded, lastBacktrack, log, cutOff } = history;
-  const open = log.filter(({ txn }) => !log.some((one) => one.commit && one.txn === txn));
-  return {
-    ...lastBacktrack &&
-      {
-        lastBacktrack: {
-          direction: lastBacktrack.way,
-          to: lastBacktrack.to,
-          highest: lastBacktrack.highest,
-        },
-      },
-    ...undone && { undone: { from: undone.from, to: undone.to, isWhole: true } },
-    discarded,
-    settled: commitLsns(reachableRecords(history)),
-    open: [...new Set(open.map(({ txn }) => txn))],
-    begun: [],
-    cutOff,
-  };
-}
+/** The events that lead to a history while a transaction is open, or none is (`""`). */
+const historyWith = memoizeByName((open) => (state: LocalState): TraceEvent[] => {
+  if (isNotCreated(state)) return [];
+  const history = state.context as HistoryContext;
+  const begun = new Set<TxnId>([""]);
+  const begin = (txn: TxnId): TraceEvent[] =>
+    begun.has(txn) ? [] : (begun.add(txn), [{ kind: "begin", txn }]);
+  return [
+    ...groupEvents(threeCopyGroups([ONLY_GROUP])),
+    ...history.cutOff.flatMap(begin),
+    ...treeEvents(history).flatMap((event) =>
+      event.kind === "write" && event.txn ? [...begin(event.txn), event] : [event]
+    ),
+    ...begin(open),
+  ];
+});
 
-function commitLsns(records: HistoryContext["log"]): Lsn[] {
-  return records.filter(({ commit }) => commit).map(({ lsn }) => lsn);
-}
-
-/** The records of the branch, and behind them those that can be brought back. */
-function reachableRecordFacts(history: HistoryContext): RecordFacts[] {
-  return withPagePredecessors(reachableRecords(history)).map(
-    ({ lsn, prev, page, pprev, cpl, txn, commit }) => ({
-      ...{ lsn, pg: ONLY_GROUP, prev, cpl, page, pprev },
-      ...commit && { commits: txn },
-    }),
-  );
+/** The writes and backtracks of a history. One record stands for each range that is discarded. */
+function treeEvents(history: HistoryContext): TraceEvent[] {
+  const { discarded, lastBacktrack } = history;
+  const records = [...reachableRecords(history)];
+  const writesUpTo = (last: Lsn) =>
+    writeEvents(records.splice(0, records.filter(({ lsn }) => lsn <= last).length));
+  const events = discarded.flatMap(({ from, to }): TraceEvent[] => [
+    ...writesUpTo(from),
+    { kind: "write", lsn: to, pg: ONLY_GROUP, prev: from, page: "discarded", cpl: true },
+    { kind: "backtrack", actual: from },
+  ]);
+  if (lastBacktrack && lastBacktrack.highest !== discarded.at(-1)?.to) {
+    events.push(...writesUpTo(lastBacktrack.highest), {
+      kind: "backtrack",
+      actual: lastBacktrack.to,
+    });
+  }
+  return [...events, ...writeEvents(records)];
 }
 
 /** The kinds of events that its transitions can show. */
@@ -155,7 +139,10 @@ function backtrackEvents({ bounds }: BacktrackSystem, step: Transition): TraceEv
     case "begin":
       return openTransactions(clientIn(after)).map((txn) => ({ kind: "begin", txn }));
     case "write":
-      return writeEvents(before, after);
+      return [
+        ...writeEvents(historyIn(after).log.slice(historyIn(before).log.length)),
+        rewindWindowEvent(historyIn(after)),
+      ];
     case "shrink":
       return [rewindWindowEvent(historyIn(after))];
     case "reopen": {
@@ -199,19 +186,18 @@ function rewindWindowEvent(history: HistoryContext): TraceEvent {
   return { kind: "rewindable", earliest: BigInt(earliest), latest: BigInt(now), at };
 }
 
-function writeEvents(before: GlobalState, after: GlobalState): TraceEvent[] {
-  const [old, history] = [historyIn(before), historyIn(after)];
-  const fresh = history.log.slice(old.log.length);
+/** Whole mini-transactions, which are durable and acknowledged at once. */
+function writeEvents(fresh: HistoryContext["log"]): TraceEvent[] {
+  if (fresh.length === 0) return [];
   return [
     ...fresh.map(({ lsn, prev, page, cpl, txn, commit, time }): TraceEvent => ({
       ...{ kind: "write", lsn, pg: ONLY_GROUP, prev, page, txn },
       ...cpl && { cpl },
       ...commit && { commit, time: BigInt(time) },
     })),
-    { kind: "vdl", lsn: historyVdl(history) },
+    { kind: "vdl", lsn: fresh.at(-1)!.lsn },
     ...fresh.filter(({ commit }) => commit)
       .map(({ txn, lsn: scn }) => ({ kind: "commit-acked", txn, scn }) as const),
-    rewindWindowEvent(history),
   ];
 }
 
@@ -226,7 +212,7 @@ export const backtrackKind: SystemKind<BacktrackBounds, BacktrackMachines> = {
       size: describeBacktrackBounds(system.bounds),
       eventKinds: BACKTRACK_EVENT_KINDS,
       eventsOf: (step) => backtrackEvents(system, step),
-      viewSource: (state) => backtrackViewSource(system, state),
+      summary: (state) => backtrackSummary(system, state),
     };
   },
 };

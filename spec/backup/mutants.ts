@@ -37,7 +37,7 @@ export const backupMutants: readonly BackupMutant[] = [
     summary:
       "A segment collects its log whether or not the backup store has it, and stages what is left.",
     scope: "backup",
-    caughtBy: "T1",
+    caughtBy: "P1a",
     rule: "node.isStaged",
     replacement: () => true,
   },
@@ -54,7 +54,7 @@ export const backupMutants: readonly BackupMutant[] = [
     name: "restore-replays-past-its-end",
     summary: "A restore ends at the right LSN, but applies all of the staged log to its blocks.",
     scope: "backup",
-    caughtBy: "T1",
+    caughtBy: "P1a",
     rule: "database.replay",
     replacement: assign(({ event }) => {
       if (event.type !== "restore") return {};
@@ -67,7 +67,7 @@ export const backupMutants: readonly BackupMutant[] = [
     summary:
       "A restore ends before the first commit that is too late, whether or not it is at a CPL.",
     scope: "backup",
-    caughtBy: "T1",
+    caughtBy: "K2a",
     rule: "database.cut",
     replacement: cutAt(({ log }, wanted) => {
       const late = log.findIndex(({ commits, time }) =>
@@ -138,7 +138,7 @@ export const backupMutants: readonly BackupMutant[] = [
     name: "snapshot-dropped-with-the-retention",
     summary: "The blocks of a snapshot are dropped when its time is too old to be restored.",
     scope: "backup-retention",
-    caughtBy: "T4",
+    caughtBy: "P1a",
     rule: "archive.dropExpired",
     replacementFor: ({ retention }) =>
       assign(({ context, event }) => {
@@ -159,7 +159,7 @@ export const backupMutants: readonly BackupMutant[] = [
     name: "snapshot-moves-with-the-retention",
     summary: "A snapshot is a name for the oldest blocks that are kept.",
     scope: "backup-retention",
-    caughtBy: "T4",
+    caughtBy: "P1a",
     rule: "archive.keepSnapshot",
     replacement: assign(({ context: { base, snapshots }, event }) =>
       event.type === "takeSnapshot"

@@ -1,11 +1,18 @@
 /**
- * A model with backups and restores as an observer sees it, and the events that its steps show.
+ * A model with backups and restores as an observer sees it: the events of its steps, and summaries
+ * of its states.
  *
  * @module
  */
-import type { GlobalState, Transition } from "../../checker/mod.ts";
-import { type Lsn, NO_LSN, type VolumeId } from "../../model/basics.ts";
 import {
+  type GlobalState,
+  type LocalState,
+  memoizeRule,
+  type Transition,
+} from "../../checker/mod.ts";
+import { type Lsn, NO_LSN } from "../../model/basics.ts";
+import {
+  type ArchiveContext,
   archiveIn,
   type BackupBounds,
   type BackupMachines,
@@ -28,119 +35,54 @@ import {
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { groupEvents, type SystemKind, threeCopyGroups } from "../observable_system.ts";
-import { UNSEEN_SEGMENT } from "../segment/view.ts";
-import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
-import { NO_POINTS } from "../writer/view.ts";
-import {
-  Backups,
-  type BlockVersions,
-  type RestoredVolume,
-  type RestoreWindow,
-  Volumes,
-} from "./view.ts";
+import type { Summary } from "../monitor/state_facts.ts";
 
-/** The view of a state: of the source, or of a volume that was restored, of whose log nothing is seen. */
-function backupViewSource(system: BackupSystem, state: GlobalState, volume?: VolumeId): ViewSource {
-  const { bounds } = system;
-  if (volume !== undefined) {
-    return { ...EMPTY_SOURCE, config: () => ({ groups: {}, declared: BACKUP_EVENT_KINDS }) };
-  }
-  const source = () => databaseIn(state, SOURCE);
-  return {
-    ...EMPTY_SOURCE,
-    config: () => ({
-      groups: source() ? threeCopyGroups(bounds.groups) : {},
-      declared: BACKUP_EVENT_KINDS,
+const snapshotEvents = ({ context }: LocalState): TraceEvent[] =>
+  Object.entries((context as ArchiveContext).snapshots)
+    .map(([name, { at }]) => ({ kind: "snapshot", name, at }));
+
+/** The events that build the tree of a state. Nothing is written to a restored volume. */
+function historyOf(bounds: BackupBounds, state: GlobalState): TraceEvent[] {
+  const source = databaseIn(state, SOURCE);
+  if (source === undefined) return [];
+  return [
+    ...groupEvents(threeCopyGroups(bounds.groups)),
+    ...writeEvents(source.log),
+    ...state.part("archive", snapshotEvents),
+    ...restoredVolumeNames(bounds).flatMap((as) => {
+      const { at, restored } = databaseIn(state, as) ?? {};
+      return restored ? [restoreEvent(as, at!, restored.from)] : [];
     }),
-    log: () => ({ records: source()?.log ?? [] }),
-    points: () => ({ ...NO_POINTS, vdl: vdlOfSource(source()) }),
-    commits() {
-      const acked = commitsOf(source());
-      const lastAcked = acked.at(-1);
-      return {
-        open: {},
-        failed: [],
-        acked: acked.map(({ txn }) => txn),
-        ...lastAcked && { lastAcked },
-      };
-    },
-    segment: (id) =>
-      stagingSegments(bounds).has(id)
-        ? { ...UNSEEN_SEGMENT, ...nodeIn(state, id) }
-        : UNSEEN_SEGMENT,
-    backups: () => backupsOf(system, state).facts(),
-    volumes: () => volumesOf(system, state),
-  };
+  ];
 }
 
-/** The blocks of a volume that it was written to, as its log says. */
-function blocksWritten({ log }: DatabaseContext, at?: Lsn): BlockVersions {
-  return replayLog({}, log, at ?? log.at(-1)?.lsn ?? NO_LSN);
+/** Gives the summaries of the states of a system. */
+function summariesOf({ bounds }: BackupSystem): (state: GlobalState) => Summary {
+  const history = memoizeRule((state) => historyOf(bounds, state));
+  return (state) => ({
+    history: () => history(state),
+    blocks(seg) {
+      if (!stagingSegments(bounds).has(seg)) return [];
+      const { staged, collected } = nodeIn(state, seg);
+      const points = [{ kind: "stage", seg, upto: staged }, {
+        kind: "collect",
+        seg,
+        upto: collected,
+      }] as const;
+      return points.filter(({ upto }) => upto > NO_LSN);
+    },
+    past() {
+      const window = restoreWindow(state);
+      return window === undefined ? [] : [{ kind: "restorable", ...window }];
+    },
+  });
 }
 
 /** The times that are announced as restorable; undefined before the first ones are. */
-function restoreWindow(state: GlobalState): RestoreWindow | undefined {
+function restoreWindow(state: GlobalState): { earliest: bigint; latest: bigint } | undefined {
   const { earliest, latest } = archiveIn(state);
   if (earliest === undefined || latest === undefined) return undefined;
   return { earliest: BigInt(earliest), latest: BigInt(latest) };
-}
-
-function vdlOfSource(source: DatabaseContext | undefined): Lsn {
-  return source === undefined ? NO_LSN : databaseVdl(source);
-}
-
-function commitsOf(source: DatabaseContext | undefined) {
-  return (source?.log ?? []).flatMap(({ commits: txn, lsn: scn }) =>
-    txn === undefined ? [] : [{ txn, scn }]
-  );
-}
-
-/** What is seen of backups: what was written and staged, in this order, for no other matters. */
-function backupsOf({ bounds }: BackupSystem, state: GlobalState): Backups {
-  const backups = new Backups();
-  const source = databaseIn(state, SOURCE);
-  source?.log.forEach(({ time, commits, ...record }, nth) => {
-    const commit = commits !== undefined && { commit: true, time: BigInt(time) };
-    backups.write({ kind: "write", ...record, ...commit }, nth === 0);
-    backups.awaitStage(record.pg, record.lsn);
-  });
-  for (const [segment, pg] of stagingSegments(bounds)) {
-    backups.stage(pg, nodeIn(state, segment).staged);
-  }
-  for (const [name, { at }] of Object.entries(archiveIn(state).snapshots)) {
-    backups.takeSnapshot(name, at);
-  }
-  backups.restoredAt = restoredVolumeFacts(state, bounds)
-    .reduce((last, { since }) => since > last ? since : last, NO_LSN);
-  const window = restoreWindow(state);
-  if (window !== undefined) backups.announce(window);
-  return backups;
-}
-
-/** The volumes that were restored. */
-function restoredVolumeFacts(state: GlobalState, bounds: BackupBounds) {
-  return restoredVolumeNames(bounds).flatMap((name) => {
-    const { at, restored } = databaseIn(state, name) ?? {};
-    return at === undefined || restored === undefined ? [] : [{ name, at, ...restored }];
-  });
-}
-
-/** What must be in the volumes that were restored: what the source had. */
-function volumesOf({ bounds }: BackupSystem, state: GlobalState): Volumes {
-  const restored = restoredVolumeFacts(state, bounds).map((
-    { name, at, from },
-  ): [string, RestoredVolume<BlockVersions>] => [
-    name,
-    {
-      of: SOURCE,
-      ..."snapshot" in from && from,
-      at,
-      blocks: blocksWritten(databaseIn(state, SOURCE)!, at),
-      isWhole: at > NO_LSN,
-    },
-  ]);
-  const used = restored.length > 0 ? [SOURCE] : [];
-  return new Volumes({ restored: Object.fromEntries(restored), used });
 }
 
 /** The kinds of events that its transitions can show. */
@@ -165,7 +107,9 @@ function backupEvents(system: BackupSystem, { move, before, after }: Transition)
     case "create":
       return groupEvents(threeCopyGroups(system.bounds.groups));
     case "write":
-      return writeEvents(before, after);
+      return writeEvents(
+        databaseIn(after, SOURCE)!.log.slice(databaseIn(before, SOURCE)!.log.length),
+      );
     case "stage":
       return [{ kind: "stage", seg: label.segment, upto: nodeIn(after, label.segment).staged }];
     case "collect":
@@ -190,9 +134,9 @@ function backupEvents(system: BackupSystem, { move, before, after }: Transition)
   }
 }
 
-function writeEvents(before: GlobalState, after: GlobalState): TraceEvent[] {
-  const [old, now] = [databaseIn(before, SOURCE)!, databaseIn(after, SOURCE)!];
-  const fresh = now.log.slice(old.log.length);
+/** Whole mini-transactions, which are durable and acknowledged at once. */
+function writeEvents(fresh: DatabaseContext["log"]): TraceEvent[] {
+  if (fresh.length === 0) return [];
   const commits = fresh.flatMap(({ commits: txn, lsn }) => txn === undefined ? [] : [{ txn, lsn }]);
   return [
     ...fresh.map(({ lsn, pg, prev, page, cpl, commits: txn, time }): TraceEvent => ({
@@ -201,7 +145,7 @@ function writeEvents(before: GlobalState, after: GlobalState): TraceEvent[] {
       ...cpl && { cpl },
       ...txn !== undefined && { commit: true, time: BigInt(time) },
     })),
-    { kind: "vdl", lsn: databaseVdl(now) },
+    { kind: "vdl", lsn: fresh.at(-1)!.lsn },
     ...commits.map(({ txn, lsn: scn }) => ({ kind: "commit-acked", txn, scn }) as const),
   ];
 }
@@ -216,15 +160,19 @@ function restoreWindowEvents(before: GlobalState, after: GlobalState): TraceEven
 function restoreEvents(after: GlobalState, as: string, wanted: RestoreTarget): TraceEvent[] {
   const [source, restored] = [databaseIn(after, SOURCE)!, databaseIn(after, as)!];
   const { at } = restored;
-  const asked = "time" in wanted ? { time: BigInt(wanted.time) } : wanted;
-  const pages = Object.keys(blocksWritten(source));
+  const pages = Object.keys(replayLog({}, source.log, databaseVdl(source)));
   return [
-    { kind: "restore", of: SOURCE, as, at, ...asked },
+    restoreEvent(as, at, wanted),
     ...pages.flatMap((page) => [
       { ...readEvent(page, at, currentPages(restored)), volume: as },
       readEvent(page, databaseVdl(source), currentPages(source)),
     ]),
   ];
+}
+
+function restoreEvent(as: string, at: Lsn, wanted: RestoreTarget): TraceEvent {
+  const asked = "time" in wanted ? { time: BigInt(wanted.time) } : wanted;
+  return { kind: "restore", of: SOURCE, as, at, ...asked };
 }
 
 function readEvent(page: string, at: Lsn, blocks: PageVersions) {
@@ -241,9 +189,8 @@ export const backupKind: SystemKind<BackupBounds, BackupMachines> = {
       ...system,
       size: describeBackupBounds(system.bounds),
       eventKinds: BACKUP_EVENT_KINDS,
-      volumes: restoredVolumeNames(system.bounds),
       eventsOf: (step) => backupEvents(system, step),
-      viewSource: (state, volume) => backupViewSource(system, state, volume),
+      summary: summariesOf(system),
     };
   },
 };

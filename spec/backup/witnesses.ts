@@ -4,7 +4,13 @@
  * @module
  */
 import { NO_LSN } from "../../model/basics.ts";
+import { and, type Facts, given, not, some, type Truth } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+
+/** Is the whole log staged? In this model, all of it is durable and acknowledged. */
+function isAllStaged({ log, past }: Facts): Truth {
+  return given(log.tip(), (tip) => past.isBackedUp(tip));
+}
 
 export const backupWitnesses: readonly WitnessDefinition[] = [
   {
@@ -12,40 +18,38 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
     summary: "A volume is restored to a time, and leaves out what its source committed since.",
     scopes: ["backup", "backup-retention"],
     on: "restore",
-    seen: ({ backups }, event) =>
-      event.time !== undefined &&
-      backups.commitsAround(event.time).next !== undefined,
+    seen: ({ log, times }, { time }) =>
+      time !== undefined &&
+      given(log.tip(), (tip) =>
+        given(times.latestCommit(tip), (last) => !!last && last.write.time! > time)),
   },
   {
     id: "staging-behind-and-the-past-restorable",
     summary: "A latest restorable time is announced while a later commit is not staged yet.",
     scopes: ["backup", "backup-retention"],
     on: "restorable",
-    seen: ({ backups, points }) => {
-      const first = backups.firstUnstaged;
-      return first !== undefined && first.lsn <= points.vdl;
-    },
+    seen: (facts) => not(isAllStaged(facts)),
   },
   {
     id: "group-waits-for-another-to-be-staged",
     summary: "One group is fully staged while a lower record of another is not.",
     scopes: ["backup"],
     on: "restorable",
-    seen: (view) => {
-      const first = view.backups.firstUnstaged;
-      return first !== undefined && view.config.groups.some(({ pg, members }) => {
-        const end = view.log.chain(pg)?.end ?? NO_LSN;
-        return end > first.lsn &&
-          members.some(({ segment }) => view.segment(segment).staged >= end);
-      });
-    },
+    seen: ({ groups, log, past }) =>
+      given(
+        log.tip(),
+        (tip) =>
+          some(groups.names(), (pg) =>
+            given(log.lastOfGroup(pg, tip), (last) =>
+              !!last && and(past.isStaged(pg, last), not(past.isBackedUp(last))))),
+      ),
   },
   {
     id: "source-written-to-after-a-restore",
     summary: "The source goes on after a volume was restored from it.",
     scopes: ["backup", "backup-retention"],
     on: "write",
-    seen: ({ volumes }) => volumes.restored("r1") !== undefined,
+    seen: ({ catalog }) => given(catalog.volumeNamed("r1"), Boolean),
   },
   {
     id: "snapshot-outlives-the-retention",
@@ -53,41 +57,42 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
       "A volume is restored from a snapshot that is older than the earliest restorable time.",
     scopes: ["backup-retention"],
     on: "restore",
-    seen: ({ backups }, event) =>
-      event.snapshot !== undefined && event.at > NO_LSN &&
-      event.at < (backups.commitsAround(backups.earliest ?? 0n).last?.lsn ?? NO_LSN),
+    seen: ({ past }, { snapshot, at }) =>
+      snapshot !== undefined && at > NO_LSN &&
+      given(past.restorable(), (window) => given(window?.from, (from) => !!from && at < from.lsn)),
   },
   {
     id: "restored-to-the-only-restorable-time",
     summary: "A volume is restored as soon as the log of its first moment is staged.",
     scopes: ["backup"],
     on: "restore",
-    seen: ({ backups: { window } }, { time }) => time === 0n && window?.latest === time,
+    seen: ({ past }, { time }) =>
+      time === 0n && given(past.restorable(), (window) => window?.latest === time),
   },
   {
     id: "restored-to-the-end-of-a-longer-window",
     summary: "Several times are restorable, and a volume is restored to the latest of them.",
     scopes: ["backup"],
     on: "restore",
-    seen: ({ backups: { window } }, { time }) =>
-      time !== undefined && time === window?.latest && time > window.earliest!,
+    seen: ({ past }, { time }) =>
+      time !== undefined &&
+      given(past.restorable(), (window) => time === window?.latest && time > window.earliest!),
   },
   {
     id: "restored-over-a-whole-mini-transaction",
     summary: "A restore ends with the mini-transaction of several records that was written last.",
     scopes: ["backup"],
     on: "restore",
-    seen: ({ backups, points }, { at }) => at === points.vdl && backups.isCpl(at - 1n) === false,
+    seen: ({ log, promises }, { at }) =>
+      at > NO_LSN && at === promises.lastVdl?.lsn && not(log.isCpl(log.position(at - 1n))),
   },
   {
     id: "staged-log-collected-again",
     summary: "A segment collects its log, stages more, and collects that, too.",
     scopes: ["backup", "backup-retention"],
     on: "collect",
-    seen: (view, { seg, upto }) => {
-      const { collected } = view.segment(seg);
-      return collected > NO_LSN && upto > collected;
-    },
+    seen: (facts, { seg, upto }) =>
+      given(facts.blocks(seg).collected(), (point) => !!point && upto > point.lsn),
   },
 ];
 
@@ -100,6 +105,6 @@ export const refutedAboutBackups: readonly RefutedClaim[] = [
       "(S17 §3.3, User Guide, LatestRestorableTime).",
     scope: "backup",
     path: ["db.creates", "db.writes"],
-    holds: ({ backups, points }) => (backups.firstUnstaged?.lsn ?? points.vdl + 1n) > points.vdl,
+    holds: isAllStaged,
   },
 ];

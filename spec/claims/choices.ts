@@ -99,7 +99,7 @@ const CHOICES: Record<string, [sources: string, taken: Reading, other: Reading]>
   "c-14 How far does a replica lag?": [
     "S17: at most 20 ms; User Guide: much less than 100 ms",
     that("Any distance: what it shows is a state of the writer all the same.")
-      .holds("V4", "replica-narrow"),
+      .holds("P1", "replica-narrow"),
     that("By a fixed time.").bySource(false, "the sources give several"),
   ],
   "c-15 How large can a volume be?": [
@@ -152,7 +152,7 @@ const CHOICES: Record<string, [sources: string, taken: Reading, other: Reading]>
   ],
   "c-25 Can a volume go forward again after new writes?": [
     "the User Guide does not say",
-    that("Only along its present branch, and then it is as it was.").holds("B5", "backtrack"),
+    that("Only along its present branch, and then it is as it was.").holds("P1a", "backtrack"),
     that("Nothing that was undone ever goes out of reach.")
       .never("backtrack", "branch-begins-where-a-backtrack-led"),
   ],

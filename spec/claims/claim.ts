@@ -6,15 +6,14 @@
  */
 import type { EventKind, EventOf } from "../../traces/mod.ts";
 import type { Figures } from "../comparison/compare.ts";
-import type { Violation } from "../invariant.ts";
-import type { View } from "../view.ts";
+import type { Facts, Finding } from "../monitor/mod.ts";
 import type { Witness } from "../witness.ts";
 
 /** An event in a situation: a witness by its id, or one that is described on the spot. */
 export type Situation = string | Pick<Witness, "on" | "seen">;
 
 /** A condition on a state: a refuted claim by its id, or a function that says what is wrong. */
-export type Condition = string | ((view: View) => Violation | undefined);
+export type Condition = string | ((facts: Facts) => Finding);
 
 /** What was found, and whether that bears the reading out; null where nothing can tell. */
 export type Count = readonly [isTrue: boolean | null, found: string];
@@ -63,7 +62,7 @@ export function claimsOf(source: string, claims: Record<string, (Reading | strin
 
 /** A statement, and the ways to decide it. */
 export const that = (says: string) => ({
-  /** An invariant holds in all of a scope: of the model, or of a mutant that does as it says. */
+  /** Invariants (`C2`, the family `D1`, or `K1 and P1a`) hold in a scope, or for a mutant. */
   holds(code: string, scope: string, mutant?: string): Reading {
     return { kind: "holds", says, code, scope, mutant };
   },
@@ -95,10 +94,10 @@ export const that = (says: string) => ({
   bySource: (...found: Count): Reading => ({ kind: "source", says, count: () => found }),
 });
 
-/** An event of a kind; `view` is all that was seen before it. */
+/** An event of a kind; `facts` are as of the moment before it. */
 export function on<Kind extends EventKind>(
   kind: Kind,
-  seen: (view: View, event: EventOf<Kind>) => boolean = () => true,
+  seen: (facts: Facts, event: EventOf<Kind>) => Finding = () => true,
 ): Situation {
   return { on: kind, seen: seen as Witness["seen"] };
 }

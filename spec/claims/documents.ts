@@ -287,7 +287,7 @@ const onTwoTalks = claimsOf("notes on two talks at re:Invent 2018", {
   "2-21 Changes of a clone do not appear in its source.": [shared.CLONES_ARE_APART],
   "2-22 A clone can be used for tests.": [
     shared.CLONES_ARE_APART,
-    that("Deleting it takes nothing from its source.").holds("K4", "clone-of-clone"),
+    that("Deleting it takes nothing from its source.").holds("K3a and P1a", "clone-of-clone"),
   ],
   "2-23 There is logical replication, by publishing and subscribing.": [
     that("A subscriber gets whole transactions, once, in commit order.").holds("F1", "logical"),
@@ -312,7 +312,11 @@ const onTwoTalks = claimsOf("notes on two talks at re:Invent 2018", {
     that("A record reaches the sixth copy.")
       .sometimes(
         "one-commit",
-        on("store", (view, { lsn }) => view.holders({ pg: "p1", lsn }).length === 5),
+        on(
+          "store",
+          ({ durability, line }) =>
+            durability.holders({ record: line.position!, pg: "p1" }).length === 5,
+        ),
       ),
     that("A commit is acknowledged of which a replica knows nothing.")
       .sometimes("replica-narrow", "commit-acknowledged-before-a-replica-has-it"),
@@ -443,10 +447,10 @@ const onTheUserGuide = claimsOf("notes from the User Guide", {
   ],
   "4-14 A backtrack rewinds a volume without a backup.": [
     that("Reads show exactly the records up to its target, from the log of the copies.")
-      .holds("B1", "backtrack-kept"),
+      .holds("B1 and P1a", "backtrack-kept"),
   ],
   "4-15 A restore makes a new cluster.": [
-    that("It makes a new volume, and changes nothing in its source.").holds("T2", "backup"),
+    that("It makes a new volume, and changes nothing in its source.").holds("T2 and P1a", "backup"),
   ],
   "4-16 A restore is possible between the earliest and the latest restorable time.": [
     shared.RESTORE_HAS_ITS_COMMITS,

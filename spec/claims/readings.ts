@@ -5,8 +5,20 @@
  */
 import { type Group, meets, segmentsByAz } from "../../model/basics.ts";
 import { groupOf, layoutOf } from "../../model/mod.ts";
-import { listNames, onlyOn, violation } from "../invariant.ts";
-import type { View } from "../view.ts";
+import type { EventOf } from "../../traces/mod.ts";
+import {
+  each,
+  type Facts,
+  type Finding,
+  given,
+  listNames,
+  must,
+  not,
+  onlySegments,
+  some,
+  type Truth,
+  violation,
+} from "../monitor/mod.ts";
 import { type Count, on, that } from "./claim.ts";
 
 /** A protection group as the model lays it out. */
@@ -35,22 +47,28 @@ export function overlap(copies: number, write: number, read: number): Count {
 
 /** With at most an AZ and so many more copies down, are those that are up a quorum? */
 export function quorumIsUp(rule: "write" | "read", besides: number) {
-  return ({ config: { groups: [group] }, faults }: View) => {
-    if (group === undefined || faults.crashed.size > besides) return undefined;
-    const all = group.members.map(({ segment }) => segment);
-    const up = all.filter((segment, nth) => !faults.isDown(segment, group.members[nth]!.az));
-    if (meets(group[rule], up, group.members)) return undefined;
-    const [down, azs] = [all.filter((one) => !up.includes(one)), [...faults.azs]];
-    return violation()`
-      Only ${listNames(up)} are up, and they are no ${rule} quorum
-      given: ${listNames(down)} are down: AZ ${listNames(azs)} and ${faults.crashed.size} more
-      given: a write needs four of the six copies, and a read three
-      so: no ${rule} can be completed until a copy is back or repaired`;
-  };
+  return ({ groups, faults }: Facts): Finding =>
+    each(groups.names(), (pg) =>
+      given(groups.get(pg), (group) => {
+        const crashed = group.segments.filter((segment) => faults.isCrashed(segment) === true);
+        const up = group.members.filter(({ segment, az }) => faults.isDown(segment, az) === false)
+          .map(({ segment }) => segment);
+        if (crashed.length > besides || meets(group[rule], up, group.members)) return true;
+        const down = group.segments.filter((segment) => !up.includes(segment));
+        const azs = [...group.azs.keys()].filter((az) => faults.isAzDown(az) === true);
+        return violation()`
+          Only ${listNames(up)} are up, and they are no ${rule} quorum
+          given: ${listNames(down)} are down: AZ ${listNames(azs)} and ${crashed.length} more
+          given: a write needs four of the six copies, and a read three
+          so: no ${rule} can be completed until a copy is back or repaired`;
+      }));
 }
 
-export const isOnDemand = (view: View, { seg, lsn }: { seg?: string; lsn?: bigint }): boolean =>
-  seg !== undefined && lsn! > 0n && !view.segment(seg).applied.has(lsn!);
+/** Does a segment answer a read with a record that it has not applied to its block? */
+export function isOnDemand(facts: Facts, { seg, lsn = 0n }: EventOf<"read">): Truth {
+  return seg !== undefined && lsn > 0n &&
+    not(facts.blocks(seg).hasApplied(facts.log.position(lsn)));
+}
 
 export const TWO_IN_EACH_AZ = that("A group has two copies in each of three AZs.").counted(() => {
   const sizes = [...segmentsByAz(sixCopies().members).values()].map(({ length }) => length);
@@ -70,10 +88,13 @@ export const NO_PAGES_SENT = that("The writer sends log records to storage, and 
 export const PAGES_FROM_THE_LOG = that("The log alone is enough: every page that is read is right.")
   .holds("P1", "reads-background");
 
-const opensUnapplied = on("open", (view) => {
-  const hasApplied = (segment: string) => view.segment(segment).applied.has(view.recoveredVdl);
-  const { members } = view.config.groups[0]!;
-  return view.recoveredVdl > 0n && !members.some(({ segment }) => hasApplied(segment));
+const opensUnapplied = on("open", (facts) => {
+  const { fork } = facts.line.writer;
+  return fork !== undefined && fork.lsn > 0n &&
+    given(
+      facts.groups.get("p1"),
+      ({ segments }) => not(some(segments, (segment) => facts.blocks(segment).hasApplied(fork))),
+    );
 });
 
 export const NO_REDO = that(
@@ -90,19 +111,22 @@ export const WAITS_FOR_A_QUORUM = that(
 
 export const FOUR_ARE_ENOUGH = that(
   "A commit whose own record is on four copies can be acknowledged.",
-).always("two-groups", (view) => {
-  const hole = view.firstNotDurable();
-  if (hole === undefined) return undefined;
-  for (const [txn, { scn }] of view.commits.open) {
-    if (scn === undefined || scn <= hole.lsn || !view.isDurable(scn)) continue;
-    // As text: `violation` marks LSNs, for a report of a trace to format.
-    const [own, lower] = [scn, hole.lsn].map(String);
-    return violation()`
-        The commit record of ${txn} is on four copies, and a lower record is not
-        given: ${txn} commits at LSN ${own}
-        given: LSN ${lower}, of group ${hole.pg}, is ${onlyOn(view.holders(hole))}
-        so: a recovery now would cut the log below LSN ${lower}, and ${txn} with it`;
-  }
+).always("two-groups", ({ log, durability }) => {
+  return given(log.tip(), (tip) => {
+    return given(durability.firstNotDurable(tip), (hole) => {
+      return hole && log.each(hole.record.lsn, tip, (record) => {
+        const { txn, commit } = record.write;
+        return must(!commit || not(durability.isDurable(record)), () =>
+          violation()`
+            The commit record of ${txn} is on four copies, and a lower record is not
+            given: ${txn} commits at ${record}
+            given: ${hole.record}, of group ${hole.pg}, is on ${
+            onlySegments(durability.holders(hole))
+          }
+            so: a recovery now would cut the log below ${hole.record}, and ${txn} with it`);
+      });
+    });
+  });
 });
 
 export const ORDERED_COMMIT =
@@ -127,12 +151,12 @@ export const NO_LOG_BUFFER = that("There is no log buffer.")
 
 export const REPLICAS_SHARE_THE_VOLUME = that(
   "With the copies of the writer and a cache alone, a replica shows a state of the writer.",
-).holds("V4", "replica-narrow");
+).holds("P1", "replica-narrow");
 
 export const ONE_WRITER = that("Each volume epoch has one writer.").holds("R4", "failover-narrow");
 
 export const CLONES_ARE_APART = that("What one volume of a family writes never shows in another.")
-  .holds("K1", "clone-of-clone");
+  .holds("K1 and P1a", "clone-of-clone");
 
 export const ENDPOINTS_FOLLOW = that(
   "Once all is quiet, each endpoint leads to the instances of its role.",

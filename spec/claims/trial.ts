@@ -8,13 +8,13 @@ import type { Exploration, Properties } from "../../checker/mod.ts";
 import { encodeTrail, startSearch, walkPath } from "../../checker/mod.ts";
 import { type Figures, figuresOf } from "../comparison/compare.ts";
 import { contenders } from "../comparison/contenders.ts";
-import { invariants } from "../invariants.ts";
+import { allInvariants } from "../invariants.ts";
+import { type Facts, type Invariant, isFalse, Violation } from "../monitor/mod.ts";
 import { mutants } from "../mutants.ts";
-import type { ObservableSystem } from "../observable_system.ts";
+import { type ObservableSystem, stateFactsOf } from "../observable_system.ts";
 import { modelProperties } from "../properties.ts";
 import { systemOfScope } from "../scopes.ts";
 import { verifyPath } from "../verify.ts";
-import { View } from "../view.ts";
 import type { Witness } from "../witness.ts";
 import { refutedClaims, witnesses } from "../witnesses.ts";
 import { designChoices } from "./choices.ts";
@@ -36,16 +36,31 @@ function named<T>(all: readonly T[], field: keyof T, name: string): T {
   return found;
 }
 
-function isBroken(condition: Condition, view: View): boolean {
-  return typeof condition === "string"
-    ? !named(refutedClaims, "id", condition).holds(view)
-    : condition(view) !== undefined;
+/** The invariants that codes such as `K1 and P1a` name. A code without a letter names its family. */
+function invariantsNamed(codes: string): Invariant[] {
+  return codes.split(" and ").flatMap((code) => {
+    const family = allInvariants.filter((one) =>
+      one.code === code || one.code.replace(/[a-z]$/, "") === code
+    );
+    if (family.length === 0) throw new Error(`a claim names ${code}, which the spec does not have`);
+    return family;
+  });
+}
+
+const codesOf = (question: Question) =>
+  "code" in question ? invariantsNamed(question.code).map(({ code }) => code) : [];
+
+function isBroken(condition: Condition, facts: Facts): boolean {
+  const holds = typeof condition === "string"
+    ? named(refutedClaims, "id", condition).holds
+    : condition;
+  return isFalse(holds(facts));
 }
 
 /** What a search looks for, each named by the place of its question. `never` must not be vacuous. */
 function propertiesFor(system: ObservableSystem, questions: readonly Question[]): Properties {
   const asked = new Set(
-    questions.flatMap((one) => "code" in one ? named(invariants, "code", one.code) : []),
+    questions.flatMap((one) => "code" in one ? invariantsNamed(one.code) : []),
   );
   const sought = questions.flatMap((question, nth): Witness[] => {
     if (!("situation" in question)) return [];
@@ -59,6 +74,7 @@ function propertiesFor(system: ObservableSystem, questions: readonly Question[])
   const conditions = questions.flatMap((one, nth) =>
     one.kind === "always" ? { id: `${nth}`, condition: one.condition } : []
   );
+  const factsIn = stateFactsOf(system);
   const ofEvents = modelProperties(system, [...asked], sought);
   return {
     ...ofEvents,
@@ -67,7 +83,7 @@ function propertiesFor(system: ObservableSystem, questions: readonly Question[])
       const results = ofEvents.onTransition(transition, isSought, isChecked);
       const broken = conditions.flatMap(({ condition }, nth) =>
         isSought(sought.length + nth) &&
-          isBroken(condition, new View(system.viewSource(transition.after)))
+          isBroken(condition, factsIn(transition.after))
           ? sought.length + nth
           : []
       );
@@ -81,8 +97,8 @@ function propertiesFor(system: ObservableSystem, questions: readonly Question[])
 /** Searches until every question has its path, or to the end. */
 function search(system: ObservableSystem, questions: readonly Question[]): Exploration {
   const properties = propertiesFor(system, questions);
-  // Witnesses by their index, and invariants by the complement of theirs.
-  const settled = new Set<number>();
+  const open = new Set(questions.keys());
+  const codes = questions.map(codesOf);
   const running = startSearch(system, {
     allViolations: true,
     maxStates: MAX_STATES,
@@ -90,25 +106,26 @@ function search(system: ObservableSystem, questions: readonly Question[]): Explo
       ...properties,
       onTransition(...args) {
         const results = properties.onTransition(...args);
-        for (const witness of results.witnessed) settled.add(witness);
-        if (results.violation) settled.add(~results.violation.property);
+        for (const witness of results.witnessed) open.delete(Number(properties.sometimes[witness]));
+        const violated = results.violation && properties.always[results.violation.property];
+        if (violated) codes.forEach((family, nth) => family.includes(violated) && open.delete(nth));
         return results;
       },
     },
   });
-  const open = properties.always.length + properties.sometimes.length;
-  for (let goesOn = true; goesOn && settled.size < open;) goesOn = running.advance(32);
+  for (let goesOn = true; goesOn && open.size > 0;) goesOn = running.advance(32);
   return running.result();
 }
 
 /** Why the last state or step of a path refutes a reading, where it can be told. */
 function argumentAt(system: ObservableSystem, question: Question, path: readonly string[]) {
-  if ("code" in question) {
-    return verifyPath(system, path, [named(invariants, "code", question.code)]).violations[0]
-      ?.violation;
-  }
-  if (question.kind !== "always" || typeof question.condition === "string") return undefined;
-  return question.condition(new View(system.viewSource(walkPath(system, path).at(-1)!.after)));
+  const found = "code" in question
+    ? verifyPath(system, path, invariantsNamed(question.code)).violations[0]?.violation
+    : question.kind === "always" && typeof question.condition !== "string" &&
+      question.condition(stateFactsOf(system)(walkPath(system, path).at(-1)!.after));
+  if (!(found instanceof Violation)) return undefined;
+  const { why, given, so } = found.printed(false);
+  return { why, given, so };
 }
 
 /** What the search of its scope says to the n-th question. */
@@ -122,7 +139,10 @@ function findingOf(
   const { says, kind, scope } = question;
   const { code, mutant: variant } = "code" in question ? question : {};
   const isSought = kind === "sometimes" || kind === "breaks";
-  const path = code ? violations.find(({ property }) => property === code)?.path : paths[nth];
+  const codes = codesOf(question);
+  const path = code
+    ? violations.find(({ property }) => codes.includes(property))?.path
+    : paths[nth];
   if (path !== undefined) {
     const trail = encodeTrail({ system: scope, ...variant && { variant }, path });
     const found = `${path.length} step${path.length === 1 ? "" : "s"} in scope ${scope}` +
@@ -131,9 +151,15 @@ function findingOf(
     const argument = isSought ? undefined : argumentAt(system, question, path);
     return { says, isTrue: isSought, evidence, found, trail, ...argument && { argument } };
   }
-  const isVacuous = code ? checks[code] === 0 : kind === "never" && !paths[`${nth} asked`];
+  const isVacuous = code
+    ? codes.every((one) => checks[one] === 0)
+    : kind === "never" && !paths[`${nth} asked`];
   if (!complete || isVacuous) throw new Error(`scope ${scope} does not decide: ${says}`);
-  const what = code ? `${code} holds in all` : kind === "always" ? "true in all" : "in none of the";
+  const what = code
+    ? `${code} ${code.includes(" ") ? "hold" : "holds"} in all`
+    : kind === "always"
+    ? "true in all"
+    : "in none of the";
   const where = `${states.toLocaleString("en")} states of scope ${scope}`;
   return { says, isTrue: !isSought, evidence: "invariant", found: `${what} ${where}` };
 }
@@ -144,7 +170,7 @@ const mutantOf = (question: Question) =>
 /**
  * Decides every reading of these claims.
  *
- * @throws {Error} for a reading that its scope never puts to the test, or cannot search to the end.
+ * @throws {Error} for a reading that its scope never triggers, or cannot search to the end.
  */
 export function trial(claims: readonly Claim[], onProgress?: (doing: string) => void): Judgement[] {
   const readings = [...new Set(claims.flatMap((claim) => claim.readings))];

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Violation } from "../invariant.ts";
+import type { Violation } from "../monitor/mod.ts";
 import type { Claim } from "./claim.ts";
 
 /** How one reading was decided. */
@@ -17,7 +17,7 @@ export interface Finding {
   /** Of a witness or a counterexample: a shortest path, as `verify --replay` takes it. */
   readonly trail?: string;
   /** Why the end of that path refutes the reading. */
-  readonly argument?: Violation;
+  readonly argument?: Pick<Violation, "why" | "given" | "so">;
 }
 
 /** How a reading was decided, in words that follow "true" or "false". */

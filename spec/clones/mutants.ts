@@ -35,7 +35,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     number: 94,
     summary: "A clone writes to the page that it shares, and its source sees it.",
     scope: "clone",
-    caughtBy: "K1",
+    caughtBy: "K1b",
     rule: "pages.isShared",
     replacement: isSharedUnless(({ sources }, volume) => sources[volume] !== undefined),
   },
@@ -44,7 +44,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     number: 95,
     summary: "The first volume writes to its own page, though a clone points at it.",
     scope: "clone",
-    caughtBy: "K1",
+    caughtBy: "K1b",
     rule: "pages.isShared",
     replacement: isSharedUnless(({ sources }, volume) => sources[volume] === undefined),
   },
@@ -53,7 +53,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     number: 97,
     summary: "A clone of a clone has no pointers of its own, but looks at those of its source.",
     scope: "clone-of-clone",
-    caughtBy: "K1",
+    caughtBy: "K1a",
     rule: "pages.point",
     replacement: assign(({ context: { pointers, sources }, event }) => {
       if (event.type !== "apply") return {};
@@ -74,7 +74,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     number: 96,
     summary: "A clone begins at the VCL of its source, inside a mini-transaction.",
     scope: "clone",
-    caughtBy: "K2",
+    caughtBy: "K2a",
     rule: "branch.forkAtVdl",
     replacement: assign(({ event }) =>
       event.type === "fork" ? forked(event.from, event.source, event.source.vcl) : {}
@@ -85,7 +85,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     summary:
       "A clone gets the pages that its source wrote itself, and not those that it inherited.",
     scope: "clone-of-clone",
-    caughtBy: "K2",
+    caughtBy: "P1a",
     rule: "pages.sharePointers",
     replacement: assign(({ context: { pointers }, event }) => {
       if (event.type !== "clone") return {};
@@ -99,7 +99,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     number: 53,
     summary: "A page is freed once the volume that wrote it first points at another one.",
     scope: "clone",
-    caughtBy: "K3",
+    caughtBy: "K3a",
     rule: "pages.isUnreferenced",
     replacement: ({ context, event }) =>
       event.type === "free" && context.contents[event.physical] !== undefined &&
@@ -111,7 +111,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     name: "pages-of-the-deleted-stay",
     summary: "What a deleted volume wrote is never freed.",
     scope: "clone",
-    caughtBy: "K3",
+    caughtBy: "K3c",
     rule: "pages.isUnreferenced",
     replacement: ({ context, event }) =>
       event.type === "free" && context.contents[event.physical] !== undefined &&
@@ -123,7 +123,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     number: 100,
     summary: "A page that several volumes share is charged once for each of them.",
     scope: "clone",
-    caughtBy: "K3",
+    caughtBy: "K3b",
     rule: "pages.charge",
     replacement: assign(({ context }) => {
       const charged = pagesInUse({ ...context, pointers: {} });
@@ -139,7 +139,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     number: 98,
     summary: "A volume that is deleted takes its pages along, whoever else points at them.",
     scope: "clone",
-    caughtBy: "K4",
+    caughtBy: "K3a",
     rule: "pages.dropPointers",
     replacement: assign(({ context: { pointers, contents }, event }) => {
       if (event.type !== "delete") return {};
@@ -164,7 +164,7 @@ export const cloneMutants: readonly CloneMutant[] = [
     number: 93,
     summary: "A volume that is rewound changes its pages in place, whoever shares them.",
     scope: "clone-rewound",
-    caughtBy: "B6",
+    caughtBy: "K1b",
     rule: "pages.rewindPages",
     replacement: assign(({ context, event }) =>
       event.type === "rewind" ? rewoundPages(context, event.from, event.to, () => true) : {}

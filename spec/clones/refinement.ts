@@ -1,11 +1,10 @@
 /**
- * A model with clones as an observer sees it, and the events that its steps show. Each volume has a
- * view of its own; all views know the clones.
+ * A model with clones as an observer sees it: the events of its steps, and summaries of its states.
  *
  * @module
  */
-import type { GlobalState, Transition } from "../../checker/mod.ts";
-import { NO_LSN, type VolumeId } from "../../model/basics.ts";
+import { type GlobalState, memoizeRule, type Transition } from "../../checker/mod.ts";
+import { type Lsn, NO_LSN, type PhysicalId, type VolumeId } from "../../model/basics.ts";
 import {
   type BranchContext,
   branchIn,
@@ -16,17 +15,16 @@ import {
   mayRewind,
   type PagesContext,
   pageTableIn,
-  rootOf,
   volumesPointingAt,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import { type BranchFacts, NO_BRANCHES } from "../backtrack/view.ts";
-import { NO_BACKUPS } from "../backup/view.ts";
-import { type ObservableSystem, pageAnswerOf, withPagePredecessors } from "../observable_system.ts";
-import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
-import { NO_POINTS } from "../writer/view.ts";
-import { PageVersions } from "./page_versions.ts";
-import type { ClonedVolumeFacts, CloneFamilyFacts, PagePointer } from "./view.ts";
+import { type ObservableSystem, pageAnswerOf } from "../observable_system.ts";
+
+/** The physical page of a page, and the last record in it. */
+interface PagePointer {
+  readonly physical: PhysicalId;
+  readonly lsn: Lsn;
+}
 
 /** The group of every page: the model of clones has one group only. */
 const ONLY_GROUP = "p0";
@@ -48,103 +46,51 @@ function pagePointers(
   );
 }
 
-/** The view of a state, of one volume or of none. */
-function cloneViewSource(system: CloneSystem, state: GlobalState, volume?: VolumeId): ViewSource {
-  const families = () => cloneFacts(system, state);
-  const config = () => ({ groups: {}, declared: cloneEventKinds(system.bounds) });
-  if (volume === undefined) return { ...EMPTY_SOURCE, config, clones: families };
-  return {
-    ...EMPTY_SOURCE,
-    config,
-    clones: families,
-    log() {
-      const { log, rewound } = branchIn(state, volume);
-      const records = log.map((record) => ({ ...record, pg: ONLY_GROUP }));
-      if (rewound === undefined) return { records };
-      const undone = withPagePredecessors(rewound.log)
-        .filter(({ lsn }) => lsn > rewound.to)
-        .map((record) => ({ ...record, pg: ONLY_GROUP }));
-      return { records, undone, annulled: rewound.log.at(-1)!.lsn };
-    },
-    branches: () => branchFacts(branchIn(state, volume)),
-    backups: () => ({
-      ...NO_BACKUPS,
-      start: branchIn(state, volume).rewound?.log.at(-1)?.lsn ?? NO_LSN,
-    }),
-    points() {
-      const { fork, vcl, vdl, rewound } = branchIn(state, volume);
-      const announced = (point: bigint) => point === fork?.at && !rewound ? NO_LSN : point;
-      return { ...NO_POINTS, vcl: announced(vcl), vdl: announced(vdl) };
-    },
-  };
-}
-
-function cloneFacts({ bounds }: CloneSystem, state: GlobalState): CloneFamilyFacts {
+/**
+ * The events that lead to a state. A volume writes nothing after it is rewound, so all backtracks
+ * can follow all clones, and the present pointers can follow both.
+ */
+function historyOf({ volumes, sharing }: CloneBounds, state: GlobalState): TraceEvent[] {
   const table = pageTableIn(state);
-  const volumes = Object.keys(bounds.volumes).flatMap((volume) => {
-    const lineage = clonedVolumeFacts(state, table, volume);
-    return lineage === undefined ? [] : [[volume, lineage] as const];
-  });
+  const names = Object.keys(volumes).filter((volume) => !state.local(volume).matches("absent"));
   const garbage = Object.keys(table.contents)
     .filter((physical) => volumesPointingAt(table, physical).length === 0)
-    .map((physical) => [physical, rootOf(table, physical.split(".")[0]!)]);
-  return {
-    volumes: Object.fromEntries(volumes),
-    garbage: Object.fromEntries(garbage),
-    ...isFirstVolumeCreated(state, bounds) && { limit: bounds.sharing },
-  };
+    .map((physical): TraceEvent => {
+      const [volume, page] = physical.split(".") as [VolumeId, string];
+      return { kind: "page", page, physical, lsn: NO_LSN, volume };
+    });
+  return [
+    { kind: "clone-limit", clones: sharing },
+    ...names.flatMap((volume) => logEvents(state, volume)),
+    ...names.flatMap((volume): TraceEvent[] => {
+      const { rewound } = branchIn(state, volume);
+      return rewound ? [{ kind: "backtrack", actual: rewound.to, volume }] : [];
+    }),
+    ...garbage,
+    ...names.flatMap((volume) =>
+      Object.entries(pagePointers(table, volume))
+        .map(([page, pointer]) => ({ kind: "page", page, ...pointer, volume }) as const)
+    ),
+    ...names.filter((volume) => state.local(volume).matches("deleted"))
+      .map((name) => ({ kind: "delete-volume", name }) as const),
+  ];
 }
 
-function isFirstVolumeCreated(state: GlobalState, { volumes }: CloneSystem["bounds"]): boolean {
-  return Object.entries(volumes)
-    .some(([volume, { of }]) => of === undefined && !state.local(volume).matches("absent"));
-}
-
-/** A volume that a trace has named. */
-function clonedVolumeFacts(
-  state: GlobalState,
-  table: PagesContext,
-  volume: VolumeId,
-): ClonedVolumeFacts | undefined {
+/** How a volume began, and what it wrote and announced before any backtrack. */
+function logEvents(state: GlobalState, volume: VolumeId): TraceEvent[] {
   const branch = branchIn(state, volume);
-  const isDeleted = state.local(volume).matches("deleted");
-  const { fork, log, vdl } = branch;
-  const isKnown = fork !== undefined || log.length > 0 || branch.rewound !== undefined;
-  if (!isKnown && !isDeleted) return undefined;
-  return {
-    ...fork && { fork: { of: fork.of, at: fork.at, full: isFullCopy(state, volume) } },
-    ...isKnown && { above: fork?.at ?? NO_LSN },
-    isWhole: isKnown,
-    vdl,
-    written: pageVersions(branch),
-    inherited: fork?.pages ?? {},
-    pointers: pagePointers(table, volume),
-    isDeleted,
-    ...branch.rewound && { isRewound: true },
-  };
-}
-
-/** What was undone in a volume that was rewound. */
-function branchFacts({ rewound }: BranchContext): BranchFacts {
-  if (rewound === undefined) return NO_BRANCHES;
-  const from = rewound.to;
-  const to = rewound.log.at(-1)!.lsn;
-  return {
-    ...NO_BRANCHES,
-    lastBacktrack: { direction: "back", to: from, highest: to },
-    undone: { from, to, isWhole: true },
-  };
-}
-
-function pageVersions({ log, vdl, rewound }: BranchContext): ClonedVolumeFacts["written"] {
-  const all = rewound?.log ?? log;
-  const pages = [...new Set(all.map(({ page }) => page))];
-  return Object.fromEntries(pages.map((page) => {
-    const lsns = all.filter((record) => record.page === page).map(({ lsn }) => lsn);
-    const versions = new PageVersions(lsns);
-    const left = rewound === undefined ? versions : versions.pruned(rewound.vdl).cut(rewound.to);
-    return [page, left.facts(vdl)];
-  }));
+  const { fork, rewound } = branch;
+  const { log, vdl } = rewound ?? branch;
+  const start = fork?.at ?? NO_LSN;
+  const full = isFullCopy(state, volume);
+  return [
+    ...fork
+      ? [{ kind: "clone", of: fork.of, as: volume, at: start, ...full && { full } } as const]
+      : [],
+    ...writeEvents(log, volume),
+    ...!rewound && branch.vcl > start ? [{ kind: "vcl", lsn: branch.vcl, volume } as const] : [],
+    ...vdl > start ? [{ kind: "vdl", lsn: vdl, volume } as const] : [],
+  ];
 }
 
 /** The kinds of events that its transitions can show. */
@@ -178,8 +124,10 @@ function cloneEvents({ bounds }: CloneSystem, step: Transition): TraceEvent[] {
   switch (label.action) {
     case "create":
       return [{ kind: "clone-limit", clones: bounds.sharing }];
-    case "allocate":
-      return writeEvents(step, label.volume);
+    case "allocate": {
+      const [written, all] = [before, after].map((state) => branchIn(state, label.volume).log);
+      return writeEvents(all!.slice(written!.length), label.volume);
+    }
     case "complete":
       return pointEvents(step, label.volume);
     case "read": {
@@ -212,19 +160,13 @@ function cloneEvents({ bounds }: CloneSystem, step: Transition): TraceEvent[] {
   }
 }
 
-function writeEvents({ before, after }: Transition, volume: VolumeId): TraceEvent[] {
-  const fresh = branchIn(after, volume).log.slice(branchIn(before, volume).log.length);
-  const mtr = `m${fresh[0]?.lsn}`;
-  return fresh.map(({ lsn, prev, page, cpl }) => ({
-    kind: "write",
-    lsn,
-    pg: ONLY_GROUP,
-    prev,
-    page,
-    mtr,
-    ...cpl && { cpl },
-    volume,
-  }));
+/** The `write` events of whole mini-transactions, each named by its first LSN. */
+function writeEvents(records: BranchContext["log"], volume: VolumeId): TraceEvent[] {
+  let mtr = "";
+  return records.map(({ lsn, prev, page, cpl }, i) => {
+    if (i === 0 || records[i - 1]!.cpl) mtr = `m${lsn}`;
+    return { kind: "write", lsn, pg: ONLY_GROUP, prev, page, mtr, ...cpl && { cpl }, volume };
+  });
 }
 
 function pointEvents({ before, after }: Transition, volume: VolumeId): TraceEvent[] {
@@ -259,14 +201,17 @@ function pageEvents(old: PagesContext, now: PagesContext, given: PagePointers = 
   ];
 }
 
-/** How a family is seen: each volume has a view of its own, and all know the family. */
+/** A family of clones as an observable system. */
 export function observableClones(system: CloneSystem): CloneSystem & ObservableSystem {
+  const history = memoizeRule((state) => historyOf(system.bounds, state));
   return {
     ...system,
     size: describeCloneBounds(system.bounds),
     eventKinds: cloneEventKinds(system.bounds),
-    volumes: Object.keys(system.bounds.volumes),
+    header: Object.entries(system.bounds.volumes).flatMap(([volume, { of }]) =>
+      of === undefined ? [{ kind: "initial", lsn: NO_LSN, volume } as const] : []
+    ),
     eventsOf: (step) => cloneEvents(system, step),
-    viewSource: (state, volume) => cloneViewSource(system, state, volume),
+    summary: (state) => ({ history: () => history(state) }),
   };
 }

@@ -1,23 +1,21 @@
 /**
- * The instances and endpoints of the model's cluster as an observer sees them, and the events that
- * their steps show.
+ * The instances and endpoints of the model's cluster as trace events: those that describe a state,
+ * and those of its steps.
  *
  * @module
  */
-import type { GlobalState, LocalState } from "../../checker/mod.ts";
+import { type GlobalState, keyOf, type LocalState } from "../../checker/mod.ts";
 import {
   type ClusterActionLabel,
-  type ClusterBounds,
   type ClusterContext,
   type Epoch,
   FIRST_EPOCH,
   type InstanceId,
 } from "../../model/basics.ts";
 import { clusterIn, replicasOf, type StorageSystem, type WriterRole } from "../../model/mod.ts";
-import type { TraceEvent } from "../../traces/mod.ts";
+import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { StorageStep } from "../observable_system.ts";
 import { cacheAfterPromotionEvents, replicaAttachEvents } from "../replica/refinement.ts";
-import { type ClusterFacts, type EndpointFacts, NO_CLUSTER } from "./view.ts";
 
 /** Who writes or recovers: an instance of the cluster, or one of two that need no other name. */
 export function instanceNameOf(
@@ -31,42 +29,57 @@ export function instanceNameOf(
   return targets[0] ?? writer;
 }
 
-/** The instances and endpoints as events show them. */
-export function clusterFacts({ bounds }: StorageSystem, state: GlobalState): ClusterFacts {
-  const { cluster } = bounds;
-  if (cluster === undefined || state.part("cluster", isCreating)) return NO_CLUSTER;
+/** The `open` lines of a state: of the first writer, of its successor, and of the readers. */
+export function clusterInstanceEvents(
+  { bounds }: StorageSystem,
+  state: GlobalState,
+  isRecovered: boolean,
+): TraceEvent[] {
+  if (state.part("cluster", isCreating)) return [];
+  const first = bounds.cluster!.writer;
+  const { writer, epoch, targets, readers } = clusterIn(state);
+  const isReplaced = writer !== first || isRecovered && targets.length === 0;
+  return [
+    writerOpenEvent(first, FIRST_EPOCH),
+    ...isReplaced ? [writerOpenEvent(writer, epoch)] : [],
+    ...targets.includes(writer) ? [{ kind: "crash", node: writer } as const] : [],
+    ...Object.keys(readers).map(replicaOpenEvent),
+  ];
+}
+
+/** The `instance` lines of a state, and the start of the failover that may be under way. */
+export function failoverEvents({ bounds }: StorageSystem, state: GlobalState): TraceEvent[] {
+  if (bounds.cluster === undefined || state.part("cluster", isCreating)) return [];
+  const { tiers, targets } = clusterIn(state);
+  return [
+    ...Object.entries(bounds.cluster.instances)
+      .map(([name, shape]) => ({ kind: "instance", name, ...shape, tier: tiers[name]! }) as const),
+    ...targets.length > 0 ? [{ kind: "start", op: "failover" } as const] : [],
+  ];
+}
+
+/** The lines that define the endpoints of a state, and route them. */
+export function endpointEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const custom = Object.entries(system.bounds.cluster?.custom ?? {});
+  return [
+    ...custom.map(([name, endpoint]) => ({ kind: "custom-endpoint", name, ...endpoint }) as const),
+    ...routesIn(system, state),
+  ];
+}
+
+function routesIn({ bounds }: StorageSystem, state: GlobalState): EventOf<"endpoint">[] {
+  if (bounds.cluster === undefined || state.part("cluster", isCreating)) return [];
   const context = clusterIn(state);
-  return {
-    attributes: failoverAttributes(cluster, context),
-    replicas: Object.keys(context.readers),
-    endpoints: {
-      cluster: { role: "writer", instances: context.writerEndpoint },
-      "cluster-ro": { role: "reader", instances: context.readerEndpoint },
-      ...endpointFacts("custom", context.customEndpoints),
-      ...endpointFacts("instance", context.instanceEndpoints),
-    },
-    custom: cluster.custom ?? {},
-    owners: Object.fromEntries(
-      Object.keys(context.instanceEndpoints).map((name) => [name, name]),
-    ),
-    lateCandidates: [],
-  };
-}
-
-function endpointFacts(
-  role: EndpointFacts["role"],
-  endpoints: Readonly<Record<string, readonly InstanceId[]>>,
-) {
-  return Object.fromEntries(
-    Object.entries(endpoints).map(([name, instances]) => [name, { role, instances }]),
-  );
-}
-
-/** What a failover goes by, now. */
-function failoverAttributes({ instances }: ClusterBounds, { tiers }: ClusterContext) {
-  return Object.fromEntries(
-    Object.entries(instances).map(([name, shape]) => [name, { ...shape, tier: tiers[name]! }]),
-  );
+  const routes = (role: EventOf<"endpoint">["role"], targets: ClusterContext["customEndpoints"]) =>
+    Object.entries(targets).map(([name, instances]) =>
+      ({ kind: "endpoint", name, role, ...instances.length > 0 && { instances } }) as const
+    );
+  return [
+    ...routes("writer", { cluster: context.writerEndpoint }),
+    ...routes("reader", { "cluster-ro": context.readerEndpoint }),
+    ...routes("custom", context.customEndpoints),
+    ...routes("instance", context.instanceEndpoints),
+  ];
 }
 
 /** Which instances are down, and which cut off: a writer that may be alive is cut off. */
@@ -91,19 +104,14 @@ export function firstOpenEvents(step: StorageStep): TraceEvent[] {
   const first = writerOpenEvent(instanceNameOf(system, after, "writer"), FIRST_EPOCH);
   if (system.bounds.cluster === undefined) return [first];
   return [
-    ...Object.keys(system.bounds.cluster.instances).map((name) => instanceEvent(step, name)),
+    ...instanceEvents(step),
     first,
     ...Object.keys(clusterIn(after).readers).flatMap((name) =>
       replicasOf(system.bounds).includes(name)
         ? replicaAttachEvents(step, name)
         : [replicaOpenEvent(name)]
     ),
-    ...Object.entries(system.bounds.cluster.custom ?? {}).map(([name, endpoint]): TraceEvent => ({
-      kind: "custom-endpoint",
-      name,
-      ...endpoint,
-    })),
-    ...endpointEvents(step),
+    ...endpointEvents(system, after),
   ];
 }
 
@@ -117,15 +125,8 @@ export function takeoverEvents(step: StorageStep, vepoch: Epoch): TraceEvent[] {
     ...targets.filter((name) => name in readers)
       .map((instance) => ({ kind: "promote", instance }) as const),
     ...targets.map((instance) => writerOpenEvent(instance, vepoch)),
-    ...instanceEndpointEvents(step),
+    ...routesIn(system, step.after).filter(({ role }) => role === "instance"),
   ];
-}
-
-/** Where the endpoint of each instance leads, as events. */
-function instanceEndpointEvents({ system, after }: StorageStep): TraceEvent[] {
-  return Object.entries(clusterFacts(system, after).endpoints)
-    .filter(([, { role }]) => role === "instance")
-    .map(([name, endpoint]) => endpointEvent(name, endpoint));
 }
 
 /** What a step of the cluster of its own shows. */
@@ -148,7 +149,7 @@ export function clusterEvents(
         replicaOpenEvent(instance),
       ];
     case "retier":
-      return [instanceEvent(step, instance)];
+      return instanceEvents(step, instance);
     case "choose":
       return [];
     case "recreate":
@@ -156,7 +157,7 @@ export function clusterEvents(
     case "promote":
       return takeoverEvents(step, clusterIn(step.before).epoch);
     default:
-      return endpointEvents(step);
+      return changedRoutes(step);
   }
 }
 
@@ -172,18 +173,12 @@ function replicaOpenEvent(instance: InstanceId): TraceEvent {
   return { kind: "open", instance, role: "replica" };
 }
 
-function instanceEvent({ system, after }: StorageStep, name: InstanceId): TraceEvent {
-  return { kind: "instance", name, ...clusterFacts(system, after).attributes[name] };
+function instanceEvents({ system, after }: StorageStep, only?: InstanceId): TraceEvent[] {
+  return failoverEvents(system, after)
+    .filter((event) => event.kind === "instance" && (only ?? event.name) === event.name);
 }
 
-/** The endpoints that were moved. */
-function endpointEvents({ system, before, after }: StorageStep): TraceEvent[] {
-  const old = clusterFacts(system, before).endpoints;
-  return Object.entries(clusterFacts(system, after).endpoints)
-    .filter(([name, { instances }]) => instances.join() !== old[name]?.instances.join())
-    .map(([name, endpoint]) => endpointEvent(name, endpoint));
-}
-
-function endpointEvent(name: string, { role, instances }: EndpointFacts): TraceEvent {
-  return { kind: "endpoint", name, role, ...instances.length > 0 && { instances } };
+function changedRoutes({ system, before, after }: StorageStep): TraceEvent[] {
+  const old = new Set(routesIn(system, before).map((route) => keyOf(route)));
+  return routesIn(system, after).filter((route) => !old.has(keyOf(route)));
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { NO_LSN } from "../../model/basics.ts";
-import type { View } from "../view.ts";
+import { derive, type Facts, given, type Known, some } from "../monitor/mod.ts";
 import type { WitnessDefinition } from "../witness.ts";
 
 export const clusterWitnesses: readonly WitnessDefinition[] = [
@@ -26,9 +26,12 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
     summary: "One of two replicas of the same tier and size is promoted.",
     scopes: ["failover-choice"],
     on: "promote",
-    seen: (view, event) =>
-      [...view.cluster.replicas].some((name) =>
-        name !== event.instance && promotionRank(view, name) === promotionRank(view, event.instance)
+    seen: (facts, { instance }) =>
+      some(
+        facts.instances.names(),
+        (name) =>
+          name !== instance && facts.instances.roleOf(name) === "replica" &&
+          promotionRank(facts, name) === promotionRank(facts, instance),
       ),
   },
   {
@@ -36,48 +39,52 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
     summary: "A replica is promoted after a preferred one began to recover the volume.",
     scopes: ["failover-twice"],
     on: "promote",
-    seen: (view) => view.points.epoch("volume") > 2,
+    seen: (facts) => given(facts.epochs().current(), (epoch) => epoch > 2),
   },
   {
     id: "primary-made-anew",
     summary: "With nobody to take over, the writer that was lost opens the volume again.",
     scopes: ["failover-alone", "failover-in-place"],
     on: "open",
-    seen: (view, event) => event.instance === view.instances.writer,
+    seen: ({ instances }, event) => event.instance === instances.writer(),
   },
   {
     id: "cut-off-writer-goes-on",
     summary: "A writer that the cluster cannot reach is alive, and allocates a record.",
     scopes: ["failover"],
     on: "write",
-    seen: ({ faults, instances }) => faults.partitioned.has(instances.writer ?? ""),
+    seen: ({ faults, instances }) =>
+      given(instances.writer(), (writer = "") => faults.isPartitioned(writer)),
   },
   {
     id: "reader-lost-without-a-failover",
     summary: "A replica is lost: the reader endpoint drops it, and the writer stays.",
     scopes: ["failover-choice", "failover-endpoints"],
     on: "endpoint",
-    seen: ({ faults, recoveries }, { role }) =>
-      role === "reader" && faults.crashed.size > 0 && recoveries.vepoch === 0,
+    seen: ({ endpoints, faults, recoveries }, { name, role }) =>
+      role === "reader" && !recoveries.hasAnnulled &&
+      given(
+        endpoints.routeOf(name),
+        (old) => some(old?.instances ?? [], (one) => faults.isCrashed(one)),
+      ),
   },
   {
     id: "instance-endpoint-outlives-a-failover",
     summary: "After a failover the endpoint of the old writer still leads to it.",
     scopes: ["failover-endpoints"],
     on: "endpoint",
-    seen: (view, { role, instances = [] }) =>
-      role === "instance" && instances.some((instance) => view.instances.isFormer(instance)),
+    seen: (facts, { role, instances = [] }) =>
+      role === "instance" && instances.some((instance) => isFormerWriter(facts, instance)),
   },
   {
     id: "reader-endpoint-leads-to-the-new-writer-for-a-while",
     summary: "The endpoint of the writer follows before that of the readers does.",
     scopes: ["failover", "failover-choice", "failover-twice"],
     on: "endpoint",
-    seen: (view, event) =>
-      event.role === "writer" &&
-      [...view.cluster.endpoints.values()].some(({ role, instances }) =>
-        role === "reader" && instances.length > 1 && instances.includes(event.instances![0]!)
-      ),
+    seen: ({ endpoints }, { role, instances: [writer = ""] = [] }) =>
+      role === "writer" &&
+      given(endpoints.routeOf("cluster-ro"), (route) =>
+        route?.instances?.includes(writer) && route.instances.length > 1),
   },
   {
     id: "custom-endpoint-leads-nowhere",
@@ -85,91 +92,99 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
       "The only instance on the list of an endpoint for readers is promoted: it leads nowhere.",
     scopes: ["failover-endpoints"],
     on: "endpoint",
-    seen: (view, event) =>
+    seen: (facts, event) =>
       event.role === "custom" && event.instances === undefined &&
-      view.cluster.custom.get(event.name)?.members?.join() === view.instances.writer,
+      given(facts.endpoints.definitionOf(event.name), (own) =>
+        own?.members?.join() === facts.instances.writer()),
   },
   {
     id: "old-writer-joins-the-rest",
     summary: "The old writer reads, and an endpoint for all readers but one leads to it.",
     scopes: ["failover-endpoints"],
     on: "endpoint",
-    seen: (view, event) =>
-      view.cluster.custom.get(event.name)?.excluded !== undefined &&
-      event.instances?.some((instance) => view.instances.isFormer(instance)) === true,
+    seen: (facts, event) =>
+      event.instances?.some((instance) => isFormerWriter(facts, instance)) &&
+      given(facts.endpoints.definitionOf(event.name), (own) => own?.excluded !== undefined),
   },
   {
     id: "promoted-with-a-warm-cache",
     summary: "A replica takes over with a page in its cache.",
     scopes: ["failover-replica", "failover-narrow"],
     on: "cache",
-    seen: (view, event) =>
+    seen: (facts, event) =>
       event.result === "kept" && event.lsn > NO_LSN &&
-      view.cluster.replicas.has(event.instance) && view.recoveries.vepoch > 0,
+      facts.instances.roleOf(event.instance) === "replica" && facts.recoveries.hasAnnulled,
   },
   {
     id: "unchanged-page-kept-by-the-promoted",
     summary: "A replica that takes over keeps a page of which the recovered volume has no record.",
     scopes: ["failover-narrow"],
     on: "cache",
-    seen: (view, { instance, result, lsn }) =>
-      result === "kept" && lsn === NO_LSN && view.cluster.replicas.has(instance),
+    seen: (facts, { instance, result, lsn }) =>
+      result === "kept" && lsn === NO_LSN && facts.instances.roleOf(instance) === "replica",
   },
   {
     id: "managed-cache-is-warm",
     summary: "The replica of tier 0, whose cache follows that of the writer, fetches a page.",
     scopes: ["failover-replica", "failover-narrow"],
     on: "read",
-    seen: ({ cluster }, { instance = "" }) => cluster.attributes.get(instance)?.tier === 0,
+    seen: ({ instances }, { instance = "" }) =>
+      given(instances.attributesOf(instance), ({ tier }) => tier === 0),
   },
   {
     id: "replica-of-any-tier-follows",
     summary: "A replica that is not of tier 0 is told a new VDL all the same.",
     scopes: ["failover-replica", "failover-narrow"],
     on: "replica-vdl",
-    seen: ({ cluster }, { instance, lsn }) =>
-      lsn > NO_LSN && (cluster.attributes.get(instance)?.tier ?? 0) > 0,
+    seen: ({ instances }, { instance, lsn }) =>
+      lsn > NO_LSN && given(instances.attributesOf(instance), ({ tier = 0 }) => tier > 0),
   },
   {
     id: "old-page-dropped-by-the-promoted",
     summary: "A replica that takes over drops a page that lacks a record of the recovered volume.",
     scopes: ["failover-replica", "failover-narrow"],
     on: "cache",
-    seen: (view, event) => event.result === "dropped" && view.recoveries.vepoch > 0,
+    seen: (facts, event) => event.result === "dropped" && facts.recoveries.hasAnnulled,
   },
   {
     id: "old-writer-reads",
     summary: "The old writer comes back and opens the volume to read.",
     scopes: ["failover", "failover-choice", "failover-twice"],
     on: "open",
-    seen: (view, event) => event.role === "replica" && view.instances.isFormer(event.instance),
+    seen: (facts, event) => event.role === "replica" && isFormerWriter(facts, event.instance),
   },
   {
     id: "tier-changed",
     summary: "The promotion tier of a replica is changed.",
     scopes: ["failover-narrow"],
     on: "instance",
-    seen: ({ cluster }, { name, tier }) => (cluster.attributes.get(name)?.tier ?? tier) !== tier,
+    seen: ({ instances }, { name, tier }) =>
+      given(instances.attributesOf(name), (old) => (old.tier ?? tier) !== tier),
   },
   {
     id: "reader-endpoint-falls-back-to-the-writer",
     summary: "With no replica left, the reader endpoint leads to the writer.",
     scopes: ["failover-twice"],
     on: "endpoint",
-    seen: (view, event) =>
-      event.role === "reader" && event.instances?.join() === view.instances.writer,
+    seen: (facts, event) =>
+      event.role === "reader" && event.instances?.join() === facts.instances.writer(),
   },
   {
     id: "promoted-applies-what-was-recovered",
     summary: "A replica that takes over applies a recovered record above the VDL that it was told.",
     scopes: ["failover-narrow"],
     on: "cache",
-    seen: ({ replicas }, { instance, result, lsn }) =>
-      result === "kept" && lsn > (replicas.find(instance)?.vdl ?? lsn),
+    seen: (facts, { instance, result, lsn }) =>
+      result === "kept" && given(facts.replica(instance).vdl(), (vdl) => vdl && lsn > vdl.lsn),
   },
 ];
 
-function promotionRank({ cluster }: View, name: string): string {
-  const { tier, size } = cluster.attributes.get(name)!;
-  return `${tier} ${size}`;
+function promotionRank({ instances }: Facts, name: string): Known<string> {
+  return derive(instances.attributesOf(name), ({ tier, size }) => `${tier} ${size}`);
+}
+
+/** Was an instance the first writer, and is another the writer now? */
+function isFormerWriter({ instances }: Facts, name: string): boolean {
+  const [first] = instances.names();
+  return name === first && instances.writer() !== first;
 }

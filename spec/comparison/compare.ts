@@ -4,7 +4,7 @@
  * @module
  */
 import { type Workload, workloadOf } from "../../model/mod.ts";
-import { invariants } from "../invariants.ts";
+import { invariantsFor } from "../invariants.ts";
 import { verifyPath } from "../verify.ts";
 import { type Contender, contenders, ONE_ROW } from "./contenders.ts";
 import { BYTES, type Cost, Meter, type Wait, waitIn } from "./meter.ts";
@@ -40,9 +40,10 @@ export interface Figures extends Pick<Contender, "name" | "summary" | "scope" | 
   readonly readerWrites?: number;
 }
 
-/** Plays a path through XState, and judges it: figures of a run that breaks an invariant are void. */
+/** Plays a path through XState, and checks it: figures of a run that violates an invariant are void. */
 function play(design: Contender, workload: Workload, path: readonly string[]) {
-  const verdict = verifyPath(design.system(workload), path, invariants);
+  const system = design.system(workload);
+  const verdict = verifyPath(system, path, invariantsFor(system));
   const { replay: { impossible }, violations: [broken] } = verdict;
   if (impossible) {
     throw new Error(`${design.name}: ${impossible.name} cannot happen: ${impossible.why}`);

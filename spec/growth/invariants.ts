@@ -1,154 +1,106 @@
 /**
- * How a volume grows by protection groups: N1 to N4.
+ * How a volume grows by protection groups. The invariants about its geometry apply to stores that
+ * declare `geometry-epoch`.
  *
  * @module
  */
-import { FIRST_GROUP, SECOND_GROUP, TWO_GROUPS } from "../example_traces.ts";
-import { checkEpochRaise, defineInvariant, listNames, violation } from "../invariant.ts";
+import {
+  and,
+  defineInvariant,
+  given,
+  isRecord,
+  must,
+  not,
+  Unknown,
+  violation,
+  when,
+} from "../monitor/mod.ts";
+import { checkNextEpoch } from "../quorum/checks.ts";
 
-/** A recovery reads the groups that it finds in the geometry, and no other. */
-export const groupsAreUsedOnceTheyStand = defineInvariant({
-  id: "groups-are-used-once-they-stand",
+/** A recovery reads the groups that it finds in the geometry, and no others. */
+export const writesGoToExistingGroups = defineInvariant({
+  id: "writes-go-to-existing-groups",
   code: "N1",
-  statement:
-    "A record is written to a protection group only once the group is part of the geometry of " +
-    "the volume.",
-  source: "S18 §4.1 (that the epoch is durable before: derived)",
-  needs: [["group"], ["write"], ["geometry-epoch"]],
-  example: `
-    declares kinds=write,geometry-epoch
-    geometry-epoch gepoch=1
-    ${FIRST_GROUP}
-    ✓ write lsn=1 pg=p1 prev=0 cpl
-    ✓ geometry-epoch gepoch=2
-    ✓ ${SECOND_GROUP}
-    write lsn=2 pg=p2 prev=0 cpl
-  `,
+  statement: "A record is written to a group only once the group is in the geometry of the volume.",
+  source: "S18 §4.1 (that the epoch is durable first: derived)",
 }, {
-  write({ config, points }, { lsn, pg }) {
-    if (config.size === 0) return 0;
-    if (config.group(pg) !== undefined) return 1;
-    const names = listNames(config.groups.map((group) => group.pg));
-    return violation("pg")`
-      LSN ${lsn} is written to group ${pg}, which the volume does not have yet
-      given: the groups of the volume in geometry epoch ${points.epoch("geometry")}: ${names}
-      so: if the writer crashes now, a recovery reads these groups, and no other
-      so: it knows nothing of LSN ${lsn}, which may have been acknowledged`;
-  },
+  write: ({ groups, layout }, { lsn, pg }) =>
+    when(layout.hasGeometry, () => {
+      const finding = must(groups.has(pg), () =>
+        violation("pg")`
+          LSN ${lsn} is written to group ${pg}, which the volume does not have yet
+          given: a recovery reads only the groups in the geometry
+          so: after a crash now, the recovery does not read ${pg}, and misses the record`);
+      return when(given(layout.size(), Boolean), () => finding);
+    }),
 });
 
-/** Compare-and-swap on the epoch: of two concurrent changes, one wins and the other retries. */
-export const geometryEpochsFollowEachOther = defineInvariant({
-  id: "geometry-epochs-follow-each-other",
+/** The groups that a volume starts with share an epoch, and an instance may skip epochs. */
+export const groupsAreAddedInANewEpoch = defineInvariant({
+  id: "groups-are-added-in-a-new-epoch",
   code: "N2",
-  statement:
-    "Each change of the geometry raises its epoch by exactly one and adds at most one group to a " +
-    "volume in use, and no instance learns an epoch that was not raised.",
+  statement: "Each group that is added to a volume in use gets a higher geometry epoch (in " +
+    "Aurora, by one), which instances learn only once it has been raised.",
   source: "S18 §4.1",
-  needs: [["geometry-epoch"]],
-  example: `
-    declares kinds=geometry-epoch
-    geometry-epoch gepoch=1
-    ${FIRST_GROUP}
-    ✓ geometry-epoch gepoch=2
-    ✓ ${SECOND_GROUP}
-    ✗ geometry-epoch gepoch=1
-  `,
 }, {
-  "geometry-epoch"({ points }, { gepoch, instance }) {
-    const before = points.epoch("geometry");
-    if (before === 0) return 0;
-    if (instance === undefined) {
-      return checkEpochRaise("the geometry", { field: "gepoch", before, now: gepoch });
-    }
-    // An instance may have missed some.
-    if (gepoch <= before) return 0;
-    return violation("gepoch")`
-      ${instance} learns geometry epoch ${gepoch}, which nobody raised
-      given: the geometry epoch that was raised last is ${before}
-      so: ${instance} uses groups that are not in the geometry of the volume
-      so: after a crash nobody finds them there`;
-  },
-  group({ config, log, points, geometry }, { pg }) {
-    // The groups that a volume begins with come together.
-    if (config.group(pg) !== undefined || !log.isStarted || config.size === 0) return 0;
-    const epoch = points.epoch("geometry");
-    if (epoch > geometry.since) return 1;
-    return violation("pg")`
-      Group ${pg} is added in geometry epoch ${epoch}, which others have already
-      given: the last group before ${pg} was added in geometry epoch ${epoch}, too
-      given: the volume was written to since
-      so: an instance that has geometry epoch ${epoch} may not know ${pg}
-      so: nothing tells it that it has to ask again`;
+  "geometry-epoch": ({ layout, log }, { gepoch, instance }) =>
+    given(layout.geometryEpoch(), (last) => {
+      if (last === 0) return undefined;
+      if (instance === undefined) return checkNextEpoch("gepoch", last, gepoch, log.isAurora);
+      return gepoch <= last || violation("gepoch")`
+        ${instance} learns geometry epoch ${gepoch}, but the last one that was raised is ${last}
+        so: ${instance} may use groups that a recovery does not find`;
+    }),
+  group({ groups, layout, log }, { pg }) {
+    const isInUse = given(log.tip(), (tip) => isRecord(tip) && tip !== log.origin);
+    const isAdded = and(not(groups.has(pg)), given(layout.size(), Boolean), isInUse);
+    return when(isAdded, () =>
+      must(layout.hasNewEpoch(), () =>
+        violation("pg")`
+          Group ${pg} is added without a new geometry epoch
+          given: an instance learns of new groups by that epoch
+          so: an instance that knows the current epoch may not know ${pg}, and cannot notice that`));
   },
 });
 
-/** A reader asks one group for a page: all records of the page must be there. */
+/** A reader asks one group for a page, so all records of the page must be there. */
 export const pagesStayInTheirGroup = defineInvariant({
   id: "pages-stay-in-their-group",
   code: "N3",
-  statement:
-    "All records of a page are written to one protection group, however much the volume grows.",
+  statement: "All records of a page go to one group, however much the volume grows.",
   source: "S17 §2.2, S18 §2.1 (that no page moves: derived)",
-  needs: [["geometry-epoch"], ["write"]],
-  example: `
-    declares kinds=write,geometry-epoch
-    geometry-epoch gepoch=1
-    ${TWO_GROUPS}
-    write lsn=1 pg=p1 prev=0 page=7 cpl
-    ✓ write lsn=2 pg=p2 prev=0 page=8 cpl
-    ✓ write lsn=3 pg=p1 prev=1 page=7 cpl
-    ✗ write lsn=2 pg=p2 prev=0 page=7 cpl
-  `,
 }, {
-  write({ geometry }, { lsn, pg, page }) {
-    const home = page === undefined ? undefined : geometry.pages.get(page);
-    if (home === undefined) return 0;
-    if (home === pg) return 1;
-    return violation("pg")`
-      LSN ${lsn} changes page ${page} in group ${pg}, and it lies in ${home}
-      given: an earlier record of page ${page} was written to ${home}
-      so: each group makes page ${page} of the records that it has
-      so: neither ${home} nor ${pg} has all of them`;
-  },
+  write: ({ layout, line, log }, { lsn, pg, page }) =>
+    page === undefined ? undefined : when(layout.hasGeometry, () => {
+      const last = log.versionOf(page, line.written!.parent);
+      // A stated start does not say which group a page is in.
+      if (last instanceof Unknown) return given(log.start, () => undefined);
+      return last && (last.write.pg === pg || violation("pg")`
+        LSN ${lsn} changes page ${page} in group ${pg}, but the page is in ${last.write.pg}
+        given: ${last} changed page ${page} in ${last.write.pg}
+        so: neither group has all the records of the page`);
+    }),
 });
 
-/** A client that is refused must know that the volume is full, and that nothing else is wrong. */
+/** The limit is the one that the last `size-limit` line states. */
 export const volumeGrowsUpToItsLimit = defineInvariant({
   id: "volume-grows-up-to-its-limit",
   code: "N4",
-  statement:
-    "A volume has no more protection groups than its limit, and is out of space only when it has " +
-    "that many.",
+  statement: "A volume gains groups only below its size limit, and is out of space only at it.",
   source: "S17 §2.2, User Guide (Size limits; AuroraVolumeBytesLeftTotal)",
-  needs: [["size-limit"], ["group"]],
-  example: `
-    declares kinds=geometry-epoch,out-of-space
-    size-limit groups=2
-    ${FIRST_GROUP}
-    ✓ ${SECOND_GROUP}
-    out-of-space
-  `,
 }, {
-  group({ config }, { pg }) {
-    const limit = config.sizeLimit;
-    if (limit === undefined || config.group(pg) !== undefined) return 0;
-    if (config.size < limit) return 1;
-    return violation("pg")`
-      Group ${pg} is added to a volume that is full
-      given: the volume may have ${limit} groups
-      given: it has ${config.size} already
-      so: ${pg} is one too many`;
-  },
-  "out-of-space"({ config }) {
-    const limit = config.sizeLimit;
-    if (limit === undefined) return 0;
-    if (config.size >= limit) return 1;
-    return violation()`
-      The volume is out of space with ${config.size} of ${limit} groups
-      given: the volume may have ${limit} groups
-      given: it has ${config.size}
-      so: there is room for one more
-      so: whoever asks for it is refused`;
-  },
+  group: ({ groups, layout }, { pg }) =>
+    layout.checkSize((size, limit) =>
+      must(size < limit || groups.has(pg), () =>
+        violation("pg")`
+          Group ${pg} is added to a volume that is full
+          given: the volume has ${size} groups, and its limit is ${limit}`)
+    ),
+  "out-of-space": ({ layout }) =>
+    layout.checkSize((size, limit) =>
+      size >= limit || violation()`
+        The volume is out of space too early
+        given: the volume has ${size} groups, and its limit is ${limit}
+        so: a request is rejected although there is room for another group`
+    ),
 });

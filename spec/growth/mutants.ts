@@ -66,7 +66,7 @@ export const growthMutants: readonly GrowthMutant[] = [
     name: "unknown-group-read-as-empty",
     summary: "An instance reads a page as empty because it does not know its group yet.",
     scope: "growth",
-    caughtBy: "P1",
+    caughtBy: "P1a",
     rule: "engine.isFound",
     replacement: () => true,
   },

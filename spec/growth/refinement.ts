@@ -1,5 +1,5 @@
 /**
- * A model of a volume that grows as an observer sees it, and the events that its steps show.
+ * The model of a growing volume, as the events of its states and steps.
  *
  * @module
  */
@@ -26,52 +26,37 @@ import {
   type SystemKind,
   threeCopyGroups,
 } from "../observable_system.ts";
-import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
-import { NO_POINTS } from "../writer/view.ts";
 
 /** The first groups of a volume, by name. */
 function firstGroups(count: number): Readonly<Record<PgId, Group>> {
   return threeCopyGroups(Array.from({ length: count }, (_, nth) => groupName(nth)));
 }
 
-/** The view of a state. */
-function growthViewSource({ bounds }: GrowthSystem, state: GlobalState): ViewSource {
-  const isThere = isCreated(state);
+/** The events that describe a state. */
+function historyOf({ bounds }: GrowthSystem, state: GlobalState): TraceEvent[] {
+  if (!isCreated(state)) return [];
   const { epoch, groups } = geometryIn(state);
-  const log = () => engineIn(state, "writer").log;
-  return {
-    ...EMPTY_SOURCE,
-    config: () => ({
-      groups: isThere ? firstGroups(groups) : {},
-      ...isThere && { sizeLimit: bounds.limit },
-      declared: GROWTH_EVENT_KINDS,
-    }),
-    log: () => ({ records: log() }),
-    points: () => ({
-      ...NO_POINTS,
-      vdl: log().at(-1)?.lsn ?? NO_LSN,
-      epochs: {
-        ...isThere && { geometry: epoch },
-        ...geometryEpochOn(state, "writer"),
-        ...geometryEpochOn(state, "replica"),
-      },
-    }),
-    geometry: () => ({
-      since: isThere ? epoch : 0,
-      pages: Object.fromEntries(log().map(({ page, pg }) => [page, pg])),
-    }),
-  };
+  const learned = (["writer", "replica"] as const).flatMap((instance) => {
+    const { epoch: gepoch } = engineIn(state, instance);
+    return gepoch === 0 ? [] : [{ kind: "geometry-epoch", gepoch, instance } as const];
+  });
+  return [
+    { kind: "size-limit", groups: bounds.limit },
+    { kind: "geometry-epoch", gepoch: epoch },
+    ...groupEvents(firstGroups(groups)),
+    ...learned,
+    ...engineIn(state, "writer").log.flatMap(writeEvents),
+  ];
 }
 
-function geometryEpochOn(
-  state: GlobalState,
-  instance: "writer" | "replica",
-): Record<string, number> {
-  const { epoch } = engineIn(state, instance);
-  return epoch === 0 ? {} : { [`geometry on ${instance}`]: epoch };
+/** In this model a record is durable as soon as it is written. */
+function writeEvents(
+  { lsn, pg, prev, page, cpl }: ReturnType<typeof engineIn>["log"][number],
+): TraceEvent[] {
+  return [{ kind: "write", lsn, pg, prev, page, cpl }, { kind: "vdl", lsn }];
 }
 
-/** The kinds of events that its transitions can show. */
+/** The kinds of events that its steps produce. */
 export const GROWTH_EVENT_KINDS: readonly EventKind[] = [
   "size-limit",
   "geometry-epoch",
@@ -104,10 +89,8 @@ function growthEvents(system: GrowthSystem, { move, before, after }: Transition)
       const { epoch } = engineIn(after, instance);
       return [{ kind: "geometry-epoch", gepoch: epoch, instance }];
     }
-    case "write": {
-      const { lsn, pg, prev, page, cpl } = engineIn(after, "writer").log.at(-1)!;
-      return [{ kind: "write", lsn, pg, prev, page, cpl }, { kind: "vdl", lsn }];
-    }
+    case "write":
+      return writeEvents(engineIn(after, "writer").log.at(-1)!);
     case "read": {
       const { instance, page } = label;
       const { log } = engineIn(before, "writer");
@@ -131,7 +114,7 @@ export const growthKind: SystemKind<GrowthBounds, GrowthMachines> = {
       size: describeGrowth(bounds),
       eventKinds: GROWTH_EVENT_KINDS,
       eventsOf: (step) => growthEvents(system, step),
-      viewSource: (state) => growthViewSource(system, state),
+      summary: (state) => ({ history: () => historyOf(system, state) }),
     };
   },
 };

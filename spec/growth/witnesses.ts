@@ -3,7 +3,16 @@
  *
  * @module
  */
+import { all, type Facts, given, not, type Truth } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+
+/** Has an instance opened the volume, and missed its latest geometry epoch? */
+function isBehind({ layout }: Facts, instance: string): Truth {
+  return given(
+    layout.geometryEpoch(instance),
+    (known) => known > 0 && given(layout.geometryEpoch(), (latest) => known < latest),
+  );
+}
 
 export const growthWitnesses: readonly WitnessDefinition[] = [
   {
@@ -25,19 +34,16 @@ export const growthWitnesses: readonly WitnessDefinition[] = [
     summary: "An instance that has not heard of the last group reads a page of another.",
     scopes: ["growth", "growth-twice"],
     on: "read",
-    seen: ({ points }, event) =>
-      event.lsn !== 0n &&
-      points.epoch(`geometry on ${event.instance}`) < points.epoch("geometry"),
+    seen: (facts, { lsn, instance }) => lsn !== 0n && isBehind(facts, instance!),
   },
   {
     id: "replica-learns-of-a-group",
     summary: "A replica that has the volume open learns of a group that was added since.",
     scopes: ["growth", "growth-twice"],
     on: "geometry-epoch",
-    seen: ({ points }, { instance, gepoch }) => {
-      const known = points.epoch("geometry on replica");
-      return instance === "replica" && known > 0 && gepoch > known;
-    },
+    seen: ({ layout }, { instance, gepoch }) =>
+      instance === "replica" &&
+      given(layout.geometryEpoch(instance), (known) => known > 0 && gepoch > known),
   },
 ];
 
@@ -51,8 +57,6 @@ export const refutedAboutGrowth: readonly RefutedClaim[] = [
       "does not take the page for one that is not there (derived from S18 §4.1).",
     scope: "growth",
     path: ["volume.creates", "writer.opens", "volume.grows.at.epoch.1"],
-    holds: ({ points }) =>
-      ["writer", "replica"].map((instance) => points.epoch(`geometry on ${instance}`))
-        .every((epoch) => epoch === 0 || epoch === points.epoch("geometry")),
+    holds: (facts) => all(["writer", "replica"], (instance) => not(isBehind(facts, instance))),
   },
 ];

@@ -1,287 +1,200 @@
 /**
- * How a cluster is stopped, started and deleted: E3, E7 to E11.
+ * How a cluster is stopped, started and deleted, and in which order its statuses follow each other.
  *
  * @module
  */
-import { maxLsn } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import { defineInvariant, type Finding, listNames, violation } from "../invariant.ts";
-import type { View } from "../view.ts";
-import { mayStatusFollow } from "./view.ts";
+import {
+  and,
+  contains,
+  defineInvariant,
+  describePromise,
+  type Finding,
+  given,
+  must,
+  not,
+  or,
+  type Promised,
+  violation,
+  when,
+} from "../monitor/mod.ts";
+import { isLeaving, isRunning, mayStatusFollow } from "../monitor/facts/lifecycle.ts";
 
-/** Seven days. Unit: microseconds. */
-const LONGEST_STOP = 7n * 24n * 3600n * 1_000_000n;
+const STOPPING = "User Guide (Stopping and starting an Aurora DB cluster)";
+const DELETING = "User Guide (Deleting Aurora DB clusters and DB instances)";
 
-/** A stopped cluster gets no maintenance, and a modification could not be applied to it. */
-export const stoppedClusterIsLeftAlone = defineInvariant({
-  id: "stopped-cluster-is-left-alone",
-  code: "E3",
-  statement:
-    "A stopped cluster accepts no request but to start it, and is not stopped for longer than " +
-    "seven days.",
-  source: "User Guide (Stopping and starting an Aurora DB cluster; Deleting a stopped cluster)",
-  needs: [["cluster-status"]],
-  example: `
-    declares kinds=admin,cluster-status
-    ✗ cluster-status status=stopped
-    ✓ cluster-status status=stopped by=m t=1000
-    ✓ admin request=modify-cluster refused
-    ✓ admin request=delete-instance instance=r1 refused
-    ✓ cluster-status status=stopped by=m t=604800001000  # seven days, and no more
-    ✓ admin request=start-cluster
-    ✓ cluster-status status=starting by=m t=604800002000
-    ✓ cluster-status status=available by=m t=604900000000
-    admin request=modify-cluster
-  `,
+/** Unit: microseconds. */
+const SEVEN_DAYS = 7n * 24n * 3600n * 1_000_000n;
+
+export const stoppedClusterOnlyStarts = defineInvariant({
+  id: "stopped-cluster-only-starts",
+  code: "E3a",
+  statement: "In Aurora, a stopped cluster rejects every request except the one to start it.",
+  source: STOPPING,
 }, {
-  admin({ lifecycle }, { request, refused = false }) {
-    if (lifecycle.status !== "stopped" || request === "create-cluster") return 0;
-    if (refused || request === "start-cluster") return 1;
-    return violation("request")`
-      ${request} is accepted while the cluster is stopped
-      given: the cluster is stopped since an earlier line
-      given: ${request} is not refused
-      so: a stopped cluster can only be started`;
-  },
-  "cluster-status"({ lifecycle }, { status, t, by }) {
-    const { stopped } = lifecycle;
-    if (status !== "stopped" || stopped === undefined) return 0;
-    // Times of two clocks cannot be compared.
-    if (t === undefined || stopped.by !== by) return 0;
-    const time = t - stopped.t;
-    if (time <= LONGEST_STOP) return 1;
-    return violation("t")`
-      The cluster is stopped for more than seven days: from ${stopped.t} to ${t}
-      given: the cluster was seen stopped at ${stopped.t}, and nothing else since
-      given: it is stopped at ${t}, ${time} microseconds later by the same clock
-      so: after seven days (${LONGEST_STOP} microseconds) a cluster is started, whether somebody
-        asks for it or not`;
+  admin({ lifecycle, log }, { request, refused }) {
+    if (!log.isAurora || refused || /^(start|create)-cluster$/.test(request)) return undefined;
+    return lifecycle.checkStatus((status) =>
+      status !== "stopped" || violation("request")`
+        ${request} is accepted while the cluster is stopped
+        given: a stopped cluster can only be started
+        so: the request must be rejected`
+    );
   },
 });
 
-/** If readers were still there when the writer stops, one of them would take its place. */
-export const instancesStopTogetherReadersFirst = defineInvariant({
-  id: "instances-stop-together-readers-first",
+export const stopLastsSevenDays = defineInvariant({
+  id: "stop-lasts-seven-days",
+  code: "E3b",
+  statement: "In Aurora, a cluster is never still stopped after more than seven days.",
+  source: STOPPING,
+}, {
+  "cluster-status": ({ lifecycle, log }, { status, t, by }) =>
+    given(lifecycle.lastEntered(), (since) => {
+      if (!log.isAurora || since?.status !== "stopped" || since.by !== by) return undefined;
+      if (t === undefined || since.t === undefined) return undefined;
+      if (t - since.t <= SEVEN_DAYS) return true;
+      // The automatic start is triggered after seven days, so its own line may be later.
+      return when(status === "stopped" && lifecycle.hasStatus("stopped"), () =>
+        violation("t")`
+          The cluster is stopped for more than seven days
+          given: it was stopped at t=${`${since.t}`}, and is still stopped at t=${`${t}`}
+          so: it was not started automatically, and misses its maintenance`);
+    }),
+});
+
+export const instancesStopWithCluster = defineInvariant({
+  id: "instances-stop-with-cluster",
   code: "E7",
-  statement:
-    "Instances stop only with their cluster, the writer last; the cluster is stopped once all of " +
-    "them are, and available again once none of them is.",
-  source: "User Guide (Stopping and starting an Aurora DB cluster)",
-  needs: [["cluster-status"], ["instance-status"]],
-  example: `
-    declares kinds=cluster-status,instance-status
-    cluster-status status=available
-    ✓ instance-status instance=w status=available writer
-    ✓ instance-status instance=r1 status=available
-    ✓ cluster-status status=stopping
-    instance-status instance=r1 status=stopping
-    ✓ instance-status instance=r1 status=stopped
-    ✓ instance-status instance=w status=stopping writer
-    ✓ instance-status instance=w status=stopped writer
-    ✓ cluster-status status=stopped
-  `,
+  statement: "In Aurora, instances stop only with their cluster and the writer last, and the " +
+    "cluster becomes stopped or available only once they have stopped or started.",
+  source: STOPPING,
 }, {
-  "instance-status": checkInstanceStops,
-  "cluster-status"({ lifecycle }, { status }) {
-    if (status !== "stopped" && status !== "available" || status === lifecycle.status) return 0;
-    const { staying } = lifecycle;
-    const others = status === "stopped"
-      ? lifecycle.running
-      : staying.filter((name) => lifecycle.members.get(name)!.status === "stopped");
-    const [first] = others;
-    if (first === undefined) return staying.length > 0 ? 1 : 0;
-    const is = lifecycle.members.get(first)!.status;
-    return violation("status")`
-      The cluster is ${status}, and its instance ${first} is ${is}
-      given: ${first} is ${is} since an earlier line
-      so: a cluster is ${status} when ${status === "stopped" ? "all" : "none"} of its instances
-        ${status === "stopped" ? "are" : "is"} stopped`;
+  "instance-status"({ lifecycle, log }, { instance, status, writer = false }) {
+    if (!log.isAurora || status !== "stopping" && status !== "stopped") return undefined;
+    const withCluster = lifecycle.checkStatus((cluster) =>
+      cluster === "stopping" || cluster === "stopped" || violation("status")`
+        ${instance} is ${status}, and its cluster is ${cluster}
+        so: a single instance is stopped`
+    );
+    const afterReaders = lifecycle.eachInstance((reader, own) =>
+      reader === instance || !isRunning(own) || violation("instance")`
+        The writer ${instance} is ${status} before its readers have stopped
+        given: ${reader} is ${own}
+        so: the cluster would fail over to ${reader} while it is being stopped`
+    );
+    const isNew = given(lifecycle.statusOf(instance), (before) => before !== status);
+    const isWriter = or(writer, given(lifecycle.writer(), (last) => last === instance));
+    return when(isNew, () => and(withCluster, when(isWriter, () => afterReaders)));
+  },
+  "cluster-status"({ lifecycle, log }, { status }) {
+    if (!log.isAurora || status !== "stopped" && status !== "available") return undefined;
+    const finding = lifecycle.eachInstance((instance, own) =>
+      (status === "stopped" ? !isRunning(own) : own !== "stopped") || violation("status")`
+        The cluster is ${status}, and its instance ${instance} is ${own}
+        so: the cluster reports its status before its instances have followed`
+    );
+    return when(not(lifecycle.hasStatus(status)), () => finding);
   },
 });
 
-function checkInstanceStops(view: View, event: EventOf<"instance-status">): Finding {
-  const { instance, status, writer = false } = event;
-  const { lifecycle, instances } = view;
-  if (status !== "stopping" && status !== "stopped") return 0;
-  const before = lifecycle.members.get(instance);
-  // The same status again is nothing new.
-  if (lifecycle.status === undefined || before?.status === status) return 0;
-  if (lifecycle.status !== "stopping" && lifecycle.status !== "stopped") {
-    return violation("status")`
-      ${instance} is ${status}, and its cluster is ${lifecycle.status}
-      given: the cluster is ${lifecycle.status} since an earlier line
-      so: only a whole cluster is stopped, no single instance`;
-  }
-  if (!writer && !before?.isWriter && instances.writer !== instance) return 1;
-  const left = lifecycle.running.filter((name) => name !== instance);
-  if (left.length === 0) return 1;
-  return violation("instance")`
-    ${instance}, which writes, is ${status} before ${listNames(left)} stopped
-    given: ${instance} is the writer
-    given: not stopped yet: ${listNames(left)}
-    so: without ${instance} the cluster fails over to ${listNames(left)}
-    so: a cluster that is being stopped does not fail over`;
+function checkStandalone(settings: EventOf<"cluster"> | undefined): Finding {
+  const blocker = (["global", "replicates", "serverless"] as const).find((one) => settings?.[one]);
+  return settings && (blocker === undefined || violation("request")`
+    stop-cluster is accepted for a cluster that is not standalone
+    given: the cluster has the setting \`${blocker}\`
+    so: a cluster that must keep running is stopped`);
 }
 
-const BLOCKER_DESCRIPTIONS: Readonly<Record<string, string>> = {
-  global: "is part of a global database",
-  replicates: "replicates to another cluster, or from one",
-  serverless: "is a cluster of Serverless v1",
-};
-
-/** Other clusters depend on a cluster that is global or replicates. */
-export const onlyUnboundClustersAreStopped = defineInvariant({
-  id: "only-unbound-clusters-are-stopped",
+export const onlyAvailableStandaloneClusterStops = defineInvariant({
+  id: "only-available-standalone-cluster-stops",
   code: "E8",
-  statement:
-    "A cluster is stopped only while it is available, and never while it is part of a global " +
-    "database, replicates, or runs on Serverless v1.",
-  source: "User Guide (Stopping and starting an Aurora DB cluster: limitations)",
-  needs: [["admin"], ["cluster", "cluster-status"]],
-  example: `
-    ✓ declares kinds=admin,cluster-status
-    ✗ declares kinds=admin
-    ✓ cluster replicates
-    ✓ cluster-status status=available
-    ✓ admin request=stop-cluster refused
-    ✓ cluster
-    ✗ cluster global
-    admin request=stop-cluster
-  `,
+  statement: "In Aurora, a cluster is stopped only if it is available, is not part of a global " +
+    "database, does not replicate, and does not run on Serverless v1.",
+  source: STOPPING,
 }, {
-  admin({ lifecycle }, { request, refused = false }) {
-    if (request !== "stop-cluster") return 0;
-    const [blocker] = lifecycle.blockers;
-    const { status } = lifecycle;
-    if (blocker === undefined && (status === undefined || status === "available")) {
-      return (status !== undefined || lifecycle.areBlockersKnown) && !refused ? 1 : 0;
-    }
-    if (refused) return 1;
-    const why = blocker === undefined ? `is ${status}` : BLOCKER_DESCRIPTIONS[blocker]!;
-    return violation("request")`
-      The cluster ${why}, and is to be stopped
-      given: the cluster ${why}
-      given: the request to stop it is not refused
-      so: ${
-      blocker === undefined ? "only a cluster that is available" : "no such cluster"
-    } is stopped`;
+  admin({ lifecycle, log }, { request, refused }) {
+    if (!log.isAurora || refused || request !== "stop-cluster") return undefined;
+    const isAvailable = lifecycle.checkStatus((status) =>
+      status === "available" || violation("request")`
+        stop-cluster is accepted while the cluster is ${status}
+        so: the stop interrupts another operation`
+    );
+    return and(isAvailable, given(lifecycle.settings(), checkStandalone));
   },
 });
 
-/** To delete all data takes more than one request. */
-export const clusterIsDeletedEmptyAndUnprotected = defineInvariant({
-  id: "cluster-is-deleted-empty-and-unprotected",
+export const deletionMeetsItsConditions = defineInvariant({
+  id: "deletion-meets-its-conditions",
   code: "E9",
-  statement:
-    "A cluster is deleted only if deletion protection is off, all its instances are deleted " +
-    "or being deleted, and the name of its final snapshot is unused.",
-  source: "User Guide (Deleting Aurora DB clusters and DB instances)",
-  needs: [["admin"], ["cluster", "instance-status", "snapshot"]],
-  example: `
-    ✓ declares kinds=admin,instance-status,snapshot
-    ✗ declares kinds=admin
-    cluster protected
-    ✓ instance-status instance=w status=available writer
-    ✓ admin request=delete-cluster refused
-    ✓ cluster
-    ✓ admin request=delete-instance instance=w
-    ✓ instance-status instance=w status=deleting
-    ✓ admin request=delete-cluster snapshot=final
-    ✗ admin request=delete-cluster
-  `,
+  statement: "A cluster is deleted only if its deletion protection is off, the name of its final " +
+    "snapshot is unused and, in Aurora, all its instances are being deleted.",
+  source: DELETING,
 }, {
-  admin({ lifecycle, backups }, { request, snapshot, refused = false }) {
-    if (request !== "delete-cluster") return 0;
-    const { staying, isProtected } = lifecycle;
-    const isTaken = snapshot !== undefined && backups.snapshots.has(snapshot);
-    const why = isProtected
-      ? "it is protected"
-      : staying.length > 0
-      ? `it has ${listNames(staying)}`
-      : isTaken
-      ? `there is a snapshot ${snapshot} already`
-      : undefined;
-    if (why === undefined) {
-      return !refused && (lifecycle.areBlockersKnown || lifecycle.members.size > 0) ? 1 : 0;
-    }
-    if (refused) return 1;
-    return violation(!isProtected && staying.length === 0 ? "snapshot" : "request")`
-      The cluster is to be deleted, and ${why}
-      given: ${why}
-      given: the request to delete the cluster is not refused
-      so: ${isProtected && "protection says that the cluster is not to be deleted"}
-      so: ${!isProtected && staying.length > 0 && "a cluster goes with the last of its instances"}
-      so: ${
-      !isProtected && staying.length === 0 && "the final snapshot would replace the old one"
-    }`;
+  admin({ lifecycle, log }, { request, refused, snapshot }) {
+    if (refused || request !== "delete-cluster") return undefined;
+    const checkProtection = (settings?: EventOf<"cluster">) =>
+      settings && (!settings.protected || violation("request")`
+        delete-cluster is accepted for a protected cluster
+        given: deletion protection is on
+        so: a single request destroys data that its owner has protected`);
+    const checkName = (name: string) =>
+      must(not(lifecycle.hasSnapshot(name)), () =>
+        violation("snapshot")`
+          delete-cluster is accepted, although a snapshot ${name} exists
+          so: the final snapshot replaces the existing one`);
+    const isEmpty = lifecycle.eachInstance((instance, status) =>
+      isLeaving(status) || violation("request")`
+        delete-cluster is accepted while instance ${instance} is ${status}
+        so: ${instance} loses its volume`
+    );
+    return and(
+      given(lifecycle.settings(), checkProtection),
+      snapshot === undefined ? undefined : checkName(snapshot),
+      log.isAurora ? isEmpty : undefined,
+    );
   },
 });
 
-/** After the deletion, the final snapshot is the only copy of the data. */
-export const finalSnapshotHasAll = defineInvariant({
-  id: "final-snapshot-has-all",
+export const finalSnapshotIsComplete = defineInvariant({
+  id: "final-snapshot-is-complete",
   code: "E10",
-  statement:
-    "A cluster that is deleted with a final snapshot is gone only once that snapshot exists, and " +
-    "the snapshot holds everything up to VDL.",
-  source: "User Guide (Deleting Aurora DB clusters: the final snapshot)",
-  needs: [["admin"], ["snapshot"], ["vdl", "commit-acked", "cluster-status"]],
-  example: `
-    ✓ declares kinds=admin,cluster-status,snapshot,vdl
-    ✗ declares kinds=admin,cluster-status,snapshot
-    ✓ vdl lsn=7
-    admin request=delete-cluster snapshot=final
-    ✓ cluster-status status=deleting
-    ✓ snapshot name=final at=7
-    cluster-status status=deleted
-  `,
+  statement: "A final snapshot that was requested exists before the cluster is gone, and " +
+    "contains every acknowledged commit and every announced VDL.",
+  source: DELETING,
 }, {
-  snapshot({ lifecycle, points, commits }, { name, at }) {
-    if (name !== lifecycle.final) return 0;
-    const durable = maxLsn(points.vdl, commits.lastAcked?.scn ?? 0n);
-    if (at >= durable) return 1;
-    return violation("at")`
-      The final snapshot ${name} ends at LSN ${at}, and LSN ${durable} is durable
-      given: LSN ${durable} was durable before
-      so: LSN ${durable} is gone with the cluster`;
+  snapshot({ lifecycle, promises: { acked, announced }, line: { position } }, { name }) {
+    const check = (promise?: Promised) =>
+      promise && (contains(position!, promise.position) || violation("at")`
+        The final snapshot ${name} ends at ${position}, and lacks ${promise.position}
+        given: ${describePromise(promise)}
+        so: that record is lost with the cluster`);
+    const isFinal = given(lifecycle.finalSnapshot(), (final) => final === name);
+    return when(isFinal, () => and(given(acked.get(), check), given(announced.get(), check)));
   },
-  "cluster-status"({ lifecycle }, { status }) {
-    if (lifecycle.final === undefined || status !== "deleted") return 0;
-    return violation("status")`
-      The cluster is deleted, and there is no snapshot ${lifecycle.final}
-      given: it was to be deleted with the final snapshot ${lifecycle.final}
-      so: the data of the cluster is nowhere any more`;
-  },
+  "cluster-status": ({ lifecycle }, { status }) =>
+    given(lifecycle.finalSnapshot(), (final) => {
+      if (status !== "deleted" || final === undefined) return undefined;
+      return must(lifecycle.hasSnapshot(final), () =>
+        violation("status")`
+          The cluster is deleted, and its final snapshot ${final} does not exist
+          so: the data of the cluster is lost`);
+    }),
 });
 
 /** A recorder that polls misses statuses, so any path between two statuses is accepted. */
-export const statusesLeadWhereTheyMay = defineInvariant({
-  id: "statuses-lead-where-they-may",
+export const statusTransitionIsValid = defineInvariant({
+  id: "status-transition-is-valid",
   code: "E11",
-  statement:
-    "A cluster begins by being created or migrated, and once that has failed, its key is lost or " +
-    "it is being deleted, it can only be deleted.",
+  statement: "A cluster never returns to being created or migrated, and can only be deleted once " +
+    "that has failed, its key is lost or its deletion has begun.",
   source: "User Guide (Viewing DB cluster status)",
-  needs: [["cluster-status"]],
-  example: `
-    declares kinds=cluster-status
-    ✓ cluster-status status=creating
-    ✓ cluster-status status=available
-    ✓ cluster-status status=stopped  # nobody saw it stopping
-    ✓ cluster-status status=available
-    ✓ cluster-status status=deleting
-    ✓ cluster-status status=deleted
-    ✗ cluster-status status=migration-failed
-    ✗ cluster-status status=available
-  `,
 }, {
-  "cluster-status"({ lifecycle }, { status }) {
-    const before = lifecycle.status;
-    if (before === undefined) return 0;
-    if (mayStatusFollow(before, status)) return 1;
-    return violation("status")`
-      The cluster is ${status} after it was ${before}
-      given: the cluster was ${before} on an earlier line
-      so: no transition leads from ${before} to ${status}`;
-  },
+  "cluster-status": ({ lifecycle }, { status }) =>
+    given(lifecycle.lastEntered(), (before) => {
+      return before && (mayStatusFollow(before.status, status) || violation("status")`
+        The cluster cannot become ${status}
+        given: the cluster was ${before.status}
+        so: it has taken a transition that does not exist`);
+    }),
 });

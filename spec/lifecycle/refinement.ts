@@ -1,16 +1,15 @@
 /**
- * The lifecycle of the model's cluster as an observer sees it, and the events that its steps show.
+ * The lifecycle of the model's cluster as trace events: those that describe a state, and those of
+ * its steps.
  *
  * @module
  */
-import type { GlobalState, LocalState, Transition } from "../../checker/mod.ts";
+import { type GlobalState, keyOf, type LocalState, type Transition } from "../../checker/mod.ts";
 import {
   type Group,
   type InstanceId,
   type Lsn,
-  NO_LSN,
   type PgId,
-  type SegmentId,
   type TxnId,
 } from "../../model/basics.ts";
 import {
@@ -32,12 +31,9 @@ import {
   weeksIn,
 } from "../../model/mod.ts";
 import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
-import { Backups } from "../backup/view.ts";
+import type { ClusterStatus, InstanceStatus } from "../monitor/facts/lifecycle.ts";
+import type { Summary } from "../monitor/state_facts.ts";
 import type { SystemKind } from "../observable_system.ts";
-import { type SegmentFacts, UNSEEN_SEGMENT } from "../segment/view.ts";
-import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
-import { NO_POINTS } from "../writer/view.ts";
-import { type InstanceStatusFacts, Lifecycle, type LifecycleFacts } from "./view.ts";
 
 /** The one group of the volume. */
 const ONLY_GROUP: PgId = "p0";
@@ -45,38 +41,32 @@ const ONLY_GROUP: PgId = "p0";
 /** Seven days. Unit: microseconds. */
 const WEEK_IN_MICROSECONDS = 7n * 24n * 3600n * 1_000_000n;
 
-/** The view of a state. */
-function lifecycleViewSource(system: LifecycleSystem, state: GlobalState): ViewSource {
-  const group = groupOfCluster(state);
-  const { end } = storeIn(state);
-  const lsns = Array.from({ length: Number(end) }, (_, at) => BigInt(at + 1));
+function lifecycleSummary(system: LifecycleSystem, state: GlobalState): Summary {
   return {
-    ...EMPTY_SOURCE,
-    config: () => ({
-      groups: group === undefined ? {} : { [ONLY_GROUP]: group },
-      declared: LIFECYCLE_EVENT_KINDS,
-    }),
-    log: () => ({
-      records: lsns.map((lsn) => ({
-        lsn,
-        pg: ONLY_GROUP,
-        prev: lsn - 1n,
-        cpl: true,
-        commits: commitTxn(lsn),
-      })),
-    }),
-    points: () => ({ ...NO_POINTS, vdl: end }),
-    commits: () => ({
-      open: {},
-      failed: [],
-      acked: lsns.map(commitTxn),
-      ...end > NO_LSN && { lastAcked: { txn: commitTxn(end), scn: end } },
-    }),
-    segment: (id) =>
-      id in storeIn(state).places ? segmentFactsIn(storeIn(state), id) : UNSEEN_SEGMENT,
-    backups: () => backupsOf(storeIn(state), lsns).facts(),
-    lifecycle: () => lifecycleFacts(system, state),
+    history: () => state.part("store", storeHistory),
+    lifecycle: () => statusEvents(system, state),
   };
+}
+
+/** The events of the volume: its group, its commits, its lost disks and its snapshots. */
+const storeHistory = (state: LocalState): TraceEvent[] => {
+  const group = groupInStore(state);
+  if (group === undefined) return [];
+  const store = state.context as StoreContext;
+  const commits = Array.from({ length: Number(store.end) }, (_, i) => BigInt(i + 1));
+  return [
+    { kind: "group", pg: ONLY_GROUP, ...group },
+    ...commits.flatMap((lsn) => [
+      ...commitEvents(store, lsn),
+      ...Object.keys(store.lost).filter((node) => store.lost[node] === lsn)
+        .map((node) => ({ kind: "disk-loss", node }) as const),
+    ]),
+    ...snapshotsIn(store),
+  ];
+};
+
+function snapshotsIn({ snapshots }: StoreContext): EventOf<"snapshot">[] {
+  return Object.entries(snapshots).map(([name, at]) => ({ kind: "snapshot", name, at }));
 }
 
 /** The transaction whose commit a record is. */
@@ -90,17 +80,17 @@ function groupOfCluster(state: GlobalState): Group | undefined {
 }
 
 /** The status of the cluster; undefined before there is one. */
-function clusterStatusIn(state: GlobalState): LifecycleFacts["status"] {
+function clusterStatusIn(state: GlobalState): ClusterStatus | undefined {
   const status = statusIn(state);
-  return status === "absent" ? undefined : status as LifecycleFacts["status"];
+  return status === "absent" ? undefined : status as ClusterStatus;
 }
 
-/** What an instance is; undefined for one that is not there. */
-function instanceStatusIn(state: GlobalState, name: InstanceId): InstanceStatusFacts | undefined {
-  const status = statusIn(state, name);
+/** The status line of an instance; undefined for one that is not there. */
+function instanceStatusIn(state: GlobalState, instance: InstanceId): TraceEvent | undefined {
+  const status = statusIn(state, instance) as InstanceStatus | "absent";
   if (status === "absent") return undefined;
-  const isWriter = lifecycleIn(state).writer.includes(name);
-  return { status: status as InstanceStatusFacts["status"], isWriter };
+  const isWriter = lifecycleIn(state).writer.includes(instance);
+  return { kind: "instance-status", instance, status, ...isWriter && { writer: true } };
 }
 
 /** What keeps the cluster from being stopped or deleted. */
@@ -119,48 +109,19 @@ function clusterTime(state: GlobalState): bigint {
   return BigInt(weeksIn(state).now) * WEEK_IN_MICROSECONDS;
 }
 
-function lifecycleFacts({ bounds }: LifecycleSystem, state: GlobalState): LifecycleFacts {
+/** The statuses, settings and snapshots of a state, and the request to delete the cluster. */
+function statusEvents({ bounds }: LifecycleSystem, state: GlobalState): TraceEvent[] {
   const status = clusterStatusIn(state);
-  const { final, snapshots } = storeIn(state);
-  const [asked] = final.filter((name) => snapshots[name] === undefined);
-  const lifecycle = new Lifecycle();
-  if (status !== undefined) lifecycle.setBlockers(clusterEvent(lifecycleIn(state)));
-  const members = Object.keys(bounds.instances).flatMap((name) => {
-    const member = instanceStatusIn(state, name);
-    return member === undefined ? [] : [[name, member] as const];
-  });
-  return {
-    ...lifecycle.facts(),
-    members: Object.fromEntries(members),
-    ...status !== undefined && { status },
-    ...status === "stopped" &&
-      { stopped: { t: BigInt(weeksIn(state).since) * WEEK_IN_MICROSECONDS } },
-    ...asked !== undefined && { final: asked },
-  };
-}
-
-/** A segment holds every record but those of a lost disk. */
-function segmentFactsIn(store: StoreContext, id: SegmentId): SegmentFacts {
-  const { end, lost: { [id]: lost = NO_LSN } } = store;
-  if (lost === NO_LSN) return { ...UNSEEN_SEGMENT, held: { upto: end, singles: [] } };
-  const singles = Array.from({ length: Number(end - lost) }, (_, at) => lost + BigInt(at + 1));
-  return {
-    ...UNSEEN_SEGMENT,
-    held: { upto: NO_LSN, singles },
-    lostRecords: { upto: lost, singles: [] },
-  };
-}
-
-function backupsOf({ snapshots }: StoreContext, lsns: readonly Lsn[]): Backups {
-  const backups = new Backups();
-  lsns.forEach((lsn, nth) =>
-    backups.write(
-      { kind: "write", lsn, pg: ONLY_GROUP, prev: lsn - 1n, cpl: true, commit: true },
-      nth === 0,
-    )
-  );
-  for (const [name, at] of Object.entries(snapshots)) backups.takeSnapshot(name, at);
-  return backups;
+  if (status === undefined) return [];
+  const t = BigInt(weeksIn(state).since) * WEEK_IN_MICROSECONDS;
+  return [
+    clusterEvent(lifecycleIn(state)),
+    { kind: "cluster-status", status, ...status === "stopped" && { t } },
+    ...Object.keys(bounds.instances).flatMap((name) => instanceStatusIn(state, name) ?? []),
+    ...snapshotsIn(storeIn(state)),
+    ...storeIn(state).final
+      .map((snapshot) => ({ kind: "admin", request: "delete-cluster", snapshot }) as const),
+  ];
 }
 
 const groupInStore = (state: LocalState): Group | undefined => {
@@ -171,7 +132,7 @@ const groupInStore = (state: LocalState): Group | undefined => {
 };
 
 /** The kinds of events that its transitions can show. */
-export const LIFECYCLE_EVENT_KINDS: readonly EventKind[] = [
+const LIFECYCLE_EVENT_KINDS: readonly EventKind[] = [
   "group",
   "cluster",
   "cluster-status",
@@ -204,7 +165,7 @@ function lifecycleEvents(
     ...requestEvents(label),
     ...placementEvents(step),
     ...diskLossEvents(step),
-    ...label.action === "write" ? commitEvents(after) : [],
+    ...label.action === "write" ? commitEvents(storeIn(after), storeIn(after).end) : [],
     ...instanceStatusEvents(step),
     ...clusterEvents(step),
     ...clusterStatusEvents(step, label),
@@ -264,8 +225,7 @@ function diskLossEvents({ before, after }: LifecycleStep): TraceEvent[] {
     .map((node) => ({ kind: "disk-loss", node }));
 }
 
-function commitEvents(after: GlobalState): TraceEvent[] {
-  const { end, places } = storeIn(after);
+function commitEvents({ places }: StoreContext, end: Lsn): TraceEvent[] {
   const txn = commitTxn(end);
   const prev: Lsn = end - 1n;
   return [
@@ -280,12 +240,7 @@ function commitEvents(after: GlobalState): TraceEvent[] {
 function instanceStatusEvents({ system, before, after }: LifecycleStep): TraceEvent[] {
   return Object.keys(system.bounds.instances).flatMap((name): TraceEvent[] => {
     const [old, now] = [instanceStatusIn(before, name), instanceStatusIn(after, name)];
-    if (now === undefined) return [];
-    if (old?.status === now.status && old.isWriter === now.isWriter) return [];
-    return [{
-      ...{ kind: "instance-status", instance: name, status: now.status },
-      ...now.isWriter && { writer: true },
-    }];
+    return now === undefined || keyOf(old ?? null) === keyOf(now) ? [] : [now];
   });
 }
 
@@ -310,9 +265,7 @@ function clusterStatusEvents(
 
 function snapshotEvents({ before, after }: LifecycleStep): TraceEvent[] {
   const old = storeIn(before).snapshots;
-  return Object.entries(storeIn(after).snapshots)
-    .filter(([name, at]) => old[name] !== at)
-    .map(([name, at]) => ({ kind: "snapshot", name, at }));
+  return snapshotsIn(storeIn(after)).filter(({ name, at }) => old[name] !== at);
 }
 
 /** How the lives of clusters are made into systems. */
@@ -326,7 +279,7 @@ export const lifecycleKind: SystemKind<LifecycleBounds, LifecycleMachines> = {
       size: describeLifecycleBounds(system.bounds),
       eventKinds: LIFECYCLE_EVENT_KINDS,
       eventsOf: (step) => lifecycleEvents(system, step),
-      viewSource: (state) => lifecycleViewSource(system, state),
+      summary: (state) => lifecycleSummary(system, state),
     };
   },
 };

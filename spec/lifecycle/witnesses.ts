@@ -4,7 +4,8 @@
  * @module
  */
 import { NO_LSN } from "../../model/basics.ts";
-import type { View } from "../view.ts";
+import { type InstanceStatus, isLeaving, isRunning } from "../monitor/facts/lifecycle.ts";
+import { type Facts, type Finding, given, some } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
 export const lifecycleWitnesses: readonly WitnessDefinition[] = [
@@ -13,17 +14,18 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     summary: "The log is continued after an instance was deleted.",
     scopes: ["life-instances"],
     on: "write",
-    seen: (view, event) =>
-      event.prev > NO_LSN && deletedInstances(view).length > 0 &&
-      view.lifecycle.staying.length === 1,
+    seen: (facts, event) =>
+      event.prev > NO_LSN && countInstances(facts, (status) => status === "deleted") > 0 &&
+      countInstances(facts, isStaying) === 1,
   },
   {
     id: "new-instance-finds-the-log",
     summary: "A cluster without instances gets one, which becomes the writer of the existing log.",
     scopes: ["life-instances"],
     on: "instance-status",
-    seen: ({ lifecycle, log }, { instance, writer }) =>
-      writer === true && log.isStarted && lifecycle.members.get(instance)?.status === "creating",
+    seen: ({ lifecycle, promises }, { instance, writer }) =>
+      writer === true && promises.acked.get() !== undefined &&
+      lifecycle.statusOf(instance) === "creating",
   },
   {
     id: "reader-takes-over-from-a-removed-writer",
@@ -32,7 +34,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     on: "instance-status",
     seen: ({ lifecycle }, event) =>
       event.writer === true && event.status === "available" &&
-      lifecycle.status === "failing-over",
+      lifecycle.status() === "failing-over",
   },
   {
     id: "started-by-itself",
@@ -41,7 +43,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     on: "cluster-status",
     seen: ({ lifecycle }, event) =>
       event.status === "starting" &&
-      lifecycle.stopped !== undefined && event.t! > lifecycle.stopped.t,
+      given(lifecycle.lastEntered(), (since) => since?.status === "stopped" && event.t! > since.t!),
   },
   {
     id: "stopped-after-its-promotion",
@@ -49,31 +51,31 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     scopes: ["life-stops"],
     on: "admin",
     seen: ({ lifecycle }, event) =>
-      event.request === "stop-cluster" && lifecycle.blockers.length === 0,
+      event.request === "stop-cluster" &&
+      given(lifecycle.settings(), (set) => !(set?.global || set?.replicates || set?.serverless)),
   },
   {
     id: "deleted-while-its-last-instance-is-being-deleted",
     summary: "A cluster is deleted before its last instance is gone.",
     scopes: ["life-deletion", "life-instances"],
     on: "admin",
-    seen: ({ lifecycle }, event) =>
-      event.request === "delete-cluster" &&
-      [...lifecycle.members.values()].some(({ status }) => status === "deleting"),
+    seen: (facts, { request }) =>
+      request === "delete-cluster" && countInstances(facts, (status) => status === "deleting") > 0,
   },
   {
     id: "final-snapshot-beside-another",
     summary: "A final snapshot with a commit in it is taken where there is a snapshot already.",
     scopes: ["life-deletion"],
     on: "snapshot",
-    seen: ({ lifecycle, backups }, event) =>
-      lifecycle.final === event.name && event.at > NO_LSN && backups.snapshots.size > 0,
+    seen: (facts, { name, at }) =>
+      facts.lifecycle.finalSnapshot() === name && at > NO_LSN && hasSnapshots(facts),
   },
   {
     id: "deleted-without-a-snapshot",
     summary: "A cluster is deleted without a final snapshot, and leaves none behind.",
     scopes: ["life-deletion"],
     on: "cluster-status",
-    seen: ({ backups }, { status }) => status === "deleted" && backups.snapshots.size === 0,
+    seen: (facts, { status }) => status === "deleted" && !hasSnapshots(facts),
   },
   {
     id: "key-lost-for-good",
@@ -82,15 +84,16 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     on: "admin",
     seen: ({ lifecycle }, event) =>
       event.request === "delete-cluster" &&
-      lifecycle.status === "inaccessible-encryption-credentials",
+      lifecycle.status() === "inaccessible-encryption-credentials",
   },
   {
     id: "started-with-writer-and-reader",
     summary: "A cluster with a writer and a reader is stopped, and becomes available again.",
     scopes: ["life-stops"],
     on: "cluster-status",
-    seen: ({ lifecycle }, { status }) =>
-      status === "available" && lifecycle.status === "starting" && lifecycle.running.length > 1,
+    seen: (facts, { status }) =>
+      status === "available" && facts.lifecycle.status() === "starting" &&
+      countInstances(facts, isRunning) > 1,
   },
   {
     id: "reader-joins",
@@ -98,7 +101,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     scopes: ["life-instances"],
     on: "instance-status",
     seen: ({ lifecycle }, { instance, status, writer }) =>
-      status === "available" && !writer && lifecycle.members.get(instance)?.status === "creating",
+      status === "available" && !writer && lifecycle.statusOf(instance) === "creating",
   },
   ...["i1", "i2"].map((reader): WitnessDefinition => ({
     id: `reader-${reader}-leaves`,
@@ -107,22 +110,21 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     on: "instance-status",
     seen: ({ lifecycle }, { instance, status }) =>
       instance === reader && status === "deleting" &&
-      [...lifecycle.members].some(([name, { isWriter }]) => name !== reader && isWriter),
+      given(lifecycle.writer(), (writer = reader) => writer !== reader),
   })),
   {
     id: "left-without-a-writer",
     summary: "The only instance is deleted, and is the writer no longer.",
     scopes: ["life-deletion"],
     on: "instance-status",
-    seen: ({ lifecycle }, { instance, writer }) =>
-      !writer && lifecycle.members.get(instance)?.isWriter === true,
+    seen: ({ lifecycle }, { instance, writer }) => !writer && lifecycle.writer() === instance,
   },
   {
     id: "protection-switched-on",
     summary: "Deletion protection is switched on for a cluster that exists.",
     scopes: ["life-deletion"],
     on: "cluster",
-    seen: ({ lifecycle }, event) => event.protected === true && lifecycle.status === "available",
+    seen: ({ lifecycle }, event) => event.protected === true && lifecycle.status() === "available",
   },
   ...["cloning", "migration"].map((origin): WitnessDefinition => ({
     id: `deleted-after-failed-${origin}`,
@@ -130,7 +132,7 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     scopes: ["life-statuses", ...origin === "cloning" ? ["life-clone"] : []],
     on: "cluster-status",
     seen: ({ lifecycle }, { status }) =>
-      status === "deleting" && lifecycle.status === `${origin}-failed`,
+      status === "deleting" && lifecycle.status() === `${origin}-failed`,
   })),
   ...["modifying", "rebooting"].map((busy): WitnessDefinition => ({
     id: `available-after-${busy}`,
@@ -138,13 +140,30 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
     scopes: ["life-instances"],
     on: "instance-status",
     seen: ({ lifecycle }, { instance, status }) =>
-      status === "available" && lifecycle.members.get(instance)?.status === busy,
+      status === "available" && lifecycle.statusOf(instance) === busy,
   })),
 ];
 
-function deletedInstances({ lifecycle }: View): string[] {
-  return [...lifecycle.members].filter(([, { status }]) => status === "deleted").map(([name]) =>
-    name
+function countInstances({ lifecycle }: Facts, test: (status: InstanceStatus) => boolean): number {
+  let count = 0;
+  lifecycle.eachInstance((_, status) => void (count += Number(test(status))));
+  return count;
+}
+
+function hasSnapshots({ catalog }: Facts): boolean {
+  return catalog.current.snapshots.some((snapshot) => catalog.exists(snapshot) === true);
+}
+
+const isStaying = (status: InstanceStatus) => !isLeaving(status);
+
+/** Does a segment hold the last commit that was acknowledged? False if there is none. */
+function holdsLastCommit(facts: Facts): Finding {
+  return given(
+    facts.promises.acked.get(),
+    (acked) =>
+      acked !== undefined &&
+      given(facts.groups.get("p0"), ({ segments }) =>
+        some(segments, (segment) => facts.disk(segment).holds(acked.position))),
   );
 }
 
@@ -157,7 +176,8 @@ export const refutedAboutLifecycle: readonly RefutedClaim[] = [
       "(User Guide, Deleting Aurora DB clusters and DB instances).",
     scope: "life-instances",
     path: ["cluster.is.created", "cluster.settles"],
-    holds: ({ lifecycle }) => lifecycle.status !== "available" || lifecycle.staying.length > 0,
+    holds: (facts) =>
+      facts.lifecycle.status() !== "available" || countInstances(facts, isStaying) > 0,
   },
   {
     id: "data-go-with-the-last-instance",
@@ -174,8 +194,6 @@ export const refutedAboutLifecycle: readonly RefutedClaim[] = [
       "i1.commits",
       "i1.is.removed",
     ],
-    holds: (view) =>
-      view.commits.ackedCount === 0 || view.lifecycle.staying.length > 0 ||
-      [...view.log.records()].every((record) => view.holders(record).length === 0),
+    holds: (facts) => countInstances(facts, isStaying) > 0 || holdsLastCommit(facts) === false,
   },
 ];

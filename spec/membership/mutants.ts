@@ -42,7 +42,7 @@ export const membershipMutants: readonly StorageMutant[] = [
     number: 61,
     summary: "One segment takes the place of another in a single transition.",
     scope: "replacement",
-    caughtBy: "Q1",
+    caughtBy: "M3",
     rule: "membership.adopt",
     replacement: assign(({ context: { configuration, proposal } }) => ({
       configuration: { ...configuration, memberships: proposal!.to.slice(-1) },

@@ -1,16 +1,18 @@
 /**
- * A protection group of the model whose members change, and the events that its steps show.
+ * A protection group of the model whose members change, as the events of its states and steps.
  *
  * @module
  */
-import type { GlobalState, LocalState } from "../../checker/mod.ts";
+import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
+  type Group,
   groupFor,
   type MembershipContext,
+  NO_LSN,
   type PgId,
-  type Placement,
+  type SegmentContext,
   type SegmentId,
   type WriterContext,
 } from "../../model/basics.ts";
@@ -23,8 +25,7 @@ import {
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf } from "../cluster/refinement.ts";
 import type { StorageStep } from "../observable_system.ts";
-import { type ConfigFacts, countAzs } from "../quorum/view.ts";
-import type { RecordFacts } from "../writer/log.ts";
+import { currentWriter } from "../recovery/refinement.ts";
 
 type MembershipState = { readonly context: MembershipContext };
 
@@ -33,72 +34,58 @@ export function changingGroup({ bounds }: StorageSystem): PgId | undefined {
   return bounds.membership && Object.keys(bounds.volume.groups)[0];
 }
 
-const groupFactsReaders = new WeakMap<
-  StorageSystem,
-  (membership: MembershipState) => ConfigFacts
->();
-
-const groupFactsReader =
-  (pg: PgId, placement: Placement) => ({ context }: MembershipState): ConfigFacts => {
-    const { configuration, past, epoch } = context;
-    const stood = past.map((each, nth) => ({
-      mepoch: FIRST_EPOCH + nth,
-      group: groupFor(each, placement),
-    }));
-    const group = groupFor(configuration, placement);
-    const azs = [...stood.map((each) => each.group), group].map(countAzs);
-    return {
-      groups: { [pg]: group },
-      azsAtMost: { [pg]: Math.max(...azs) },
-      since: { [pg]: epoch },
-      past: { [pg]: stood },
-    };
-  };
-
-/** Its current and its past members. */
-export function changingGroupFacts(system: StorageSystem, state: GlobalState): ConfigFacts {
-  const pg = changingGroup(system)!;
-  const facts = groupFactsReaders.get(system) ??
-    groupFactsReader(pg, placementOf(system.locations));
-  groupFactsReaders.set(system, facts);
-  return state.part("membership", facts);
+/** The current members and rules of the group that changes. */
+export function currentGroup({ locations }: StorageSystem, state: GlobalState): Group {
+  return groupFor(state.part("membership", configurationPart), placementOf(locations));
 }
 
-/** Its records, with the acks that the writer got before it learned the current members. */
-export function markAckedRecords(
-  state: GlobalState,
-  pg: PgId,
-  records: readonly RecordFacts[],
-): readonly RecordFacts[] {
-  const pgcl = state.part("writer", pgclPart);
-  return records.map((record) => record.lsn <= pgcl[pg]! ? { ...record, acked: true } : record);
-}
-
-/** Its membership epochs. Segments and writers show theirs only after the first change. */
-export function membershipEpochs(system: StorageSystem, state: GlobalState): [string, Epoch][] {
+/** The events that describe the membership epochs of a state. */
+export function layoutEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
   const pg = changingGroup(system);
-  if (pg === undefined) return [];
-  const of = `membership of ${pg}`;
-  const copies = system.locations.filter((site) => site.pg === pg);
-  const isThere = state.part("volume", isAvailable);
-  const next = instanceNameOf(system, state, "newWriter");
-  const epochs: [string, Epoch][] = [
-    [`${of} on writer`, state.part("writer", memberEpochPart)],
-    ...system.bounds.recovery
-      ? [[`${of} on ${next}`, membershipEpochOfNewWriter(state)] as [string, Epoch]]
-      : [],
-    ...copies.map(({ segment }): [string, Epoch] => [
-      `${of} on ${segment}`,
-      state.part(segment, memberEpochPart),
-    ]),
+  if (pg === undefined || !state.part("volume", isAvailable)) return [];
+  const placement = placementOf(system.locations);
+  const ofGroup = state.part("membership", epochsPart).flatMap(([mepoch, config]): TraceEvent[] => [
+    { kind: "membership-epoch", pg, mepoch },
+    { kind: "group", pg, ...groupFor(config, placement) },
+  ]);
+  const segments = system.locations.filter((site) => site.pg === pg).map(({ segment }) => segment);
+  const firstStores = segments.flatMap((seg): TraceEvent[] => {
+    const lsn = state.part(seg, storedInFirstEpoch);
+    return lsn === undefined ? [] : [{ kind: "store", seg, lsn, mepoch: FIRST_EPOCH }];
+  });
+  const known = [
+    ...segments.map((seg) => ({ seg, mepoch: membershipEpochOn(state, seg) })),
+    ...writersOf(system, state).map(({ instance, epochIn }) => ({
+      instance,
+      mepoch: epochIn(state),
+    })),
   ];
-  const raised = epochs.filter(([, epoch]) => epoch > FIRST_EPOCH);
-  return isThere ? [[of, membershipEpochOfGroup(state)], ...raised] : raised;
+  return [
+    ...ofGroup,
+    ...firstStores,
+    // Segments and writers announce no epoch before the first change.
+    ...known.filter(({ mepoch }) => mepoch > FIRST_EPOCH)
+      .map((fields) => ({ kind: "membership-epoch", pg, ...fields }) as const),
+  ];
 }
 
-/** The membership epoch of the group, as the membership machine has it. */
-function membershipEpochOfGroup(state: GlobalState): Epoch {
-  return state.part("membership", groupEpochPart);
+/**
+ * The events that describe what the current writer has counted towards its PGCLs. For a `pgcl`
+ * event, only the records that it adds: the less a check reads, the more states share its result.
+ */
+export function countedAckEvents(
+  system: StorageSystem,
+  state: GlobalState,
+  checked: TraceEvent,
+): TraceEvent[] {
+  const [pg, writer] = [changingGroup(system), currentWriter(system, state)];
+  const counted = checked.kind === "pgcl"
+    ? state.part(writer, acksTowards(`${checked.pg} ${checked.lsn}`))
+    : state.part(writer, ackEventsPart);
+  const mepoch = pg === undefined ? FIRST_EPOCH : membershipEpochOn(state, writer);
+  if (mepoch === FIRST_EPOCH) return counted;
+  const instance = instanceNameOf(system, state, writer);
+  return [{ kind: "membership-epoch", pg: pg!, mepoch, instance }, ...counted];
 }
 
 /** The membership epoch of a segment or of the writer. */
@@ -106,21 +93,39 @@ function membershipEpochOn(state: GlobalState, who: SegmentId | "writer"): Epoch
   return state.part(who, memberEpochPart);
 }
 
-const pgclPart = ({ context }: { readonly context: WriterContext }) => context.pgcl;
+const ackEventsPart = ({ context }: { readonly context: WriterContext }): TraceEvent[] => [
+  ...Object.entries(context.acks).flatMap(([seg, lsns]) =>
+    lsns.map((lsn) => ({ kind: "ack", seg, lsn, scl: NO_LSN }) as const)
+  ),
+  ...Object.entries(context.pgcl).map(([pg, lsn]) => ({ kind: "pgcl", pg, lsn }) as const),
+];
+const acksTowards = memoizeByName((point) => (writer: { readonly context: WriterContext }) => {
+  const [pg, upto] = point.split(" ") as [PgId, string];
+  const isNew = (lsn: bigint) => lsn > (writer.context.pgcl[pg] ?? NO_LSN) && lsn <= BigInt(upto);
+  return ackEventsPart(writer).filter((event) =>
+    event.kind === "ack" ? isNew(event.lsn) : event.kind === "pgcl" && event.pg === pg
+  );
+});
+const storedInFirstEpoch = ({ context }: { readonly context: SegmentContext }) => {
+  const { held = [], scl = NO_LSN } = context.lastStateByEpoch[FIRST_EPOCH] ?? {};
+  return scl > NO_LSN ? scl : held[0];
+};
+const configurationPart = ({ context }: MembershipState) => context.configuration;
+const epochsPart = ({ context: { past, epoch, configuration } }: MembershipState) =>
+  [...past.map((one, nth) => [FIRST_EPOCH + nth, one] as const), [epoch, configuration]] as const;
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
-const groupEpochPart = ({ context }: MembershipState): Epoch => context.epoch;
 /** The epoch of a discarded segment went with its disk. */
 const memberEpochPart = (state: LocalState): Epoch =>
   state.matches("retired") ? FIRST_EPOCH : state.context.membership;
 
-// What a step of a change of members shows.
+// The events of a step of a membership change.
 
 /** The segments that enter an epoch, and the new group once the epoch is on a write quorum. */
 export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
   const { system, before, after } = step;
   const pg = changingGroup(system)!;
   const [old, now] = [membershipIn(before), membershipIn(after)];
-  const group = changingGroupFacts(system, after).groups[pg]!;
+  const group = currentGroup(system, after);
   const isRaised = now.past.length > old.past.length && now.epoch === requestedEpoch(step);
   const raised: TraceEvent[] = isRaised
     ? [{ kind: "membership-epoch", pg, mepoch: now.epoch }]
@@ -130,7 +135,7 @@ export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
     ...system.locations.flatMap(({ segment }) => epochEntryEvents(step, segment)),
     ...raised,
     ...isChanged ? [{ kind: "group", pg, ...group } as const] : [],
-    // Where a transition reaches all at once, it reaches the writer and the recovery, too.
+    // A transition that reaches all segments in one step also reaches the writers.
     ...writerNoticeEvents(step),
   ];
 }
@@ -140,6 +145,13 @@ function requestedEpoch({ move, before }: StorageStep): Epoch {
   const { proposal } = membershipIn(before);
   const request = move.plan(before)!.find(({ event }) => "seenEpoch" in event);
   return proposal?.epoch ?? request?.event["seenEpoch"] as Epoch + 1;
+}
+
+/** A segment is discarded. A spare that never joined the group is not part of the trace. */
+export function discardEvents({ before }: StorageStep, seg: SegmentId): TraceEvent[] {
+  const hasJoined = before.part("membership", epochsPart)
+    .some(([, { memberships }]) => memberships.some((members) => members[seg]));
+  return hasJoined ? [{ kind: "discard", seg }] : [];
 }
 
 /** The membership epoch of a segment, if the step changes it. */
@@ -160,21 +172,21 @@ export function writerNoticeEvents(step: StorageStep): TraceEvent[] {
   const { system, before, after } = step;
   const pg = changingGroup(system);
   if (pg === undefined) return [];
-  return writersToNotify(step).filter(({ epochIn }) => epochIn(after) !== epochIn(before))
+  return writersOf(system, after).filter(({ epochIn }) => epochIn(after) !== epochIn(before))
     .map(({ instance, epochIn }) =>
       ({ kind: "membership-epoch", pg, mepoch: epochIn(after), instance }) as const
     );
 }
 
 /** The instances that learn the members, each with the membership epoch that it knows. */
-function writersToNotify({ system, after }: StorageStep) {
+function writersOf(system: StorageSystem, state: GlobalState) {
   const writer = {
     instance: "writer",
     epochIn: (state: GlobalState) => membershipEpochOn(state, "writer"),
   };
   if (system.bounds.recovery === undefined) return [writer];
   return [writer, {
-    instance: instanceNameOf(system, after, "newWriter"),
+    instance: instanceNameOf(system, state, "newWriter"),
     epochIn: membershipEpochOfNewWriter,
   }];
 }

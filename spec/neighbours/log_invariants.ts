@@ -1,191 +1,161 @@
 /**
- * A classic log and its pages (X1 to X3), and transactions that run side by side (J1 to J3).
+ * A classic log and its pages, and transactions that run side by side.
  *
  * @module
  */
 import { type Lsn, NO_LSN, type TxnId } from "../../model/basics.ts";
-import { defineInvariant, type Finding, listNames, violation } from "../invariant.ts";
-import {
-  commitOf,
-  copyName,
-  disksWith,
-  isPrimary,
-  isWhole,
-  type Neighbours,
-  whyNotOneLog,
-} from "./view.ts";
+import { defineInvariant, type Finding, listNames, violation } from "../monitor/mod.ts";
+import { onState, secondLog } from "./checks.ts";
+import { commitOf, copyName, disksWith, isPrimary, isWhole, type Neighbours } from "./state.ts";
 
 const POSTGRES_WAL = "PostgreSQL documentation (Reliability and the Write-Ahead Log)";
 
-export const redoRestoresTheFlushedLog = defineInvariant({
-  id: "redo-restores-the-flushed-log",
-  code: "X1",
-  statement:
-    "Redo after a crash of a classic database goes on at least to the end of the flushed log and " +
-    "to the last durable commit, and leaves each page whole, with exactly its changes up to there.",
-  source: POSTGRES_WAL,
-  needs: [["crash-redo"], ["log-append"]],
-  example: `
-    declares kinds=log-append,disk-write,page-torn,crash-redo,page-redone
-    disks nodes=d1 quorum=1
-    log-append node=w lsn=1 txn=t1 page=x
-    disk-write node=d1 what=redo lsn=1
-    page-torn page=x
-    crash-redo node=w from=0 to=1
-    ✓ page-redone page=x lsn=1
-    ✗ page-redone page=x lsn=1 damaged
-  `,
-}, {
-  "crash-redo"({ neighbours }, { node, from, to }) {
-    if (!isPrimary(neighbours, node)) return 0;
-    if (from > to) {
-      return violation("from")`
-        Redo begins above LSN ${from}, and the log ends at LSN ${to}
-        given: a checkpoint flushes the log up to its redo point
-        so: the log has lost what was flushed`;
-    }
-    if (to < neighbours.acked) {
+export const redoRestoresTheFlushedLog = defineInvariant(
+  {
+    id: "redo-restores-the-flushed-log",
+    code: "X1",
+    statement:
+      "Redo after a crash of a classic database goes on at least to the end of the flushed log and " +
+      "to the last durable commit, and leaves each page whole, with exactly its changes up to there.",
+    source: POSTGRES_WAL,
+  },
+  onState(["log-append"], {
+    "crash-redo"(neighbours, { node, from, to }) {
+      if (!isPrimary(neighbours, node)) return undefined;
+      if (from > to) {
+        return violation("from")`
+          Redo begins above LSN ${from}, and the log ends at LSN ${to}
+          given: a checkpoint flushes the log up to its redo point
+          so: the log has lost what was flushed`;
+      }
+      if (to < neighbours.acked) {
+        return violation("to")`
+          Redo ends at LSN ${to}, before a commit that was acknowledged
+          given: its commit record is LSN ${neighbours.acked}
+          so: it is gone`;
+      }
+      if (neighbours.disks === undefined) return undefined;
+      const ahead = disksWith(neighbours, "redo", to + 1n);
+      if (ahead.length < neighbours.disks.quorum) return true;
       return violation("to")`
-        Redo ends at LSN ${to}, before a commit that was acknowledged
-        given: its commit record is LSN ${neighbours.acked}
+        Redo ends at LSN ${to}, before the end of the flushed log
+        given: the log is flushed beyond LSN ${to} on ${listNames(ahead)}
+        so: a commit up to there may have been acknowledged
         so: it is gone`;
-    }
-    if (neighbours.disks === undefined) return 0;
-    const ahead = disksWith(neighbours, "redo", to + 1n);
-    if (ahead.length < neighbours.disks.quorum) return 1;
-    return violation("to")`
-      Redo ends at LSN ${to}, before the end of the flushed log
-      given: the log is flushed beyond LSN ${to} on ${listNames(ahead)}
-      so: a commit up to there may have been acknowledged
-      so: it is gone`;
-  },
-  "page-redone"({ neighbours: { changes, redone } }, { page, lsn, damaged }) {
-    if (redone === undefined) return 0;
-    if (damaged) {
-      return violation("damaged")`
-        Page ${page} is damaged after redo
-        given: the log was redone up to LSN ${redone}
-        so: redo makes a page from an image of it, or from the whole version that a record is for
-        so: it had neither for page ${page}`;
-    }
-    const last = changes[page]?.at(-1);
-    if (last === undefined ? lsn <= redone : lsn === last) return 1;
-    return violation("lsn")`
-      Page ${page} has LSN ${lsn} after redo
-      given: the log was redone up to LSN ${redone}
-      given: ${
-      last === undefined ? "it shows no change" : `LSN ${last} is its last change`
-    } of ${page}
-      so: the page and the log tell of different transactions`;
-  },
-});
-
-export const commitWaitsForItsDisks = defineInvariant({
-  id: "commit-waits-for-its-disks",
-  code: "X2",
-  statement: "A commit of a classic log, unless it is asynchronous, is acknowledged only once " +
-    "enough disks have its redo log, and its binlog where there is one.",
-  source: `${POSTGRES_WAL}; S17 §3.1`,
-  needs: [["disks"], ["disk-write"], ["commit-acked"], ["log-append"]],
-  example: `
-    declares kinds=log-append,disk-write,commit-acked
-    disks nodes=d1,d2 quorum=2
-    log-append node=w lsn=1 txn=t1 page=x commit
-    disk-write node=d1 what=redo lsn=1
-    ✓ disk-write node=d2 what=redo lsn=1
-    commit-acked txn=t1
-  `,
-}, {
-  "commit-acked"({ neighbours }, { txn, async }) {
-    const { disks, open } = neighbours;
-    if (disks === undefined || async) return 0;
-    if (open[txn]?.changes) {
-      return violation("txn")`
-        ${txn} is acknowledged without a commit record
-        given: the log has a change of ${txn}
-        so: after a crash ${txn} is rolled back`;
-    }
-    const { scn } = commitOf(neighbours, txn) ?? {};
-    // It has changed nothing, or committed before the trace.
-    if (scn === undefined) return 0;
-    for (const what of disks.binlog ? ["redo", "binlog"] as const : ["redo"] as const) {
-      const holders = disksWith(neighbours, what, scn);
-      if (holders.length >= disks.quorum) continue;
-      return violation("txn")`
-        ${txn} is acknowledged before its ${what} is on enough disks
-        given: its commit record is LSN ${scn}
-        given: a commit waits for ${disks.quorum} of ${listNames(disks.nodes)}
-        given: the disks that have the ${what} up to there: ${listNames(holders)}
-        so: a crash can lose ${txn}`;
-    }
-    return 1;
-  },
-});
-
-export const pageIsWrittenAfterItsLog = defineInvariant({
-  id: "page-is-written-after-its-log",
-  code: "X3",
-  statement: "A page is written in place only once the log of its changes is on that disk or on " +
-    "enough others, and its copy in the double-write buffer of that disk where there is one.",
-  source: `${POSTGRES_WAL}; S17 §3.1`,
-  needs: [["disk-write"], ["log-append"]],
-  example: `
-    declares kinds=log-append,disk-write
-    log-append node=w lsn=1 txn=t1 page=x
-    ✓ disk-write node=d1 what=redo lsn=1
-    disk-write node=d1 what=page lsn=1 page=x
-  `,
-}, {
-  "disk-write"({ neighbours }, { node, what, lsn, page = "" }) {
-    const { changes, disks, written } = neighbours;
-    // The log of a change from before the trace is not seen.
-    if (what !== "page" || !(changes[page]?.[0]! <= lsn)) return 0;
-    const holders = disksWith(neighbours, "redo", lsn);
-    if (!(written.redo[node]! >= lsn) && holders.length < (disks?.quorum ?? 1)) {
+    },
+    "page-redone"({ changes, redone }, { page, lsn, damaged }) {
+      if (redone === undefined) return undefined;
+      if (damaged) {
+        return violation("damaged")`
+          Page ${page} is damaged after redo
+          given: the log was redone up to LSN ${redone}
+          so: redo makes a page from an image of it, or from the whole version that a record is for
+          so: it had neither for page ${page}`;
+      }
+      const last = changes[page]?.at(-1);
+      if (last === undefined ? lsn <= redone : lsn === last) return true;
       return violation("lsn")`
-        Page ${page} is written to ${node} with LSN ${lsn}, ahead of the log
-        given: the disks that have the log up to there: ${listNames(holders)}
-        so: after a crash the page has a change of which the log knows nothing`;
-    }
-    if (!disks?.doublewrite || written["double-write"][copyName(node, page)] === lsn) return 1;
-    return violation("what")`
-      Page ${page} is written to ${node} in place, without a copy
-      given: the double-write buffer of ${node} does not have page ${page} with LSN ${lsn}
-      so: if a crash tears the page, no whole version is left to redo it from`;
-  },
-});
+        Page ${page} has LSN ${lsn} after redo
+        given: the log was redone up to LSN ${redone}
+        given: ${
+        last === undefined ? "it has no change" : `LSN ${last} is its last change`
+      } of ${page}
+        so: the page and the log tell of different transactions`;
+    },
+  }),
+);
 
-export const firstCommitterWins = defineInvariant({
-  id: "first-committer-wins",
-  code: "J1",
-  statement:
-    "A transaction commits only if no other has committed a change of the same row since " +
-    "its snapshot.",
-  source: "Berenson and others (SIGMOD 1995) §4.2; AWS blog (DSQL, part 3)",
-  needs: [["txn-snapshot"], ["log-append"]],
-  whyInDoubt: whyNotOneLog,
-  example: `
-    declares kinds=txn-snapshot,log-append
-    ✗ txn-snapshot txn=t2 at=0
-    log-append node=w lsn=1 txn=t1 page=x commit
-    ✓ txn-snapshot txn=t2 at=1
-    log-append node=w lsn=2 txn=t2 page=x commit
-  `,
-}, {
-  "log-append"({ neighbours }, { node, txn, page, commit }) {
-    const { open, versions } = neighbours;
-    const { at, pages } = open[txn] ?? {};
-    if (!commit || at === undefined || !isPrimary(neighbours, node)) return 0;
-    const changed = Object.keys(pages!).concat(page ?? []);
-    const row = changed.find((one) => versions[one]?.at(-1)! > at);
-    if (row === undefined) return changed.length;
-    return violation("txn")`
-      ${txn} commits over a version of ${row} that it has not seen
-      given: its snapshot is at LSN ${at}
-      given: another transaction committed a change of ${row} at LSN ${versions[row]!.at(-1)}
-      so: that update is lost`;
+export const commitWaitsForItsDisks = defineInvariant(
+  {
+    id: "commit-waits-for-its-disks",
+    code: "X2",
+    statement: "A commit of a classic log, unless it is asynchronous, is acknowledged only once " +
+      "enough disks have its redo log, and its binlog where there is one.",
+    source: `${POSTGRES_WAL}; S17 §3.1`,
   },
-});
+  onState(["disk-write", "log-append"], {
+    "commit-acked"(neighbours, { txn, async }) {
+      const { disks, open } = neighbours;
+      if (disks === undefined || async) return undefined;
+      if (open[txn]?.changes) {
+        return violation("txn")`
+          ${txn} is acknowledged without a commit record
+          given: the log has a change of ${txn}
+          so: after a crash ${txn} is rolled back`;
+      }
+      const { scn } = commitOf(neighbours, txn) ?? {};
+      // It has changed nothing, or committed before the trace.
+      if (scn === undefined) return undefined;
+      for (const what of disks.binlog ? ["redo", "binlog"] as const : ["redo"] as const) {
+        const holders = disksWith(neighbours, what, scn);
+        if (holders.length >= disks.quorum) continue;
+        return violation("txn")`
+          ${txn} is acknowledged before its ${what} is on enough disks
+          given: its commit record is LSN ${scn}
+          given: a commit waits for ${disks.quorum} of ${listNames(disks.nodes)}
+          given: the disks that have the ${what} up to there: ${listNames(holders)}
+          so: a crash can lose ${txn}`;
+      }
+      return true;
+    },
+  }),
+);
+
+export const pageIsWrittenAfterItsLog = defineInvariant(
+  {
+    id: "page-is-written-after-its-log",
+    code: "X3",
+    statement:
+      "A page is written in place only once the log of its changes is on that disk or on " +
+      "enough others, and its copy in the double-write buffer of that disk where there is one.",
+    source: `${POSTGRES_WAL}; S17 §3.1`,
+  },
+  onState(["disk-write", "log-append"], {
+    "disk-write"(neighbours, { node, what, lsn, page = "" }) {
+      const { changes, disks, written } = neighbours;
+      // The log of a change from before the trace is not recorded.
+      if (what !== "page" || !(changes[page]?.[0]! <= lsn)) return undefined;
+      const holders = disksWith(neighbours, "redo", lsn);
+      if (!(written.redo[node]! >= lsn) && holders.length < (disks?.quorum ?? 1)) {
+        return violation("lsn")`
+          Page ${page} is written to ${node} with LSN ${lsn}, ahead of the log
+          given: the disks that have the log up to there: ${listNames(holders)}
+          so: after a crash the page has a change of which the log knows nothing`;
+      }
+      if (!disks?.doublewrite || written["double-write"][copyName(node, page)] === lsn) return true;
+      return violation("what")`
+        Page ${page} is written to ${node} in place, without a copy
+        given: the double-write buffer of ${node} does not have page ${page} with LSN ${lsn}
+        so: if a crash tears the page, no whole version is left to redo it from`;
+    },
+  }),
+);
+
+export const firstCommitterWins = defineInvariant(
+  {
+    id: "first-committer-wins",
+    code: "J1",
+    statement:
+      "A transaction commits only if no other has committed a change of the same row since " +
+      "its snapshot.",
+    source: "Berenson and others (SIGMOD 1995) §4.2; AWS blog (DSQL, part 3)",
+  },
+  onState(["txn-snapshot", "log-append"], {
+    "log-append"(neighbours, { node, txn, page, commit }) {
+      const { open, versions } = neighbours;
+      const { at, pages } = open[txn] ?? {};
+      if (!commit || at === undefined || !isPrimary(neighbours, node)) return undefined;
+      const changed = Object.keys(pages!).concat(page ?? []);
+      const row = changed.find((one) => versions[one]?.at(-1)! > at);
+      if (row === undefined) return changed.length > 0 ? secondLog(neighbours) ?? true : undefined;
+      return violation("txn")`
+        ${txn} commits over a version of ${row} that it has not seen
+        given: its snapshot is at LSN ${at}
+        given: another transaction committed a change of ${row} at LSN ${versions[row]!.at(-1)}
+        so: that update is lost`;
+    },
+  }),
+);
 
 /** The last of some ascending LSNs that is not above a point. */
 function lastUpTo(lsns: readonly Lsn[] = [], point: Lsn): Lsn {
@@ -198,38 +168,33 @@ function lastUpTo(lsns: readonly Lsn[] = [], point: Lsn): Lsn {
   return lsns[low - 1] ?? NO_LSN;
 }
 
-export const snapshotSeesTheCommitsBeforeIt = defineInvariant({
-  id: "snapshot-sees-the-commits-before-it",
-  code: "J2",
-  statement: "A transaction reads a row that it has not changed in the last version that was " +
-    "committed up to its snapshot, as far as the trace shows the changes of that row.",
-  source: "PostgreSQL documentation (Concurrency Control); AWS blog (DSQL, part 4)",
-  needs: [["row-read"], ["txn-snapshot"], ["log-append"]],
-  whyInDoubt: whyNotOneLog,
-  example: `
-    declares kinds=log-append,txn-snapshot,row-read
-    log-append node=w lsn=1 txn=t1 page=x commit
-    txn-snapshot txn=t2 at=1
-    ✓ row-read txn=t2 page=x lsn=1
-    ✗ row-read txn=t2 page=x lsn=0
-  `,
-}, {
-  "row-read"({ neighbours }, { txn, page, lsn }) {
-    const { open, changes, versions, rival } = neighbours;
-    const { at, pages } = open[txn] ?? {};
-    if (at === undefined || page in pages! || rival !== undefined) return 0;
-    const [read, due] = [lsn ?? NO_LSN, lastUpTo(versions[page], at)];
-    if (read === due) return due > NO_LSN || isWhole(neighbours) ? 1 : 0;
-    // It may be the commit of a change from before the trace, unless it is a change itself.
-    const mayBeCommit = !isWhole(neighbours) && lastUpTo(changes[page], read) !== read;
-    if (mayBeCommit && due < read && read <= at) return 0;
-    return violation(lsn === undefined ? "page" : "lsn")`
-      ${txn} reads ${lsn === undefined ? "no version" : `version ${lsn}`} of ${page}
-      given: its snapshot is at LSN ${at}
-      given: the last commit of ${page} up to there: ${due || "none"}
-      so: what it reads is not the database as of one moment`;
+export const snapshotSeesTheCommitsBeforeIt = defineInvariant(
+  {
+    id: "snapshot-sees-the-commits-before-it",
+    code: "J2",
+    statement: "A transaction reads a row that it has not changed in the last version that was " +
+      "committed up to its snapshot, as far as the trace records the changes of that row.",
+    source: "PostgreSQL documentation (Concurrency Control); AWS blog (DSQL, part 4)",
   },
-});
+  onState(["txn-snapshot", "log-append"], {
+    "row-read"(neighbours, { txn, page, lsn }) {
+      const { open, changes, versions } = neighbours;
+      const { at, pages } = open[txn] ?? {};
+      if (at === undefined || page in pages!) return undefined;
+      if (neighbours.rival !== undefined) return secondLog(neighbours);
+      const [read, due] = [lsn ?? NO_LSN, lastUpTo(versions[page], at)];
+      if (read === due) return due > NO_LSN || isWhole(neighbours) || undefined;
+      // It may be the commit of a change from before the trace, unless it is a change itself.
+      const mayBeCommit = !isWhole(neighbours) && lastUpTo(changes[page], read) !== read;
+      if (mayBeCommit && due < read && read <= at) return undefined;
+      return violation(lsn === undefined ? "page" : "lsn")`
+        ${txn} reads ${lsn === undefined ? "no version" : `version ${lsn}`} of ${page}
+        given: its snapshot is at LSN ${at}
+        given: the last commit of ${page} up to there: ${due || "none"}
+        so: what it reads is not the database as of one moment`;
+    },
+  }),
+);
 
 /** May a transaction of several shards commit, or abort? `what` is the event in words. */
 function checkDecision(
@@ -243,35 +208,32 @@ function checkDecision(
       given: on an earlier line it ${decision}
       so: one part of ${txn} takes effect, and another does not`;
   }
-  if (now === "aborts") return 1;
+  if (now === "aborts") return true;
   const names = Object.keys(shards);
   const unprepared = names.filter((shard) => !shards[shard]);
   // Without any vote there is no check: all may have come before the trace.
-  if (unprepared.length === 0) return names.length;
+  if (unprepared.length === 0) return names.length > 0 || undefined;
   return violation("txn")`
     ${txn} ${what} without the vote of ${listNames(unprepared)}
     given: a shard that has not voted may still abort
     so: one part of ${txn} may take effect, and another not`;
 }
 
-export const shardsDecideAlike = defineInvariant({
-  id: "shards-decide-alike",
-  code: "J3",
-  statement: "A transaction of several shards commits, or is acknowledged, only once each shard " +
-    "that a vote names has voted for it, and nobody decides otherwise than another has.",
-  source: "Gray and Lamport, Consensus on Transaction Commit (2006) §2",
-  needs: [["decide"], ["vote"]],
-  example: `
-    declares kinds=vote,decide
-    vote node=s1 txn=t1 of=s1,s2
-    ✓ vote node=s2 txn=t1 of=s1,s2
-    decide node=c txn=t1
-  `,
-}, {
-  decide({ neighbours }, { node, txn, abort }) {
-    const now = abort ? "aborts" : "commits";
-    return checkDecision(neighbours, { txn, now, what: `${now} on node ${node}` });
+export const shardsDecideAlike = defineInvariant(
+  {
+    id: "shards-decide-alike",
+    code: "J3",
+    statement:
+      "A transaction of several shards commits, or is acknowledged, only once each shard " +
+      "that a vote names has voted for it, and nobody decides otherwise than another has.",
+    source: "Gray and Lamport, Consensus on Transaction Commit (2006) §2",
   },
-  "commit-acked": ({ neighbours }, { txn }) =>
-    checkDecision(neighbours, { txn, now: "commits", what: "is acknowledged" }),
-});
+  onState(["vote", "decide"], {
+    decide(neighbours, { node, txn, abort }) {
+      const now = abort ? "aborts" : "commits";
+      return checkDecision(neighbours, { txn, now, what: `${now} on node ${node}` });
+    },
+    "commit-acked": (neighbours, { txn }) =>
+      checkDecision(neighbours, { txn, now: "commits", what: "is acknowledged" }),
+  }),
+);

@@ -1,6 +1,6 @@
 /**
- * The neighbours as an observer sees them. Their charts say which lines each transition shows, so
- * the view of a state needs no mapping: an actor that takes those lines keeps it, as a history
+ * The neighbouring designs as observable systems. Their charts emit the trace lines of each
+ * transition, so a state needs no mapping: an observer actor folds those lines, as a history
  * variable does in TLA+.
  *
  * @module
@@ -9,52 +9,29 @@ import { assign, setup } from "xstate";
 import { type Delivery, emittedBy, type GlobalState, routed } from "../../checker/mod.ts";
 import type { Design, Shown } from "../../model/mod.ts";
 import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../traces/mod.ts";
-import { applyEvent } from "../apply.ts";
-import { type FaultFacts, NO_FAULTS } from "../faults/view.ts";
+import type { Summary } from "../monitor/state_facts.ts";
 import { type Mutant, withMutant } from "../mutant.ts";
 import type { ObservableSystem } from "../observable_system.ts";
-import { View } from "../view.ts";
-import { EMPTY_SOURCE, type ViewSource } from "../view_parts.ts";
-import type { CommitFacts } from "../writer/view.ts";
-import { type Neighbours, noNeighbours } from "./view.ts";
+import { startingFrom } from "./facts.ts";
+import { applyToNeighbours, copyOf, type Neighbours, noNeighbours } from "./state.ts";
 
-/** The name of the actor that keeps the view. It is no part of any design. */
+/** The name of the actor that keeps the state for the invariants. It is no part of any design. */
 export const OBSERVER = "observer";
 
-/** The kinds of events that any of the neighbours can show. */
-export const NEIGHBOUR_EVENT_KINDS = [
-  ...Object.keys(NEIGHBOUR_EVENTS),
-  ...["commit-acked", "commit-failed", "crash"],
-] as EventKind[];
-
-interface Seen {
-  readonly neighbours: Neighbours;
-  readonly commits: CommitFacts;
-  readonly faults: FaultFacts;
+function stateAfter(before: Neighbours, events: readonly TraceEvent[]): Neighbours {
+  const state = copyOf(before);
+  for (const event of events) applyToNeighbours(state, event);
+  return state;
 }
 
-/** A deep copy of plain data. */
-function copyOf<T>(value: T): T {
-  if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map(copyOf) as T;
-  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, copyOf(part)])) as T;
-}
-
-function sourceOf({ neighbours, commits, faults }: Seen): ViewSource {
+function summaryOf(state: Neighbours): Summary {
   return {
-    ...EMPTY_SOURCE,
-    neighbours: () => copyOf(neighbours),
-    commits: () => commits,
-    faults: () => faults,
+    history: () =>
+      (["commit-acked", "commit-failed"] as const).flatMap((kind) =>
+        Object.keys(state.answered[kind]).map((txn) => ({ kind, txn }) as TraceEvent)
+      ),
+    neighbours: () => [startingFrom(state)],
   };
-}
-
-function seenAfter(seen: Seen, events: readonly TraceEvent[]): Seen {
-  const view = new View(sourceOf(seen));
-  for (const event of events) applyEvent(view, event);
-  const { open, acked, failed } = view.commits.facts();
-  const commits = { open, acked: acked.toSorted(), failed: failed.toSorted() };
-  return { neighbours: view.neighbours, commits, faults: view.faults.facts() };
 }
 
 /** A line as the trace has it: with the node that shows it, and without what is absent or false. */
@@ -67,19 +44,15 @@ function eventOf(line: Shown, node: string): TraceEvent {
 
 const observer = (header: readonly TraceEvent[]) =>
   setup({
-    types: {} as { context: Seen; events: { type: "show"; lines: Shown[]; from: string } },
+    types: {} as { context: Neighbours; events: { type: "show"; lines: Shown[]; from: string } },
     actions: {
       see: assign(({ context, event }) =>
-        seenAfter(context, event.lines.map((line) => eventOf(line, event.from)))
+        stateAfter(context, event.lines.map((line) => eventOf(line, event.from)))
       ),
     },
   }).createMachine({
     id: OBSERVER,
-    context: seenAfter({
-      neighbours: noNeighbours(),
-      commits: { open: {}, acked: [], failed: [] },
-      faults: NO_FAULTS,
-    }, header),
+    context: stateAfter(noNeighbours(), header),
     on: { show: { actions: "see" } },
   });
 
@@ -109,6 +82,7 @@ export function observed(name: string, design: Design, mutant?: Mutant): Observa
   return {
     name,
     size: design.size,
+    profile: "neighbours",
     header,
     eventKinds: [...kinds] as EventKind[],
     actors: { ...Object.fromEntries(actors), [OBSERVER]: observer(header) },
@@ -118,6 +92,6 @@ export function observed(name: string, design: Design, mutant?: Mutant): Observa
         move.plan(state)?.map((one) => ({ ...one, routes: { ...one.routes, show: OBSERVER } })),
     })),
     eventsOf: ({ move, before }) => move.plan(before)!.flatMap((one) => [...shownBy(one, before)]),
-    viewSource: (state) => sourceOf(state.local(OBSERVER).context),
+    summary: (state) => summaryOf(state.local(OBSERVER).context),
   };
 }

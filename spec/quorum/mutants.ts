@@ -85,7 +85,7 @@ export const quorumMutants: readonly StorageMutant[] = [
     name: "three-members-of-one-az",
     summary: "An AZ holds three members of a group of six.",
     scope: "small",
-    caughtBy: "Q4",
+    caughtBy: "Q4b",
     namesCopies: true,
     rule: "volume.placeGroups",
     replacement: placeWith({ c1: { az: "B" } }),

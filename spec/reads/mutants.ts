@@ -12,7 +12,7 @@ export const readMutants: readonly StorageMutant[] = [
     name: "read-point-of-its-own-records",
     summary: "The read point is the last record that is in the cache, durable or not.",
     scope: "reads-twice",
-    caughtBy: "P4",
+    caughtBy: "P4b",
     rule: "reader.noteRequest",
     replacement: assign(({ context, event }) => {
       if (event.type !== "ask") return {};
@@ -28,7 +28,7 @@ export const readMutants: readonly StorageMutant[] = [
     summary:
       "The next writer reads as of the point that the one before it announced, not as of VDL.",
     scope: "reads-after-recovery",
-    caughtBy: "P1",
+    caughtBy: "P1a",
     rule: "reader.noteRequest",
     replacement: assign(({ context: { lowest: at }, event }) => {
       if (event.type !== "ask") return {};
@@ -42,7 +42,7 @@ export const readMutants: readonly StorageMutant[] = [
     summary:
       "A second answer to the same request takes the place of the first, and of what came since.",
     scope: "reads-twice",
-    caughtBy: "P1",
+    caughtBy: "P1a",
     rule: "reader.isAwaited",
     replacement: ({ context: { request }, event }) =>
       event.type === "answer" && event.page === request?.page && event.at === request.at,
@@ -51,7 +51,7 @@ export const readMutants: readonly StorageMutant[] = [
     name: "view-reads-at-vdl",
     summary: "A read view reads as of the current VDL, not as of its own read point.",
     scope: "reads-twice",
-    caughtBy: "P4",
+    caughtBy: "P4a",
     rule: "reader.readPage",
     replacement: assign(({ context: { cache, view }, event }) => {
       if (event.type !== "look" || view === null) return {};
@@ -72,7 +72,7 @@ export const readMutants: readonly StorageMutant[] = [
     name: "lowest-point-without-open-reads",
     summary: "The lowest read point announced is VDL, though a read below it is still open.",
     scope: "reads-background",
-    caughtBy: "P6",
+    caughtBy: "P6a",
     rule: "reader.advanceLowest",
     replacement: assign(({ event }) => event.type === "announce" ? { lowest: event.vdl } : {}),
   },
@@ -81,7 +81,7 @@ export const readMutants: readonly StorageMutant[] = [
     summary:
       "The lowest read point announced counts the page that is waited for, not the read view.",
     scope: "reads",
-    caughtBy: "P6",
+    caughtBy: "P6a",
     rule: "reader.advanceLowest",
     replacement: assign(({ context: { request }, event }) => {
       if (event.type !== "announce") return {};

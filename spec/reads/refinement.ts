@@ -4,7 +4,7 @@
  * @module
  */
 import type { GlobalState } from "../../checker/mod.ts";
-import { type Block, type PageId, pageLsn, type SegmentId } from "../../model/basics.ts";
+import { type Block, type Lsn, type PageId, pageLsn, type SegmentId } from "../../model/basics.ts";
 import {
   type ReaderContext,
   readerIn,
@@ -16,24 +16,24 @@ import {
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { requestEpochs, type StorageStep } from "../observable_system.ts";
 import { attachedReplicas } from "../replica/refinement.ts";
-import type { ReadViewFacts } from "./view.ts";
 
 const readerViewPart = ({ context }: { readonly context: ReaderContext }): ReadView | null =>
   context.view;
 
 const replicaViewsPart = ({ context }: { readonly context: ReplicaContext }) => context.views;
 
-/** The read views that are open. */
-export function readViewFacts(system: StorageSystem, state: GlobalState): ReadViewFacts {
+/** The events that open the read views of a state. */
+export function viewsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
   const { bounds } = system;
-  const open = bounds.reads ? state.part("reader", readerViewPart) : null;
-  return {
-    ...open && { [readingWriter(state, bounds)]: { [READ_VIEW]: open.at } },
-    ...Object.fromEntries(
-      attachedReplicas(system, state).map((id) => [id, state.part(id, replicaViewsPart)] as const)
-        .filter(([, views]) => Object.keys(views).length > 0),
+  const own = bounds.reads ? state.part("reader", readerViewPart) : null;
+  const opened = (instance: string, view: string, at: Lsn) =>
+    ({ kind: "read-view", instance, view, at }) as const;
+  return [
+    ...own ? [opened(readingWriter(state, bounds), READ_VIEW, own.at)] : [],
+    ...attachedReplicas(system, state).flatMap((id) =>
+      Object.entries(state.part(id, replicaViewsPart)).map(([view, at]) => opened(id, view, at))
     ),
-  };
+  ];
 }
 
 // What a step of a reader shows: its read view, what it reads and from whom, what it drops.

@@ -1,10 +1,31 @@
 /**
- * Witnesses of reads, and of blocks that are damaged.
+ * Witnesses of reads.
  *
  * @module
  */
-import type { View } from "../view.ts";
+import { all, derive, type Facts, given, some } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+
+const vdlOf = ({ promises }: Facts) => promises.lastVdl?.lsn ?? 0n;
+
+const latestOf = ({ log, pages }: Facts, page: string) =>
+  derive(log.tip(), (tip) => pages.versionAt(page, tip));
+
+/** The last record up to which a segment holds all records of its group. */
+function sclOf(facts: Facts, seg: string): bigint {
+  let scl = 0n;
+  given(
+    facts.groups.homeOf(seg),
+    (pg) =>
+      given(facts.log.tip(), (tip) =>
+        facts.log.each(0n, tip, (record) => {
+          if (facts.disk(seg).holds(record) !== true) return false;
+          scl = record.lsn;
+          return true;
+        }, pg)),
+  );
+  return scl;
+}
 
 export const readWitnesses: readonly WitnessDefinition[] = [
   {
@@ -12,18 +33,18 @@ export const readWitnesses: readonly WitnessDefinition[] = [
     summary: "A segment answers with a page as of a point, and has a later record of it.",
     scopes: ["reads-twice", "reads-background", "reads-narrow", "replica-narrow"],
     on: "read",
-    seen: (view, event) =>
-      event.seg !== undefined &&
-      holdsLaterVersion(view, event.seg, event.page, event.at),
+    seen: (facts, { seg, page, at }) =>
+      seg !== undefined &&
+      given(latestOf(facts, page), (last) => last.lsn > at! && facts.disk(seg).holds(last)),
   },
   {
     id: "view-shows-what-was-before",
     summary: "What is read through a read view lacks a record that VDL has passed since.",
     scopes: ["reads", "reads-twice", "reads-two-groups", "reads-narrow", "reads-two-pages"],
     on: "read",
-    seen: (view, event) =>
-      event.view !== undefined && event.lsn! <= event.at &&
-      (view.log.lastOfBlockAt(event.page, view.points.vdl) ?? 0n) > event.at,
+    seen: ({ pages, promises: { lastVdl } }, { view, page, lsn, at }) =>
+      view !== undefined && lsn! <= at! && lastVdl &&
+      given(pages.versionAt(page, lastVdl), (version) => version.lsn > at!),
   },
   {
     id: "answer-below-the-read-point",
@@ -31,58 +52,60 @@ export const readWitnesses: readonly WitnessDefinition[] = [
       "A segment answers whose group has no record at the read point: its last one lies below.",
     scopes: ["reads-two-groups"],
     on: "read",
-    seen: (view, event) =>
-      event.seg !== undefined &&
-      view.segment(event.seg).scl > 0n && view.segment(event.seg).scl < event.at,
+    seen: (facts, { seg, at }) =>
+      seg !== undefined && sclOf(facts, seg) > 0n && sclOf(facts, seg) < at!,
   },
   {
     id: "dirty-page-stays",
     summary: "A cached page is read without its last record, which VDL has not reached.",
     scopes: ["reads", "reads-twice", "reads-narrow", "undo-reads"],
     on: "read",
-    seen: (view, event) =>
-      event.view !== undefined && event.lsn! <= event.at &&
-      (view.log.lastOfBlock(event.page) ?? 0n) > view.points.vdl,
+    seen: (facts, { view, page, lsn, at }) =>
+      view !== undefined && lsn! <= at! &&
+      given(latestOf(facts, page), (last) => last.lsn > vdlOf(facts)),
   },
   {
     id: "collected-and-read",
     summary: "A segment answers with a block of which it has collected the log.",
     scopes: ["reads-background", "scrub-recovery"],
     on: "read",
-    seen: (view, event) => event.seg !== undefined && view.segment(event.seg).collected > 0n,
+    seen: (facts, { seg }) =>
+      seg !== undefined && given(facts.blocks(seg).collected(), (upto) => upto?.lsn! > 0n),
   },
   {
     id: "old-writer-reads-while-the-next-one-recovers",
     summary: "A segment that has not heard of the next epoch answers the old writer.",
     scopes: ["reads-recovery", "reads-takeover"],
     on: "read",
-    seen: (view, event) => event.vepoch === 1 && view.points.epoch("volume") > 1,
+    seen: (facts, { vepoch }) =>
+      vepoch === 1 &&
+      some(facts.groups.names(), (pg) =>
+        given(facts.groups.get(pg), ({ segments }) =>
+          some(segments, (seg) =>
+            facts.epochs(seg).hasReached(2)))),
   },
   {
     id: "page-read-after-a-recovery",
     summary: "The next writer reads a page with a record that the one before it wrote.",
     scopes: ["reads-recovery", "reads-after-recovery", "undo-reads", "scrub-recovery"],
     on: "read",
-    seen: (view, event) =>
-      view.recoveries.vepoch > 0 && event.seg !== undefined &&
-      event.lsn !== undefined && event.lsn > 0n,
+    seen: ({ recoveries }, { seg, lsn }) =>
+      recoveries.hasAnnulled && seg !== undefined && lsn! > 0n,
   },
   {
     id: "page-read-with-its-undo",
     summary: "A page is read with the record that takes back a change of it.",
     scopes: ["undo-reads"],
     on: "read",
-    seen: ({ transactions }, { page, lsn }) =>
-      Object.values(transactions.facts()).some(({ changes }) =>
-        changes.some((change) => change.page === page && change.undone === lsn)
-      ),
+    seen: ({ log }, { lsn }) =>
+      given(log.record(lsn!), (record) => record?.write.undoes !== undefined),
   },
   {
     id: "commit-beside-a-read-view",
     summary: "A commit is acknowledged while a read view is open.",
     scopes: ["reads-idle-view"],
     on: "commit-acked",
-    seen: ({ readViews }) => readViews.instances.length > 0,
+    seen: ({ views }) => [...views.instances()].length > 0,
   },
   {
     id: "read-view-closed",
@@ -96,7 +119,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
     summary: "A page whose last record is at VDL is dropped from the cache.",
     scopes: ["reads-narrow", "replica-narrow"],
     on: "cache",
-    seen: (view, { result, lsn }) => result === "dropped" && lsn > 0n && lsn === view.points.vdl,
+    seen: (facts, { result, lsn }) => result === "dropped" && lsn > 0n && lsn === vdlOf(facts),
   },
   {
     id: "cached-page-outlives-a-crash",
@@ -110,7 +133,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
     summary: "A segment answers a read whose point is its SCL.",
     scopes: ["reads-narrow", "replica-narrow"],
     on: "read",
-    seen: (view, { seg, at }) => seg !== undefined && at > 0n && view.segment(seg).scl === at,
+    seen: (facts, { seg, at }) => seg !== undefined && at! > 0n && sclOf(facts, seg) === at,
   },
   {
     id: "read-point-given-up",
@@ -120,11 +143,6 @@ export const readWitnesses: readonly WitnessDefinition[] = [
     seen: (_, event) => event.lsn > 0n,
   },
 ];
-
-function holdsLaterVersion(view: View, seg: string, page: string, above: bigint): boolean {
-  const lsn = view.log.lastOfBlock(page);
-  return lsn !== undefined && lsn > above && view.holds(seg, lsn);
-}
 
 export const refutedAboutReads: readonly RefutedClaim[] = [
   {
@@ -136,9 +154,10 @@ export const refutedAboutReads: readonly RefutedClaim[] = [
       "gives; S18 §3.1).",
     scope: "reads-twice",
     path: ["volume.creates", "writer.allocates"],
-    holds: ({ log, points }) =>
-      [...log.blocks].every(([page, last]) =>
-        last < points.vdl || log.lastOfBlockAt(page, points.vdl) === last
+    holds: (facts) =>
+      given(
+        facts.log.tip(),
+        (tip) => facts.log.each(vdlOf(facts), tip, ({ write }) => write.page === undefined) ?? true,
       ),
   },
   {
@@ -161,13 +180,16 @@ export const refutedAboutReads: readonly RefutedClaim[] = [
       "a2.acks.2",
       "b2.acks.2",
     ],
-    holds: (view) =>
-      view.config.groups.flatMap(({ members }) => members).every(({ segment }) => {
-        const { vdl } = view.points;
-        const missing = view.firstMissing(segment);
-        return missing !== undefined && missing.lsn <= vdl ||
-          view.chainEnd(segment) === undefined ||
-          view.segment(segment).scl >= vdl;
-      }),
+    holds: (facts) =>
+      all(
+        facts.groups.names(),
+        (pg) =>
+          given(facts.groups.get(pg), ({ segments }) =>
+            all(segments, (seg) => {
+              const [scl, vdl] = [sclOf(facts, seg), facts.promises.lastVdl];
+              return !vdl || scl === 0n || scl >= vdl.lsn ||
+                given(facts.log.lastOfGroup(pg, vdl), (last) => last!.lsn > scl);
+            })),
+      ),
   },
 ];

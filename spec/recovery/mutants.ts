@@ -88,7 +88,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     number: 21,
     summary: "A recovery starts from the answer of one segment, without a read quorum.",
     scope: "recovery",
-    caughtBy: "R7",
+    caughtBy: "R7a",
     rule: "recovery.hasReadQuorum",
     replacement: ({ context }) => Object.keys(context.answers).length > 0,
   },
@@ -97,7 +97,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     number: 22,
     summary: "A recovery waits for a read quorum of one group only, and takes the other for idle.",
     scope: "recovery-of-two",
-    caughtBy: "D1",
+    caughtBy: "D1c",
     rule: "recovery.hasReadQuorum",
     replacementFor(bounds) {
       const { groups, lal } = writerConfig(bounds);
@@ -120,7 +120,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     number: 18,
     summary: "A recovery takes the highest SCL of a read quorum, though records count one by one.",
     scope: "recovery-gaps",
-    caughtBy: "D1",
+    caughtBy: "D1a",
     rule: "recovery.computePoints",
     replacement: assign(({ context: { answers } }) => ({
       recovered: recoverFrom(answers, highestSclByGroup(Object.values(answers))),
@@ -144,7 +144,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     number: 20,
     summary: "A recovery annuls the last mini-transaction that is complete.",
     scope: "recovery",
-    caughtBy: "D1",
+    caughtBy: "D1a",
     rule: "recovery.computePoints",
     replacement: assign(({ context: { answers } }) => {
       const { vdl, records, ...rest } = recoverFrom(answers);
@@ -157,7 +157,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     name: "earlier-truncation-forgotten",
     summary: "A recovery does not ask what earlier ones annulled.",
     scope: "recovery-twice",
-    caughtBy: "R6",
+    caughtBy: "R1",
     rule: "recovery.computePoints",
     replacement: assign(({ context: { answers } }) => ({
       recovered: recoverFrom(answersWith(answers, { annulled: [] })),
@@ -167,7 +167,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     name: "last-annulled-range-only",
     summary: "A recovery heeds only the last annulled range, and takes older ones for gaps.",
     scope: "recovery-thrice",
-    caughtBy: "D1",
+    caughtBy: "D1a",
     rule: "recovery.noteAnswer",
     replacement: assign(({ context: { answers }, event }) => {
       if (event.type !== "answer") return {};
@@ -196,7 +196,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     name: "recovery-from-nothing",
     summary: "A recovery goes by the records in the logs of segments, and ignores GC points.",
     scope: "recovery-background",
-    caughtBy: "D1",
+    caughtBy: "D1a",
     rule: "recovery.computePoints",
     replacement: assign(({ context: { answers } }) => ({
       recovered: recoverFrom(answersWith(answers, { collected: NO_LSN })),
@@ -264,7 +264,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     name: "undo-in-log-order",
     summary: "The changes of a transaction are undone from the first to the last.",
     scope: "undo-two-changes",
-    caughtBy: "U1",
+    caughtBy: "U1b",
     rule: "recovery.listInFlight",
     replacement: assign(({ context }) => ({
       inFlight: unfinished(context).map(({ txn, changes }) => ({
@@ -277,7 +277,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     name: "one-transaction-undone",
     summary: "A recovery undoes only the first of the unfinished transactions.",
     scope: "undo-two-transactions",
-    caughtBy: "U1",
+    caughtBy: "U1c",
     rule: "recovery.listInFlight",
     replacement: assign(({ context }) => ({ inFlight: unfinished(context).slice(0, 1) })),
   },
@@ -285,7 +285,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     name: "undo-not-resumed",
     summary: "A recovery leaves undo to the one before it, which may have crashed first.",
     scope: "undo-twice",
-    caughtBy: "U1",
+    caughtBy: "U1c",
     rule: "recovery.listInFlight",
     replacement: assign(({ context }) => ({
       inFlight: context.recovered.annulled.length > 0 ? [] : unfinished(context),
@@ -296,7 +296,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     number: 39,
     summary: "A recovery undoes every change that it finds, committed or not.",
     scope: "undo",
-    caughtBy: "D1",
+    caughtBy: "D1d",
     rule: "recovery.listInFlight",
     replacement: assign(({ context: { recovered } }) => ({
       inFlight: changesToUndo(recovered.records),
@@ -307,7 +307,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     summary:
       "A recovery looks for changes to undo in the log only, and misses those that were collected.",
     scope: "undo-collected",
-    caughtBy: "U1",
+    caughtBy: "U1c",
     rule: "recovery.listInFlight",
     replacement: assign(({ context: { recovered } }) => ({
       inFlight: inFlightTransactions(recovered.records),

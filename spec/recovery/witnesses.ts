@@ -3,11 +3,17 @@
  *
  * @module
  */
-import { meets, NO_LSN } from "../../model/basics.ts";
+import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import type { View } from "../view.ts";
+import { and, type Facts, type LogRecord, not, some } from "../monitor/mod.ts";
+import { gcLsn, known, recordsOf, segmentsOf } from "../segment/witness_facts.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
-import type { LogRecord } from "../writer/log.ts";
+
+const lastRecovery = ({ recoveries }: Facts) => known(recoveries.last());
+const recoveredEpoch = (facts: Facts) => lastRecovery(facts)?.vepoch ?? 0;
+const raisedEpoch = (facts: Facts) => known(facts.epochs().current());
+const lastAcked = ({ promises }: Facts) => known(promises.acked.get())?.position.lsn ?? NO_LSN;
+const recordsUpTo = (facts: Facts, upto: Lsn) => recordsOf(facts).filter(({ lsn }) => lsn <= upto);
 
 export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
@@ -23,9 +29,10 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
       "recovery-queues",
     ],
     on: "truncate",
-    seen: (view, event) =>
-      [...view.log.records()].some(({ lsn }) =>
-        lsn > event.from && lsn <= event.to && view.segment(event.seg).holds(lsn)
+    seen: (facts, { seg, from, to }) =>
+      some(
+        recordsOf(facts),
+        (record) => record.lsn > from && record.lsn <= to && facts.disk(seg).holds(record),
       ),
   },
   {
@@ -33,7 +40,7 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
     summary: "A recovery finds a record that is complete, and annuls it with its MTR.",
     scopes: ["recovery-mtr", "recovery-across-groups"],
     on: "recovery",
-    seen: (_, event) => event.vdl < event.vcl,
+    seen: (_, { vdl, vcl }) => vdl! < vcl!,
   },
   {
     id: "unacknowledged-commit-survives",
@@ -48,15 +55,17 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
       "recovery-across-groups",
     ],
     on: "recovery",
-    seen: (view, event) =>
-      [...view.commits.open.values()].some(({ scn }) => scn !== undefined && scn <= event.vdl),
+    seen: (facts, { from }) =>
+      recordsOf(facts).some(({ lsn, write }) =>
+        write.commit && lsn <= from && lsn > lastAcked(facts)
+      ),
   },
   {
     id: "old-writer-acknowledges-while-the-next-one-recovers",
     summary: "The old writer acknowledges a commit after the next epoch was raised.",
     scopes: ["recovery", "recovery-twice", "recovery-queues"],
     on: "commit-acked",
-    seen: (view) => view.points.epoch("volume") > 0 && view.recoveries.vepoch === 0,
+    seen: (facts) => raisedEpoch(facts) > 0 && recoveredEpoch(facts) === 0,
   },
   {
     id: "ack-from-before-the-fence",
@@ -64,40 +73,38 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
       "The old writer gets an ack from a segment that is fenced, and has a higher SCL by now.",
     scopes: ["recovery-queues"],
     on: "ack",
-    seen: (view, { seg, scl, vepoch = 1 }) =>
-      view.points.epoch(`volume on ${seg}`) > vepoch && view.segment(seg).scl > scl,
+    seen: (facts, { seg, scl, vepoch = 1 }) =>
+      known(facts.epochs(seg).current()) > vepoch && known(facts.scl(seg).recorded())?.lsn! > scl,
   },
   {
     id: "commit-after-a-recovery",
     summary: "A commit of the next writer is acknowledged.",
     scopes: ["recovery", "recovery-thrice", "recovery-replacement"],
     on: "commit-acked",
-    seen: (view) => view.recoveries.vepoch > 0,
+    seen: (facts) => recoveredEpoch(facts) > 0,
   },
   {
     id: "recovered-without-a-copy-that-is-down",
     summary: "A recovery opens the volume while a segment is down.",
     scopes: ["recovery-outage"],
     on: "recovery",
-    seen: ({ faults }) => [...faults.crashed].some((node) => node !== "writer"),
+    seen: (facts) => some(segmentsOf(facts), (seg) => facts.faults.isCrashed(seg)),
   },
   {
     id: "idle-group-asked",
     summary: "A recovery opens a volume of which one group has no record at all.",
     scopes: ["recovery-of-two"],
     on: "recovery",
-    seen: ({ config, log }, event) =>
-      event.vdl > 0n &&
-      config.groups.some(({ pg }) => log.chain(pg) === undefined),
+    seen: (facts, { from }) =>
+      from > NO_LSN &&
+      facts.groups.names().some((pg) => recordsOf(facts).every(({ write }) => write.pg !== pg)),
   },
   {
     id: "packet-of-the-dead-arrives-while-the-next-one-recovers",
     summary: "A record of a writer that crashed is stored after the next epoch was raised.",
     scopes: ["recovery-of-the-next"],
     on: "store",
-    seen: (view) =>
-      view.recoveries.vepoch > 0 &&
-      view.points.epoch("volume") > view.recoveries.vepoch,
+    seen: (facts) => recoveredEpoch(facts) > 0 && raisedEpoch(facts) > recoveredEpoch(facts),
   },
   {
     id: "packet-of-the-dead-arrives-after-its-restart",
@@ -112,20 +119,19 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
     summary: "A recovery finds a commit of the writer after an earlier recovery.",
     scopes: ["recovery-of-the-next"],
     on: "recovery",
-    seen: (view) =>
-      view.recoveries.vepoch > 0 &&
-      (view.commits.lastAcked?.scn ?? 0n) > view.recoveries.vdl,
+    seen: (facts) => recoveredEpoch(facts) > 0 && lastAcked(facts) > lastRecovery(facts)!.from,
   },
   {
     id: "annulled-on-a-copy-and-alive-after-all",
     summary: "A recovery keeps a record that an interrupted one annulled on some segment.",
     scopes: ["recovery-of-five-twice"],
     on: "recovery",
-    seen: (view, event) =>
-      segmentNames(view).some((copy) =>
-        [...view.log.records()].some(({ lsn }) =>
-          lsn <= event.vdl && view.segment(copy).lostRecords?.has(lsn)
-        )
+    seen: (facts, { from }) =>
+      some(
+        segmentsOf(facts),
+        (seg) =>
+          some(recordsUpTo(facts, from), (record) =>
+            and(facts.disk(seg).held(record), not(facts.disk(seg).holds(record)))),
       ),
   },
   {
@@ -133,57 +139,56 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
     summary: "A recovery writes a record back to a segment that lacks it.",
     scopes: ["recovery-quorums", "recovery-across-groups"],
     on: "store",
-    seen: (view, { vepoch = 1 }) => vepoch > 1 && vepoch > view.recoveries.vepoch,
+    seen: (facts, { vepoch = 1 }) => vepoch > 1 && vepoch > recoveredEpoch(facts),
   },
   {
     id: "record-of-the-next-writer-written-back",
     summary: "A second recovery writes back a record of the writer after the first.",
     scopes: ["recovery-collected-twice"],
     on: "store",
-    seen: ({ recoveries }, { vepoch = 1 }) => recoveries.vepoch > 0 && vepoch > recoveries.vepoch,
+    seen: (facts, { vepoch = 1 }) => recoveredEpoch(facts) > 0 && vepoch > recoveredEpoch(facts),
   },
   {
     id: "record-above-two-annulled-ranges",
     summary: "A segment stores a record of the writer after two recoveries that both annulled.",
     scopes: ["recovery-collected-twice"],
     on: "store",
-    seen: ({ recoveries }, { lsn }) =>
-      recoveries.facts().annulled.length > 1 && lsn > recoveries.end,
+    seen: (facts, { lsn }) => {
+      const last = lastRecovery(facts);
+      return last !== undefined && lsn > last.to &&
+        facts.recoveries.earlierUse("recovery", last.vepoch - 1) !== undefined;
+    },
   },
   {
     id: "third-recovery-keeps-a-commit",
     summary: "A third recovery keeps a record that was written after the second.",
     scopes: ["recovery-thrice"],
     on: "recovery",
-    seen: ({ recoveries }, event) => recoveries.vepoch > 2 && event.vdl > recoveries.end,
+    seen: (facts, { from }) => recoveredEpoch(facts) > 2 && from > lastRecovery(facts)!.to,
   },
   {
     id: "late-fence",
     summary: "A segment is fenced after a write quorum was, and still answers the recovery.",
     scopes: ["failover-twice"],
     on: "recovery",
-    seen: (view, { responders }) => segmentNames(view).every((copy) => responders.includes(copy)),
+    seen: (facts, { responders }) => segmentsOf(facts).every((seg) => responders!.includes(seg)),
   },
   {
     id: "truncation-repeated",
     summary: "A recovery that still waits tells a segment again what is annulled.",
     scopes: ["recovery-quorums"],
     on: "truncate",
-    seen: (view, { seg, vepoch }) =>
-      view.recoveries.vepoch < vepoch && view.segment(seg).knownAnnulments?.vepoch === vepoch,
+    seen: (facts, { seg, vepoch }) =>
+      recoveredEpoch(facts) < vepoch && facts.epochs(seg).truncationEpoch === vepoch,
   },
   {
     id: "late-truncation",
     summary: "A segment learns what is annulled after the volume was opened.",
     scopes: ["failover-twice"],
     on: "truncate",
-    seen: ({ recoveries }, event) => event.vepoch === recoveries.vepoch,
+    seen: (facts, { vepoch }) => vepoch === recoveredEpoch(facts),
   },
 ];
-
-function segmentNames({ config }: View): string[] {
-  return config.groups.flatMap(({ members }) => members.map(({ segment }) => segment));
-}
 
 export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   {
@@ -191,18 +196,17 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
     summary: "The next writer commits behind a recovered record that no segment has collected.",
     scopes: ["recovery-missed"],
     on: "write",
-    seen: (view, { pg, prev = NO_LSN, commit }) =>
-      view.recoveries.vepoch > 0 && commit === true && prev > NO_LSN &&
-      view.config.group(pg)!.members.every(({ segment }) => view.segment(segment).collected < prev),
+    seen: (facts, { pg, prev, commit }) =>
+      recoveredEpoch(facts) > 0 && commit === true && prev > NO_LSN &&
+      known(facts.groups.get(pg)).segments.every((seg) => gcLsn(facts, seg) < prev),
   },
   {
     id: "whole-log-collected",
     summary: "Every segment that answers a recovery has garbage-collected its whole log.",
     scopes: ["recovery-background", "recovery-collected", "recovery-collected-twice"],
     on: "recovery",
-    seen: (view, event) =>
-      event.vdl > NO_LSN &&
-      event.responders.every((copy) => view.segment(copy).collected >= event.vdl),
+    seen: (facts, { from, responders }) =>
+      from > NO_LSN && responders!.every((seg) => gcLsn(facts, seg) >= from),
   },
   {
     id: "one-answers-who-collected-more",
@@ -210,9 +214,12 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
       "A segment that has collected a record answers a recovery beside one that still has it.",
     scopes: ["recovery-background", "recovery-collected", "undo-collected"],
     on: "recovery",
-    seen: (view, event) =>
-      recordsStillLogged(view, event).some(({ lsn }) =>
-        event.responders.some((copy) => view.segment(copy).collected >= lsn)
+    seen: (facts, event) =>
+      some(
+        collectedByAResponder(facts, event),
+        (record) =>
+          some(event.responders!, (seg) =>
+            gcLsn(facts, seg) < record.lsn && facts.disk(seg).holds(record)),
       ),
   },
   {
@@ -221,10 +228,10 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
       "Of the segments that answer a recovery, one lacks a record that another has collected.",
     scopes: ["recovery-background", "recovery-across-groups"],
     on: "recovery",
-    seen: (view, event) =>
-      recordsKept(view, event).some(({ lsn }) =>
-        event.responders.some((copy) => view.segment(copy).collected >= lsn) &&
-        event.responders.some((copy) => !view.segment(copy).everHeld(lsn))
+    seen: (facts, event) =>
+      some(
+        collectedByAResponder(facts, event),
+        (record) => some(event.responders!, (seg) => not(facts.disk(seg).held(record))),
       ),
   },
   {
@@ -232,28 +239,25 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
     summary: "A record of the next writer, above the annulled range, is garbage-collected.",
     scopes: ["recovery-collected", "recovery-collected-twice", "undo-collected"],
     on: "collect",
-    seen: ({ recoveries }, event) => recoveries.vepoch > 0 && event.upto > recoveries.end,
+    seen: (facts, { upto }) => upto > lastRecovery(facts)?.to!,
   },
   {
     id: "collected-change-taken-back",
     summary: "A change is undone whose record every answering segment had garbage-collected.",
     scopes: ["undo-collected"],
     on: "write",
-    seen: (view, event) =>
-      event.undoes !== undefined &&
-      ["a1", "b1"].every((copy) => view.segment(copy).collected >= event.undoes!),
+    seen: (facts, { undoes }) =>
+      undoes !== undefined && ["a1", "b1"].every((seg) => gcLsn(facts, seg) >= undoes),
   },
 ];
 
-/** The records that a recovery leaves. */
-function recordsKept({ log }: View, { vdl }: EventOf<"recovery">): LogRecord[] {
-  return [...log.records()].filter(({ lsn }) => lsn <= vdl);
-}
-
-/** Those of them that a copy which answered has not collected. */
-function recordsStillLogged(view: View, event: EventOf<"recovery">): LogRecord[] {
-  return recordsKept(view, event).filter(({ lsn }) =>
-    event.responders.some((id) => view.segment(id).collected < lsn && view.segment(id).holds(lsn))
+/** The records that a recovery keeps, and that one of its responders has collected. */
+function collectedByAResponder(
+  facts: Facts,
+  { from, responders }: EventOf<"recovery">,
+): LogRecord[] {
+  return recordsUpTo(facts, from).filter(({ lsn }) =>
+    responders!.some((seg) => gcLsn(facts, seg) >= lsn)
   );
 }
 
@@ -274,10 +278,12 @@ export const refutedAboutRecoveries: readonly RefutedClaim[] = [
       "a1.stores.2",
       "c1.stores.2",
     ],
-    holds: (view) =>
-      view.config.groups.every(({ pg, segments, members, read }) => {
-        const point = view.durablePointOf(pg) ?? NO_LSN;
-        return !meets(read, segments.filter((copy) => view.segment(copy).scl < point), members);
+    holds: (facts) =>
+      facts.groups.each((group) => {
+        const point = durableRecords(facts, group.pg).at(-1);
+        const isBehind = (seg: string) =>
+          facts.durability.lastMissing([seg], group.pg, point!, "holds") !== undefined;
+        return point === undefined || !group.isReadQuorum(isBehind);
       }),
   },
   {
@@ -287,6 +293,17 @@ export const refutedAboutRecoveries: readonly RefutedClaim[] = [
     instead: "VCL may stand inside an MTR; the last CPL at or below it is VDL (S17 §4.1, §4.3).",
     scope: "mtr",
     path: ["volume.creates", "writer.allocates", "a1.stores.1", "b1.stores.1"],
-    holds: (view) => (view.durablePoint() ?? 0n) === (view.durableCpl() ?? 0n),
+    holds(facts) {
+      const vcl = durableRecords(facts).at(-1);
+      return vcl === undefined || facts.log.isCpl(vcl);
+    },
   },
 ];
+
+/** The records of one group, or of all, up to the first that is not durable. */
+function durableRecords(facts: Facts, pg?: string): LogRecord[] {
+  const missing = known(facts.durability.firstNotDurable(known(facts.log.tip()), pg));
+  return recordsOf(facts).filter(({ lsn, write }) =>
+    !(lsn >= missing?.record.lsn!) && write.pg === (pg ?? write.pg)
+  );
+}

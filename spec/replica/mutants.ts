@@ -18,7 +18,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     name: "sixteenth-replica",
     summary: "More than 15 replicas open a volume.",
     scope: "replica-sixteen",
-    caughtBy: "V5",
+    caughtBy: "V5b",
     rule: "writer.hasRoom",
     replacement: () => true,
   },
@@ -27,7 +27,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     number: 73,
     summary: "A replica takes the last LSN that it received for VDL.",
     scope: "replica",
-    caughtBy: "V1",
+    caughtBy: "V1a",
     rule: "replica.takeChunk",
     replacement: assign(({ context, event }) => {
       if (event.type !== "stream") return {};
@@ -60,7 +60,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     number: 72,
     summary: "A replica applies records as they come, durable or not.",
     scope: "replica",
-    caughtBy: "V1",
+    caughtBy: "V1b",
     rule: "replica.applyToCache",
     replacement: assign(({ context }) => withRecordsInCache(context, context.pending)),
   },
@@ -107,7 +107,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     name: "one-group-for-each-mtr",
     summary: "A replica notes the end of only that group in which an MTR ends.",
     scope: "replica-two-groups",
-    caughtBy: "P3",
+    caughtBy: "P3a",
     rule: "replica.advanceGroupEnds",
     replacement: assign(({ context }) => {
       const ends = applicableRecords(context).filter(({ cpl }) => cpl).map((
@@ -120,7 +120,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     name: "view-above-vdl",
     summary: "A replica anchors a read view to what it received, not to VDL.",
     scope: "replica",
-    caughtBy: "V4",
+    caughtBy: "V1b",
     rule: "replica.anchorView",
     replacement: assign(({ context: { views, received }, event }) =>
       event.type === "openView" ? { views: { ...views, [event.view]: received } } : {}
@@ -131,7 +131,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     number: 76,
     summary: "A replica shows a commit when it hears of it, its records applied or not.",
     scope: "replica-commits",
-    caughtBy: "V4",
+    caughtBy: "V1b",
     rule: "replica.isVisible",
     replacement: () => true,
   },

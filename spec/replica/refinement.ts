@@ -15,10 +15,8 @@ import {
   type ReplicaActionLabel,
 } from "../../model/basics.ts";
 import {
-  clusterIn,
   isAttached,
   readPointOf,
-  type ReplicaContext,
   replicaIn,
   replicasOf,
   type StorageSystem,
@@ -27,33 +25,47 @@ import {
 import type { TraceEvent } from "../../traces/mod.ts";
 import { pageAnswerOf, type StorageStep } from "../observable_system.ts";
 import { writerLog } from "../recovery/refinement.ts";
-import { NO_REPLICA, type ReplicaFacts } from "./view.ts";
 
 /** The replicas that have opened the volume. */
 export function attachedReplicas({ bounds }: StorageSystem, state: GlobalState): InstanceId[] {
   return replicasOf(bounds).filter((id) => isAttached(state, id));
 }
 
-/** Those that crashed. */
+/** The replicas that have crashed. */
 export function crashedReplicas({ bounds }: StorageSystem, state: GlobalState): InstanceId[] {
   return replicasOf(bounds).filter((id) => state.part(id, isCrashed));
 }
 
-/** What each of them knows. */
-export function replicaFacts(
-  system: StorageSystem,
+/** The events that give a replica its VDL, its cache and the commits that it shows. */
+export function replicaSummary(
+  { bounds }: StorageSystem,
   state: GlobalState,
-): Record<string, ReplicaFacts> {
-  const readers = system.bounds.cluster ? Object.keys(clusterIn(state).readers) : [];
-  return Object.fromEntries([
-    ...readers.map((id) => [id, NEWLY_OPENED_REPLICA] as const),
-    ...attachedReplicas(system, state).map((id) =>
-      [id, factsOfReplica(replicaIn(state, id))] as const
+  instance: InstanceId,
+): TraceEvent[] {
+  const open = { kind: "open", instance, role: "replica" } as const;
+  if (!replicasOf(bounds).includes(instance) || !isAttached(state, instance)) return [open];
+  const { vdl, applied, noted, pages } = replicaIn(state, instance);
+  const log = state.part("writer", writerLog);
+  const txn = log.find(({ lsn }) => lsn === noted)?.commits;
+  const last = log.find(({ lsn }) => lsn === applied);
+  const applies: TraceEvent[] = last === undefined ? [] : [
+    { kind: "apply", instance, lsn: applied },
+    { kind: "cache", instance, page: pageOfRecord(last), lsn: applied, result: "dropped" },
+  ];
+  return [
+    open,
+    { kind: "replica-vdl", instance, lsn: noted },
+    { kind: "replica-vdl", instance, lsn: vdl },
+    ...txn === undefined ? [] : [{ kind: "commit-noted", instance, txn, scn: noted } as const],
+    ...applies,
+    // A trace shows only that a page was fetched, so the summary claims no more than that.
+    ...Object.entries(pages).map(([page, at]) =>
+      ({ kind: "read", instance, page, at, seg: "" }) as const
     ),
-  ]);
+  ];
 }
 
-/** The lowest record of a group that each of them may still read: its PGMRPL. */
+/** The lowest record of a group that each replica may still read: its PGMRPL. */
 export function replicaReadPoints(
   system: StorageSystem,
   state: GlobalState,
@@ -67,13 +79,6 @@ export function replicaReadPoints(
 function pgmrplOfReplica(state: GlobalState, id: InstanceId, pg: PgId): Lsn {
   const readPoint = readPointOf(replicaIn(state, id));
   return lastLsnOf(state.part("writer", writerLog), pg, {}, readPoint);
-}
-
-/** The instances of a cluster open the volume, and show no more of what they read. */
-const NEWLY_OPENED_REPLICA: ReplicaFacts = { ...NO_REPLICA, isKnown: true };
-
-function factsOfReplica({ vdl, applied, noted, pages }: ReplicaContext): ReplicaFacts {
-  return { vdl, applied, noted, singles: [], pages, isKnown: true };
 }
 
 const isCrashed = (replica: LocalState): boolean => replica.matches("crashed");
@@ -100,7 +105,7 @@ export function replicaEvents(step: StorageStep, label: ReplicaActionLabel): Tra
   }
 }
 
-/** It opens the volume, and learns VDL. */
+/** A replica opens the volume, and learns VDL. */
 export function replicaAttachEvents(step: StorageStep, instance: InstanceId): TraceEvent[] {
   return [
     { kind: "open", instance, role: "replica" },
@@ -109,7 +114,7 @@ export function replicaAttachEvents(step: StorageStep, instance: InstanceId): Tr
   ];
 }
 
-/** What becomes of the cache of one that takes the volume over. */
+/** What becomes of the cache of a replica that takes the volume over. */
 export function cacheAfterPromotionEvents(step: StorageStep, instance: InstanceId): TraceEvent[] {
   if (!replicasOf(step.system.bounds).includes(instance)) return [];
   const [old, now] = [

@@ -3,8 +3,13 @@
  *
  * @module
  */
-import { scnOfNotedCommit } from "../apply.ts";
+import { all, type Facts, given, some } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+
+const vdlOf = ({ promises }: Facts) => promises.lastVdl?.lsn ?? 0n;
+
+const replicasIn = ({ instances }: Facts) =>
+  [...instances.names()].filter((name) => instances.roleOf(name) === "replica");
 
 export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
@@ -12,30 +17,32 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
     summary: "A replica applies a record after a later one: its page was on its way.",
     scopes: ["replica"],
     on: "apply",
-    seen: (view, event) => (view.replicas.find(event.instance)?.applied ?? 0n) > event.lsn,
+    seen: (facts, { instance, lsn }) =>
+      given(facts.replica(instance).lastApplied(), (last) => last?.lsn! > lsn),
   },
   {
     id: "replica-lags",
     summary: "A replica opens a read view below the VDL of the writer.",
     scopes: ["replica", "replica-commits", "replica-collect", "replica-narrow"],
     on: "read-view",
-    seen: (view, event) => !event.closed && event.at < view.points.vdl,
+    seen: (facts, { closed, at }) => !closed && at < vdlOf(facts),
   },
   {
     id: "replica-told-an-old-vdl",
     summary: "A replica is told a VDL that the writer has passed since.",
     scopes: ["replica-behind"],
     on: "replica-vdl",
-    seen: ({ points }, { lsn }) => lsn < points.vdl,
+    seen: (facts, { lsn }) => lsn < vdlOf(facts),
   },
   {
     id: "commit-acknowledged-before-a-replica-has-it",
     summary: "A commit is acknowledged that a replica knows nothing of.",
     scopes: ["replica", "replica-commits", "replica-lag", "replica-collect"],
     on: "commit-acked",
-    seen: ({ commits, replicas }, event) =>
-      Object.values(replicas.facts()).some(({ vdl = 0n }) =>
-        vdl < (commits.scnOf(event.txn) ?? 0n)
+    seen: (facts) =>
+      some(
+        replicasIn(facts),
+        (name) => facts.replica(name).vdlHasReached(facts.line.position!) === false,
       ),
   },
   {
@@ -43,27 +50,31 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
     summary: "A read view is older than a page in the cache: what came later is backed out.",
     scopes: ["replica", "replica-commits", "replica-collect", "replica-narrow"],
     on: "read",
-    seen: (view, event) =>
-      event.seg === undefined && event.instance !== undefined &&
-      (view.replicas.find(event.instance)?.level(event.page) ?? 0n) > event.at,
+    seen: (facts, { seg, instance, page, at }) =>
+      seg === undefined && instance !== undefined &&
+      given(facts.replica(instance).cached(page), (cached) => cached?.least! > at!),
   },
   {
     id: "collection-held-back-by-a-replica",
     summary: "PGMRPL stays below VDL, for a replica may still read there.",
     scopes: ["replica-collect"],
     on: "stage",
-    seen: ({ points, replicas }) =>
-      Object.keys(replicas.facts()).some((id) => points.pgmrplOf("p1", id) < points.vdl),
+    seen: (facts) =>
+      some(
+        replicasIn(facts),
+        (name) => given(facts.readPoints.lowestOf("p1", name), (lowest) => lowest < vdlOf(facts)),
+      ),
   },
   {
     id: "replica-shows-a-second-commit",
     summary: "A replica shows one commit after another.",
     scopes: ["replica-lag", "replica-behind"],
     on: "commit-noted",
-    seen: (view, event) => {
-      const noted = view.replicas.find(event.instance)?.noted ?? 0n;
-      return noted > 0n && (scnOfNotedCommit(view, event) ?? 0n) > noted;
-    },
+    seen: (facts, { instance }) =>
+      given(
+        facts.replica(instance).noted(),
+        (noted) => noted?.highest?.lsn! < facts.line.position!.lsn,
+      ),
   },
   {
     id: "record-applied-to-a-cached-page",
@@ -77,38 +88,38 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
     summary: "A replica keeps a page, and gives up the read point as of which it fetched it.",
     scopes: ["failover-narrow"],
     on: "pgmrpl",
-    seen: ({ replicas }, { instance = "", lsn }) =>
-      lsn > 0n && replicas.find(instance)?.level("x") !== undefined,
+    seen: (facts, { instance, lsn }) =>
+      lsn > 0n && instance !== undefined && given(facts.replica(instance).cached("x"), Boolean),
   },
   {
     id: "crashed-replica-holds-nothing-back",
     summary: "The writer raises PGMRPL while all replicas that had opened the volume are down.",
     scopes: ["replica-pair"],
     on: "pgmrpl",
-    seen: ({ faults, cluster }, { lsn }) =>
-      lsn > 0n && faults.crashed.has("r1") && cluster.replicas.size === 0,
+    seen: (facts, { lsn }) =>
+      lsn > 0n && replicasIn(facts).length === 0 && facts.faults.isCrashed("r1"),
   },
   {
     id: "replica-comes-back",
     summary: "A replica opens the volume again after a crash.",
     scopes: ["replica-pair"],
     on: "open",
-    seen: (view, event) => event.role === "replica" && view.faults.crashed.has(event.instance),
+    seen: ({ faults }, { role, instance }) => role === "replica" && faults.isCrashed(instance),
   },
   {
     id: "fifteen-replicas",
     summary: "A fifteenth replica opens the volume.",
     scopes: ["replica-sixteen"],
     on: "open",
-    seen: (view) => Object.keys(view.replicas.facts()).length === 14,
+    seen: (facts) => replicasIn(facts).length === 14,
   },
   {
     id: "writer-follows-a-replica",
     summary: "The writer raises PGMRPL once a replica has reported a higher read point.",
     scopes: ["replica-two-views"],
     on: "pgmrpl",
-    seen: ({ replicas }, event) =>
-      event.instance === undefined && event.lsn > 0n && replicas.find("r1") !== undefined,
+    seen: (facts, { instance, lsn }) =>
+      instance === undefined && lsn > 0n && replicasIn(facts).includes("r1"),
   },
 ];
 
@@ -130,7 +141,13 @@ export const refutedAboutReplicas: readonly RefutedClaim[] = [
       "a1.acks.1",
       "b1.acks.1",
     ],
-    holds: ({ commits, replicas }) =>
-      Object.values(replicas.facts()).every(({ noted }) => noted >= (commits.lastAcked?.scn ?? 0n)),
+    holds: (facts) =>
+      given(
+        facts.promises.acked.get(),
+        (acked) =>
+          acked === undefined || all(replicasIn(facts), (name) =>
+            given(facts.replica(name).noted(), (noted) =>
+              noted?.prefix! >= acked.position.lsn)),
+      ),
   },
 ];

@@ -1,5 +1,5 @@
 /**
- * A segment of the model as an observer sees it, and the events that its steps show.
+ * The events that describe a segment of the model, and those of its steps.
  *
  * @module
  */
@@ -9,7 +9,6 @@ import {
   type BlockActionLabel,
   durableRecords,
   type Epoch,
-  type FinishedRecovery,
   FIRST_EPOCH,
   type Lsn,
   NO_LSN,
@@ -23,114 +22,56 @@ import type { TraceEvent } from "../../traces/mod.ts";
 import { epochEntryEvents } from "../membership/refinement.ts";
 import { requestEpochs, type StorageStep } from "../observable_system.ts";
 import { lastRecovery, withoutAnnulledRecords } from "../recovery/refinement.ts";
-import type { RecordSetFacts } from "./record_set.ts";
-import type { KnownAnnulments, SegmentFacts } from "./view.ts";
 
 type SegmentState = { readonly context: SegmentContext };
-
-/** All up to SCL is durable; SCL is inclusive. */
-const heldRecords = (context: SegmentContext): RecordSetFacts => {
-  const upto = context.scl > context.collected ? context.scl : context.collected;
-  const singles = durableRecords(context).map(({ lsn }) => lsn).filter((lsn) => lsn > upto);
-  return { upto, singles };
-};
 
 const isDurableOn = memoizeByName((lsn) => (context: SegmentContext): boolean =>
   BigInt(lsn) <= context.scl || BigInt(lsn) <= context.collected ||
   durableRecords(context).some((record) => record.lsn === BigInt(lsn))
 );
-const droppedRecords = ({ annulledRecords }: SegmentContext): RecordSetFacts | undefined =>
-  annulledRecords.length === 0 ? undefined : { upto: NO_LSN, singles: annulledRecords };
-const knownAnnulments = (
-  { truncationEpoch: vepoch, annulled }: SegmentContext,
-): KnownAnnulments | undefined => vepoch === FIRST_EPOCH ? undefined : { vepoch, ranges: annulled };
-/** No event announces the first epoch: an observer calls it 0. */
-const epochHistoryFacts = (
-  { lastStateByEpoch, membership }: SegmentContext,
-): SegmentFacts["epochHistory"] => {
-  const epochs = Object.entries(lastStateByEpoch).filter(([epoch]) => epoch !== `${membership}`)
-    .map(([epoch, { held, scl }]): [string, RecordSetFacts] => [
-      epoch === `${FIRST_EPOCH}` ? "0" : epoch,
-      { upto: scl, singles: held.filter((lsn) => lsn > scl) },
-    ]);
-  return epochs.length === 0 ? undefined : Object.fromEntries(epochs);
-};
-const sclFact = (context: SegmentContext) => context.scl;
-const incomingLsns = (context: SegmentContext) => context.incoming.map(({ lsn }) => lsn);
-const appliedLsns = (context: SegmentContext) => ({ upto: NO_LSN, singles: context.applied });
-const stagedUpto = (context: SegmentContext) => context.staged;
-const damagedPages = (context: SegmentContext) => context.damaged;
-const collectedUpto = (context: SegmentContext) => context.collected;
 
-/** The facts about a segment, without annulled records. */
-export function segmentFacts(
+/** The events that describe the incoming queue, the blocks and the GC point of a segment. */
+export function blocksSummary(
   system: StorageSystem,
   state: GlobalState,
-  id: SegmentId,
-): SegmentFacts {
-  const ask = <T>(of: (context: SegmentContext) => T): T =>
-    state.part(id, survivingFact(of, lastRecovery(system, state)));
-  return {
-    get held() {
-      return ask(heldRecords);
-    },
-    holds: (lsn) => ask(isDurableOn(`${lsn}`)),
-    // Otherwise nothing is ever dropped: not to look makes every invariant quicker.
-    get lostRecords() {
-      const { recovery, membership } = system.bounds;
-      return (recovery ?? membership) && ask(droppedRecords);
-    },
-    get epochHistory() {
-      return system.bounds.membership && ask(epochHistoryFacts);
-    },
-    get knownAnnulments() {
-      return system.bounds.recovery && ask(knownAnnulments);
-    },
-    get scl() {
-      return ask(sclFact);
-    },
-    get incoming() {
-      return ask(incomingLsns);
-    },
-    get applied() {
-      return ask(appliedLsns);
-    },
-    get staged() {
-      return ask(stagedUpto);
-    },
-    get collected() {
-      return ask(collectedUpto);
-    },
-    get damaged() {
-      return system.bounds.damage ? ask(damagedPages) : undefined;
-    },
-  };
+  seg: SegmentId,
+): readonly TraceEvent[] {
+  return seg in system.actors ? state.part(seg, blockEventsOf(seg)) : [];
 }
 
-type SegmentFact<T> = (context: SegmentContext) => T;
+const blockEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceEvent[] => {
+  const { incoming, applied, staged, collected, damaged } = context;
+  return [
+    ...incoming.map(({ lsn }) => ({ kind: "receive", seg, lsn }) as const),
+    ...applied.map((lsn) => ({ kind: "coalesce", seg, lsn }) as const),
+    ...staged > NO_LSN ? [{ kind: "stage", seg, upto: staged } as const] : [],
+    // Only a baseline takes the GC point past the staged log.
+    ...collected > staged ? [{ kind: "baseline", seg, from: seg, upto: collected } as const] : [],
+    ...collected > NO_LSN ? [{ kind: "collect", seg, upto: collected } as const] : [],
+    ...damaged.map((page) => ({ kind: "damage", seg, page }) as const),
+  ];
+});
 
-const survivingFactReaders = new WeakMap<
-  SegmentFact<unknown>,
-  Map<string, (segment: SegmentState) => unknown>
->();
-
-/**
- * Reads a fact from a segment without its annulled records. Returns the same function for the same
- * fact and ranges, because state parts are cached by function identity.
- */
-function survivingFact<T>(
-  of: SegmentFact<T>,
-  after: FinishedRecovery | undefined,
-): (segment: SegmentState) => T {
-  const known = survivingFactReaders.get(of) ??
-    new Map<string, (segment: SegmentState) => unknown>();
-  survivingFactReaders.set(of, known);
-  const key = after === undefined ? "" : after.ranges.map(({ from, to }) => `${from} ${to}`).join();
-  const one = known.get(key) ??
-    (({ context }: SegmentState) => of(withoutAnnulledRecords(context, after)));
-  known.set(key, one);
-  return one as (segment: SegmentState) => T;
+/** The events that describe the volume epoch of a segment, or with an empty name of the metadata service. */
+export function epochsSummary(
+  system: StorageSystem,
+  state: GlobalState,
+  seg: SegmentId,
+): readonly TraceEvent[] {
+  if (system.bounds.recovery === undefined) return [];
+  if (seg !== "") return seg in system.actors ? state.part(seg, epochEventsOf(seg)) : [];
+  const vepoch = state.part("volume", epochOf);
+  return vepoch > FIRST_EPOCH ? [{ kind: "volume-epoch", vepoch }] : [];
 }
+
+/** No event announces the first epoch. */
+const epochEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceEvent[] => {
+  const { epoch, truncationEpoch: vepoch, annulled } = context;
+  return [
+    ...epoch > FIRST_EPOCH ? [{ kind: "volume-epoch", vepoch: epoch, seg } as const] : [],
+    ...annulled.map(({ from, to }) => ({ kind: "truncate", seg, vepoch, from, to }) as const),
+  ];
+});
 
 // Events of the steps of a segment.
 

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { EventOf } from "../../traces/mod.ts";
-import type { View } from "../view.ts";
+import { some } from "../monitor/mod.ts";
 import type { WitnessDefinition } from "../witness.ts";
+import { gcLsn, recordsOf, segmentsOf } from "./witness_facts.ts";
 
 export const segmentWitnesses: readonly WitnessDefinition[] = [
   {
@@ -13,14 +13,26 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     summary: "A segment fetches a record that lies below one it has.",
     scopes: ["tiny", "pipeline", "small"],
     on: "gossip",
-    seen: (view, event) => holdsLaterRecord(view, event),
+    seen: (facts, { seg, lsn }) =>
+      some(
+        recordsOf(facts),
+        (record) =>
+          record.lsn > lsn && record.write.pg === facts.groups.homeOf(seg) &&
+          facts.disk(seg).holds(record),
+      ),
   },
   {
     id: "incoming-queue-lost",
     summary: "A segment crashes with a record that it received and did not persist.",
     scopes: ["pipeline", "recovery-queues"],
     on: "crash",
-    seen: (view, event) => view.segment(event.node).incoming.size > 0,
+    seen: (facts, { node }) =>
+      some(
+        recordsOf(facts),
+        (record) =>
+          facts.blocks(node).hasReceived(record) === true &&
+          facts.disk(node).held(record) === false,
+      ),
   },
   {
     id: "log-collected",
@@ -34,9 +46,10 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     summary: "A segment applies a record while it keeps earlier ones that are applied and staged.",
     scopes: ["undo-collected"],
     on: "coalesce",
-    seen: (view, { seg }) => {
-      const { applied, staged, collected } = view.segment(seg);
-      return staged > collected && applied.has(staged);
+    seen: (facts, { seg }) => {
+      const blocks = facts.blocks(seg);
+      const staged = recordsOf(facts).findLast((record) => blocks.hasStaged(record) === true);
+      return staged !== undefined && staged.lsn > gcLsn(facts, seg) && blocks.hasApplied(staged);
     },
   },
   {
@@ -44,7 +57,7 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     summary: "A segment applies a record that it has staged already.",
     scopes: ["replica-behind"],
     on: "coalesce",
-    seen: (view, { seg, lsn }) => view.segment(seg).staged >= lsn,
+    seen: (facts, { seg }) => facts.blocks(seg).hasStaged(facts.line.position!),
   },
   {
     id: "block-repaired",
@@ -58,14 +71,19 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     summary: "A block is damaged on two segments at once.",
     scopes: ["scrub"],
     on: "damage",
-    seen: (view, event) => damagedCopies(view, event.page) === 1,
+    seen: (facts, { page }) =>
+      segmentsOf(facts).filter((seg) => facts.blocks(seg).isDamaged(page) === true).length === 1,
   },
   {
     id: "segment-restarts-with-its-log",
     summary: "A segment comes back from a crash with the records that it had.",
     scopes: ["outage"],
     on: "restart",
-    seen: (view, event) => view.segment(event.node).scl > 0n,
+    seen: (facts, { node }) =>
+      some(
+        recordsOf(facts),
+        (record) => record.groupParent === 0n && facts.disk(node).holds(record),
+      ),
   },
   {
     id: "az-comes-back",
@@ -86,18 +104,6 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
     summary: "A segment sorts a record of the first writer into its log, and its SCL rises.",
     scopes: ["recovery-queues"],
     on: "scl",
-    seen: (view) => view.points.epoch("volume") === 0,
+    seen: (facts) => facts.epochs().current() === 0,
   },
 ];
-
-function holdsLaterRecord(view: View, { seg, lsn }: EventOf<"gossip">): boolean {
-  const pg = view.config.groupOf(seg)?.pg;
-  return [...view.log.records()].some((record) =>
-    record.pg === pg && record.lsn > lsn && view.holds(seg, record.lsn)
-  );
-}
-
-function damagedCopies(view: View, page: string): number {
-  return view.config.groups.flatMap(({ members }) => members)
-    .filter(({ segment }) => view.segment(segment).damaged.has(page)).length;
-}

@@ -72,7 +72,7 @@ export const writerMutants: readonly StorageMutant[] = [
     name: "back-link-across-groups",
     summary: "The back-link names the record before it in the volume, not in its group.",
     scope: "two-groups",
-    caughtBy: "L7",
+    caughtBy: "L7b",
     rule: "writer.cutBatch",
     replacementFor: (bounds) =>
       assign(({ context }) => ({
@@ -102,7 +102,7 @@ export const writerMutants: readonly StorageMutant[] = [
     number: 33,
     summary: "The first record after a recovery links to an LSN that is annulled.",
     scope: "recovery",
-    caughtBy: "L7",
+    caughtBy: "L7b",
     rule: "newWriter.cutBatch",
     replacementFor: (bounds) =>
       assign(({ context }) => ({
@@ -115,7 +115,7 @@ export const writerMutants: readonly StorageMutant[] = [
     name: "link-to-nothing",
     summary: "The first record after a recovery has no back-link, where the log was collected.",
     scope: "recovery-collected",
-    caughtBy: "L7",
+    caughtBy: "L7a",
     rule: "newWriter.cutBatch",
     replacementFor: (bounds) =>
       assign(({ context: { log, start } }) => ({
@@ -126,7 +126,7 @@ export const writerMutants: readonly StorageMutant[] = [
     name: "collected-commit-done-again",
     summary: "The writer after a recovery repeats a commit whose record was collected.",
     scope: "recovery-collected",
-    caughtBy: "C3",
+    caughtBy: "C9",
     rule: "newWriter.cutBatch",
     replacementFor: (bounds) =>
       assign(({ context: { log, start } }) => ({
@@ -138,7 +138,7 @@ export const writerMutants: readonly StorageMutant[] = [
     number: 38,
     summary: "The writer after a recovery undoes nothing.",
     scope: "undo-alone",
-    caughtBy: "U1",
+    caughtBy: "U1c",
     rule: "newWriter.hasCompensation",
     replacement: () => false,
   },
@@ -171,7 +171,7 @@ export const writerMutants: readonly StorageMutant[] = [
     number: 3,
     summary: "The writer counts an acknowledgement of a membership epoch that it has left.",
     scope: "replacement",
-    caughtBy: "M5",
+    caughtBy: "Q3",
     rule: "writer.isOfThisMembership",
     replacement: () => true,
   },
@@ -188,7 +188,7 @@ export const writerMutants: readonly StorageMutant[] = [
     number: 1,
     summary: "Three acknowledgements of six are taken for a write quorum.",
     scope: "small",
-    caughtBy: "D1",
+    caughtBy: "D1b",
     rule: "writer.advancePgcl",
     replacementFor(bounds) {
       const config = writerConfig(bounds);
@@ -202,7 +202,7 @@ export const writerMutants: readonly StorageMutant[] = [
     number: 4,
     summary: "The writer still counts a segment after another has taken its place.",
     scope: "repair",
-    caughtBy: "M5",
+    caughtBy: "Q3",
     rule: "writer.advancePgcl",
     replacementFor(bounds) {
       const config = writerConfig(bounds);
@@ -222,7 +222,7 @@ export const writerMutants: readonly StorageMutant[] = [
     name: "quorum-of-the-first-group",
     summary: "The write rule of the first group is applied to every group.",
     scope: "unequal-groups",
-    caughtBy: "D1",
+    caughtBy: "D1b",
     rule: "writer.advancePgcl",
     replacementFor(bounds) {
       const config = writerConfig(bounds);
@@ -291,7 +291,7 @@ export const writerMutants: readonly StorageMutant[] = [
     number: 11,
     summary: "VDL is VCL, be it a CPL or not.",
     scope: "mtr",
-    caughtBy: "L5",
+    caughtBy: "L5a",
     rule: "writer.advanceVdl",
     replacement: assign(({ context }) => ({ vdl: context.vcl })),
   },
@@ -300,7 +300,7 @@ export const writerMutants: readonly StorageMutant[] = [
     number: 12,
     summary: "VDL is the first CPL at or above VCL, not the last one at or below it.",
     scope: "mtr",
-    caughtBy: "L5",
+    caughtBy: "L5b",
     rule: "writer.advanceVdl",
     replacement: assign(({ context: { log, vcl, vdl } }) => ({
       vdl: vcl === NO_LSN ? NO_LSN : log.find(({ lsn, cpl }) => cpl && lsn >= vcl)?.lsn ?? vdl,

@@ -1,67 +1,38 @@
 /**
- * The log, points, commits and transactions of the model's writers as an observer sees them, and the
- * events that their steps show.
+ * The points and commits of the model's writers as events: those that describe a state, and those
+ * that a step shows.
  *
  * @module
  */
 import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
 import {
-  type Epoch,
-  type FinishedRecovery,
   FIRST_EPOCH,
-  isAnnulled,
   lastLsnOf,
   type Lsn,
   minLsn,
   NO_LSN,
   pageOfRecord,
-  type PendingCommit,
   type PgId,
   pgmrplOf,
-  type RedoRecord,
+  type SegmentContext,
   type SegmentId,
-  sortedByLsn,
   type TxnId,
   type WriterContext,
 } from "../../model/basics.ts";
 import { lowestReadPoint, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { membershipEpochs } from "../membership/refinement.ts";
+import { instanceNameOf, unreachableInstances } from "../cluster/refinement.ts";
 import { type RecordAction, requestEpochs, type StorageStep } from "../observable_system.ts";
-import { currentWriter, lastRecovery, writerLog } from "../recovery/refinement.ts";
+import {
+  currentWriter,
+  lastRecovery,
+  withoutAnnulledRecords,
+  writerLog,
+} from "../recovery/refinement.ts";
 import { replicaReadPoints } from "../replica/refinement.ts";
-import type { RecordSetFacts } from "../segment/record_set.ts";
-import type { TransactionFacts } from "./transactions.ts";
-import type { OpenCommit } from "./open_commits.ts";
-import type { CommitFacts, PointFacts } from "./view.ts";
 
 /** A writer, for functions that read one part of its state. */
 type WriterPart = { readonly context: WriterContext };
-
-/** Every record that a writer ever wrote or started from. */
-const everWritten = (
-  { context: { previousIncarnations, log } }: WriterPart,
-): readonly RedoRecord[] =>
-  previousIncarnations.length === 0 ? log : sortedByLsn(
-    uniqueRecords([...previousIncarnations.flatMap(({ records }) => records), ...log]),
-  );
-
-/**
- * The log of whoever writes. One that takes over knows nothing of records that were collected
- * before, but somebody wrote them.
- */
-export function currentLog(system: StorageSystem, state: GlobalState): readonly RedoRecord[] {
-  const after = lastRecovery(system, state);
-  if (after === undefined || !system.bounds.background) {
-    return state.part(currentWriter(system, state), writerLog);
-  }
-  const all = [...state.part("writer", writerLog), ...state.part("newWriter", everWritten)];
-  return sortedByLsn(uniqueRecords(all.filter(({ lsn }) => !isAnnulled(after.ranges, lsn))));
-}
-
-function uniqueRecords(records: readonly RedoRecord[]): RedoRecord[] {
-  return [...new Map(records.map((record) => [record.lsn, record])).values()];
-}
 
 /** What a writer announced of its own: what it started from is known already. */
 const announcedPoints = ({ context }: WriterPart) => {
@@ -86,211 +57,105 @@ function readPointBeforeCrash({ previousIncarnations }: WriterContext, pg: PgId)
 
 const pgmrplPart = memoizeByName((pg) => ({ context }: WriterPart): Lsn => pgmrplOf(context, pg));
 
-/** The points of the current writer, and the epochs that were raised. */
-export function pointFacts(system: StorageSystem, state: GlobalState): PointFacts {
-  return { ...currentPoints(system, state), epochs: epochFacts(system, state) };
-}
+const pgmrplsPart = (writer: WriterPart) => announcedPoints(writer).pgmrpl;
 
-/** The points of the current writer. PGMRPL never falls below that of the writer before it. */
-function currentPoints(system: StorageSystem, state: GlobalState): Omit<PointFacts, "epochs"> {
+/** The PGMRPL of each group for all instances. It never falls below that of the writer before. */
+function currentPgmrpls(system: StorageSystem, state: GlobalState): [PgId, Lsn][] {
   const writer = currentWriter(system, state);
-  const { pgmrpl, ...others } = state.part(writer, announcedPoints);
-  const before = writer === "writer" ? {} : state.part("writer", announcedPoints).pgmrpl;
+  const before = writer === "writer" ? {} : state.part("writer", pgmrplsPart);
   const { reads, background, replicas } = system.bounds;
-  const lowest: Record<PgId, Record<string, Lsn>> = {};
-  for (const pg of Object.keys(pgmrpl)) {
+  return Object.entries(state.part(writer, pgmrplsPart)).map(([pg, announced]) => {
     const own = reads
       ? lowestReadPoint(state, system.bounds, pg)
       // Where segments collect garbage, a new writer announces its PGMRPL at once.
       : background
       ? state.part(writer, pgmrplPart(pg))
-      : pgmrpl[pg]! || before[pg]!;
+      : announced || (before[pg] ?? NO_LSN);
     // What the writer announces holds for its replicas, too.
-    const ofAll = reads && replicas ? minLsn(own, state.part(writer, pgmrplPart(pg))) : own;
-    lowest[pg] = { "": ofAll, ...replicas && replicaReadPoints(system, state, pg) };
-  }
-  return { ...others, pgmrpl: lowest };
+    return [pg, reads && replicas ? minLsn(own, state.part(writer, pgmrplPart(pg))) : own];
+  });
 }
 
-/** The epochs that were raised: no event shows the first one. */
-function epochFacts(system: StorageSystem, state: GlobalState): PointFacts["epochs"] {
-  const { bounds } = system;
-  const memberships = Object.fromEntries(membershipEpochs(system, state));
-  if (bounds.recovery === undefined) return memberships;
-  const epochs: [string, Epoch][] = [
-    ["volume", state.part("volume", epochPart)],
-    ...system.locations.map(({ segment }): [string, Epoch] => [
-      `volume on ${segment}`,
-      state.part(segment, epochPart),
-    ]),
-  ];
-  const raised = epochs.filter(([, epoch]) => epoch > FIRST_EPOCH);
-  return { ...memberships, ...Object.fromEntries(raised) };
+/** The PGMRPLs of a state. */
+export function readPointsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  return currentPgmrpls(system, state).flatMap(([pg, lsn]): TraceEvent[] => [
+    { kind: "pgmrpl", pg, lsn },
+    ...Object.entries(system.bounds.replicas ? replicaReadPoints(system, state, pg) : {})
+      .map(([instance, lsn]) => ({ kind: "pgmrpl", pg, lsn, instance }) as const),
+  ]);
 }
 
-/** The commits that a writer knows. */
-const commitsPart = (writer: WriterState) => {
-  const { commitQueue, acknowledged, previousIncarnations } = writer.context;
-  const waiting = (queue: readonly PendingCommit[], isAbandoned: boolean) =>
-    queue.filter(({ txn }) => !acknowledged.includes(txn)).map(({ txn, scn }) => [
-      txn,
-      { scn, requested: true, ...isAbandoned && { abandoned: true } },
-    ]);
-  return {
-    open: Object.fromEntries([
-      ...previousIncarnations.flatMap(({ commitQueue }) => waiting(commitQueue, true)),
-      ...waiting(commitQueue, writer.matches("deposed")),
-    ]) as CommitFacts["open"],
-    last: everWritten(writer).flatMap(({ lsn, commits: txn }) =>
-      txn !== undefined && acknowledged.includes(txn) ? [{ txn, scn: lsn }] : []
-    ).at(-1),
-  };
+const pointsPart = (writer: WriterPart): TraceEvent[] => {
+  const { pgcl, vcl, vdl } = announcedPoints(writer);
+  return [
+    ...Object.entries(pgcl).map(([pg, lsn]) => ({ kind: "pgcl", pg, lsn }) as const),
+    { kind: "vcl", lsn: vcl } as const,
+    { kind: "vdl", lsn: vdl } as const,
+  ].filter(({ lsn }) => lsn > NO_LSN);
 };
 
-const ackedPart = ({ context }: WriterPart): readonly TxnId[] => context.acknowledged;
-
-/** The transactions that any writer has acknowledged. */
-function ackedTransactions({ bounds }: StorageSystem, state: GlobalState): readonly TxnId[] {
-  const acked = state.part("writer", ackedPart);
-  return bounds.recovery ? [...acked, ...state.part("newWriter", ackedPart)] : acked;
+/** The points of the current writer, and the range that its recovery annulled. */
+export function pointsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const points = state.part(currentWriter(system, state), pointsPart);
+  const last = lastRecovery(system, state);
+  return last
+    ? [{ kind: "recovery", vepoch: last.epoch, ...last.ranges.at(-1)! }, ...points]
+    : points;
 }
 
-/** The commits of all writers. */
-export function commitFacts(system: StorageSystem, state: GlobalState): CommitFacts {
-  const after = lastRecovery(system, state);
-  const known = [state.part("writer", commitsPart)];
-  if (system.bounds.recovery) {
-    const next = state.part("newWriter", commitsPart);
-    const isOpen = state.part("recovery", isRecoveryOpen);
-    known.push(isOpen ? next : { ...next, open: markAbandoned(next.open) });
-  }
-  const lastAcked = known.map(({ last }) => last)
-    .findLast((last) => last && !(after && isAnnulled(after.ranges, last.scn)));
-  const acked = ackedTransactions(system, state);
-  // What one writer left without an answer the next may do again.
-  const open = Object.entries<OpenCommit>(Object.assign({}, ...known.map(({ open }) => open)))
-    .filter(([txn]) => !acked.includes(txn));
-  return {
-    ...lastAcked && { lastAcked },
-    open: withoutAnnulledScns(after, Object.fromEntries(open)),
-    acked,
-    failed: [],
-  };
-}
+const sclPart = ({ context }: { readonly context: SegmentContext }): Lsn => context.scl;
+const contextPart = ({ context }: { readonly context: SegmentContext }) => context;
 
-/** The instance that was asked for them has crashed. */
-function markAbandoned(open: CommitFacts["open"]): CommitFacts["open"] {
-  return Object.fromEntries(
-    Object.entries(open).map(([txn, commit]) => [txn, { ...commit, abandoned: true }]),
-  );
-}
-
-const isRecoveryOpen = (recovery: LocalState): boolean => recovery.matches("open");
-
-/** The SCN of a commit record that is annulled is none. */
-function withoutAnnulledScns(
-  after: FinishedRecovery | undefined,
-  open: CommitFacts["open"],
-): CommitFacts["open"] {
-  if (after === undefined) return open;
-  return Object.fromEntries(
-    Object.entries(open).map(([txn, { scn = NO_LSN, ...commit }]) => [
-      txn,
-      isAnnulled(after.ranges, scn) ? commit : { ...commit, scn },
-    ]),
-  );
-}
-
-const acksFromSegment = memoizeByName(
-  (id) => ({ context: { acks, log } }: WriterPart): RecordSetFacts => {
-    const singles = acks[id] ?? [];
-    // For records collected before this writer opened, acks give only an upper end.
-    const upto = singles.find((lsn) => log.every((record) => record.lsn !== lsn)) ?? NO_LSN;
-    return { upto, singles };
-  },
-);
-
-/** The acks that the current writer received from a segment. */
-export function ackFacts(system: StorageSystem, state: GlobalState, id: SegmentId): RecordSetFacts {
-  return state.part(currentWriter(system, state), acksFromSegment(id));
-}
-
-const epochPart = ({ context }: { readonly context: { readonly epoch: Epoch } }) => context.epoch;
-
-/** The highest VDL that somebody may have relied on. */
-export const exposedVdlOfWriter = ({ context: { vdl, log, acknowledged } }: WriterPart): Lsn =>
-  log.filter(({ commits }) => commits !== undefined && acknowledged.includes(commits))
-    .map(({ lsn }) => lsn).reduce((a, b) => a > b ? a : b, vdl);
-
-/** The same of what an instance was before it crashed. */
-export const exposedVdlBeforeCrash = ({ context: { previousIncarnations } }: WriterPart): Lsn =>
-  previousIncarnations.map(({ vdl }) => vdl).reduce((a, b) => a > b ? a : b, NO_LSN);
-
-/** Has it not opened the volume yet? */
-export const isClosed = (writer: WriterState) => writer.matches("closed");
-
-/** Has another taken its place? */
-export const isDeposed = (writer: WriterState) => writer.matches("deposed");
-
-type WriterState = WriterPart & Pick<LocalState, "matches">;
-
-// What the log of a writer shows of transactions: what they changed, and how they ended.
-
-const NO_TRANSACTIONS: Readonly<Record<TxnId, TransactionFacts>> = {};
-
-/** The transactions that changed something. */
-export function transactionFacts(
+/** The SCL of a segment, without the annulled records that it does not know of yet. */
+export function sclSummary(
   system: StorageSystem,
   state: GlobalState,
-): Readonly<Record<TxnId, TransactionFacts>> {
-  const { recovery, background } = system.bounds;
-  const facts = recovery && background
-    ? transactionsInLog(currentLog(system, state))
-    : state.part(currentWriter(system, state), transactionsPart);
-  const after = lastRecovery(system, state);
-  // A recovery that crashed before it opened the volume has nothing to roll back.
-  if (facts === NO_TRANSACTIONS || after === undefined || !state.part("recovery", isRecoveryOpen)) {
-    return facts;
-  }
-  return Object.fromEntries(
-    Object.entries(facts).map(([txn, one]) => [
-      txn,
-      mustRollBack(one, after.vdl) ? { ...one, needsRollback: true as const } : one,
-    ]),
-  );
+  seg: SegmentId,
+): TraceEvent[] {
+  if (!system.locations.some(({ segment }) => segment === seg)) return [];
+  const last = lastRecovery(system, state);
+  const segment = last && state.part(seg, contextPart);
+  const lsn = segment === undefined || segment.truncationEpoch === last!.epoch
+    ? state.part(seg, sclPart)
+    : withoutAnnulledRecords(segment, last).scl;
+  return [{ kind: "scl", seg, lsn }];
 }
 
-/** Did a recovery leave it without an end, and is it not rolled back yet? */
-function mustRollBack({ changes, commit, over }: TransactionFacts, vdl: Lsn): boolean {
-  return over === undefined && (commit === undefined || commit > vdl) &&
-    changes.some(({ lsn }) => lsn <= vdl);
+const ackedPart = ({ context }: WriterPart): readonly TxnId[] => context.acknowledged;
+const queuedPart = ({ context }: WriterPart): TxnId[] => context.commitQueue.map(({ txn }) => txn);
+
+/** The commits that wait at the current writer, and those that any writer has acknowledged. */
+export function transactionsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const acked = [
+    ...state.part("writer", ackedPart),
+    ...system.bounds.recovery ? state.part("newWriter", ackedPart) : [],
+  ];
+  return [
+    ...[...acked, ...state.part(currentWriter(system, state), queuedPart)]
+      .map((txn) => ({ kind: "commit-requested", txn }) as const),
+    ...acked.map((txn) => ({ kind: "commit-acked", txn }) as const),
+  ];
 }
 
-const transactionsPart = (writer: Parameters<typeof writerLog>[0]) =>
-  transactionsInLog(writerLog(writer));
-
-const transactionsInLog = (records: readonly RedoRecord[]) => {
-  const names = new Set(records.flatMap(({ txn }) => txn ?? []));
-  if (names.size === 0) return NO_TRANSACTIONS;
-  return Object.fromEntries([...names].map((txn) => [txn, transactionFactsOf(txn, records)]));
-};
-
-function transactionFactsOf(txn: TxnId, records: readonly RedoRecord[]): TransactionFacts {
-  const own = records.filter((record) => record.txn === txn);
-  const undoing = (lsn: bigint) => own.find(({ undoes }) => undoes === lsn)?.lsn;
-  const changes = own.filter(({ undoes }) => undoes === undefined).map((record) => {
-    const undone = undoing(record.lsn);
-    const { lsn } = record;
-    return { lsn, page: pageOfRecord(record), ...undone !== undefined && { undone } };
-  });
-  const commit = records.find(({ commits }) => commits === txn)?.lsn;
-  const isOver = changes.every(({ undone }) => undone !== undefined);
-  return {
-    changes,
-    ...commit !== undefined && { commit },
-    ...isOver && { over: own.at(-1)!.lsn },
-  };
+/** A recovery that has started, if the current writer is gone or being replaced. */
+export function availabilitySummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  if (system.bounds.recovery === undefined) return [];
+  const writer = currentWriter(system, state);
+  const { crashed, cut } = unreachableInstances(system, state);
+  const isInCharge = state.part("recovery", writer === "writer" ? isUnstarted : isOpen) &&
+    !state.part(writer, isDeposed) &&
+    ![...crashed, ...cut].includes(instanceNameOf(system, state, writer));
+  return isInCharge ? [] : [{ kind: "start", op: "recovery" }];
 }
+
+const isUnstarted = ({ context }: LocalState): boolean => context.lastEpochAsked <= FIRST_EPOCH;
+const isOpen = (recovery: LocalState): boolean => recovery.matches("open");
+
+/** Has a writer not opened the volume yet? */
+export const isClosed = (writer: LocalState): boolean => writer.matches("closed");
+
+/** Has another writer taken the place of this one? */
+export const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");
 
 // What a step of a writer shows: its records, what it learns, its points.
 
@@ -320,15 +185,18 @@ export function ackEvent(step: StorageStep, { segment: seg, lsn }: RecordAction)
 
 /** The points that a step moves, and the commits that they let be acknowledged. */
 export function pointEvents({ system, before, after }: StorageStep): TraceEvent[] {
-  const [old, now] = [currentPoints(system, before), currentPoints(system, after)];
+  const pointsIn = (state: GlobalState) =>
+    state.part(currentWriter(system, state), announcedPoints);
+  const [old, now] = [pointsIn(before), pointsIn(after)];
   const events: TraceEvent[] = [];
   for (const [pg, lsn] of Object.entries(now.pgcl)) {
     if (lsn !== old.pgcl[pg]) events.push({ kind: "pgcl", pg, lsn });
   }
   if (now.vcl !== old.vcl) events.push({ kind: "vcl", lsn: now.vcl });
   if (now.vdl !== old.vdl) events.push({ kind: "vdl", lsn: now.vdl });
-  for (const [pg, { "": lsn }] of Object.entries(now.pgmrpl)) {
-    if (lsn !== old.pgmrpl[pg]![""]) events.push({ kind: "pgmrpl", pg, lsn: lsn! });
+  const oldPgmrpls = new Map(currentPgmrpls(system, before));
+  for (const [pg, lsn] of currentPgmrpls(system, after)) {
+    if (lsn !== oldPgmrpls.get(pg)) events.push({ kind: "pgmrpl", pg, lsn });
   }
   const writer = currentWriter(system, after);
   for (const txn of after.part(writer, ackedPart).slice(before.part(writer, ackedPart).length)) {

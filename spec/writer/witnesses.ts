@@ -4,9 +4,15 @@
  *
  * @module
  */
-import { azPlusOne, type Lsn, meets, type SegmentId } from "../../model/basics.ts";
-import { pgclByScls } from "../quorum/durability.ts";
-import type { View } from "../view.ts";
+import { azPlusOne, type Lsn, maxLsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
+import {
+  type Facts,
+  given,
+  type GroupConfig,
+  type Known,
+  type LogRecord,
+  Unknown,
+} from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
 
 export const writerWitnesses: readonly WitnessDefinition[] = [
@@ -22,31 +28,26 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     summary: "VCL stands inside an MTR, so that VDL stays behind.",
     scopes: ["mtr"],
     on: "vcl",
-    seen: (view, event) => view.log.record(event.lsn)?.cpl === false,
+    seen: ({ log }, { lsn }) => given(log.record(lsn), (record) => record && !record.write.cpl),
   },
   {
     id: "later-record-durable-first",
     summary: "A record is durable before one that lies below it, and its commit still waits.",
     scopes: ["tiny", "two-groups", "small", "two-of-three-each"],
     on: "ack",
-    seen: (view) => {
-      const lowest = view.firstNotDurable()?.lsn;
-      return lowest !== undefined &&
-        waitingScns(view).some((scn) => scn > lowest && view.isDurable(scn));
-    },
+    seen: (facts) => waitingCommits(facts).some((commit) => isDurableAboveGap(facts, commit)),
   },
   {
     id: "az-lost-and-commits-go-on",
     summary: "A commit is acknowledged while an AZ is down that lacks its record.",
     scopes: ["small", "one-commit", "unequal-groups"],
     on: "commit-acked",
-    seen: (view, event) => {
-      const scn = view.commits.scnOf(event.txn);
-      return scn !== undefined &&
-        [...view.faults.azs].some((az) =>
-          [...view.config.segmentsIn(az)].every((id) => !view.holds(id, scn))
-        );
-    },
+    seen: (facts) =>
+      groupsOf(facts).flatMap(({ azs }) => [...azs.keys()]).some((az) =>
+        facts.faults.isAzDown(az) === true &&
+        groupsOf(facts).flatMap(({ azs }) => azs.get(az) ?? [])
+          .every((segment) => facts.disk(segment).holds(facts.line.position!) === false)
+      ),
   },
   {
     id: "az-plus-one-lost-and-commits-wait",
@@ -55,13 +56,17 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
       "is still there.",
     scopes: ["small"],
     on: "crash",
-    seen: (view, event) => {
-      const live = segmentsUpAfter(view, event.node);
-      return view.commits.ackedCount > 0 &&
-        waitingScns(view).some((scn) => cannotReachQuorum(view, live, scn)) &&
-        view.config.groups.every(({ members, read }) => meets(read, live, members)) &&
-        [...view.log.records()].filter(({ lsn }) => lsn <= view.points.vdl)
-          .every(({ lsn }) => live.some((id) => view.holds(id, lsn)));
+    seen: (facts, { node }) => {
+      const isLive = (segment: SegmentId) => segment !== node && isUp(facts, segment);
+      const cannotBecomeDurable = (commit: LogRecord) =>
+        !exact(facts.groups.get(commit.write.pg))
+          .isWriteQuorum((segment) =>
+            isLive(segment) || holdersOf(facts, commit).includes(segment)
+          );
+      return facts.promises.acked.get() !== undefined &&
+        waitingCommits(facts).some(cannotBecomeDurable) &&
+        groupsOf(facts).every((group) => group.isReadQuorum(isLive)) &&
+        recordsUpToVdl(facts).every((record) => holdersOf(facts, record).some(isLive));
     },
   },
   {
@@ -69,84 +74,118 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     summary: "The next writer takes back what a transaction changed that did not commit.",
     scopes: ["undo", "undo-beside-work", "undo-twice", "undo-two-changes", "undo-two-transactions"],
     on: "rolled-back",
-    seen: (view) => view.recoveries.vepoch > 0,
+    seen: ({ line }) => line.writer.fork !== undefined,
   },
   {
     id: "nothing-to-undo-of-a-commit-nobody-was-told-of",
     summary: "A recovery finds a commit record of which no client was told: the commit stands.",
     scopes: ["undo"],
     on: "recovery",
-    seen: (view, event) => {
-      const transaction = view.transactions.get("T1");
-      return !view.commits.isAcked("T1") &&
-        transaction?.commit !== undefined && transaction.commit <= event.vdl;
-    },
+    seen: ({ changes, transactions }) =>
+      transactions.answerTo("T1") === undefined && changes.commitOf("T1") !== undefined,
   },
   {
     id: "commit-before-undo-is-over",
     summary: "A client commits while the change of a dead writer is still to be taken back.",
     scopes: ["undo-beside-work"],
     on: "commit-acked",
-    seen: (view) => view.transactions.firstToRollBack() !== undefined,
+    seen: ({ changes }) => given(changes.orphans(), ({ length }) => length > 0),
   },
   {
     id: "second-commit-acknowledged",
     summary: "A second commit is acknowledged: the allocation limit has moved with VDL.",
     scopes: ["mtr", "reads-narrow"],
     on: "commit-acked",
-    seen: (view) => view.commits.ackedCount > 0,
+    seen: ({ transactions }) =>
+      [...transactions.all()].some(({ name }) => transactions.answerTo(name) !== undefined),
   },
   {
     id: "record-counted-above-a-hole",
     summary: "PGCL passes the SCL of every write quorum: a record above a hole counts, too.",
     scopes: ["tiny"],
     on: "pgcl",
-    seen: (view, { pg, lsn }) => lsn > pgclByScls(view, view.config.group(pg)!),
+    seen: (facts, { pg, lsn }) => lsn > pgclByScls(facts, exact(facts.groups.get(pg))),
   },
   {
     id: "group-ahead-of-vcl",
     summary: "The PGCL of a group rises while an earlier record of another is not durable.",
     scopes: ["two-of-three-each"],
     on: "pgcl",
-    seen: (view, event) => view.firstNotDurable(undefined, event.lsn) !== undefined,
+    seen: ({ durability, line }) => given(durability.firstNotDurable(line.position!), Boolean),
   },
   {
     id: "rollback-outlives-a-crash",
     summary: "A recovery finds a finished rollback, and the next writer undoes nothing more.",
     scopes: ["undo-twice"],
     on: "end",
-    seen: ({ log, recoveries: { vepoch, vdl } }) =>
-      vepoch > 2 && vdl > 1n && log.chain("p1")?.end === vdl,
+    seen: ({ line: { writer: { term, fork, end } } }) =>
+      term! > 2 && fork!.lsn > 1n && end.lsn === fork!.lsn,
   },
   {
     id: "commit-on-three-full-segments",
     summary: "A commit is acknowledged that only the three full segments hold.",
     scopes: ["full-tail"],
     on: "commit-acked",
-    seen: (view) =>
-      view.config.group("p1")?.members.length === 6 &&
-      view.holders({ pg: "p1", lsn: 1n }).length === 3,
+    seen: (facts) =>
+      exact(facts.groups.get("p1")).members.length === 6 &&
+      facts.durability.holders({ pg: "p1", record: facts.log.position(1n) }).length === 3,
   },
 ];
 
-/** SCNs of the commits that wait. */
-function waitingScns(view: View) {
-  return [...view.commits.open.values()].flatMap(({ scn }) => scn ?? []);
+/** A state of the model determines every fact. */
+function exact<T>(fact: Known<T>): T {
+  if (fact instanceof Unknown) throw new Error(`unknown in a state of the model: ${fact.unknown}`);
+  return fact;
 }
 
-/** Can a record not reach a write quorum any more, even if all that is in flight arrives? */
-function cannotReachQuorum(view: View, live: readonly SegmentId[], lsn: Lsn): boolean {
-  const record = view.log.record(lsn);
-  const group = record && view.config.group(record.pg);
-  return group !== undefined &&
-    !meets(group.write, [...live, ...view.holders(record!)], group.members);
+function groupsOf({ groups }: Facts): GroupConfig[] {
+  return groups.names().map((pg) => exact(groups.get(pg)));
 }
 
-/** The segments that are still up after one of them crashes. */
-function segmentsUpAfter(view: View, crashed: string): SegmentId[] {
-  return view.config.groups.flatMap(({ members }) => members)
-    .filter(({ segment, az }) => !view.faults.isDown(segment, az) && segment !== crashed)
-    .map(({ segment }) => segment);
+function isUp(facts: Facts, segment: SegmentId): boolean {
+  const member = groupsOf(facts).flatMap(({ members }) => members)
+    .find((member) => member.segment === segment);
+  return facts.faults.isDown(segment, member?.az) === false;
+}
+
+function holdersOf({ durability }: Facts, record: LogRecord): SegmentId[] {
+  return durability.holders({ record, pg: record.write.pg });
+}
+
+/** The commit records of the transactions that wait for an acknowledgement. */
+function waitingCommits({ transactions }: Facts): LogRecord[] {
+  return exact(transactions.waiting()).flatMap(({ name }) =>
+    transactions.commitRecordOf(name) ?? []
+  );
+}
+
+function isDurableAboveGap({ durability }: Facts, record: LogRecord): boolean {
+  return durability.isDurable(record) === true && durability.firstNotDurable(record) !== undefined;
+}
+
+function recordsUpToVdl({ log, points }: Facts): LogRecord[] {
+  const records: LogRecord[] = [];
+  log.each(
+    NO_LSN,
+    log.position(exact(points.current("vdl"))),
+    (record) => void records.push(record),
+  );
+  return records;
+}
+
+/** The highest SCL that a write quorum has reached. */
+function pgclByScls(facts: Facts, group: GroupConfig): Lsn {
+  const sclOf = (segment: SegmentId) => exact(facts.scl(segment).recorded())?.lsn ?? NO_LSN;
+  const isReached = (scl: Lsn) => group.isWriteQuorum((segment) => sclOf(segment) >= scl);
+  return maxLsn(NO_LSN, ...group.segments.map(sclOf).filter(isReached));
+}
+
+/** The last record of a group up to which each of its records has been on a write quorum. */
+function pgclByRecords({ durability, log }: Facts, { pg }: GroupConfig): Lsn {
+  const tip = exact(log.tip());
+  const missing = exact(durability.firstNotDurable(tip, pg));
+  const upto = missing === undefined ? tip : tip.branch.at(missing.record.lsn - 1n);
+  return exact(log.lastOfGroup(pg, upto))?.lsn ?? NO_LSN;
 }
 
 /** Plausible claims about quorums, PGCL and VCL that are false. */
@@ -158,11 +197,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
     instead: "Losing an AZ keeps writes; AZ+1 keeps reads and repair only (S17 §2.1, S18 §1).",
     scope: "small",
     path: ["volume.creates", "a1.crashes", "B.goes.down"],
-    holds: ({ config, faults }) =>
-      config.groups.every(({ members, write }) => {
-        const live = members.filter(({ segment, az }) => !faults.isDown(segment, az));
-        return meets(write, live.map(({ segment }) => segment), members);
-      }),
+    holds: ({ availability }) => availability.areWriteQuorumsUp(),
   },
   {
     id: "four-acks-of-its-own-record-are-enough",
@@ -179,10 +214,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
       "c1.stores.2",
       "a2.stores.2",
     ],
-    holds: (view) =>
-      [...view.commits.open.values()].every(({ scn }) =>
-        scn === undefined || !view.isDurable(scn) || (view.firstNotDurable()?.lsn ?? scn) >= scn
-      ),
+    holds: (facts) => !waitingCommits(facts).some((commit) => isDurableAboveGap(facts, commit)),
   },
   {
     id: "vcl-is-the-least-pgcl",
@@ -202,7 +234,10 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
       "b1.acks.1",
       "b2.acks.1",
     ],
-    holds: ({ config, points }) => config.groups.every(({ pg }) => points.vcl <= points.pgcl(pg)),
+    holds: ({ groups, points }) =>
+      groups.names().every((pg) =>
+        exact(points.current("vcl")) <= exact(points.current("pgcl", pg))
+      ),
   },
   {
     id: "vcl-is-the-greatest-pgcl",
@@ -224,7 +259,10 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
       "a3.acks.2",
       "a4.acks.2",
     ],
-    holds: ({ config, points }) => config.groups.every(({ pg }) => points.vcl >= points.pgcl(pg)),
+    holds: ({ groups, points }) =>
+      groups.names().every((pg) =>
+        exact(points.current("vcl")) >= exact(points.current("pgcl", pg))
+      ),
   },
   {
     id: "pgcl-by-prose-and-by-figure-are-the-same",
@@ -242,10 +280,8 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
       "c1.stores.2",
       "a1.stores.2",
     ],
-    holds: (view) =>
-      view.config.groups.every((group) =>
-        pgclByScls(view, group) === (view.durablePointOf(group.pg) ?? 0n)
-      ),
+    holds: (facts) =>
+      groupsOf(facts).every((group) => pgclByScls(facts, group) === pgclByRecords(facts, group)),
   },
   {
     id: "two-of-three-is-enough",
@@ -262,13 +298,10 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
       "a1.acks.1",
       "b1.acks.1",
     ],
-    holds: (view) =>
-      view.config.groups.every(({ pg, members }) =>
-        azPlusOne(members).every((lost) =>
-          [...view.log.records()].filter((record) =>
-            record.pg === pg && record.lsn <= view.points.vdl
-          ).every((record) => view.holders(record).some((copy) => !lost.includes(copy)))
-        )
+    holds: (facts) =>
+      recordsUpToVdl(facts).every((record) =>
+        azPlusOne(exact(facts.groups.get(record.write.pg)).members)
+          .every((lost) => holdersOf(facts, record).some((segment) => !lost.includes(segment)))
       ),
   },
 ];

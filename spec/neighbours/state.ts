@@ -1,5 +1,5 @@
 /**
- * What an observer knows of the designs beside Aurora's: the log of one primary with its commits,
+ * The state of the neighbouring designs: the log of one primary with its commits,
  * the disks and followers that have it, serverless instances, and keys. It is plain data.
  *
  * @module
@@ -39,7 +39,7 @@ export interface Neighbours {
   /** The end of each log on each disk, and the page LSN of each {@link copyName}. */
   readonly written: Record<"redo" | "binlog" | "double-write", Table<Lsn>>;
   primary?: string;
-  /** The LSN of the first record that the trace shows. */
+  /** The LSN of the first record in the trace. */
   first?: Lsn;
   /** A node other than the primary that has committed a transaction of its own. */
   rival?: string;
@@ -55,6 +55,8 @@ export interface Neighbours {
   readonly versions: Table<Lsn[]>;
   /** The last commit record that was acknowledged as durable. */
   acked: Lsn;
+  /** The transactions whose clients were told that they are durable, and that they failed. */
+  readonly answered: Record<"commit-acked" | "commit-failed", Table<true>>;
   /** Where the last redo found the log to end, if it was a redo of the primary. */
   redone?: Lsn;
   readonly ballots: Table<Ballot>;
@@ -90,6 +92,7 @@ export function noNeighbours(): Neighbours {
     changes: table(),
     versions: table(),
     acked: NO_LSN,
+    answered: { "commit-acked": table(), "commit-failed": table() },
     ballots: table(),
     replayed: table(),
     diverged: table(),
@@ -100,6 +103,13 @@ export function noNeighbours(): Neighbours {
     homes: table(),
     resources: table(),
   };
+}
+
+/** A deep copy of plain data. */
+export function copyOf<T>(value: T): T {
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOf) as T;
+  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, copyOf(part)])) as T;
 }
 
 /** The copy of a page in the double-write buffer of a disk. */
@@ -116,25 +126,27 @@ export function disksWith(
   return (disks?.nodes ?? Object.keys(written[what])).filter((node) => written[what][node]! >= lsn);
 }
 
-/** Is this the node whose log is judged? The first to show a record is, until a takeover. */
+/** Is this the node whose log is checked? The first to append a record is, until a takeover. */
 export function isPrimary({ primary }: Neighbours, node: string): boolean {
   return (primary ?? node) === node;
 }
 
-/** Does the trace show the log from its first record? If not, any transaction may be older. */
+/** Does the trace have the log from its first record? If not, any transaction may be older. */
 export function isWhole({ first }: Neighbours): boolean {
   return first === 1n;
-}
-
-/** Why the log of the primary is not all that followers and readers may have seen. */
-export function whyNotOneLog({ neighbours }: { neighbours: Neighbours }): string | undefined {
-  const { rival } = neighbours;
-  return rival && `${rival} commits in a log of its own, without a \`takeover\``;
 }
 
 /** The last commit with this name. */
 export function commitOf({ commits, placesOf }: Neighbours, txn: TxnId): Commit | undefined {
   return commits[placesOf.txn[txn]?.at(-1) ?? -1];
+}
+
+/** Does a node other than the primary commit a transaction that the primary has not? */
+export function isRivalCommit(
+  known: Neighbours,
+  { node, txn, commit }: EventOf<"log-append">,
+): boolean {
+  return commit === true && !isPrimary(known, node) && commitOf(known, txn) === undefined;
 }
 
 /** The place of the commit that a follower must apply next. Its first one may be any. */
@@ -158,10 +170,8 @@ function transaction({ open }: Neighbours, txn: TxnId): Transaction {
 
 function append(known: Neighbours, event: EventOf<"log-append">): void {
   const { node, lsn, txn, page, session, commit } = event;
-  if (!isPrimary(known, node)) {
-    if (commit && commitOf(known, txn) === undefined) known.rival ??= node;
-    return;
-  }
+  if (isRivalCommit(known, event)) known.rival ??= node;
+  if (!isPrimary(known, node)) return;
   known.primary = node;
   known.first ??= lsn;
   const own = transaction(known, txn);
@@ -217,12 +227,12 @@ function abandon({ open, ballots }: Neighbours): void {
   for (const txn in open) if (!(txn in ballots)) delete open[txn];
 }
 
-function forgetFollower({ replayed, diverged }: Neighbours, node: string): void {
+function dropFollower({ replayed, diverged }: Neighbours, node: string): void {
   delete replayed[node];
   delete diverged[node];
 }
 
-function forgetInstance({ instances, connections }: Neighbours, instance: string): void {
+function dropInstance({ instances, connections }: Neighbours, instance: string): void {
   delete instances[instance];
   delete connections[instance];
 }
@@ -242,7 +252,7 @@ const EFFECTS: Effects = {
       return abandon(known);
     }
     delete known.redone;
-    if (to < known.diverged[node]!) forgetFollower(known, node);
+    if (to < known.diverged[node]!) dropFollower(known, node);
   },
   "txn-snapshot": (known, { txn, at }) => transaction(known, txn).at = at,
   vote({ ballots }, { node, txn, of }) {
@@ -267,11 +277,11 @@ const EFFECTS: Effects = {
     const lost = commits[commits.length - lagOf(known, node)];
     if (primary !== undefined) replayed[primary] = commits.length;
     if (lost !== undefined) cut(known, lost.scn - 1n);
-    forgetFollower(known, known.primary = node);
+    dropFollower(known, known.primary = node);
     abandon(known);
     delete known.lagLimit;
   },
-  rebuild: (known, { node }) => forgetFollower(known, node),
+  rebuild: (known, { node }) => dropFollower(known, node),
   "lag-limit": (known, event) => known.lagLimit = event,
   query({ queries, placesOf, commits }, { session, consistency }) {
     const own = (placesOf.session[session]?.at(-1) ?? -1) + 1;
@@ -302,9 +312,12 @@ const EFFECTS: Effects = {
   // Kinds that a trace of quorum storage has, too.
   "commit-acked"(known, { txn, async }) {
     const { scn = NO_LSN } = commitOf(known, txn) ?? {};
-    if (!async && scn > known.acked) known.acked = scn;
+    if (async) return;
+    known.answered["commit-acked"][txn] = true;
+    if (scn > known.acked) known.acked = scn;
   },
   "commit-failed"(known, { txn }) {
+    known.answered["commit-failed"][txn] = true;
     delete known.open[txn];
     if (txn in known.ballots) known.ballots[txn]!.hasFailed = true;
   },
@@ -318,14 +331,17 @@ const EFFECTS: Effects = {
   },
   crash(known, { node }) {
     if (node === known.primary) abandon(known);
-    forgetInstance(known, node);
+    dropInstance(known, node);
   },
-  restart: (known, { node }) => forgetInstance(known, node),
+  restart: (known, { node }) => dropInstance(known, node),
   "instance-status"(known, { instance, status }) {
-    if (status !== "available") forgetInstance(known, instance);
+    if (status !== "available") dropInstance(known, instance);
   },
   "delete-volume": ({ resources }, { name }) => delete resources[name],
 };
+
+/** The kinds of events that change the state. */
+export const CHANGING_KINDS = Object.keys(EFFECTS) as EventKind[];
 
 /** Changes what is known as the event says. */
 export function applyToNeighbours(known: Neighbours, event: TraceEvent): void {

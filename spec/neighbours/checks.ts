@@ -1,0 +1,29 @@
+/**
+ * What the invariants of the neighbouring designs are written with.
+ *
+ * @module
+ */
+import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
+import { type EventChecks, type Facts, type Finding, given, Unknown } from "../monitor/mod.ts";
+import type { Neighbours } from "./state.ts";
+
+type StateChecks = {
+  readonly [K in EventKind]?: (neighbours: Neighbours, event: EventOf<K>) => Finding;
+};
+
+/** Checks of the state, as far as it is determined by the events of these kinds. */
+export function onState(kinds: readonly EventKind[], checks: StateChecks): EventChecks {
+  return Object.fromEntries(
+    Object.entries(checks).map(([kind, check]) => [
+      kind,
+      ({ neighbours }: Facts, event: TraceEvent) =>
+        given(neighbours.dependingOn(kinds), (state) => check(state, event as never)),
+    ]),
+  );
+}
+
+/** Unknown if a second node commits: followers and readers may then have seen either log. */
+export function secondLog({ rival }: Pick<Neighbours, "rival">): Unknown | undefined {
+  if (rival === undefined) return undefined;
+  return new Unknown(`${rival} commits in a log of its own: record its \`takeover\``);
+}

@@ -1,0 +1,59 @@
+/**
+ * The state of the neighbouring designs, as a part of the monitor's facts. Their traces have one
+ * clock, so the state is plain sequential data.
+ *
+ * @module
+ */
+import { NO_LSN } from "../../model/basics.ts";
+import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../traces/mod.ts";
+import { Part } from "../monitor/part.ts";
+import type { Known } from "../monitor/truth.ts";
+import type { Line } from "../monitor/volumes.ts";
+import {
+  applyToNeighbours,
+  CHANGING_KINDS,
+  copyOf,
+  type Neighbours,
+  noNeighbours,
+} from "./state.ts";
+
+const STATE: unique symbol = Symbol("state");
+
+/** An event that sets the whole state. Only the summary of a state of the model can contain one. */
+export function startingFrom(state: Neighbours): TraceEvent {
+  return Object.assign({ kind: "initial", lsn: NO_LSN } as const, { [STATE]: state });
+}
+
+/** The facts about the neighbouring designs. */
+export class NeighbourFacts extends Part {
+  static readonly isShared = true;
+  static readonly kinds: readonly EventKind[] = ["initial", ...CHANGING_KINDS];
+  /** Absent until the first line of a neighbour's kind, so a storage trace keeps nothing here. */
+  #state: Neighbours | undefined;
+  /** The last line, held back because its own checks ask about the moment before it. */
+  #pending: Line | undefined;
+
+  apply(event: TraceEvent & { readonly [STATE]?: Neighbours }, line: Line): void {
+    if (event[STATE] !== undefined) return void (this.#state = copyOf(event[STATE]));
+    if (this.#state === undefined && !(event.kind in NEIGHBOUR_EVENTS)) return;
+    this.#applyPending();
+    this.#pending = line;
+  }
+
+  #applyPending(): void {
+    this.#state ??= noNeighbours();
+    if (this.#pending !== undefined) applyToNeighbours(this.#state, this.#pending.event);
+    this.#pending = undefined;
+  }
+
+  /** The state that the recorded lines lead to. */
+  get recorded(): Neighbours {
+    if (this.#pending && this.context.clock.isPast(this.#pending.at)) this.#applyPending();
+    return this.#state ?? noNeighbours();
+  }
+
+  /** The state, for a question whose answer depends on every event of these kinds. */
+  dependingOn(kinds: readonly EventKind[]): Known<Neighbours> {
+    return this.gap(...kinds) ?? this.recorded;
+  }
+}

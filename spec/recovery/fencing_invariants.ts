@@ -1,0 +1,178 @@
+/**
+ * How a newer volume epoch shuts out older writers and their records.
+ *
+ * @module
+ */
+import type { Lsn } from "../../model/basics.ts";
+import {
+  and,
+  type Annulment,
+  contains,
+  defineInvariant,
+  each,
+  type EpochUse,
+  type Facts,
+  type Finding,
+  given,
+  type GroupConfig,
+  must,
+  not,
+  onEach,
+  onlySegments,
+  some,
+  type Truth,
+  Unknown,
+  unless,
+  violation,
+  when,
+} from "../monitor/mod.ts";
+
+/** Does the node of the current line know of a recovery? */
+type Knows = (recovery: Annulment) => Truth;
+
+/** Checks that the LSNs in some fields of the current line are not annulled, as far as its node knows. */
+function checkNotAnnulled(facts: Facts, lsns: Partial<Record<string, Lsn>>, knows: Knows): Finding {
+  if (!facts.recoveries.hasAnnulled) return undefined;
+  return each(Object.entries(lsns), ([field, lsn = 0n]) => {
+    const annulling = facts.recoveries.annulling(lsn);
+    return given(annulling, (recovery) =>
+      !recovery || when(knows(recovery), () =>
+        violation(field)`
+          This \`${facts.line.event.kind}\` uses LSN ${lsn}, which the recovery of volume epoch
+            ${recovery.vepoch} annulled
+          given: that recovery annulled the LSNs above ${recovery.from} up to ${recovery.to}
+          so: a record that is no longer part of the volume is treated as one`));
+  });
+}
+
+/** A segment that was down during a recovery may still hold annulled records, and receive more. */
+function segmentKnows(facts: Facts, event: { seg: string; vepoch?: number }): Knows {
+  return ({ vepoch }) =>
+    (event.vepoch ?? 0) >= vepoch ||
+    given(facts.epochs(event.seg).current(), (installed) => installed >= vepoch);
+}
+
+const WHICH_WRITER = new Unknown(
+  "a replaced writer may have recorded this line: name the writer with `by=` or `vepoch=`",
+);
+
+/** A replaced writer may still get acknowledgements, and advance its own PGCL and VCL. */
+function writerKnows({ line: { writer } }: Facts, event: { by?: string; vepoch?: number }): Knows {
+  return ({ vepoch, branch }) => {
+    if (event.vepoch !== undefined) return event.vepoch >= vepoch;
+    const isNamed = event.by !== undefined && event.by === writer.writer;
+    return writer.rank >= branch.rank && (isNamed || WHICH_WRITER);
+  };
+}
+
+/** Collecting makes a record permanent, so even a segment that missed the recovery must not do it. */
+export const annulledRecordsAreNotUsed = defineInvariant({
+  id: "annulled-records-are-not-used",
+  code: "R1",
+  statement: "A record that a recovery annulled is not stored, applied, staged or counted in " +
+    "that volume epoch or a later one, and is never garbage-collected.",
+  source: "S17 §4.2.3, §4.3; S18 §2.4 (Figure 4)",
+}, {
+  ...onEach(["store", "gossip", "baseline", "coalesce", "stage", "scl"], (facts, event) => {
+    const lsns = "upto" in event ? { upto: event.upto } : { lsn: event.lsn };
+    return checkNotAnnulled(facts, lsns, segmentKnows(facts, event));
+  }),
+  ...onEach(["ack", "pgcl", "vcl"], (facts, event) => {
+    const lsns = { lsn: event.lsn, scl: event.kind === "ack" ? event.scl : undefined };
+    return checkNotAnnulled(facts, lsns, writerKnows(facts, event));
+  }),
+  collect: (facts, { upto }) => checkNotAnnulled(facts, { upto }, () => true),
+  recovery: (facts, { vdl, vcl, from, vepoch }) =>
+    checkNotAnnulled(facts, { vdl, vcl, from }, (earlier) => earlier.vepoch < vepoch),
+});
+
+const WHICH_TERM = new Unknown(
+  "`vepoch` may be the term of the record or of its sender: give the record's term as `term=`",
+);
+
+/** Nobody waits for a lease of the old writer to expire: the segments reject its requests. */
+export const newerEpochsFenceOlderOnes = defineInvariant({
+  id: "newer-epochs-fence-older-ones",
+  code: "R3",
+  statement: "A segment that has installed a volume epoch takes no record and serves no read on " +
+    "a request of an older epoch.",
+  source: "S18 §2.4",
+}, {
+  ...onEach(["receive", "store", "gossip", "baseline", "read"], (facts, event) => {
+    const { kind, seg, vepoch } = event;
+    if (seg === undefined || vepoch === undefined) return undefined;
+    return given(facts.epochs(seg).current(), (installed) => {
+      if (installed <= vepoch) return installed > 0 || undefined;
+      return unless(
+        () => kind !== "read" && isForwarded(facts, vepoch, installed),
+        violation("vepoch")`
+        ${seg} accepts a \`${kind}\` of volume epoch ${vepoch}, after it installed epoch ${installed}
+        given: ${seg} has installed volume epoch ${installed}
+        so: the writer of epoch ${installed} has already asked ${seg} what it holds
+        so: the older writer can still use ${seg} without the newer one knowing`,
+      );
+    });
+  }),
+  fence: (facts, { seg, vepoch }) =>
+    given(facts.epochs(seg).current(), (installed) => installed > vepoch || undefined),
+});
+
+/** With terms, `vepoch` alone may name an old record that the current leader passes on. */
+function isForwarded({ log, line }: Facts, vepoch: number, installed: number): Truth {
+  const record = line.position!;
+  if (!log.hasTerms || line.event.term !== undefined || record.branch.term !== vepoch) return false;
+  return given(log.newest(), ({ term = 0, end }) => {
+    if (term === installed) return contains(end, record);
+    return term > installed && contains(end, record) === true || WHICH_TERM;
+  });
+}
+
+/** Aurora installs the epoch on a write quorum. If writes wait for every member, one is enough. */
+export const writerTakesOverInANewEpoch = defineInvariant({
+  id: "writer-takes-over-in-a-new-epoch",
+  code: "R4",
+  statement: "A writer takes over in a volume epoch of its own, which so many segments of every " +
+    "group have installed that no older writer can reach a write quorum.",
+  source: "S18 §2.4",
+}, onEach(["recovery", "open"], checkTakeover));
+
+function checkTakeover(facts: Facts, event: EpochUse): Finding {
+  const { kind, vepoch } = event;
+  if (vepoch === undefined || kind === "open" && event.role === "replica") return undefined;
+  const hasPredecessor = kind === "recovery" || given(facts.recoveries.epoch(), Boolean);
+  return and(
+    checkEpochIsFree(facts, event, vepoch),
+    when(hasPredecessor, () => facts.groups.each((group) => checkFenced(facts, group, vepoch))),
+  );
+}
+
+/** A writer that restarts may keep its epoch, as in PostgreSQL, unless ranges are annulled by epoch. */
+function checkEpochIsFree({ recoveries }: Facts, event: EpochUse, vepoch: number): Finding {
+  const { areRangesStored: isSingleUse } = recoveries;
+  const earlier = recoveries.earlierUse(event.kind, vepoch) ??
+    (isSingleUse ? recoveries.earlierUse("open", vepoch) : undefined);
+  if (earlier === undefined) return true;
+  const [one, other] = [earlier, event].map((use) => use.kind === "open" ? use.instance : use.by);
+  const isSameWriter = one === undefined || other === undefined || one === other;
+  return !isSingleUse && isSameWriter || violation("vepoch")`
+    Volume epoch ${vepoch} is taken a second time
+    given: an earlier \`${earlier.kind}\` line has volume epoch ${vepoch}
+    so: a segment in epoch ${vepoch} accepts the requests of both writers, and neither is fenced`;
+}
+
+function checkFenced(facts: Facts, group: GroupConfig, vepoch: number): Finding {
+  const hasInstalled = (segment: string) => facts.epochs(segment).hasReached(vepoch);
+  const isFenced = facts.log.isAurora
+    ? group.writeQuorum(hasInstalled)
+    : not(group.writeQuorum((segment) => not(hasInstalled(segment))));
+  // A store whose segments install no epochs fences its writers in some other way.
+  const usesEpochs = facts.log.isAurora ||
+    some(group.segments, (segment) => facts.epochs(segment).hasReached(1));
+  const installed = onlySegments(group.segments.filter((one) => hasInstalled(one) === true));
+  return when(usesEpochs, () =>
+    must(isFenced, () =>
+      violation("vepoch")`
+        A writer takes over in volume epoch ${vepoch}, but ${installed} of group ${group.pg} installed it
+        given: the other members of ${group.pg} accept the requests of an older writer
+        so: that writer may have a commit acknowledged that the new one does not know`));
+}
