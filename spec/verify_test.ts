@@ -1,25 +1,23 @@
 import { assert, assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { walkPath } from "../checker/mod.ts";
-import { invariants } from "./invariants.ts";
+import { allInvariants } from "./invariants.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
-import { checkableInvariants, modelProperties } from "./properties.ts";
+import { stateFactsOf } from "./observable_system.ts";
+import { modelProperties } from "./properties.ts";
 import { recoveryWitnesses } from "./recovery/witnesses.ts";
 import { largeScopes, recordedRuns, recordedSmallRuns, scopes, systemOfScope } from "./scopes.ts";
 import {
-  assertEventsTellEachStep,
   assertMutantIsCaught,
   assertRefutedByNoShorterPath,
   assertScopeHolds,
-  quicklyRefined,
   quicklyRefuted,
   quickMutants,
   quickScopes,
   RECORD_COUNTS,
 } from "./testing/searches.ts";
-import { refinementCheck } from "./testing/view_dump.ts";
+import { agreedAlarms, agreedAlarmsOnWalks } from "./testing/refinement.ts";
 import { simulateScope, verify } from "./verify.ts";
-import { View } from "./view.ts";
 import { refutedClaims, witnesses } from "./witnesses.ts";
 
 describe("every invariant holds in every state of", () => {
@@ -30,7 +28,7 @@ describe("every invariant holds in every state of", () => {
 
 describe("the ledger", () => {
   it("has each scope with the bounds that it has now, but for large ones not yet counted", () => {
-    const codes = checkableInvariants.map(({ code }) => code);
+    const codes = allInvariants.map(({ code }) => code);
     const recorded = recordedRuns.map(({ scope }) => scope);
     const due = Object.keys(scopes)
       .filter((scope) => recorded.includes(scope) || !largeScopes.includes(scope));
@@ -66,8 +64,9 @@ describe("the ledger", () => {
 
   it("has a scope for each invariant that the model can put to the test", () => {
     const asked = new Set(recordedSmallRuns.flatMap(({ checks }) => Object.keys(checks)));
-    const never = checkableInvariants.flatMap(({ code }) => asked.has(code) ? [] : [code]);
-    assertEquals(never, [], RECORD_COUNTS);
+    const never = allInvariants.flatMap(({ code }) => asked.has(code) ? [] : [code]);
+    // The model has no failed commits, no values, and no reads without a read point.
+    assertEquals(never, ["C6", "P1b", "P1c", "P1d", "V5a"], RECORD_COUNTS);
   });
 });
 
@@ -111,7 +110,7 @@ describe("a scope that takes minutes, and is explored by hand", () => {
 describe("random walks", () => {
   it("find no way that is shorter than the shortest", () => {
     for (const mutant of mutants.filter(({ scope }) => scope === "tiny")) {
-      const asked = invariants.filter(({ code }) => code === mutant.caughtBy);
+      const asked = allInvariants.filter(({ code }) => code === mutant.caughtBy);
       const { violation } = simulateScope("tiny", { mutant, invariants: asked }).simulation;
       const shortest = verify("tiny", { mutant, invariants: asked }).exploration.violation!.path;
       assert(violation!.path.length >= shortest.length, mutant.name);
@@ -134,8 +133,8 @@ describe("refuted claims", () => {
   for (const { id, scope, path, holds } of refutedClaims) {
     it(`${id} is refuted by the last step of its path`, () => {
       const system = systemOfScope(scope);
-      const verdicts = walkPath(system, path)
-        .map(({ after }) => holds(new View(system.viewSource(after))));
+      const factsIn = stateFactsOf(system);
+      const verdicts = walkPath(system, path).map(({ after }) => holds(factsIn(after)) === true);
       assertEquals(verdicts.indexOf(false), path.length - 1);
     });
   }
@@ -145,21 +144,22 @@ describe("refuted claims", () => {
   }
 });
 
-describe("the events of a step tell all that it changes", () => {
-  for (const scope of quicklyRefined) {
-    it(`on every step of ${scope}`, () => assertEventsTellEachStep(scope));
+describe("a state and the trace that leads to it give the same findings", () => {
+  for (const scope of quickScopes) {
+    it(`on random walks of ${scope}`, () => {
+      assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
+    });
   }
 
-  it("and an event that is left out is noticed", () => {
+  it("unless the steps leave out an event", () => {
     const system = systemOfScope("tiny");
     const path = "volume.creates writer.allocates a1.stores.1 b1.stores.1 a1.acks.1 b1.acks.1";
     const steps = walkPath(system, path.split(" "));
-    for (const hidden of ["group", "write", "scl", "ack", "vdl", "commit-acked"]) {
-      const assertRefines = refinementCheck({
-        ...system,
-        eventsOf: (step) => system.eventsOf(step).filter(({ kind }) => kind !== hidden),
-      });
-      assertThrows(() => steps.forEach(assertRefines), AssertionError);
+    for (const hidden of ["write", "store", "ack", "vdl"]) {
+      const eventsOf: typeof system.eventsOf = (step) =>
+        system.eventsOf(step).filter(({ kind }) => kind !== hidden);
+      const assertIsQuiet = () => assertEquals(agreedAlarms({ ...system, eventsOf }, steps), []);
+      assertThrows(assertIsQuiet, AssertionError);
     }
   });
 });
@@ -173,15 +173,18 @@ describe("mutants", () => {
     });
   }
 
-  it("cover every invariant that the model can be asked", () => {
+  it("cover every invariant but some, which only traces violate", () => {
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
-    assertEquals(checkableInvariants.map(({ code }) => code).filter((code) => !by.has(code)), []);
+    assertEquals(
+      allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
+      "Q4a L5c C6 C7 C8 D1e R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4 K2b B2b",
+    );
   });
 
   it("are those of the catalogue of which there are machines, but for one", () => {
     const numbers = new Set(all.map(({ number }) => number));
     const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
-    // 26: no one rule makes it, `recovery/view_test.ts` needs four.
+    // 26: no change of one rule makes it.
     assertEquals(missing, [26]);
   });
 

@@ -6,28 +6,29 @@ import kept from "../traces/conforming/recovery_keeps_what_one_copy_has.trace" w
   type: "text",
 };
 import ordered from "../traces/conforming/two_groups_ordered_commit.trace" with { type: "text" };
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type EventOf, parse } from "../traces/mod.ts";
-import { invariants } from "./invariants.ts";
-import { TraceChecker } from "./trace_checker.ts";
-import type { View } from "./view.ts";
+import { Unknown } from "./monitor/mod.ts";
+import { monitorAfter } from "./testing/verdicts.ts";
 
-/** The small worked traces that the rules are taught with: the points they come to, and near misses. */
+/** The small worked traces that the rules are taught with: the points they reach, and near misses. */
 
-/** A trace, judged up to its end or to the line that starts with these words. */
-function judged(text: string, upto?: string): TraceChecker {
-  const lines = text.split("\n");
-  const end = upto === undefined ? lines.length : lines.findIndex((line) => line.startsWith(upto));
-  const checker = new TraceChecker(invariants);
-  parse(lines.slice(0, end).map((line) => `${line}\n`).join(""))
-    .forEach((event, at) => checker.take(event, at));
-  return checker;
+/** The first record that is not durable, at the end or before the line that starts with `upto`. */
+function firstNotDurable(text: string, upto?: string, pg?: string): bigint | undefined {
+  const monitor = monitorAfter(
+    upto === undefined ? text : text.slice(0, text.indexOf(`\n${upto}`) + 1),
+  );
+  return monitor.inspect(({ durability, line }) => {
+    const first = durability.firstNotDurable(line.writer.end, pg);
+    assert(!(first instanceof Unknown));
+    return first?.record.lsn;
+  });
 }
 
-/** The invariants that a trace breaks, the first one first. */
+/** The invariants that a trace violates, the first one first. */
 function broken(text: string): string[] {
-  return judged(text).violations.map(({ invariant }) => invariant.code);
+  return monitorAfter(text).violations.map(({ invariant }) => invariant.code);
 }
 
 /** The trace with one text in it replaced by another. */
@@ -40,21 +41,14 @@ function recoveryIn(text: string): EventOf<"recovery"> {
   return parse(text).find((event) => event.kind === "recovery") as EventOf<"recovery">;
 }
 
-const points = ({ points: { vcl, vdl } }: View) => [vcl, vdl];
-const durable = (view: View) => [view.durablePoint(), view.durableCpl()];
-
 describe("an ordered commit over two groups (A1)", () => {
   it("is acknowledged by nobody while three copies have the first record", () => {
-    const { view } = judged(ordered, "store seg=c1 lsn=1");
-    assertEquals([...points(view), ...durable(view)], [0n, 0n, 0n, 0n]);
-    assertEquals(view.durablePointOf("p1"), 2n);
-    assertEquals(view.commits.ackedCount, 0);
+    assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1"), 1n);
+    assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1", "p1"), undefined);
   });
 
   it("comes with the fourth copy: VCL and VDL are 2, and both commits go", () => {
-    const { view } = judged(ordered);
-    assertEquals([...points(view), ...durable(view)], [2n, 2n, 2n, 2n]);
-    assertEquals(view.commits.ackedCount, 2);
+    assertEquals(firstNotDurable(ordered), undefined);
     assertEquals(broken(ordered), []);
   });
 
@@ -75,7 +69,7 @@ describe("a mini-transaction that is cut (A2)", () => {
   });
 
   it("was 2 durable and 3 not, before anybody recovered anything", () => {
-    assertEquals(durable(judged(mtrCut, "crash").view), [2n, 1n]);
+    assertEquals(firstNotDurable(mtrCut, "crash"), 3n);
   });
 
   it("must not be cut at VCL, nor one CPL lower", () => {
@@ -102,9 +96,8 @@ describe("a commit that nobody was told of (A3)", () => {
   it("survives if one copy of the read quorum has it: VCL and VDL are 3", () => {
     const { vcl, vdl, from, to } = recoveryIn(kept);
     assertEquals([vcl, vdl, from, to], [3n, 3n, 3n, 13n]);
-    assertEquals(durable(judged(kept, "crash").view), [2n, 1n]);
-    const { view } = judged(kept, "commit-requested txn=t3");
-    assertEquals([view.commits.isAcked("t2"), durable(view)], [false, [3n, 3n]]);
+    assertEquals(firstNotDurable(kept, "crash"), 3n);
+    assertEquals(firstNotDurable(kept, "commit-requested txn=t3"), undefined);
     assertEquals(broken(kept), []);
   });
 
@@ -127,10 +120,7 @@ describe("a commit that nobody was told of (A3)", () => {
 
 describe("Figure 3 of the 2018 paper (A5)", () => {
   it("has PGCL 103 and 104, counted record by record, and VCL 104", () => {
-    const { view } = judged(figure3);
-    assertEquals(["PG1", "PG2"].map((pg) => view.durablePointOf(pg)), [103n, 104n]);
-    assertEquals(["PG1", "PG2"].map((pg) => view.points.pgcl(pg)), [103n, 104n]);
-    assertEquals(points(view), [104n, 104n]);
+    assertEquals(["PG1", "PG2"].map((pg) => firstNotDurable(figure3, undefined, pg)), [105n, 106n]);
     assertEquals(broken(figure3), []);
   });
 

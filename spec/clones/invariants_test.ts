@@ -1,216 +1,350 @@
-import { describe, it } from "@std/testing/bdd";
-import { CLONED_PAGE, CLONED_VOLUME } from "../example_traces.ts";
-import { assertVerdict, expectVerdict, type Verdict } from "../testing/verdicts.ts";
+import { assertEquals } from "@std/assert";
+import { CLONED_PAGE, THREE_COMMITS } from "../testing/example_lines.ts";
+import { alarmsOn, traceOf } from "../testing/verdicts.ts";
 
-const READS = "write,vdl,clone,read,page,delete-volume";
-const PAGES = "write,vdl,clone,page,free,usage,delete-volume";
+const PAGES = "write,clone,snapshot,restore,restorable,backtrack,page,free,usage,delete-volume";
+const AURORA = `${PAGES}; profile=aurora`;
+const WALL = `${PAGES}; clock=wall error=10`;
+const COLLECTS = "write,collect,clone,snapshot,restore,backtrack";
 
-const own = (volume: string, lsn: number, page = 7) =>
-  `write lsn=${lsn} pg=p0 prev=${lsn - 1} page=${page} cpl volume=${volume}`;
-const read = (volume: string, at: number, lsn: number, page = 7) =>
-  `read page=${page} at=${at} lsn=${lsn} volume=${volume}`;
+/** A commit at time `10 * lsn` that changes page 7, which is then stored in a physical page. */
+const stored = (lsn: number, physical: string, volume = "v1") =>
+  `write lsn=${lsn} pg=p0 prev=${lsn - 1} page=7 cpl commit time=${lsn}0 volume=${volume}
+page page=7 physical=${physical} lsn=${lsn} volume=${volume}`;
 
-describe("K1", () => {
-  const expect = expectVerdict("K1", READS, CLONED_VOLUME);
+const [A, B, C] = [stored(1, "A"), stored(2, "B"), stored(3, "C")];
+const SNAPSHOT = "snapshot name=s at=1 volume=v1";
+const free = (physical: string) => `free physical=${physical}`;
+const drop = (name: string) => `delete-volume name=${name}`;
+const clone = (at: number, of = "v1", as = "v2") => `clone of=${of} as=${as} at=${at}`;
+const at = (t: number, by: string, lines: string) => lines.replace(/$/gm, ` by=${by} t=${t}`);
+const COLLECTED = `group pg=p0 members=a1,b1 write=2/all read=1/all
+${THREE_COMMITS}
+collect seg=a1 upto=2`;
+const ALL_COLLECTED = `${COLLECTED}\ncollect seg=b1 upto=3`;
 
-  it("finds what is written to a clone in its source, and the other way round", () => {
-    const why = (volume: string, author: string) =>
-      `Page 7 of ${volume} is read with LSN 2, which was written to ${author}`;
-    expect(why("v2", "v1"), own("v1", 2), read("v2", 2, 2));
-    expect(why("v1", "v2"), own("v2", 2), read("v1", 2, 2));
+/** The situation, the alarms of the K family and B6, the declared kinds, and the lines. */
+const cases: readonly (readonly [string, string, string, ...string[]])[] = [
+  [
+    "a clone keeps the page that its source has left",
+    "K3a violated",
+    PAGES,
+    A,
+    clone(1),
+    B,
+    free("A"),
+  ],
+  [
+    "a page is free once both have left it",
+    "",
+    PAGES,
+    A,
+    clone(1),
+    B,
+    stored(2, "D", "v2"),
+    free("A"),
+  ],
+  [
+    "a clone of the past keeps the page of that position",
+    "K3a violated",
+    PAGES,
+    A,
+    B,
+    clone(1),
+    free("A"),
+  ],
+  ["a clone of the past does not keep later pages", "", PAGES, A, B, clone(1), C, free("B")],
+  [
+    "a clone of the past does not point at a page that was freed",
+    "",
+    PAGES,
+    A,
+    B,
+    free("A"),
+    clone(1),
+    "page page=7 physical=A lsn=2 volume=v1",
+  ],
+  [
+    "a clone of the past does not point at a page that was overwritten",
+    "",
+    PAGES,
+    A,
+    stored(2, "A"),
+    clone(1),
+    C,
+    free("A"),
+  ],
+  [
+    "a clone of a clone outlives both sources",
+    "K3a violated",
+    PAGES,
+    A,
+    clone(1),
+    clone(1, "v2", "v3"),
+    drop("v1"),
+    drop("v2"),
+    drop("other"),
+    free("A"),
+  ],
+  [
+    "a clone of a clone goes below the first fork",
+    "K3a violated",
+    PAGES,
+    A,
+    B,
+    clone(2),
+    clone(1, "v2", "v3"),
+    drop("v1"),
+    free("A"),
+  ],
+  ["a full copy shares nothing", "", PAGES, A, `${clone(1)} full`, B, free("A")],
+  [
+    "a page line without an LSN has the last record",
+    "K3a violated",
+    PAGES,
+    ...[A, B].map((lines) => lines.replace(/(physical=.) lsn=./, "$1")),
+    clone(1),
+    free("A"),
+  ],
+  ["a snapshot keeps its page", "K3a violated", PAGES, A, SNAPSHOT, B, free("A")],
+  ["a snapshot outlives its volume", "K3a violated", PAGES, A, SNAPSHOT, drop("v1"), free("A")],
+  ["a deleted snapshot keeps nothing", "", PAGES, A, SNAPSHOT, B, drop("s"), free("A")],
+  [
+    "compaction may move the page of a snapshot",
+    "",
+    PAGES,
+    A,
+    SNAPSHOT,
+    "page page=7 physical=D lsn=1 volume=v1",
+    free("A"),
+  ],
+  [
+    "a snapshot that is backed up needs no page",
+    "",
+    `${PAGES},stage`,
+    "group pg=p0 members=a1 write=1/all read=1/all volume=v1",
+    A,
+    "stage seg=a1 upto=1 volume=v1",
+    SNAPSHOT,
+    B,
+    free("A"),
+  ],
+  [
+    "a restore window keeps its first state",
+    "K3a violated",
+    PAGES,
+    A,
+    B,
+    "restorable earliest=15 latest=25 volume=v1",
+    free("A"),
+  ],
+  [
+    "a restore window keeps its later states",
+    "K3a violated",
+    PAGES,
+    A,
+    B,
+    C,
+    "restorable earliest=15 latest=30 volume=v1",
+    free("B"),
+  ],
+  [
+    "a restore window that has moved on keeps nothing",
+    "",
+    PAGES,
+    A,
+    B,
+    "restorable earliest=20 latest=25 volume=v1",
+    free("A"),
+  ],
+  [
+    "a backtrack points at the pages of its position",
+    "K3a violated",
+    PAGES,
+    A,
+    B,
+    "backtrack actual=1 volume=v1",
+    free("A"),
+  ],
+  [
+    "a backtrack releases the pages that it undoes",
+    "",
+    PAGES,
+    A,
+    B,
+    "backtrack actual=1 volume=v1",
+    free("B"),
+  ],
+  [
+    "a deletion may precede a concurrent free",
+    "K3a unknown",
+    WALL,
+    at(0, "a", CLONED_PAGE),
+    at(50, "a", B),
+    at(100, "b", free("A")),
+    at(105, "a", drop("v2")),
+  ],
+  [
+    "a deletion comes clearly after the free",
+    "K3a violated",
+    WALL,
+    at(0, "a", CLONED_PAGE),
+    at(50, "a", B),
+    at(100, "b", free("A")),
+    at(150, "a", drop("v2")),
+  ],
+  ["a page of the start state is freed", "K3a unknown", PAGES, "initial lsn=5", free("Z")],
+  [
+    "a page that a backtrack forward needs is no leak",
+    "",
+    `rewindable,${AURORA}`,
+    A,
+    B,
+    "rewindable at=1 volume=v1",
+    "backtrack actual=1 volume=v1",
+    "end",
+  ],
+  ["a page from before the trace is freed", "K3a unknown", PAGES, stored(5, "A"), free("Z")],
+
+  [
+    "both volumes use one LSN for the shared page",
+    "K1b violated",
+    PAGES,
+    A,
+    clone(1),
+    B,
+    stored(2, "B", "v2"),
+  ],
+  ["the page of a snapshot is overwritten", "K1b violated", PAGES, A, SNAPSHOT, stored(2, "A")],
+  ["the last sharer writes in place", "", PAGES, A, clone(1), drop("v1"), stored(2, "A", "v2")],
+  [
+    "a shared page catches up with a record that both have",
+    "",
+    PAGES,
+    A,
+    B.split("\n")[0]!,
+    clone(2),
+    "page page=7 physical=A lsn=2 volume=v1",
+  ],
+  [
+    "a page holds the record of another page",
+    "K1a violated",
+    PAGES,
+    A,
+    "page page=8 physical=B lsn=1 volume=v1",
+  ],
+
+  [
+    "a page that is left may be charged or not",
+    "",
+    PAGES,
+    A,
+    B,
+    "usage of=v1 pages=1",
+    "usage of=v1 pages=2",
+  ],
+  [
+    "a page of a clone is not charged",
+    "K3b violated",
+    PAGES,
+    A,
+    clone(1),
+    B,
+    "usage of=v2 pages=1",
+  ],
+  ["another store need not free a page", "", PAGES, A, B, "end"],
+  ["Aurora leaks a page", "K3c violated", AURORA, A, B, "end"],
+  ["a snapshot's page is no leak", "", AURORA, A, SNAPSHOT, B, "end"],
+
+  [
+    "an LSN between two records is a state",
+    "",
+    PAGES,
+    A,
+    "write lsn=9 pg=p0 prev=1 cpl volume=v1",
+    clone(5),
+  ],
+  ["a clone is made in the future", "K2a violated", PAGES, A, clone(2)],
+  ["one segment still has the state", "", COLLECTS, COLLECTED, clone(1)],
+  [
+    "a backtrack goes below what all have collected",
+    "K2b violated",
+    COLLECTS,
+    ALL_COLLECTED,
+    "backtrack actual=1",
+  ],
+  [
+    "a snapshot has the collected state",
+    "",
+    COLLECTS,
+    COLLECTED,
+    "snapshot name=s at=1",
+    "collect seg=b1 upto=3",
+    clone(1),
+  ],
+  [
+    "a backup has the collected state",
+    "",
+    `${COLLECTS},stage`,
+    ALL_COLLECTED,
+    "stage seg=a1 upto=3",
+    clone(1),
+  ],
+  [
+    "a restore may use a backup that is not recorded",
+    "K2b unknown",
+    COLLECTS,
+    ALL_COLLECTED,
+    "restore of=db as=r at=1",
+  ],
+  [
+    "a clone is made on a branch that a backtrack abandoned",
+    "",
+    `${PAGES},vdl`,
+    A,
+    B,
+    "vdl lsn=2 volume=v1",
+    "backtrack actual=1 volume=v1",
+    clone(2),
+  ],
+
+  [
+    "a deleted clone makes room for another",
+    "",
+    PAGES,
+    "clone-limit clones=1",
+    A,
+    clone(1),
+    drop("v2"),
+    clone(1, "v1", "v3"),
+  ],
+  [
+    "only Aurora has a limit of 15 clones",
+    "",
+    PAGES,
+    A,
+    ...Array.from({ length: 16 }, (_, i) => clone(1, "v1", `c${i}`)),
+  ],
+  [
+    "Aurora has a limit of 15 clones",
+    "K5 violated",
+    AURORA,
+    A,
+    ...Array.from({ length: 16 }, (_, i) => clone(1, "v1", `c${i}`)),
+  ],
+  [
+    "another store rewinds a clone past its origin",
+    "",
+    PAGES,
+    A,
+    clone(1),
+    "backtrack actual=0 volume=v2",
+  ],
+];
+
+for (const [situation, expected, kinds, ...lines] of cases) {
+  Deno.test(`clones: ${situation}`, () => {
+    const alarms = alarmsOn(traceOf(kinds, ...lines)).filter((alarm) => /^(K|B6)/.test(alarm));
+    assertEquals(alarms.join(", "), expected);
   });
-
-  it("tells records of one LSN apart by the page that they change", () => {
-    const both = [own("v1", 2, 7), own("v2", 2, 8)];
-    expect("holds 2", ...both, read("v1", 2, 2, 7), read("v2", 2, 2, 8));
-    const why = "Page 8 of v1 is read with LSN 2, which was written to v2";
-    expect(why, ...both, read("v1", 2, 2, 8));
-    expect("holds 2", own("v1", 2), own("v2", 2), read("v1", 2, 2), read("v2", 2, 2));
-  });
-
-  it("knows what a clone of a clone has from both", () => {
-    const chain = [own("v2", 2), "vdl lsn=2 volume=v2", "clone of=v2 as=v3 at=2"];
-    expect("holds 1", ...chain, read("v3", 2, 2));
-    expect(
-      "Page 7 of v3 is read with LSN 3, which was written to v2",
-      ...chain,
-      own("v2", 3),
-      read("v3", 3, 3),
-    );
-  });
-
-  it("finds a page that is changed in place, though nobody reads it", () => {
-    const shared = expectVerdict("K1", PAGES, CLONED_PAGE);
-    const inPlace = "page page=7 physical=A lsn=2 volume=v1";
-    shared("v1 changes physical page A in place, at which v2 points, too", own("v1", 2), inPlace);
-    const left = [own("v2", 2), "page page=7 physical=B lsn=2 volume=v2"];
-    shared("holds 2", ...left, own("v1", 2), inPlace);
-    shared("holds 1", "delete-volume name=v2", own("v1", 2), inPlace);
-    shared(
-      "v1 changes physical page A in place, at which v2 points, too",
-      own("v1", 2),
-      own("v2", 2),
-      inPlace,
-    );
-    const cousins = [own("v1", 2), "clone of=v1 as=v3 at=1", own("v2", 2), own("v3", 2)];
-    shared(
-      "v2 changes physical page A in place, at which v3 points, too",
-      ...cousins,
-      "page page=7 physical=B lsn=2 volume=v1",
-      inPlace.replace("v1", "v2"),
-    );
-  });
-
-  it("asks nothing where it cannot know: of other volumes, other families, unseen writes", () => {
-    expect("unjudged", own("v1", 2), read("v9", 2, 2));
-    expect("unjudged", "write lsn=2 pg=p0 prev=1 cpl volume=v2", read("v2", 2, 2));
-    assertVerdict(
-      "unjudged",
-      "K1",
-      READS,
-      own("v1", 9),
-      "clone of=v1 as=v2 at=5",
-      read("v2", 5, 4),
-    );
-  });
-
-  it("is not misled by a recovery that annuls a record, or by names that are given again", () => {
-    const recovery = "recovery vepoch=2 responders=a1 vcl=1 vdl=1 from=1 to=9 volume=v1";
-    const later = ["write lsn=10 pg=p0 prev=1 page=7 cpl volume=v1", read("v1", 10, 10)];
-    const kinds = `${READS},recovery`;
-    assertVerdict("holds 1", "K1", kinds, CLONED_VOLUME, own("v1", 2), recovery, ...later);
-    const again = ["delete-volume name=v1", "clone of=v2 as=v1 at=1", own("v1", 2)];
-    expect("holds 1", ...again, read("v1", 2, 2));
-  });
-});
-
-describe("K2", () => {
-  const expect = expectVerdict("K2", READS);
-
-  it("asks where a volume is cloned only if its VDL is known", () => {
-    const old = "write lsn=5 pg=p0 prev=4 page=7 cpl volume=v1";
-    expect("unjudged", old, "clone of=v1 as=v2 at=5");
-    expect("holds 1", old, "vdl lsn=5 volume=v1", "clone of=v1 as=v2 at=5");
-    expect(
-      "v2 is cloned from v1 at LSN 1, above its VDL 0",
-      own("v1", 1),
-      "clone of=v1 as=v2 at=1",
-    );
-  });
-
-  it("asks of each page that was not written what it was at the fork", () => {
-    expect("holds 2", CLONED_VOLUME, own("v1", 2), read("v2", 1, 1));
-    expect(
-      "Page 7 of v2 is as of LSN 0, but in v1 it was as of LSN 1 at LSN 1",
-      CLONED_VOLUME,
-      read("v2", 1, 0),
-    );
-    expect(
-      "Page 8 of v2 is as of LSN 1, but in v1 it had never been written at LSN 1",
-      CLONED_VOLUME,
-      read("v2", 1, 1, 8),
-    );
-    expect("holds 1", CLONED_VOLUME, own("v2", 2), read("v2", 2, 2));
-  });
-
-  it("lets a physical page be behind, and what a trace does not hold be anything", () => {
-    const behind = "page page=7 physical=A lsn=0 volume=v2";
-    expect("holds 2", CLONED_VOLUME, behind);
-    const middle = ["write lsn=5 pg=p0 prev=4 page=7 cpl volume=v1", "clone of=v1 as=v2 at=5"];
-    expect("unjudged", ...middle, read("v2", 5, 3, 8));
-    expect("holds 1", ...middle, read("v2", 5, 5));
-  });
-});
-
-describe("K3", () => {
-  const expect = expectVerdict("K3", PAGES, CLONED_PAGE);
-  const moved = "page page=7 physical=B lsn=2 volume=v1";
-
-  it("lets a page be freed once the last volume has left it", () => {
-    expect("holds 1", moved, "page page=7 physical=C volume=v2", "free physical=A");
-    expect("Physical page A is freed, but v2 points at it", moved, "free physical=A");
-  });
-
-  it("asks at the end for what is not free, once", () => {
-    const why = "Physical page A is not free at the end, though no volume points at it";
-    const gone = ["delete-volume name=v1", "delete-volume name=v2"];
-    expect(why, ...gone, "end");
-    expect("holds 1", ...gone, "free physical=A", "end");
-  });
-
-  it("counts a shared page once, and an unreferenced page once or not at all", () => {
-    const charged = (expected: Verdict, pages: number) =>
-      expect(expected, moved, `usage of=v2 pages=${pages}`);
-    charged("charged for 1 physical pages, but has 2", 1);
-    charged("holds 1", 2);
-    charged("charged for 3 physical pages, but has 2", 3);
-    const left = (expected: Verdict, pages: number) =>
-      expect(expected, "delete-volume name=v1", moved, `usage of=v1 pages=${pages}`);
-    left("holds 1", 2);
-  });
-
-  it("does not know how many pages there are where a trace begins in the middle", () => {
-    const middle = (expected: Verdict, pages: number) =>
-      assertVerdict(
-        expected,
-        "K3",
-        PAGES,
-        "write lsn=5 pg=p0 prev=4 page=7 cpl volume=v1",
-        "page page=7 physical=A lsn=5 volume=v1",
-        `usage of=v1 pages=${pages}`,
-      );
-    middle("unjudged", 1);
-    middle("unjudged", 900);
-    middle("family of v1 is charged for 0 physical pages, but has 1", 0);
-  });
-});
-
-describe("K4", () => {
-  const kinds = "write,vdl,clone,page,free,read,delete-volume";
-  const expect = expectVerdict("K4", kinds, CLONED_PAGE);
-
-  it("asks for what a page held, of a read that can see it", () => {
-    expect(
-      "Page 7 of v2 is read as of LSN 0, but was as of LSN 1 before v1 was deleted",
-      "delete-volume name=v1",
-      read("v2", 1, 0),
-    );
-    expect("unjudged", "delete-volume name=v1", read("v2", 0, 0));
-    expect("unjudged", read("v2", 1, 1));
-    expect("holds 1", "delete-volume name=v2", read("v1", 1, 1));
-  });
-
-  it("does not ask for what a recovery of the volume annulled", () => {
-    const ahead = [own("v2", 2), "page page=7 physical=B lsn=2 volume=v2"];
-    const recovery = "recovery vepoch=2 responders=a1 vcl=1 vdl=1 from=1 to=9 volume=v2";
-    const lines = [CLONED_PAGE, ...ahead, recovery, "delete-volume name=v1", read("v2", 9, 1)];
-    assertVerdict("unjudged", "K4", `${kinds},recovery`, ...lines);
-  });
-});
-
-it("a volume that is said to be a clone of itself stays what it was", () => {
-  const lines = ["write lsn=1 pg=p0 prev=0 page=7 cpl volume=v1", "clone of=v1 as=v1 at=0"];
-  const cloned = [...lines, "clone of=v1 as=v2 at=1", "read page=7 at=1 lsn=1 volume=v2"];
-  assertVerdict("holds 1", "K1", "write,clone,read", ...cloned);
-});
-
-describe("K5", () => {
-  const expect = (expected: Verdict, limit: number, ...lines: readonly string[]) =>
-    assertVerdict(expected, "K5", "clone,delete-volume", `clone-limit clones=${limit}`, ...lines);
-  const clone = (of: string, as: string, full = "") =>
-    `clone of=${of} as=${as} at=5 ${full}`.trim();
-
-  it("counts the clones of clones, those that were deleted aside", () => {
-    const two = [clone("v1", "v2"), clone("v2", "v3")];
-    expect("holds 1", 2, ...two);
-    expect("v4 shares the pages of v3, as v2 and v3 already do", 2, ...two, clone("v3", "v4"));
-    expect("holds 2", 2, ...two, "delete-volume name=v1", clone("v3", "v4", "full"));
-    expect("holds 2", 2, ...two, "delete-volume name=v2", clone("v3", "v4"));
-  });
-
-  it("counts each family on its own: a full copy begins another", () => {
-    const full = [clone("v1", "v2"), clone("v1", "v3", "full"), clone("v3", "v4")];
-    expect("holds 3", 1, ...full);
-    expect("unjudged", 9, clone("v1", "v2", "full"));
-  });
-});
+}

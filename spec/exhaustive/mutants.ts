@@ -3,10 +3,11 @@ import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
+import { allInvariants } from "../invariants.ts";
 import { livenessRequirements } from "../liveness_properties.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants.ts";
 import { observableStorage } from "../refinement.ts";
-import { checkableInvariants, modelProperties } from "../properties.ts";
+import { modelProperties } from "../properties.ts";
 import {
   assertMutantIsCaught,
   assertRefutedByNoShorterPath,
@@ -44,9 +45,9 @@ Deno.test("that a write quorum is fenced before anybody is asked is more than th
   });
   const machines = { ...storageMachines(bounds), recovery: hasty };
   const system = observableStorage(storageSystem("hasty", bounds, machines));
-  const found = explore(system, { properties: modelProperties(system, checkableInvariants) });
+  const found = explore(system, { properties: modelProperties(system, allInvariants) });
   assertEquals([found.violation, found.complete], [undefined, true]);
-  assertGreater(found.checks["D1"]!, 0);
+  assertGreater(found.checks["D1a"]!, 0);
   assertGreater(found.states, 20_000);
 });
 

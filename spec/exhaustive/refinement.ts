@@ -1,36 +1,19 @@
-import { assertGreater } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import fc from "fast-check";
-import { randomWalk } from "../../checker/mod.ts";
+import { mutants } from "../mutants.ts";
 import { scopes, systemOfScope } from "../scopes.ts";
-import { assertEventsTellEachStep, quicklyRefined, scopesUpTo } from "../testing/searches.ts";
-import { refinementCheck } from "../testing/view_dump.ts";
+import { agreedAlarmsOnWalks } from "../testing/refinement.ts";
 
-/** Two whole views are compared at each step, so larger scopes are only walked. */
-const small = scopesUpTo(25_000);
-const searched = small.filter((scope) => !quicklyRefined.includes(scope));
-
-describe("the events of a step tell all that it changes", () => {
-  for (const scope of searched) {
-    it(`on every step of ${scope}`, () => assertEventsTellEachStep(scope));
+describe("a state and the trace that leads to it give the same findings", () => {
+  for (const scope of Object.keys(scopes)) {
+    it(`on random walks of ${scope}`, () => {
+      assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 30), []);
+    });
   }
 
-  for (const scope of Object.keys(scopes).filter((scope) => !small.includes(scope))) {
-    it(`on random walks of ${scope}`, () => {
-      const system = systemOfScope(scope);
-      const assertRefines = refinementCheck(system);
-      let steps = 0;
-      const choices = fc.array(fc.nat(), { minLength: 40, maxLength: 40 });
-      fc.assert(
-        fc.property(choices, (choices) => {
-          for (const transition of randomWalk(system, choices)) {
-            assertRefines(transition);
-            steps++;
-          }
-        }),
-        { seed: 20171, numRuns: 30 },
-      );
-      assertGreater(steps, 500);
+  for (const mutant of mutants) {
+    it(`on random walks of the mutant ${mutant.name}`, () => {
+      agreedAlarmsOnWalks(systemOfScope(mutant.scope, mutant), 10);
     });
   }
 });

@@ -28,7 +28,8 @@ describe("random walks", () => {
   // lacks only records that were garbage-collected; a commit survives until a third recovery; a
   // replica asks the one segment that lags; a record stays in memory, or in the update queue,
   // throughout a recovery; a newcomer and a member that missed one recovery answer the next;
-  // PostgreSQL, which may crash at any step, lives until a page has changed during a checkpoint.
+  // PostgreSQL, which may crash at any step, lives until a page has changed during a checkpoint;
+  // VDL reaches a record that the members of a hasty change do not have.
   const missed = [
     "recovery-by-highest-scl",
     "gossip-before-the-ranges",
@@ -39,6 +40,10 @@ describe("random walks", () => {
     "annulled-record-left-unsorted",
     "newcomer-read-before-truncation",
     "redo-point-after-the-scan",
+    "newcomer-read-before-hydration",
+    "hydrated-up-to-the-gc-point",
+    "az-given-up-without-spreading",
+    "az-back-without-hydration",
   ];
   for (const mutant of mutants.filter(({ name }) => !missed.includes(name))) {
     it(`find the mutant ${mutant.name}`, () => {

@@ -14,18 +14,17 @@ import {
   membershipIn,
   recoveryIn,
   storageMachines,
+  type StorageSystem,
   storageSystem,
 } from "../../model/mod.ts";
-import { parse, print } from "../../traces/mod.ts";
-import { invariants } from "../invariants.ts";
+import { print } from "../../traces/mod.ts";
 import { writesGoOnWhileMembersChange } from "../liveness_properties.ts";
 import { observableStorage } from "../refinement.ts";
 import { storageSystemOfScope, systemOfScope } from "../scopes.ts";
-import { refinementCheck } from "../testing/view_dump.ts";
-import { TraceChecker } from "../trace_checker.ts";
+import { alarmsOn } from "../testing/verdicts.ts";
 import { checkLivenessOf, traceOfPath } from "../verify.ts";
 import { membershipMutants } from "./mutants.ts";
-import { changingGroupFacts } from "./refinement.ts";
+import { currentGroup } from "./refinement.ts";
 
 /** Does each change that is under way come to this end, if nothing else ends it? */
 function endsWith(copy: "c1" | "c2", mutant?: typeof membershipMutants[number]): string {
@@ -86,7 +85,7 @@ describe("an AZ and one copy more", () => {
   /** Can the copies that are up after these moves still complete a write? */
   const isWritable = (...path: readonly string[]) => {
     const { after } = walkPath(system, ["volume.creates", ...path]).at(-1)!;
-    const group = changingGroupFacts(system, after).groups["p1"]!;
+    const group = currentGroup(system, after);
     const up = group.members.map(({ segment }) => segment)
       .filter((segment) => after.local(segment).matches("online"));
     return meets(group.write, up, group.members);
@@ -211,16 +210,11 @@ describe("a change of members that meets a recovery", () => {
       ...each("truncates.at.epoch.2", "a1 c2"),
       "recovery.opens",
     ];
-    const checker = new TraceChecker(invariants.filter(({ code }) => code === "R7"));
-    const trace = traceOfPath(observableStorage(storageSystem("hasty", alive, machines)), path);
-    parse(trace.map((event) => `${print(event)}\n`).join(""))
-      .forEach((event, at) => checker.take(event, at + 1));
-    const [verdict] = checker.finish();
-    assertEquals(verdict?.verdict, "violated");
+    assertMatch(alarmsAlong(storageSystem("hasty", alive, machines), path).join(), /D1a violated/);
   });
 });
 
-describe("what can be seen of a change of members that meets a recovery", () => {
+describe("the trace of a membership change that overlaps a recovery raises no alarm", () => {
   const both: Bounds = {
     ...bounds,
     membership: { ...bounds.membership!, transitions: 2 },
@@ -239,7 +233,7 @@ describe("what can be seen of a change of members that meets a recovery", () => 
     "recovery.opens",
   ];
   const paths: Readonly<Record<string, readonly string[]>> = {
-    "a copy that left an epoch with what is annulled left without it": [
+    "when a segment leaves an epoch with an annulled record": [
       "volume.creates",
       "writer.allocates",
       ...recovering("a1", "c1"),
@@ -249,7 +243,7 @@ describe("what can be seen of a change of members that meets a recovery", () => 
       "newWriter.allocates",
       "b1.stores.2",
     ],
-    "the next writer was told nothing by who is no member any more": [
+    "when a replaced segment has acknowledged a record to the old writer": [
       "volume.creates",
       "writer.allocates",
       "membership.suspects.c1.at.epoch.1",
@@ -258,7 +252,7 @@ describe("what can be seen of a change of members that meets a recovery", () => 
       "membership.replaces.c1.at.epoch.2",
       ...recovering("a1", "c2"),
     ],
-    "what is annulled is gone from who is no member any more": [
+    "when only a replaced segment has an annulled record": [
       "volume.creates",
       "membership.suspects.c1.at.epoch.1",
       "writer.allocates",
@@ -268,14 +262,14 @@ describe("what can be seen of a change of members that meets a recovery", () => 
     ],
   };
   for (const [says, path] of Object.entries(paths)) {
-    it(says, () => {
-      const system = observableStorage(storageSystem("both", both));
-      for (const transition of walkPath(system, path)) {
-        refinementCheck(system)(transition);
-      }
-    });
+    it(says, () => assertEquals(alarmsAlong(storageSystem("both", both), path), []));
   }
 });
+
+function alarmsAlong(system: StorageSystem, path: readonly string[]): string[] {
+  const trace = traceOfPath(observableStorage(system), path);
+  return alarmsOn(trace.map((event) => `${print(event)}\n`).join(""));
+}
 
 function attempt(act: () => void): unknown {
   try {

@@ -1,285 +1,175 @@
-import { describe, it } from "@std/testing/bdd";
-import { FULL_AND_TAIL, THREE_COPIES, TWO_GROUPS } from "../example_traces.ts";
-import { assertVerdict, expectVerdict, type Verdict } from "../testing/verdicts.ts";
+import { assertEquals } from "@std/assert";
+import { it } from "@std/testing/bdd";
+import { THREE_COPIES, TWO_GROUPS } from "../testing/example_lines.ts";
+import { invariants } from "../invariants.ts";
+import { testCases } from "../testing/case_table.ts";
+import { traceOf, verdictsOn } from "../testing/verdicts.ts";
 
-const WRITES = [
-  "write lsn=1 pg=p0 prev=0 page=7 cpl",
-  "write lsn=2 pg=p0 prev=1 page=8 cpl",
-  "write lsn=3 pg=p0 prev=2 page=7 cpl",
-];
+/** A `write` line that gives a page a value; `x=a` sets page x to a. */
+function write(lsn: number, change: string, rest = "", prev = lsn - 1): string {
+  const [page, value] = change.split("=");
+  return `write lsn=${lsn} pg=p0 prev=${prev} page=${page} ${
+    value ? `value=${value}` : ""
+  } cpl ${rest}`;
+}
 
-describe("a page that is read", () => {
-  const expect = expectVerdict("P1", "write,read,recovery");
+const LOG = [write(1, "x=a"), write(2, "y=b"), write(3, "x=c")];
+const KINDS = "write,read,recovery,backtrack,clone,open,crash,begin,commit-acked,read-view,start";
+const REPLICA = "open instance=r role=replica";
+const FAILOVER = ["recovery vepoch=2 from=2", "open instance=w2 role=writer vepoch=2"];
+const BACKTRACK = "backtrack actual=2";
+const CLONE = [write(1, "x=a", "volume=m"), "clone of=m as=c at=1", write(2, "x=b", "volume=m")];
 
-  it("holds the last of its records at or below the read point", () => {
-    const reads = ["read page=7 at=2 seg=a1 lsn=1", "read page=7 at=9 seg=a1 lsn=3"];
-    expect("holds 2", ...WRITES, ...reads, "read page=9 at=3 seg=a1 lsn=0");
-    expect("as of 3 without LSN 3", ...WRITES, "read page=7 at=3 lsn=1");
-    expect("LSN 2, which is no record of it", ...WRITES, "read page=7 at=2 lsn=2");
-  });
+// deno-fmt-ignore
+testCases(KINDS, [], [
+  ["P1a", "holds", "the version at the point", ...LOG, "read page=x at=2 lsn=1 value=a", "read page=x at=9 value=c"],
+  ["P1a", "violated", "a value that was never written", ...LOG, "read page=x at=1 lsn=1 value=z"],
+  ["P1a", "violated", "an older version", ...LOG, "read page=x at=3 lsn=1"],
+  ["P1a", "violated", "a record of another page", ...LOG, "read page=x at=2 lsn=2"],
+  ["P1a", "holds", "a newer page in a cache", ...LOG, "read page=x at=2 view=v lsn=3 value=a", "read page=x at=2 view=v lsn=3 value=c"],
+  ["P1a", "violated", "a newer page without a view", ...LOG, "read page=x at=2 lsn=3 value=c"],
+  ["P1a", "violated", "a newer page from a segment", ...LOG, "read page=x at=2 lsn=3 seg=a1"],
+  ["P1a", "violated", "a newer value without its LSN", ...LOG, "read page=x at=2 value=c"],
+  ["P1a", "holds", "the reader's own change", ...LOG, write(4, "x=d", "txn=t"), "read page=x at=3 value=d txn=t"],
+  ["P1a", "violated", "the point of a view", ...LOG, "read-view instance=r view=v at=2", "read page=x value=c instance=r view=v"],
+  ["P1a", "holds", "any version, without a point", ...LOG, "read page=x value=a", "read page=x lsn=3", 'read page=x value=""'],
+  ["P1a", "violated", "the value of another page", ...LOG, "read page=x value=b"],
+  ["P1a", "violated", "the LSN of one version and the value of another", ...LOG, "read page=x lsn=3 value=a"],
+  ["P1a", "violated", "a value in an unwritten page", ...LOG, "read page=z value=a"],
+  ["P1a", "holds", "a stated blank value", "initial lsn=0 value=zero", ...LOG, "read page=z value=zero"],
+  ["P1a", "holds", "a stated start", "initial lsn=5", "initial lsn=4 page=x value=a", write(6, "y=b"), "read page=x at=6 lsn=4 value=a", "read page=x value=a"],
+  ["P1a", "violated", "another value than the stated start", "initial lsn=5", "initial lsn=4 page=x value=a", "read page=x at=5 value=b"],
+  ["P1a", "holds", "a clone reads its ancestors", ...CLONE, "read page=x value=a volume=c"],
+  ["P1a", "violated", "a clone reads a later write of its source", ...CLONE, "read page=x value=b volume=c"],
+  ["P1a", "violated", "a value that a backtrack undid", ...LOG, BACKTRACK, "read page=x value=c"],
+  ["P1a", "violated", "a point that a backtrack undid", ...LOG, BACKTRACK, "read page=x at=3 lsn=3"],
+  ["P1a", "violated", "a replica ignores a backtrack", REPLICA, ...LOG, BACKTRACK, "read page=x value=c instance=r"],
+  ["P1a", "holds", "a transaction from before a backtrack", ...LOG, "begin txn=t", BACKTRACK, "read page=x value=c txn=t"],
+  ["P1a", "unknown", "a transaction that may be from before it", ...LOG, BACKTRACK, "read page=x value=c txn=t"],
+  ["P1a", "holds", "a view from before a backtrack", ...LOG, "read-view instance=r view=v at=3", BACKTRACK, "read page=x value=c instance=r view=v"],
+  ["P1a", "holds", "during a backtrack that goes forward", ...LOG, BACKTRACK, "start op=backtrack", "read page=x value=c"],
+  ["P1a", "holds", "after a backtrack to an abandoned branch", ...LOG, BACKTRACK, write(4, "x=d", "", 2), "backtrack actual=3", "read page=x value=c"],
+  ["P1a", "violated", "the new writer reads an annulled value", ...LOG, ...FAILOVER, "read page=x value=c instance=w2"],
+  ["P1a", "holds", "the replaced writer does", "open instance=w role=writer vepoch=1", ...LOG, ...FAILOVER, "read page=x value=c instance=w"],
+  ["P1a", "holds", "a lagging replica does", REPLICA, ...LOG, ...FAILOVER, "read page=x value=c instance=r"],
+  ["P1a", "violated", "a replica that opened later does", ...LOG, ...FAILOVER, REPLICA, "read page=x value=c instance=r"],
+  ["P1a", "violated", "a term names a record, not the reader", `kinds ${KINDS}; terms`, ...LOG.map((line) => `${line} term=1`), FAILOVER[0]!, "read page=x at=3 lsn=3 term=1"],
+  ["P1a", "unknown", "no result", ...LOG, "read page=x at=3"],
+  ["P1a", "unknown", "no value to compare with", write(1, "x"), "read page=x value=a"],
+  ["P1a", "unknown", "no writes", "kinds read", "read page=x at=1 lsn=1"],
+  ["P1a", "unknown", "no pages", "write lsn=1 pg=p0 prev=0 cpl", "read page=x at=1 lsn=0"],
+  ["P1a", "unknown", "a record without a page", ...LOG, "write lsn=4 pg=p0 prev=3", "read page=x at=4 lsn=4"],
+  ["P1a", "unknown", "a version from before the trace", write(9, "x=a"), "read page=x value=old"],
+]);
 
-  it("is no newer than the read point where a copy answers; a cache undoes what is newer", () => {
-    expect("LSN 3, above read point 2", ...WRITES, "read page=7 at=2 seg=a1 lsn=3");
-    expect("unjudged", ...WRITES, "read page=7 at=2 instance=w lsn=3");
-  });
+// deno-fmt-ignore
+testCases(KINDS, [], [
+  ["P1b", "violated", "two points, one version", write(1, "x"), write(2, "y"), "read page=x at=1 value=a", "read page=x at=2 value=b"],
+  ["P1b", "violated", "a clone with other bytes", write(1, "x", "volume=m"), "read page=x lsn=1 value=a volume=m", "clone of=m as=c at=1", "read page=x lsn=1 value=b volume=c"],
+  ["P1b", "not-applicable", "two versions", write(1, "x"), write(2, "x"), "read page=x lsn=1 value=a", "read page=x lsn=2 value=b"],
+]);
 
-  it("may hold what was written before anything was seen", () => {
-    const later = ["write lsn=9 pg=p0 prev=8 page=7 cpl", "write lsn=10 pg=p0 prev=9 page=7 cpl"];
-    expect("unjudged", ...later, "read page=7 at=8 seg=a1 lsn=5");
-    expect("holds 1", ...later, "read page=7 at=9 seg=a1 lsn=9");
-    const values = ["read page=7 at=7 seg=a1 value=x", "read page=7 at=8 seg=a1 value=y"];
-    expect("unjudged", ...later, ...values);
-  });
+const ACKED = [write(1, "x=a", "txn=t1 commit"), write(2, "x=b", "txn=t2 commit")];
+const ACK = "commit-acked txn=t2 scn=2";
 
-  it("has no record that does not name its page counted against it", () => {
-    const writes = ["write lsn=1 pg=p0 prev=0 page=7", "write lsn=2 pg=p0 prev=1 cpl"];
-    expect("unjudged", ...writes, "read page=7 at=2 lsn=2");
-  });
+// deno-fmt-ignore
+testCases(KINDS, [], [
+  ["P1c", "holds", "a transaction that began before the ack", ...ACKED, "begin txn=t", ACK, "read page=x value=a txn=t"],
+  ["P1c", "violated", "a transaction that began after it", ...ACKED, ACK, "begin txn=t", "read page=x value=a txn=t"],
+  ["P1c", "violated", "such a transaction with an old point", ...ACKED, ACK, "begin txn=t", "read page=x at=1 lsn=1 txn=t"],
+  ["P1c", "unknown", "a transaction without a begin", ...ACKED, ACK, "read page=x value=a txn=t"],
+  ["P1c", "not-applicable", "an old point on purpose", ...ACKED, ACK, "read page=x at=1 lsn=1"],
+  ["P1c", "not-applicable", "a replica", REPLICA, ...ACKED, ACK, "read page=x value=a instance=r"],
+  ["P1c", "unknown", "an instance of unknown role", "kinds write,read,commit-acked", ...ACKED, ACK, "read page=x value=a instance=r"],
+  ["P1c", "holds", "a value that is written again", ...ACKED, write(3, "x=a"), ACK, "read page=x value=a"],
+  ["P1c", "holds", "an uncommitted change below the ack", ACKED[0]!, write(2, "x=b", "txn=open"), write(3, "y=c", "txn=t3 commit"), "commit-acked txn=t3 scn=3", "read page=x value=a"],
+  ["P1c", "violated", "a commit that a recovery lost", ...ACKED, ACK, "recovery vepoch=2 from=1", "read page=x value=a"],
+  ["P1c", "holds", "a commit that a backtrack undid", ...ACKED, ACK, "backtrack actual=1", "read page=x value=a"],
+  ["P1c", "violated", "a commit that a clone inherits", write(1, "x=a", "txn=t1 commit volume=m"), "clone of=m as=c at=1", 'read page=x value="" volume=c'],
+  ["P1c", "violated", "a change that a clone inherits, without commits", ...CLONE, 'read page=x value="" volume=c'],
+  ["P1c", "violated", "a replica of a clone, below the fork", ...CLONE, `${REPLICA} volume=c`, 'read page=x value="" instance=r volume=c'],
+  ["P1c", "violated", "a change that a backtrack brought back", ...LOG, BACKTRACK, "backtrack actual=3", "read page=x value=a"],
+  ["P1c", "unknown", "an ack within the clock error", "kinds write,read,commit-acked; clock=wall error=10", `${ACKED[0]} t=1`, `${ACKED[1]} t=2`, `${ACK} t=100`, "read page=x value=a t=105"],
+]);
 
-  it("has one value for the same records, whoever answers", () => {
-    const [first, same] = ["a1", "b1"].map((seg) => `read page=7 at=2 seg=${seg} value=x`);
-    expect("holds 1", ...WRITES, first!, same!);
-    const other = "read page=7 at=1 seg=b1 value=y";
-    expect("b1 answers with another value of page 7", ...WRITES, first!, other);
-    expect("unjudged", ...WRITES, first!, "read page=7 at=3 seg=b1 value=y");
-    // A row may be another without a record: its transaction has committed since.
-    expect("unjudged", ...WRITES, first!, "read page=7 at=2 txn=t1 value=y");
-  });
+const onReplica = (read: string, rest = "") =>
+  `read page=${read.replace("=", " value=")} instance=r ${rest}`;
 
-  it("is as of the history that a recovery leaves", () => {
-    const recovery = "recovery vepoch=2 responders=a1,b1 vcl=2 vdl=2 from=2 to=9";
-    const after = [...WRITES, recovery, "write lsn=10 pg=p0 prev=2 page=7 cpl"];
-    expect("holds 1", ...after, "read page=7 at=9 seg=a1 lsn=1 vepoch=2");
-    expect("no record of it", ...after, "read page=7 at=9 seg=a1 lsn=3 vepoch=2");
-    expect("unjudged", ...after, "read page=7 at=9 seg=a1 lsn=3 vepoch=1");
-  });
-});
+// deno-fmt-ignore
+testCases(KINDS, [], [
+  ["P1d", "holds", "a replica that catches up", REPLICA, ...LOG, onReplica("x=a"), onReplica('y=""'), onReplica("x=c"), onReplica("y=b")],
+  ["P1d", "violated", "one page goes back", REPLICA, ...LOG, onReplica("x=c"), onReplica("x=a")],
+  ["P1d", "violated", "half of a mini-transaction", REPLICA, "write lsn=1 pg=p0 prev=0 page=x value=a", write(2, "y=b"), onReplica("x=a"), onReplica('y=""')],
+  ["P1d", "not-applicable", "after a restart", REPLICA, ...LOG, onReplica("x=c"), "crash node=r", REPLICA, onReplica("x=a")],
+  ["P1d", "unknown", "restarts are not recorded", "kinds write,read", ...LOG, onReplica("x=c"), onReplica("x=a")],
+  ["P1d", "holds", "after a backtrack", REPLICA, ...LOG, onReplica("x=c"), BACKTRACK, onReplica("x=a")],
+  ["P1d", "violated", "within a transaction", ...LOG, onReplica("x=c", "txn=t"), onReplica('y=""', "txn=t")],
+  ["P1d", "not-applicable", "in two transactions", ...LOG, onReplica("x=c", "txn=t"), onReplica('y=""', "txn=u")],
+  ["P1d", "holds", "a repeated value counts as its oldest version", REPLICA, ...LOG, write(4, "x=a"), onReplica("x=a"), onReplica('y=""')],
+  ["P1d", "violated", "unless the reader has passed that version", REPLICA, ...LOG, write(4, "x=a"), onReplica("x=c"), onReplica("x=a"), onReplica("x=c")],
+  ["P1d", "holds", "a view with one point", ...LOG, onReplica("x=a", "view=v"), onReplica("y=b", "view=v")],
+  ["P1d", "violated", "a view that moves forward", ...LOG, onReplica('y=""', "view=v"), onReplica("x=c", "view=v")],
+]);
 
-describe("a page that is dropped", () => {
-  const expect = expectVerdict("P2", "write,vdl,cache,recovery,backtrack,open");
-  const drop = "cache instance=w page=7 lsn=3 result=dropped";
+const READ = [...ACKED, "read page=x value=b"];
 
-  it("is durable, or holds what is annulled", () => {
-    expect("w drops page 7 with LSN 3, which is above", ...WRITES, "vdl lsn=2", drop);
-    expect("holds 1", ...WRITES, "vdl lsn=3", drop);
-    const recovery = "recovery vepoch=2 responders=a1,b1 vcl=2 vdl=2 from=2 to=9";
-    expect("unjudged", ...WRITES, recovery, drop);
-    const backtrack = ["vdl lsn=3", "backtrack target=2 actual=2"];
-    expect("unjudged", ...WRITES, ...backtrack, drop);
-    const next = ["write lsn=4 pg=p0 prev=2 page=7 cpl", drop.replace("lsn=3", "lsn=4")];
-    expect("w drops page 7 with LSN 4, which is above", ...WRITES, ...backtrack, ...next);
-    expect("unjudged", ...WRITES, drop.replace("dropped", "kept"));
-  });
+// deno-fmt-ignore
+testCases(KINDS, [], [
+  ["P7", "holds", "a backtrack undoes it", ...READ, "backtrack actual=1", "recovery vepoch=2 from=1"],
+  ["P7", "holds", "an asynchronous commit", ...READ, `${ACK} async`, "recovery vepoch=2 from=1"],
+  ["P7", "not-applicable", "the reader's own change", ...ACKED, "read page=x value=b txn=t2", "recovery vepoch=2 from=1"],
+  ["P7", "violated", "a replaced writer shows a lost commit", "open instance=w role=writer vepoch=1", ...ACKED, "recovery vepoch=2 from=1", "read page=x value=b instance=w"],
+]);
 
-  it("is not judged where VDL is not known, or of a former writer", () => {
-    expect("unjudged", "write lsn=9 pg=p0 prev=8 page=7 cpl", drop);
-    const opened = [
-      "open instance=w role=writer vepoch=1",
-      "open instance=w2 role=writer vepoch=2",
-    ];
-    expect("unjudged", ...WRITES, ...opened, drop);
-    expect("w drops page", ...WRITES, ...opened, "open instance=w role=replica", drop);
-  });
-});
+const DROP = "cache instance=w page=x lsn=3 result=dropped";
 
-describe("a copy that answers", () => {
-  const kinds = "write,store,scl,collect,read";
-  const expect = expectVerdict("P3", kinds);
-  const read = (at: number) => `read page=7 at=${at} seg=a1`;
+// deno-fmt-ignore
+testCases("write,vdl,cache,recovery,open", [], [
+  ["P2", "not-applicable", "an annulled change", ...LOG, FAILOVER[0]!, DROP],
+  ["P2", "not-applicable", "a replaced writer", "open instance=w role=writer vepoch=1", ...LOG, FAILOVER[1]!, DROP],
+  ["P2", "unknown", "VDL before the trace", write(9, "y=a"), DROP],
+]);
 
-  it("holds every record of its group up to the read point, of whatever page", () => {
-    const some = [THREE_COPIES, ...WRITES, "store seg=a1 lsn=1", "store seg=a1 lsn=3"];
-    expect("holds 1", ...some, read(1));
-    expect("a1 answers with page 7 as of 3, but does not hold LSN 2", ...some, read(3));
-    expect("holds 2", ...some, "scl seg=a1 lsn=3", read(3), read(99));
-  });
+// deno-fmt-ignore
+testCases("write,store,read", [], [
+  ["P3a", "violated", "a gap in another page", THREE_COPIES, ...LOG, "store seg=a1 lsn=1", "store seg=a1 lsn=3", "read page=x at=3 seg=a1"],
+  ["P3a", "holds", "a point in another group", TWO_GROUPS, "write lsn=1 pg=p1 prev=0 page=x", "write lsn=2 pg=p2 prev=0", "store seg=a1 lsn=1", "read page=x at=2 seg=a1"],
+]);
 
-  it("need not reach a read point that lies in another group", () => {
-    const writes = ["write lsn=1 pg=p1 prev=0 page=7", "write lsn=2 pg=p2 prev=0 page=8 cpl"];
-    const lines = [TWO_GROUPS, ...writes, "store seg=a1 lsn=1", read(2)];
-    expect("holds 1", ...lines);
-  });
+// deno-fmt-ignore
+testCases("write,collect,clone,read", [], [
+  ["P3b", "violated", "a clone inherits the GC point", write(1, "x", "volume=m"), write(2, "x", "volume=m"), "collect seg=a1 upto=2 volume=m", "clone of=m as=c at=1", "read page=x at=1 seg=a1 volume=c"],
+]);
 
-  it("has collected nothing above the read point", () => {
-    const all = [THREE_COPIES, ...WRITES, "scl seg=a1 lsn=3", "collect seg=a1 upto=2"];
-    expect("holds 1", ...all, read(2));
-    expect("as of 1, and has collected its log up to 2", ...all, read(1));
-  });
+// deno-fmt-ignore
+testCases("write,read", [], [
+  ["P4c", "violated", "a read inside a mini-transaction", "write lsn=1 pg=p0 prev=0 page=x", write(2, "y"), "read page=x at=1 seg=a1"],
+]);
 
-  it("is a full segment", () => {
-    const tail = (expected: Verdict, seg: string) =>
-      assertVerdict(expected, "G3", "store,read", FULL_AND_TAIL, `read page=7 at=1 seg=${seg}`);
-    tail("holds 1", "a1");
-    tail("unjudged", "zz");
-    tail("b2, a tail segment, answers with page 7", "b2");
-    assertVerdict("unjudged", "G3", "store,read", THREE_COPIES, "read page=7 at=1 seg=a1");
-  });
+// deno-fmt-ignore
+testCases("write,vdl,clone,backtrack", [...LOG, "vdl lsn=2"], [
+  ["P4b", "holds", "a clone at VDL", "clone of=m as=c at=2"],
+  ["P4b", "violated", "a clone above VDL", "clone of=m as=c at=3"],
+]);
 
-  it("is a full segment, for no other makes blocks", () => {
-    const applies = (expected: Verdict, seg: string) =>
-      assertVerdict(
-        expected,
-        "G3",
-        "store,coalesce,read",
-        FULL_AND_TAIL,
-        `coalesce seg=${seg} lsn=1`,
-      );
-    applies("unjudged", "a1");
-    applies("b2, a tail segment, applies LSN 1 to a block", "b2");
-  });
-});
+const VIEW = "read-view instance=r view=v at=5";
 
-describe("a record that VDL passes", () => {
-  const expect = expectVerdict("G3", "write,ack,vdl", FULL_AND_TAIL);
-  const acks = (...copies: readonly string[]) => copies.map((seg) => `ack seg=${seg} lsn=1 scl=1`);
+// deno-fmt-ignore
+testCases("pgmrpl,read-view,crash", [], [
+  ["P6a", "violated", "a PGMRPL for all instances", VIEW, "pgmrpl pg=p0 lsn=7"],
+  ["P6a", "holds", "an instance with its own PGMRPL", VIEW, "pgmrpl pg=p0 lsn=5 instance=r", "pgmrpl pg=p0 lsn=7"],
+  ["P6a", "holds", "a closed view", VIEW, `${VIEW} closed`, "pgmrpl pg=p0 lsn=7 instance=r"],
+  ["P6a", "holds", "a crashed instance", VIEW, "crash node=r", "pgmrpl pg=p0 lsn=7"],
+  ["P6a", "violated", "a view that is opened too low", THREE_COPIES, "pgmrpl pg=p0 lsn=7 instance=r", VIEW],
+]);
 
-  it("is on a full segment, each looked at once", () => {
-    const one = ["write lsn=1 pg=p0 prev=0 cpl", ...acks("a2", "b2", "c2")];
-    expect("passes LSN 1, which no full segment of p0 has held", ...one, "vdl lsn=1");
-    expect("holds 1", ...one, ...acks("a1"), "vdl lsn=1", "vdl lsn=1");
-  });
-
-  it("is on one anyway where there is no tail segment", () => {
-    const lines = [THREE_COPIES, "write lsn=1 pg=p0 prev=0 cpl", "vdl lsn=1"];
-    assertVerdict("unjudged", "G3", "write,ack,vdl", ...lines);
-  });
-});
-
-describe("a read view", () => {
-  const expect = expectVerdict("P4", "write,vdl,read-view,read");
-  const open = "read-view instance=w view=v at=1";
-  const read = (at: number, rest = "instance=w view=v") => `read page=7 at=${at} ${rest}`;
-
-  it("reads at its point until it is closed, by whatever name it comes again", () => {
-    const later = ["write lsn=1 pg=p0 prev=0 page=8 cpl", "write lsn=2 pg=p0 prev=1 page=7 cpl"];
-    expect("holds 1", open, read(1));
-    expect("w reads page 7 as of 2 through v, a read view as of 1", open, ...later, read(2));
-    expect("unjudged", open, `${open} closed`, read(2));
-    const again = ["read-view instance=w view=v at=2", read(2)];
-    expect("holds 1", open, `${open} closed`, ...again);
-  });
-
-  it("may ask as of another point for a page that did not change between them", () => {
-    const write = (lsn: number, prev: number, page: number) =>
-      `write lsn=${lsn} pg=p0 prev=${prev} page=${page} cpl`;
-    const at30 = "read-view instance=w view=v at=30";
-    const log = [write(20, 0, 7), write(30, 20, 8), at30, write(40, 30, 9), write(50, 40, 7)];
-    for (const at of [20, 29, 30, 40, 49]) expect("holds 1", ...log, read(at));
-    for (const at of [19, 50]) expect(`w reads page 7 as of ${at}`, ...log, read(at));
-    expect("w reads page 8 as of 20", ...log, read(20).replace("page=7", "page=8"));
-    const middle = log.with(0, write(20, 10, 7));
-    expect("holds 1", ...middle, read(20));
-    expect("unjudged", ...middle, read(20).replace("page=7", "page=6"));
-    expect("unjudged", at30, read(20));
-  });
-
-  it("belongs to its instance, and goes with it", () => {
-    expect("unjudged", open, read(2, "instance=r1 view=v"));
-    const crashed = ["read-view instance=w view=v at=1", "crash node=w", read(2)];
-    assertVerdict("unjudged", "P4", "read-view,read,crash", ...crashed);
-  });
-
-  it("is no matter of a read that names none", () => {
-    expect("unjudged", open, read(2, "instance=w"));
-  });
-});
-
-describe("the point as of which a copy is asked", () => {
-  const expect = expectVerdict("P4", "write,vdl,read");
-  const mtr = ["write lsn=1 pg=p0 prev=0 page=7", "write lsn=2 pg=p0 prev=1 page=8 cpl"];
-
-  it("is a VDL that was reached, or what lies between two of them, and inside no MTR", () => {
-    expect("holds 1", ...mtr, "vdl lsn=2", "read page=7 at=2 seg=a1");
-    expect("as of 2, above VDL 0", ...mtr, "read page=7 at=2 seg=a1");
-    expect("as of 1, which is no CPL", ...mtr, "vdl lsn=2", "read page=7 at=1 seg=a1");
-    expect("unjudged", ...mtr, "vdl lsn=2", "read page=7 at=1 instance=w");
-  });
-
-  it("is inside no MTR where no record is said to end one", () => {
-    const plain = ["write lsn=1 pg=p0 prev=0 page=7", "vdl lsn=1"];
-    expect("holds 1", ...plain, "read page=7 at=1 seg=a1");
-  });
-
-  it("is not judged where VDL is not known", () => {
-    const later = "write lsn=9 pg=p0 prev=8 page=7 cpl";
-    expect("unjudged", later, "read page=7 at=9 seg=a1");
-  });
-});
-
-describe("a damaged block", () => {
-  const kinds = "damage,scrub,read,disk-loss";
-  const expect = expectVerdict("S1", kinds);
-  const scrub = (seg: string, result: string) => `scrub seg=${seg} page=7 result=${result}`;
-
-  it("is found, whoever damaged it", () => {
-    expect("holds 1", "damage seg=a1 page=7", scrub("a1", "bad"));
-    expect("page 7 in order, which is damaged", "damage seg=a1 page=7", scrub("a1", "ok"));
-    expect("unjudged", "damage seg=a1 page=7", scrub("b1", "ok"));
-    expect("a1 finds page 7 in order", scrub("a1", "bad"), scrub("a1", "ok"));
-  });
-
-  it("answers no read until it is repaired, or its disk is replaced", () => {
-    const read = "read page=7 at=1 seg=a1";
-    expect("a1 answers with page 7, which is damaged", "damage seg=a1 page=7", read);
-    const repaired = scrub("a1", "repaired");
-    expect("unjudged", scrub("a1", "bad"), repaired, read);
-    expect("unjudged", "damage seg=a1 page=7", "disk-loss node=a1", read);
-  });
-
-  it("is repaired from a good block of a full peer", () => {
-    const from = (peer: string) => `scrub seg=a1 page=7 result=repaired from=${peer}`;
-    expect("holds 1", FULL_AND_TAIL, from("b1"));
-    expect("from a2, which is no full peer", FULL_AND_TAIL, from("a2"));
-    expect("from a1, which is no full peer", FULL_AND_TAIL, from("a1"));
-    expect("from b1, where it is damaged", "damage seg=b1 page=7", from("b1"));
-    expect("from b2, which is no full peer", TWO_GROUPS, from("b2"));
-  });
-});
-
-describe("a read point that is given up", () => {
-  const expect = expectVerdict("P6", "pgmrpl,read-view,read,open,crash", TWO_GROUPS);
-  const gives = (lsn: number, instance?: string) =>
-    `pgmrpl pg=p1 lsn=${lsn}${instance === undefined ? "" : ` instance=${instance}`}`;
-  const view = (instance: string, at: number, rest = "") =>
-    `read-view instance=${instance} view=v at=${at}${rest}`;
-  const read = (at: number, seg: string, rest = "") => `read page=7 at=${at} seg=${seg}${rest}`;
-
-  it("is read by its instance no more, from no segment of the group", () => {
-    const given = [gives(7, "w"), gives(5, "r1")];
-    expect("holds 1", ...given, read(7, "a1", " instance=w"));
-    expect("holds 1", ...given, read(5, "a1", " instance=r1"));
-    for (const seg of ["a1", "b1", "c1"]) {
-      expect("below the PGMRPL 7 of its reader", ...given, read(6, seg, " instance=w"));
-    }
-    expect("below the PGMRPL 7 of its reader", ...given, read(6, "a1", " by=w"));
-    expect("unjudged", ...given, read(4, "a2", " instance=w"));
-  });
-
-  it("is read by nobody once all have given it up", () => {
-    const given = [gives(7, "w"), gives(5, "r1")];
-    expect("holds 1", ...given, read(5, "a1"));
-    expect("below the PGMRPL 5 of its reader", ...given, read(4, "a1"));
-    expect("below the PGMRPL 7 of its reader", gives(7), read(6, "a1", " instance=r1"));
-    const opened = [gives(7, "w"), "open instance=r1 role=replica"];
-    expect("below the PGMRPL 7 of its reader", ...opened, read(6, "a1", " instance=r1"));
-  });
-
-  it("is not given up while a read view is open there", () => {
-    const why = /PGMRPL 7 is announced for group p1 while .+ has read view v open at 5/;
-    expect(why, view("w", 5), gives(7, "w"));
-    expect(why, view("r1", 5), gives(7, "r1"));
-    expect(why, view("r1", 5), gives(7));
-    expect(why, view("w", 9), view("r1", 5), gives(7));
-    expect("holds 1", view("w", 7), gives(7, "w"));
-    const second = (at: number, rest = "") => view("w", at, rest).replace("view=v", "view=u");
-    const two = [view("w", 5), second(3), gives(3, "w")];
-    expect("view u open at 3", ...two, gives(5, "w"));
-    expect("holds 2", ...two, second(3, " closed"), gives(5, "w"));
-    expect("view v open at 5", ...two, second(3, " closed"), second(9), gives(7, "w"));
-    expect("view u open at 4", view("w", 5), gives(3, "w"), second(4), gives(5, "w"));
-    expect("unjudged", view("w", 5), gives(7, "r1"));
-    expect("unjudged", view("w", 5), view("w", 5, " closed"), gives(7, "w"));
-    expect("unjudged", view("w", 5), "crash node=w", gives(7));
-    expect("holds 1", view("r1", 5), gives(5, "r1"), gives(7));
-  });
+it("a read of a pruned version is unknown, and the latest version of a page is kept", () => {
+  const log = [write(1, "y=b"), ...Array.from({ length: 30 }, (_, i) => write(i + 2, `x=v${i}`))];
+  const asked = invariants.filter(({ code }) => code === "P1a");
+  const verdictOf = (read: string) =>
+    verdictsOn(traceOf("write,read", ...log, read), asked, { retain: 5 })[0]!.verdict;
+  assertEquals(["x value=v0", "y value=b"].map((read) => verdictOf(`read page=${read}`)), [
+    "unknown",
+    "holds",
+  ]);
 });

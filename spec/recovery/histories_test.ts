@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { locate, type Located, print } from "../../traces/mod.ts";
-import { exampleTrace, SIX_COPIES, THREE_COPIES, TWO_GROUPS } from "../example_traces.ts";
-import { invariants } from "../invariants.ts";
+import { print } from "../../traces/mod.ts";
+import { SIX_COPIES, THREE_COPIES, TWO_GROUPS } from "../testing/example_lines.ts";
+import type { MonitorOptions } from "../monitor/mod.ts";
 import {
   CrashHistory,
   LAL,
@@ -11,10 +11,9 @@ import {
   type QuorumShape,
 } from "../testing/crash_histories.ts";
 import { examples } from "../testing/runs.ts";
-import { checkLines } from "../testing/verdicts.ts";
-import { View } from "../view.ts";
+import { monitorAfter, traceOf } from "../testing/verdicts.ts";
 
-/** Invariants asked of histories with crashes, recoveries and writers that do not know that they are gone. */
+/** Random histories with crashes, recoveries, and writers that do not know that they were replaced. */
 
 const KINDS = [
   ...["write", "store", "ack", "gossip", "pgcl", "vcl", "vdl", "commit-requested", "commit-acked"],
@@ -34,27 +33,26 @@ const TWO: QuorumShape = {
 };
 const HEADERS = new Map([[THREE, THREE_COPIES], [SIX, SIX_COPIES], [TWO, TWO_GROUPS]]);
 
-/** What a recorder writes down of a history that takes these choices: all but what it cannot see. */
-function told(
+/** The trace of a history that takes these choices, without the `unseen` kinds. */
+function traceOfHistory(
   shape: QuorumShape,
   choices: readonly number[],
   { bug, unseen = [] }: {
     readonly bug?: ProtocolBug;
     readonly unseen?: readonly string[];
   } = {},
-): Located[] {
+): string {
   const history = new CrashHistory(shape, bug);
   for (const choice of choices) history.step(choice);
   const kinds = KINDS.filter((kind) => !unseen.includes(kind));
-  const header = [HEADERS.get(shape)!, `lal records=${LAL}`];
+  const header = ["initial lsn=0", HEADERS.get(shape)!, `lal records=${LAL}`];
   const seen = history.events.filter(({ kind }) => kinds.includes(kind));
-  return locate(exampleTrace(kinds.join(), ...header, ...seen.map((event) => print(event))));
+  return traceOf(`${kinds}; profile=aurora`, ...header, ...seen.map((event) => print(event)));
 }
 
 /** The invariants that break first, all on one line. */
-function broken(events: readonly Located[], view = new View()): string[] {
-  const checker = checkLines(events, invariants, view);
-  const { violations } = checker;
+function broken(trace: string, options: MonitorOptions = {}): string[] {
+  const { violations } = monitorAfter(trace, undefined, options);
   return violations.filter(({ line }) => line === violations[0]!.line)
     .map(({ invariant }) => invariant.code);
 }
@@ -66,20 +64,20 @@ const shapes = fc.constantFrom(THREE, TWO);
 /** For each bug, by its number in the catalogue: the invariant that must be the first to break. */
 const CAUGHT: readonly (readonly [number: string, ProtocolBug, code: string, QuorumShape])[] = [
   ["19", "cut at VCL", "R2", THREE],
-  ["20", "cut one CPL too low", "D1", THREE],
-  ["21", "too few responders", "R7", THREE],
-  ["22", "one group is not heard", "R7", TWO],
+  ["20", "cut one CPL too low", "D1a", THREE],
+  ["21", "too few responders", "R7a", THREE],
+  ["22", "one group is not heard", "R7a", TWO],
   ["23", "copies do not check epochs", "R3", SIX],
-  ["25", "read before the fence", "D1", THREE],
+  ["25", "read before the fence", "D1a", THREE],
   ["26", "epoch on too few copies", "R4", SIX],
   ["27", "the same epoch twice", "R4", SIX],
   ["28", "range in memory only", "R9", THREE],
-  ["28", "ranges without versions", "R7", SIX],
+  ["28", "ranges without versions", "R7b", SIX],
   ["29", "gossip takes annulled records", "R1", THREE],
   ["30", "epoch learned without the range", "R1", SIX],
   ["31", "range ends with what was seen", "R5", THREE],
-  ["32", "range given again", "R5", THREE],
-  ["33", "link into the range", "L7", THREE],
+  ["32", "range given again", "L1", THREE],
+  ["33", "link into the range", "L7a", THREE],
   ["34", "no write-back", "D2", THREE],
 ];
 
@@ -90,9 +88,11 @@ describe("a history of crashes and recoveries", () => {
       const counts = { recovery: 0, "commit-acked": 0, open: 0 };
       fc.assert(
         fc.property(steps, (choices) => {
-          const events = told(shape, choices);
-          for (const { event } of events) if (event.kind in counts) counts[event.kind as "open"]++;
-          assertEquals(broken(events), [], events.map(({ event }) => print(event)).join("\n"));
+          const trace = traceOfHistory(shape, choices);
+          for (const [kind] of trace.matchAll(/^\S+/gm)) {
+            if (kind in counts) counts[kind as "open"]++;
+          }
+          assertEquals(broken(trace), [], trace);
         }),
         { seed: 20187, numRuns: examples(200) },
       );
@@ -102,15 +102,15 @@ describe("a history of crashes and recoveries", () => {
     });
   }
 
-  it("breaks none either where a recorder cannot see all of it, or little is kept (property)", () => {
+  it("breaks none either where kinds are left out, or most records are pruned (property)", () => {
     const unseen = [["store"], ["store", "gossip"], ["ack"], ["write"], ["volume-epoch"], ["vdl"], [
       "truncate",
     ]];
     fc.assert(
       fc.property(steps, fc.constantFrom([], ...unseen), shapes, (choices, unseen, shape) => {
-        const events = told(shape, choices, { unseen });
-        assertEquals(broken(events), [], unseen.join());
-        assertEquals(broken(events, new View(undefined, { recent: 0 })), [], unseen.join());
+        const trace = traceOfHistory(shape, choices, { unseen });
+        assertEquals(broken(trace), [], unseen.join());
+        assertEquals(broken(trace, { retain: 1 }), [], unseen.join());
       }),
       { seed: 20188, numRuns: examples(300) },
     );
@@ -119,7 +119,9 @@ describe("a history of crashes and recoveries", () => {
   for (const [number, bug, code, shape] of CAUGHT) {
     it(`with bug ${number}, ${bug}, breaks ${code} first`, () => {
       const histories = fc.sample(steps, { seed: 12, numRuns: 400 });
-      assert(histories.some((choices) => broken(told(shape, choices, { bug })).includes(code)));
+      assert(
+        histories.some((choices) => broken(traceOfHistory(shape, choices, { bug })).includes(code)),
+      );
     });
   }
 });

@@ -1,13 +1,13 @@
 /**
  * Changes of one line of a trace. An invariant that is said to hold there, and that no such change can
- * break, was not put to the test.
+ * break, was checked in vain.
  *
  * @module
  */
 import type { Member, QuorumRule } from "../../model/basics.ts";
 import { allFieldsOf, type Field, type TraceEvent } from "../../traces/events.ts";
-import type { Invariant } from "../invariant.ts";
-import { TraceChecker, type Verdict } from "../trace_checker.ts";
+import { TraceError, TraceValidator } from "../../traces/mod.ts";
+import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -24,9 +24,17 @@ export function unbreakable(
     changed: readonly TraceEvent[],
     some: readonly Invariant[],
   ) => {
-    const checker = new TraceChecker(some);
-    changed.forEach((event, i) => checker.take(event, i + 1));
-    return checker.finish().filter((found) => found.verdict === verdict)
+    const [validator, monitor] = [new TraceValidator("trace"), new Monitor(some)];
+    try {
+      changed.forEach((event, i) => {
+        validator.take({ event, line: i + 1, text: "" });
+        monitor.take({ event, line: i + 1, text: "" });
+      });
+    } catch (error) {
+      if (error instanceof TraceError) return [];
+      throw error;
+    }
+    return monitor.finish().filter((found) => found.verdict === verdict)
       .map(({ invariant }) => invariant);
   };
   let left = having("holds", events, asked);
@@ -36,9 +44,7 @@ export function unbreakable(
   );
   while (left.length > 0 && lines.size > 0) {
     // Lines take turns, first those that an invariant is checked on: they break it soonest.
-    const likely = [...lines].filter(({ kind }) =>
-      left.some(({ on }) => on.some((each) => each === kind))
-    );
+    const likely = [...lines].filter(({ kind }) => left.some(({ checks }) => kind in checks));
     for (const line of likely.length > 0 ? likely : lines) {
       const { done, value: changed } = line.changes.next();
       if (done) lines.delete(line);

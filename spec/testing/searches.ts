@@ -6,33 +6,29 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { explore } from "../../checker/mod.ts";
-import { StateStore } from "../../checker/state_store.ts";
-import { TransitionSystem } from "../../checker/transition_system.ts";
-import { parse, print } from "../../traces/mod.ts";
+import { print } from "../../traces/mod.ts";
 import { recordedCoverage, verifyWithCoverage } from "../coverage.ts";
-import { invariants } from "../invariants.ts";
+import { allInvariants } from "../invariants.ts";
 import { livenessRequirements } from "../liveness_properties.ts";
 import { counterexampleLengths, mutants } from "../mutants.ts";
 import type { Mutant } from "../mutant.ts";
-import { checkableInvariants } from "../properties.ts";
+import { stateFactsOf } from "../observable_system.ts";
 import { refutedClaims } from "../witnesses.ts";
 import { recordedSmallRuns, systemOfScope, withoutZeros } from "../scopes.ts";
-import { TraceChecker } from "../trace_checker.ts";
 import { type Verification, verify, verifyLiveness, verifyPath } from "../verify.ts";
-import { View } from "../view.ts";
 import type { RefutedClaim } from "../witness.ts";
-import { refinementCheck } from "./view_dump.ts";
+import { verdictsOn } from "./verdicts.ts";
 
 /** The scopes that are not explored by hand, those with the fewest steps first. */
 const bySize = recordedSmallRuns.toSorted((one, other) => one.steps - other.steps);
 
 /**
- * For each invariant the smallest scope that puts it to the test, if a search takes at most 50,000
+ * For each invariant the smallest scope that triggers it, if a search takes at most 50,000
  * steps there, and the one counted by hand.
  */
 export const quickScopes: ReadonlySet<string> = new Set([
   "tiny",
-  ...checkableInvariants.flatMap(({ code }) => {
+  ...allInvariants.flatMap(({ code }) => {
     const smallest = bySize.find(({ checks }) => checks[code]);
     return smallest !== undefined && smallest.steps <= 50_000 ? [smallest.scope] : [];
   }),
@@ -40,7 +36,7 @@ export const quickScopes: ReadonlySet<string> = new Set([
 
 /** For each invariant the mutant that breaks it in the fewest steps, if those are at most twelve. */
 export const quickMutants: ReadonlySet<Mutant> = new Set(
-  checkableInvariants.flatMap(({ code }) =>
+  allInvariants.flatMap(({ code }) =>
     mutants.filter(({ caughtBy }) => caughtBy === code)
       .sort((one, other) => lengthOf(one) - lengthOf(other))
       .slice(0, 1)
@@ -65,14 +61,6 @@ export function smallestOf(scopes: readonly string[]): string {
 function lengthOf({ name }: Mutant): number {
   return counterexampleLengths[name] ?? Infinity;
 }
-
-/** The scopes with at most so many steps. */
-export function scopesUpTo(steps: number): string[] {
-  return bySize.filter((run) => run.steps <= steps).map(({ scope }) => scope);
-}
-
-/** The scopes in which every run of the tests compares each step with its events. */
-export const quicklyRefined: readonly string[] = scopesUpTo(1_500);
 
 /** What to do where counts differ from the ledger for a good reason, such as a new invariant. */
 export const RECORD_COUNTS =
@@ -100,17 +88,15 @@ export function assertScopeHolds(scope: string): Verification {
  * trace of the counterexample, too, and in the last step where XState alone plays it again.
  */
 export function assertMutantIsCaught(mutant: Mutant): void {
-  const asked = invariants.filter(({ code }) => code === mutant.caughtBy);
+  const asked = allInvariants.filter(({ code }) => code === mutant.caughtBy);
   const run = verify(mutant.scope, { mutant, invariants: asked });
   const { exploration: { violation }, counterexample } = run;
   assert(violation !== undefined && counterexample !== undefined, "not caught");
   assertEquals(violation.property, mutant.caughtBy);
   assertEquals(violation.path.length, lengthOf(mutant));
 
-  const checker = new TraceChecker(asked);
   const text = counterexample.map((event) => `${print(event)}\n`).join("");
-  parse(text).forEach((event, at) => checker.take(event, at + 1));
-  assertEquals(checker.finish().map(({ verdict }) => verdict), ["violated"]);
+  assertEquals(verdictsOn(text, asked).map(({ verdict }) => verdict), ["violated"]);
 
   const { steps } = verifyPath(systemOfScope(mutant.scope, mutant), violation.path, asked);
   const broken = steps.flatMap(({ broken }, at) =>
@@ -120,42 +106,18 @@ export function assertMutantIsCaught(mutant: Mutant): void {
   assertEquals(broken, [{ why: violation.why, at: last }]);
 }
 
-/**
- * Searches a whole scope: the events of each step, applied to the view before it, give the view of
- * the state after it.
- */
-export function assertEventsTellEachStep(scope: string): void {
-  const system = systemOfScope(scope);
-  const assertRefines = refinementCheck(system);
-  // A plain search: this check reads the whole state, so `explore` would memoize it in vain.
-  const model = new TransitionSystem(system);
-  const states = new StateStore(model);
-  let steps = 0;
-  for (let at = 0; at < states.size; at++) {
-    const vector = new Int32Array(model.width);
-    states.read(at, vector);
-    const before = model.globalState(vector);
-    for (const { move, after } of model.successors(vector)) {
-      assertRefines({ move: model.move(move), before, after: model.globalState(after) });
-      states.add(after);
-      steps++;
-    }
-  }
-  const recorded = recordedSmallRuns.find((entry) => entry.scope === scope)!;
-  assertEquals([states.size, steps], [recorded.states, recorded.steps], RECORD_COUNTS);
-}
-
 /** Searches the scope of a claim: a state refutes it after as many steps as its path has. */
 export function assertRefutedByNoShorterPath(
   { id, scope, holds, summary, path }: RefutedClaim,
 ): void {
   const system = systemOfScope(scope);
+  const factsIn = stateFactsOf(system);
   const { violation } = explore(system, {
     properties: {
       always: [id],
       sometimes: [],
       onTransition({ after }) {
-        if (holds(new View(system.viewSource(after)))) return { checks: [1], witnessed: [] };
+        if (holds(factsIn(after)) === true) return { checks: [1], witnessed: [] };
         return {
           checks: [0],
           witnessed: [],
@@ -168,7 +130,7 @@ export function assertRefutedByNoShorterPath(
   assertEquals(violation?.path.length, path.length);
 }
 
-/** Judges the requirements of liveness that are made for a scope over all its fair behaviours. */
+/** Checks the requirements of liveness that are made for a scope over all its fair behaviours. */
 export function assertHappensEventually(scope: string): void {
   const requirements = livenessRequirements.filter(({ scopes }) => scopes.includes(scope));
   for (const { requirement, liveness } of verifyLiveness(scope, { requirements }).findings) {

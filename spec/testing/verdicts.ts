@@ -1,78 +1,51 @@
 /**
- * Short traces for tests: the view after them, and what invariants say of them.
+ * Verdicts on short traces, for tests.
  *
  * @module
  */
-import { assert } from "@std/assert";
-import { locate, type Located } from "../../traces/mod.ts";
-import { applyEvent } from "../apply.ts";
-import { exampleTrace } from "../example_traces.ts";
+import { locate, TraceValidator } from "../../traces/mod.ts";
 import { invariants } from "../invariants.ts";
-import { TraceChecker, type Verdict as TraceVerdict } from "../trace_checker.ts";
-import { View } from "../view.ts";
+import { type Invariant, Monitor, type MonitorOptions, type Verdict } from "../monitor/mod.ts";
 
-/** A view after the events of a trace. */
-export function viewAfter(trace: string, view: View = new View()): View {
-  for (const { event } of locate(trace)) applyEvent(view, event);
-  return view;
+/** A trace with one clock that declares these kinds. Options for the `trace` line follow a `;`. */
+export function traceOf(kinds: string, ...lines: readonly string[]): string {
+  const [declared, options = ""] = kinds.split(";");
+  const clock = options.includes("clock=") ? "" : " clock=order";
+  return [`trace version=2${clock}${options}`, `declares kinds=${declared}`, ...lines, ""].join(
+    "\n",
+  );
 }
 
-/** Checks invariants on the text of a trace. */
-export function checkText(trace: string, asked = invariants, view?: View): TraceChecker {
-  return checkLines(locate(trace), asked, view);
+/** A monitor that has taken a whole trace. Throws a `TraceError` for input that is rejected. */
+export function monitorAfter(
+  trace: string,
+  asked: readonly Invariant[] = invariants,
+  options: MonitorOptions = {},
+): Monitor {
+  const [validator, monitor] = [new TraceValidator("trace"), new Monitor(asked, options)];
+  for (const line of locate(trace)) {
+    validator.take(line);
+    monitor.take(line);
+  }
+  validator.finish();
+  return monitor;
 }
 
-/** Checks invariants on lines that are parsed already. */
-export function checkLines(
-  lines: readonly Located[],
-  asked = invariants,
-  view?: View,
-): TraceChecker {
-  const checker = new TraceChecker(asked, view);
-  for (const { event, line } of lines) checker.take(event, line);
-  return checker;
+/** The verdicts on a trace. */
+export function verdictsOn(...args: Parameters<typeof monitorAfter>): Verdict[] {
+  return monitorAfter(...args).finish();
 }
 
-/** What an invariant says of a trace that can show these kinds. */
-export function verdictOn(code: string, kinds: string, ...lines: readonly string[]): TraceVerdict {
+/** The verdict on one invariant, by its code. */
+export function verdictOn(code: string, trace: string): Verdict["verdict"] {
   const asked = invariants.filter((invariant) => invariant.code === code);
-  return checkText(exampleTrace(kinds, ...lines), asked).finish()[0]!;
+  if (asked.length === 0) throw new Error(`no invariant has the code ${code}`);
+  return verdictsOn(trace, asked)[0]!.verdict;
 }
 
-/** The same in a few words: `holds 3`, `unjudged` or why it is violated. */
-export function verdictText(code: string, kinds: string, ...lines: readonly string[]): string {
-  const { verdict, checks, found } = verdictOn(code, kinds, ...lines);
-  if (found !== undefined) return found.violation.why;
-  return verdict === "holds" ? `holds ${checks}` : verdict;
-}
-
-/** `holds`, `holds 3`, `unjudged`, or a part of the explanation of a violation. */
-export type Verdict = string | RegExp;
-
-/** Asserts what an invariant says of a trace that can show these kinds. */
-export function assertVerdict(
-  expected: Verdict,
-  code: string,
-  kinds: string,
-  ...lines: readonly string[]
-): void {
-  const { found } = verdictOn(code, kinds, ...lines);
-  const actual = verdictText(code, kinds, ...lines);
-  const isRight = typeof expected !== "string"
-    ? expected.test(actual)
-    : found === undefined
-    ? actual === expected || expected === "holds" && actual.startsWith("holds")
-    : actual.includes(expected);
-  assert(isRight, `${code}: ${actual}\nexpected: ${expected}\n${lines.join("\n")}`);
-}
-
-/** The same for several traces that begin with the same lines. */
-export function expectVerdict(code: string, kinds: string, ...header: readonly string[]) {
-  return (expected: Verdict, ...lines: readonly string[]): void =>
-    assertVerdict(expected, code, kinds, ...header, ...lines);
-}
-
-/** Lines of one kind for several copies: `store seg=a1 lsn=1` and so on. */
-export function forEachSegment(kind: string, copies: string, rest: string): string[] {
-  return copies.split(" ").map((seg) => `${kind} seg=${seg} ${rest}`);
+/** The codes of the invariants that are violated or unknown, such as `["C2 violated"]`. */
+export function alarmsOn(trace: string): string[] {
+  return verdictsOn(trace).flatMap(({ invariant, verdict }) =>
+    verdict === "violated" || verdict === "unknown" ? [`${invariant.code} ${verdict}`] : []
+  );
 }

@@ -462,6 +462,7 @@ class Replica extends Process {
 }
 
 class Volume extends Run {
+  override profile = "aurora";
   readonly #counts = new Map<string, number>();
   readonly zones = this.dice.pick(["ABC", "ABC", "AABBCC"]).split("");
   readonly writeQuorum = this.zones.length === 3 ? 2 : 4;
@@ -489,7 +490,7 @@ class Volume extends Run {
     if (fault === "stale-page") this.needed.add("read");
     if (fault === "high-read-point") this.needed.add("pgmrpl").add("read-view");
     this.groups = dice.pick([["g0"], ["g0", "g1"]]).map((name) => new Group(this, name));
-    this.header.push(...this.groups.map(({ line }) => line));
+    this.header.push(...this.groups.map(({ line }) => line), "initial lsn=0");
     if (dice.chance(0.5)) this.header.push(`lal records=${LAL}`);
     this.writers = [new Writer(this, 1)];
     this.client = new Process(this, this.newName("c"));
@@ -527,7 +528,7 @@ class Volume extends Run {
       this.hasEnded = this.dice.chance(0.6);
     }
     const lost = this.acked.find((commit) => !this.writer.log.includes(commit));
-    if (lost) this.broken.set("D1", `${lost.txn} at ${lost.lsn} is lost`);
+    if (lost) this.broken.set("D1a", `${lost.txn} at ${lost.lsn} is lost`);
     return this;
   }
 
@@ -563,6 +564,7 @@ class Volume extends Run {
     if (!this.has("zombies")) old.crash();
     const writer = new Writer(this, old.epoch + 1);
     this.writers.push(writer);
+    writer.say("start op=recovery");
     writer.say(`volume-epoch vepoch=${writer.epoch} instance=${writer}`);
     writer.recover(old.log, responders, fault === "no-fence" ? [] : quorums.flat());
     writer.say(`open instance=${writer} role=writer vepoch=${writer.epoch}`);

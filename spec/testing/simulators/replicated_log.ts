@@ -52,7 +52,7 @@ class Leader extends Process {
   }
 }
 
-/** The protocol; what the three stores do otherwise stands in their classes below. */
+/** The common protocol. The subclasses below override what differs between the three stores. */
 abstract class ReplicatedLog extends Run {
   override hasTerms = true;
   protected servers: Server[] = [];
@@ -81,7 +81,11 @@ abstract class ReplicatedLog extends Run {
   /** Lets so many random things happen. */
   play(steps: number): this {
     this.members.forEach((member) => this.#everMembers.add(member));
-    this.header.push(this.#groupLine());
+    this.header.push(this.#groupLine(), `initial lsn=${this.origin}`);
+    if (this.origin > 0) {
+      this.header.push(...this.members.map((member) => `initial lsn=${this.origin} seg=${member}`));
+      if (this.has("lost-disks")) this.needed.add("baseline");
+    }
     this.#leaders.push(new Leader(this, 1, this.members, this.firstHost));
     this.leader.say(`open instance=${this.leader} role=writer vepoch=1`);
     for (const member of this.members) member.follows = this.leader;
@@ -122,7 +126,7 @@ abstract class ReplicatedLog extends Run {
     this.#catchUp(); // For those that got a snapshot first.
     for (const old of this.#leaders.slice(0, -1)) this.#depose(old);
     const lost = this.#acked.find((entry) => !this.leader.log.includes(entry));
-    if (lost) this.broken.set("D1", `${lost.txn} at ${lost.lsn} is lost`);
+    if (lost) this.broken.set("D1a", `${lost.txn} at ${lost.lsn} is lost`);
     const kept = this.#failed.find((entry) => this.leader.log.includes(entry));
     if (kept) this.broken.set("C6", `${kept.txn} has failed, and is in the log`);
     this.hasEnded = this.dice.chance(0.5);
@@ -137,6 +141,11 @@ abstract class ReplicatedLog extends Run {
     return log[length - 1]?.lsn ?? `${this.origin}`;
   }
 
+  /** The field that names the term of the entry at `length`; empty where LSNs need no terms. */
+  #termAt(log: readonly Entry[], length = log.length, field = "term"): string {
+    return this.hasTerms && length > 0 ? ` ${field}=${log[length - 1]!.epoch}` : "";
+  }
+
   // Replication.
 
   #write(leader: Leader, isCommit: boolean): void {
@@ -148,10 +157,11 @@ abstract class ReplicatedLog extends Run {
     const entry = { index: log.length + 1, position, lsn, epoch, txn, holders: new Set<Server>() };
     if (txn) leader.client.say(`commit-requested txn=${txn}`);
     const marks = txn ? `txn=${txn} cpl commit` : "cpl";
-    leader.say(`write lsn=${lsn} pg=g prev=${this.#lsnAt(log)} ${marks} vepoch=${epoch}`);
+    const pterm = log.length === leader.inherited ? this.#termAt(log, log.length, "pterm") : "";
+    leader.say(`write lsn=${lsn} pg=g prev=${this.#lsnAt(log)} ${marks} vepoch=${epoch}${pterm}`);
     log.push(entry);
     if (txn && this.has("async-commits") && this.dice.chance(0.3)) {
-      leader.say(`commit-acked txn=${txn} scn=${lsn} async`);
+      leader.say(`commit-acked txn=${txn} scn=${lsn} async${this.#termAt(log)}`);
     } else if (txn) leader.waiting.push(entry);
   }
 
@@ -167,11 +177,14 @@ abstract class ReplicatedLog extends Run {
     for (const entry of leader.log.slice(log.length, isSnapshot ? committed : log.length + most)) {
       log.push(entry);
       entry.holders.add(server);
-      if (!isSnapshot) server.say(`store seg=${server} lsn=${entry.lsn} vepoch=${epoch}`);
+      if (isSnapshot) continue;
+      server.say(`store seg=${server} lsn=${entry.lsn} vepoch=${epoch}${this.#termAt(log)}`);
     }
-    const end = this.#lsnAt(log);
-    if (isSnapshot) server.say(`baseline seg=${server} from=${leader} upto=${end} vepoch=${epoch}`);
-    server.say(`scl seg=${server} lsn=${end}`);
+    const [end, term] = [this.#lsnAt(log), this.#termAt(log)];
+    if (isSnapshot) {
+      server.say(`baseline seg=${server} from=${leader} upto=${end} vepoch=${epoch}${term}`);
+    }
+    server.say(`scl seg=${server} lsn=${end}${term}`);
     leader.acks.push({ server, length: log.length });
     if (leader === this.leader && log.length === leader.log.length) server.isRefilling = false;
   }
@@ -179,8 +192,8 @@ abstract class ReplicatedLog extends Run {
   #hearAcks(leader: Leader, most: number): void {
     if (!leader.isUp) return;
     for (const { server, length } of leader.acks.splice(0, most)) {
-      const lsn = this.#lsnAt(leader.log, length);
-      leader.say(`ack seg=${server} lsn=${lsn} scl=${lsn} vepoch=${leader.epoch}`);
+      const [lsn, term] = [this.#lsnAt(leader.log, length), this.#termAt(leader.log, length)];
+      leader.say(`ack seg=${server} lsn=${lsn} scl=${lsn} vepoch=${leader.epoch}${term}`);
       leader.matched.set(server, length);
       this.#commit(leader);
     }
@@ -191,9 +204,9 @@ abstract class ReplicatedLog extends Run {
     const upto = this.commitPoint(members.map((it) => matched.get(it) ?? 0).sort((a, b) => b - a));
     if (upto <= leader.committed || upto <= leader.inherited && !this.commitsOldEntries) return;
     leader.committed = upto;
-    leader.say(`vdl lsn=${this.#lsnAt(leader.log, upto)}`);
+    leader.say(`vdl lsn=${this.#lsnAt(leader.log, upto)}${this.#termAt(leader.log, upto)}`);
     for (const entry of waiting.splice(0, waiting.filter(({ index }) => index <= upto).length)) {
-      leader.say(`commit-acked txn=${entry.txn} scn=${entry.lsn}`);
+      leader.say(`commit-acked txn=${entry.txn} scn=${entry.lsn}${this.#termAt(leader.log)}`);
       this.#acked.push(entry);
       if (!this.has("changes") && entry.holders.size < this.writeQuorum(members)) {
         this.broken.set("C2", `${entry.txn} is acknowledged before a write quorum has it`);
@@ -223,12 +236,13 @@ abstract class ReplicatedLog extends Run {
     }
     const leader = new Leader(this, this.leader.epoch + 1, this.members, winner);
     const fenced = this.fault === "no-fence" ? [winner] : voters;
+    leader.say("start op=recovery");
     for (const voter of fenced) this.#fence(voter, leader.epoch);
-    const top = Math.max(...this.#leaders.map(({ log }) => log.at(-1)?.position ?? this.origin));
     const end = this.#lsnAt(leader.log);
-    const points = `vcl=${end} vdl=${end} from=${end} to=${this.annulsUpTo(leader, top)}`;
+    const points = `vcl=${end} vdl=${end} from=${end}`;
     this.#leaders.push(leader);
-    leader.say(`recovery vepoch=${leader.epoch} responders=${voters} ${points}`);
+    const term = this.#termAt(leader.log);
+    leader.say(`recovery vepoch=${leader.epoch} responders=${voters} ${points}${term}`);
     if (this.optional.has("promote")) leader.say(`promote instance=${leader}`);
     leader.say(`open instance=${leader} role=writer vepoch=${leader.epoch}`);
     this.#follow(winner, leader);
@@ -276,7 +290,7 @@ abstract class ReplicatedLog extends Run {
   #truncate(server: Server, length: number): void {
     if (length >= server.log.length) return;
     const range = `from=${this.#lsnAt(server.log, length)} to=${this.#lsnAt(server.log)}`;
-    server.say(`truncate seg=${server} vepoch=${server.epoch} ${range}`);
+    server.say(`truncate seg=${server} vepoch=${server.epoch} ${range}${this.#termAt(server.log)}`);
     server.log.length = length;
     server.highWatermark = Math.min(server.highWatermark, length);
   }
@@ -312,6 +326,9 @@ abstract class ReplicatedLog extends Run {
       leader.acks = leader.acks.filter((ack) => ack.server !== server);
     }
     server.restart();
+    if (this.origin === 0) return;
+    const peer = this.members.find((member) => member !== server);
+    server.say(`baseline seg=${server} from=${peer} upto=${this.origin}`);
   }
 
   /** Lets a server join or leave. */
@@ -383,11 +400,6 @@ abstract class ReplicatedLog extends Run {
     return `${position}`;
   }
 
-  /** The end of what an election annuls; `top` is the highest position that was ever written. */
-  protected annulsUpTo(_leader: Leader, top: number): string {
-    return `${top}`;
-  }
-
   /** The members to change to when these are asked for; undefined if that is not safe now. */
   protected nextMembers(_wanted: Server[]): Server[] | undefined {
     return undefined;
@@ -429,10 +441,6 @@ export class ZooKeeperLog extends ReplicatedLog {
 
   protected override lsnOf({ epoch, log, inherited }: Leader): string {
     return `${epoch.toString(16)}/${(log.length - inherited + 1).toString(16)}`;
-  }
-
-  protected override annulsUpTo({ epoch }: Leader): string {
-    return `${epoch.toString(16)}/0`;
   }
 
   protected override nextMembers(wanted: Server[]): Server[] | undefined {

@@ -46,6 +46,8 @@ export type Trait =
 export class Run {
   /** Does a new leader reuse LSNs, and does the trace say so? */
   hasTerms = false;
+  /** The `profile` field of the trace header. */
+  profile: string | undefined;
   /** Has all come to rest, so that the trace may close with `end`? */
   hasEnded = false;
   readonly header: string[] = [];
@@ -71,7 +73,7 @@ export class Run {
     for (const kind of kinds) this.optional.add(kind);
   }
 
-  /** Gives the run a trait by chance. A run that has it cannot be judged without `kind`. */
+  /** Gives the run a trait by chance. Every recorder of a run with the trait records `kind`. */
   protected mayHave(trait: Trait, probability: number, kind?: string): void {
     if (!this.dice.chance(probability)) return;
     this.traits.add(trait);
@@ -82,6 +84,7 @@ export class Run {
 /** Runs of one volume each as one run. Nodes that serve one volume only fail without naming it. */
 export function sideBySide(runs: readonly Run[], areApart: boolean): Run {
   const all = new Run(runs[0]!.dice);
+  all.profile = runs[0]!.profile;
   const queues = runs.map(({ header, events, traits, needed, optional, broken }, i) => {
     const named = (line: string) =>
       areApart && line.includes(" node=") ? line : `${line} volume=v${i}`;
@@ -131,8 +134,8 @@ export interface Recorder {
   readonly kinds: readonly string[];
   /** Does each line say `by` whom it is? */
   readonly names: boolean;
-  /** Does a `write` say in which volume epoch it is? */
-  readonly tellsTerms: boolean;
+  /** Does a line name its term even where the monitor can derive it? */
+  readonly repeatsTerms: boolean;
   readonly clock: Clock;
   /** Chooses how far each wall clock is ahead. */
   readonly seed: number;
@@ -151,27 +154,38 @@ export function randomRecorder(run: Run, dice: Dice, clock: Clock): Recorder {
   if (!showsHolders([...kinds])) kinds.add(dice.pick(["scl", "ack"]));
   // Only names tell two clocks apart, or two writers that are there at once.
   const names = dice.chance(0.8) || clock === "wall" || run.has("zombies");
-  return { kinds: [...kinds], names, clock, seed: dice.next(), tellsTerms: dice.chance(0.3) };
+  const [seed, repeatsTerms] = [dice.next(), dice.chance(0.3)];
+  if (dice.chance(0.5)) kinds.add("start");
+  return { kinds: [...kinds], names, clock, seed, repeatsTerms };
+}
+
+/** Drops the fields that name a term where the trace format does not require them. */
+function withoutRedundantTerms(line: string, run: Run, kinds: ReadonlySet<string>): string {
+  if (!run.hasTerms) return line.replace(/^(write .*) vepoch=\d+/, "$1");
+  // A request's `vepoch` names its leader's log, provided that the elections are recorded.
+  if (!kinds.has("recovery")) return line;
+  return line.replace(/^((?:store|ack|baseline) .*) term=\d+/, "$1");
 }
 
 /** In microseconds: a wall clock is ahead by less than three events. */
 const [TICK, CLOCK_ERROR] = [100, 300];
 
 /** The trace that a recorder writes of a run. */
-export function traceOf(run: Run, { kinds, names, tellsTerms, clock, seed }: Recorder): string {
+export function traceOf(run: Run, { kinds, names, repeatsTerms, clock, seed }: Recorder): string {
   const [dice, skews] = [new Dice(seed), new Map<string, number>()];
   const seen = new Set(["group", ...kinds.join().split(",")]);
   const isWall = clock === "wall";
   const lines = run.events.flatMap(({ by, line }, i) => {
     if (!skews.has(by)) skews.set(by, isWall ? dice.below(CLOCK_ERROR) : 0);
     const time = (i + 1) * TICK + skews.get(by)!;
-    const told = tellsTerms ? line : line.replace(/^(write .*) vepoch=\d+/, "$1");
-    const text = `${told}${names ? ` by=${by}` : ""}${isWall ? ` t=${time}` : ""}`;
+    const fields = repeatsTerms ? line : withoutRedundantTerms(line, run, seen);
+    const text = `${fields}${names ? ` by=${by}` : ""}${isWall ? ` t=${time}` : ""}`;
     return seen.has(line.split(" ", 1)[0]!) ? [{ time, text }] : [];
   });
   const error = isWall ? ` error=${CLOCK_ERROR}` : "";
+  const profile = run.profile === undefined ? "" : ` profile=${run.profile}`;
   return [
-    `trace version=1 clock=${clock}${error}${run.hasTerms ? " terms" : ""}`,
+    `trace version=2 clock=${clock}${error}${run.hasTerms ? " terms" : ""}${profile}`,
     `declares kinds=${kinds}`,
     ...run.header,
     ...lines.sort((one, other) => one.time - other.time).map(({ text }) => text),

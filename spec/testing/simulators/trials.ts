@@ -1,11 +1,11 @@
 /**
- * The judge on trial: its verdicts on simulated runs, beside what really happened in them.
+ * The monitor's verdicts on simulated runs, compared with what really happened in them.
  *
  * @module
  */
-import { GROUPS_UNSEEN, GUESSED_TERM, MATCHED_BY_ORDER } from "../../assumptions.ts";
-import type { Verdict } from "../../trace_checker.ts";
-import { verdictsOn } from "../clock_verdicts.ts";
+import { TraceError } from "../../../traces/mod.ts";
+import type { Verdict } from "../../monitor/mod.ts";
+import { verdictsOn } from "../verdicts.ts";
 import { auroraRun } from "./aurora_store.ts";
 import { AURORA_FAULTS, type AuroraFault, type LogFault } from "./faults.ts";
 import { KafkaLog, PostgresLog, ZooKeeperLog } from "./replicated_log.ts";
@@ -59,7 +59,7 @@ export class Trial {
   readonly steps: number;
   readonly run: Run;
   readonly recorder: Recorder;
-  #verdicts: readonly Verdict[] | undefined;
+  #outcome: readonly Verdict[] | TraceError | undefined;
 
   constructor(readonly plan: Plan) {
     const dice = new Dice(plan.seed);
@@ -73,29 +73,41 @@ export class Trial {
     return traceOf(this.run, this.recorder);
   }
 
+  /** The verdicts, or the error with which the monitor rejects the trace. */
+  get outcome(): readonly Verdict[] | TraceError {
+    try {
+      return this.#outcome ??= verdictsOn(this.trace);
+    } catch (error) {
+      if (error instanceof TraceError) return this.#outcome = error;
+      throw error;
+    }
+  }
+
+  /** Empty if the trace is rejected. */
   get verdicts(): readonly Verdict[] {
-    return this.#verdicts ??= verdictsOn(this.trace);
+    return this.outcome instanceof TraceError ? [] : this.outcome;
   }
 
-  verdictOn(code: string): Verdict["verdict"] {
-    return this.#find(code).verdict;
+  /** The verdicts on the invariant with this code, or on its parts: `D1` selects `D1a` and `D1b`. */
+  verdictsOn(code: string): Verdict["verdict"][] {
+    return this.verdicts
+      .filter(({ invariant }) =>
+        [invariant.code, invariant.code.replace(/[a-z]$/, "")].includes(code)
+      )
+      .map(({ verdict }) => verdict);
   }
 
-  #find(code: string): Verdict {
-    return this.verdicts.find(({ invariant }) => invariant.code === code)!;
+  /** Is an invariant violated that the planted fault broke? */
+  get isCaught(): boolean {
+    return [...this.run.broken.keys()].some((code) => this.verdictsOn(code).includes("violated"));
   }
 
-  /** Is it said to hold, without a word of what the trace leaves open about that? */
-  #holdsOutright(code: string): boolean {
-    const { verdict, leansOn = [] } = this.#find(code);
-    return verdict === "holds" &&
-      ![MATCHED_BY_ORDER, GUESSED_TERM, GROUPS_UNSEEN].some((it) => leansOn.includes(it));
-  }
-
-  /** Where the judge is wrong. A planted fault may break more than the ground truth names. */
+  /** Where the monitor is wrong. A planted fault may break more than the ground truth names. */
   get falseVerdicts(): string[] {
     if (this.plan.fault !== undefined) {
-      return [...this.run.broken].filter(([code]) => this.#holdsOutright(code))
+      const holds = (code: string) =>
+        new Set(this.verdictsOn(code)).size === 1 && this.verdictsOn(code)[0] === "holds";
+      return [...this.run.broken].filter(([code]) => holds(code))
         .map(([code, how]) => `${code} holds, but ${how}`);
     }
     return this.verdicts.flatMap(({ invariant, found }) =>
@@ -104,17 +116,17 @@ export class Trial {
   }
 
   /**
-   * A trial with fewer steps and fewer kinds of events that is misjudged, too. Single lines cannot
+   * A trial with fewer steps and fewer kinds of events that gets a wrong verdict, too. Single lines cannot
    * be left out: the ground truth would no longer be that of the trace.
    */
-  shortened(isMisjudged = (trial: Trial) => trial.falseVerdicts.length > 0): Trial {
+  shortened(isWrong = (trial: Trial) => trial.falseVerdicts.length > 0): Trial {
     let best = new Trial({ ...this.plan, steps: 0 });
-    while (!isMisjudged(best)) best = new Trial({ ...this.plan, steps: best.steps + 1 });
+    while (!isWrong(best)) best = new Trial({ ...this.plan, steps: best.steps + 1 });
     for (const kind of this.run.optional.difference(this.run.needed)) {
       const kinds = best.recorder.kinds.filter((other) => other !== kind);
       if (kinds.length === best.recorder.kinds.length || !showsHolders(kinds)) continue;
       const shorter = new Trial({ ...best.plan, recorder: { ...best.recorder, kinds } });
-      if (isMisjudged(shorter)) best = shorter;
+      if (isWrong(shorter)) best = shorter;
     }
     return best;
   }
