@@ -39,13 +39,13 @@ function causeIn(stderr: string): string | undefined {
   return (json.exec(stderr) ?? text.exec(stderr))?.slice(1).filter(Boolean).join(": ");
 }
 
-/** What the recorder reads of etcd's answers. Keys are in Base64. */
+/** What the recorder reads of etcd's answers. Keys and values are in Base64. */
 interface Answer {
   readonly header: { readonly member_id: string };
   readonly message?: string;
   readonly leader?: string;
   readonly members?: readonly { readonly ID: string; readonly peerURLs: readonly string[] }[];
-  readonly kvs?: readonly { readonly key: string }[];
+  readonly kvs?: readonly { readonly key: string; readonly value?: string }[];
 }
 
 /** What a cluster needs. */
@@ -104,11 +104,11 @@ export class Cluster implements AsyncDisposable {
     });
   }
 
-  /** All keys, by a linearizable read. */
-  async keys(): Promise<Set<string>> {
-    const all = { key: btoa("\0"), range_end: btoa("\0"), keys_only: true };
+  /** All keys with their values, by a linearizable read. */
+  async values(): Promise<Map<string, string>> {
+    const all = { key: btoa("\0"), range_end: btoa("\0") };
     const { kvs = [] } = await this.#retry("a read", (via) => this.call(via, "kv/range", all));
-    return new Set(kvs.map(({ key }) => atob(key)));
+    return new Map(kvs.map(({ key, value = "" }) => [atob(key), atob(value)]));
   }
 
   /** Ends a member with SIGKILL. */
@@ -152,7 +152,7 @@ export class Cluster implements AsyncDisposable {
     this.#setMembers(this.#members.filter((member) => member !== node));
   }
 
-  /** Adds an empty member. etcd refuses that until the others have been connected for 5 s. */
+  /** Adds an empty member. etcd rejects that until the others have been connected for 5 s. */
   async add(): Promise<void> {
     const member = this.#newMember();
     const peerURLs = [this.#url(member, PEER_PORT)];

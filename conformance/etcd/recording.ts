@@ -55,8 +55,10 @@ export async function record(options: EtcdOptions = {}): Promise<TraceEvent[]> {
     }
     await clients[Symbol.asyncDispose]();
     await awaitCaughtUp(run);
-    const keys = await cluster.keys();
-    for (const key of clients.acked) observer.noteRead(key, keys.has(key));
+    const values = await cluster.values();
+    for (const page of clients.acked) {
+      observer.note({ kind: "read", page, value: values.get(page) ?? "" });
+    }
     return [...header, ...observer.events];
   } catch (error) {
     return await timeouts.explain(error);
@@ -65,14 +67,14 @@ export async function record(options: EtcdOptions = {}): Promise<TraceEvent[]> {
 
 function traceHeader(version: string, seed: number): TraceEvent[] {
   const kinds = [
-    ...["group", "write", "store", "truncate", "recovery", "read"],
+    ...["write", "store", "truncate", "recovery", "read"],
     ...["commit-requested", "commit-acked", "commit-unknown"],
     ...["crash", "restart", "freeze", "thaw", "disk-loss", "x-phase"],
   ];
   const settings = {
     ...FLAGS,
-    "recorder.lsn": "term/index of a Raft entry, in hexadecimal; index FFFFFFFF: in no WAL",
-    "recorder.store": "the entry was read from the member's WAL file; fsync is not seen",
+    "recorder.lsn": "the index of a Raft entry",
+    "recorder.store": "the entry was read from the member's WAL file; fsync is not observed",
     "recorder.order": "all WAL files are read just before each line of a client or a fault",
     "recorder.seed": `${seed}`,
   };
@@ -80,6 +82,7 @@ function traceHeader(version: string, seed: number): TraceEvent[] {
     { kind: "trace", version: VERSION, clock: "order", system: `etcd ${version}`, terms: true },
     { kind: "declares", kinds },
     ...Object.entries(settings).map(([name, value]) => ({ kind: "setting" as const, name, value })),
+    { kind: "initial", lsn: 0n },
   ];
 }
 
@@ -233,9 +236,10 @@ class Clients implements AsyncDisposable {
   async #put(by: string, member: string): Promise<void> {
     const { cluster, observer } = this.#context;
     const txn = `k${++this.#requests}`;
+    const put = { key: btoa(txn), value: btoa(`${by}-${this.#requests}`) };
     observer.note({ kind: "commit-requested", txn, by });
     this.waiting++;
-    const error = await cluster.call(member, "kv/put", { key: btoa(txn) }, TIMEOUT_SECONDS)
+    const error = await cluster.call(member, "kv/put", put, TIMEOUT_SECONDS)
       .then(() => undefined, (error: Error) => error);
     this.waiting--;
     if (error === undefined) {

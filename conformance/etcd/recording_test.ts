@@ -12,19 +12,28 @@ for (const [name, size] of [["three_members", 3], ["five_members", 5]] as const)
     await checkEtcdRecording(t, events, size);
 
     await t.step("an entry that an old leader drops must not have been acknowledged", async () => {
-      const { to: scn } = eventsOf(events, "truncate").at(-1)!;
-      const txn = eventsOf(events, "write").find(({ lsn }) => lsn === scn)!.txn!;
+      const { to: scn, term } = eventsOf(events, "truncate").at(-1)!;
+      const txn = eventsOf(events, "write").find((each) => each.lsn === scn && each.term === term)!
+        .txn!;
       const unknown = eventsOf(events, "commit-unknown").find((each) => each.txn === txn)!;
-      const planted = events.with(events.indexOf(unknown), { kind: "commit-acked", txn, scn });
-      assert(await firstViolation(planted, "D1"));
+      const planted = events.with(events.indexOf(unknown), {
+        kind: "commit-acked",
+        txn,
+        scn,
+        term: term!,
+      });
+      assert(await firstViolation(planted, "D1a"));
     });
   });
 }
 
 Deno.test("a new cluster forced on a member that lags is blamed for the keys that are gone", async () => {
   const events = shipped("forced_new_cluster");
-  assertEquals(await firstViolation(events, "D1"), eventsOf(events, "group")[1]);
-  assertEquals(eventsOf(events, "read").filter(({ lsn }) => lsn === 0n).length, 7);
+  assertEquals(await firstViolation(events, "D1c"), eventsOf(events, "group")[1]);
+  assertEquals(await firstViolation(events, "D1a"), eventsOf(events, "recovery")[1]);
+  const missing = eventsOf(events, "read").filter(({ value }) => value === "");
+  assertEquals(missing.length, 10);
+  assertEquals(await firstViolation(events, "P1c"), missing[0]);
 });
 
 Deno.test("record:etcd says what it expects", async () => {

@@ -13,8 +13,14 @@ export interface Entry {
   readonly type: "entry";
   readonly term: number;
   readonly index: number;
-  /** The key that it puts; none where etcd wrote it for itself. */
-  readonly key: string | undefined;
+  /** The request of a client; none in the entries that etcd writes for itself. */
+  readonly put: Put | undefined;
+}
+
+/** A request to set a key to a value. */
+export interface Put {
+  readonly key: string;
+  readonly value: string;
 }
 
 /** A WAL record: the ID of the member, a vote, or an entry. */
@@ -71,8 +77,8 @@ function recordsOf(type: bigint | undefined, { numbers, parts }: Message): WalRe
     }
     case ENTRY: {
       const [, changesMembers, term, index] = numbers;
-      const key = changesMembers ? undefined : keyOf(decode(parts[4]));
-      return [{ type: "entry", term: Number(term), index: Number(index), key }];
+      const put = changesMembers ? undefined : putOf(decode(parts[4]));
+      return [{ type: "entry", term: Number(term), index: Number(index), put }];
     }
     default:
       return [];
@@ -80,8 +86,10 @@ function recordsOf(type: bigint | undefined, { numbers, parts }: Message): WalRe
 }
 
 /** Only requests of API version 3 have a header. In those of version 2, field 4 is no put. */
-function keyOf({ parts: { 4: put, 100: header } }: Message): string | undefined {
-  return header && put && new TextDecoder().decode(decode(put).parts[1]);
+function putOf({ parts: { 4: put, 100: header } }: Message): Put | undefined {
+  if (header === undefined || put === undefined) return undefined;
+  const [, key = "", value = ""] = decode(put).parts.map((part) => new TextDecoder().decode(part));
+  return { key, value };
 }
 
 /** The fields of a Protocol Buffers message, by their numbers. */

@@ -27,8 +27,10 @@ for (const step of [WAL.length, 1]) {
     assertEquals(vote, { type: "vote", term: 2, candidate: ID });
     const entries = records.filter((record) => record.type === "entry");
     assertEquals(
-      entries.map(({ term, index, key = "" }) => `${term}/${index}${key}`),
-      ["1/1", "2/2", "2/3", "2/4", "2/5apple", "2/6", "2/7pear"],
+      entries.map(({ term, index, put }) =>
+        `${term}/${index}${put ? ` ${put.key}=${put.value}` : ""}`
+      ),
+      ["1/1", "2/2", "2/3", "2/4", "2/5 apple=1", "2/6", "2/7 pear=2"],
     );
   });
 }

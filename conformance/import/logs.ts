@@ -52,7 +52,7 @@ export async function openLogs(files: readonly string[]): Promise<LogDatabase> {
       logs.push(await screened(file, `${folder}/${logs.length}.log`));
       if (isInterrupted) throw new UsageError("interrupted");
     }
-    await loadOrRefuse(connection, logs);
+    await loadOrReject(connection, logs);
     return { connection, folder, [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
@@ -60,7 +60,7 @@ export async function openLogs(files: readonly string[]): Promise<LogDatabase> {
   }
 }
 
-async function loadOrRefuse(connection: DuckDBConnection, logs: readonly Log[]): Promise<void> {
+async function loadOrReject(connection: DuckDBConnection, logs: readonly Log[]): Promise<void> {
   try {
     for (const log of logs.filter(({ format }) => format === "csv")) {
       await rejectUnevenRows(connection, log);

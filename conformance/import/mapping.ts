@@ -1,7 +1,8 @@
 /**
  * A mapping: a file of SQL in which each query begins with the kind of event that it gives, as in
  * `-- store`. Its columns are the fields of that kind, and `row` says where in the log it happened.
- * A query under `-- ignore` names the rows that give no event.
+ * A query under `-- ignore` names the rows that give no event. The `declares` line lists the kinds of
+ * the queries; a query under `-- declares` adds its other fields, such as `polled`.
  *
  * @module
  */
@@ -91,14 +92,14 @@ export async function* traceOf(
       : "the first line: `-- trace`";
     throw new UsageError(`${mapping.file}: expected a query for ${lacking}`);
   }
-  const except = kinds.has("store") || kinds.has("scl") ? await exceptMissingLogs(connection) : "";
+  const declares = await declaresLine(connection, declared, queries);
   let [isFirst, hasEvents] = [true, false];
   for await (const chunk of await connection.stream(linesInOrder(files))) {
     const lines: string[] = [];
     for (const [query, file, row, line] of chunk.getRows() as LineRow[]) {
       checkLine(line, queries[query]!, { file, row, isFirst });
       lines.push(line);
-      if (isFirst) lines.push(`declares kinds=${declared.join()}${except}`);
+      if (isFirst) lines.push(declares);
       isFirst = false;
       hasEvents ||= !isPlaceless(queries[query]!.kind);
     }
@@ -107,12 +108,32 @@ export async function* traceOf(
   if (isFirst) throw new UsageError(`${mapping.file}: expected \`-- trace\` to give one row`);
   await rejectUnmappedRows(connection, mapping, files);
   if (hasEvents) return;
-  // The header alone would be judged, and pass.
+  // The header alone would trigger no invariant.
   const { place } = queries.find(({ kind }) => !isPlaceless(kind))!;
   throw new UsageError(`${place}: no query for ${declared.join(", ")} selects a row; expected one`);
 }
 
-/** A segment whose acks are all that shows it has a log that is not among these: `except` of `declares`. */
+/** The `declares` line. Takes the lines of `-- declares` out of the trace, and adds their fields. */
+async function declaresLine(
+  connection: DuckDBConnection,
+  kinds: readonly string[],
+  queries: readonly Query[],
+): Promise<string> {
+  const { rows } = await rowsOf(
+    connection,
+    "DELETE FROM trace_lines WHERE split_part(line, ' ', 1) = 'declares' RETURNING line",
+  );
+  const fields = rows.map(([line]) => `${line}`.slice("declares".length)).join("");
+  const line = `declares kinds=${kinds.join()}${fields}`;
+  const query = queries.find(({ kind }) => kind === "declares");
+  if (query !== undefined) checkLine(line, query, { file: query.place, row: null, isFirst: false });
+  const hasHoldings = kinds.includes("store") || kinds.includes("scl");
+  return hasHoldings && !fields.includes(" except=")
+    ? line + await exceptMissingLogs(connection)
+    : line;
+}
+
+/** The `except` field of `declares`: the segments that appear only in acks, whose logs are missing. */
 async function exceptMissingLogs(connection: DuckDBConnection): Promise<string> {
   const { rows } = await rowsOf(
     connection,
@@ -123,7 +144,7 @@ async function exceptMissingLogs(connection: DuckDBConnection): Promise<string> 
   return rows.length === 0 ? "" : ` except=${rows.join()}  # of these, the logs have only acks`;
 }
 
-/** A row that is dropped unseen may be the one that shows a violation. Blank rows show nothing. */
+/** A row that is dropped silently may be the one that shows a violation. Blank rows show nothing. */
 async function rejectUnmappedRows(
   connection: DuckDBConnection,
   mapping: Mapping,
@@ -322,6 +343,9 @@ function columnsOf(statement: DuckDBPreparedStatement): Column[] {
 
 type Field = ReturnType<typeof allFieldsOf>[number];
 
+/** The fields of the header that `import` fills in. */
+const GENERATED = ["version", "kinds"];
+
 /** The columns of a SELECT that gives the lines of a query: file, row, time and line. */
 function linesOf(query: Query, columns: readonly Column[], files: readonly string[]): string {
   const { kind, place, sql } = query;
@@ -329,7 +353,7 @@ function linesOf(query: Query, columns: readonly Column[], files: readonly strin
   const column = (name: string) => columns.find((column) => column.name === name);
   const hasPlace = kind !== "end" && (!isPlaceless(kind) || column("row") !== undefined);
   const places = hasPlace ? placeColumns(files) : [];
-  const needed = fields.filter(({ name, optional }) => !optional && name !== "version");
+  const needed = fields.filter(({ name, optional }) => !optional && !GENERATED.includes(name));
   requireColumns(query, columns, [...places, ...needed.map(({ name }) => name)]);
   const parts = [quoted(kind)];
   if (kind === "trace" && !column("version")) parts.push(`' version=${VERSION}'`);

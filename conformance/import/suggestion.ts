@@ -46,9 +46,6 @@ const OUTCOME_WORDS: Partial<Record<Kind, RegExp>> = {
   "commit-unknown": /time.*out|unknown|deadline|connection/i,
 };
 
-const LSN_MACRO = "-- A record is named by its term and its index, both hexadecimal.\n" +
-  "CREATE MACRO lsn_of(term, index) AS printf('%X/%X', term, index);\n";
-
 const QUICK_COMMITS =
   "-- Clocks cannot order a commit that is quicker than their error. Then take it from the leader's\n" +
   "-- log, and add a query for the kind ack: each reply of a follower, as the leader got it.";
@@ -144,7 +141,7 @@ async function guessColumns(
 ): Promise<Guess> {
   const roles = rolesOf(await fieldsOf(connection, columns));
   const { event, seg } = roles;
-  // A log in which no row names an event is that of a client, and of no copy.
+  // A log in which no row names an event is that of a client, and of no segment.
   const ofServers = seg || !event ? "true" : `${event} IS NOT NULL`;
   const members = await distinct(connection, seg ?? "file", ofServers);
   return { ...roles, members, rows: await guessRows(connection, roles) };
@@ -285,22 +282,19 @@ function timestampOf({ name, type, sql, examples }: Field): string | undefined {
   return `to_timestamp(${sql}::DOUBLE${zeros > 0 ? ` / 1e${zeros}` : ""})`;
 }
 
-/** SQL for the LSN of a record, and for that of the record before it. */
-function positionsOf({ lsn, term, prev, prevTerm }: Guess): { lsn: string; prev: string } {
-  if (lsn === undefined) return { lsn: "NULL", prev: "NULL" };
-  if (term === undefined) return { lsn, prev: prev ?? `lag(${lsn}, 1, 0) OVER (ORDER BY ${lsn})` };
-  const latestTerm = "(SELECT coalesce(max(its_term), 0) FROM written " +
+/** SQL for the fields that name the record before a written one. */
+function parentOf({ lsn, term, prev, prevTerm }: Guess): Record<string, string> {
+  if (lsn === undefined) return { prev: "NULL" };
+  if (term === undefined) return { prev: prev ?? `lag(${lsn}, 1, 0) OVER (ORDER BY ${lsn})` };
+  const latestTerm = "(SELECT max(its_term) FROM written " +
     `WHERE its_index = ${lsn} - 1 AND its_term <= ${term})`;
-  return {
-    lsn: `lsn_of(${term}, ${lsn})`,
-    prev: `lsn_of(${prevTerm ?? latestTerm}, ${prev ?? `${lsn} - 1`})`,
-  };
+  return { prev: prev ?? `${lsn} - 1`, pterm: prevTerm ?? latestTerm };
 }
 
-/** The kinds without which no commit can be judged, and what their rows say. */
+/** The kinds without which no commit can be checked, and what their rows say. */
 const NEEDED_KINDS = {
   write: "a record is given its position",
-  store: "a record is on the disk of a copy",
+  store: "a record is on the disk of a segment",
   "commit-acked": "a client is told of its commit",
 } as const;
 
@@ -322,7 +316,7 @@ function gapsOf({ lsn, time, event = "...", rows }: Guess, areSeveral: boolean):
 }
 
 function queriesFor(guess: Guess, areSeveral: boolean): string {
-  const { rows, members, time, term, peer, seg = "file" } = guess;
+  const { rows, members, time, term, peer, seg = "file", lsn = "NULL" } = guess;
   const selected = new Set<string>();
   const query = (kind: string, fields: Readonly<Record<string, string>>, rows = "false") => {
     selected.add(rows);
@@ -339,23 +333,34 @@ function queriesFor(guess: Guess, areSeveral: boolean): string {
     );
     return `-- ${kind}\nSELECT ${lists.join(",\n  ")}\nFROM log WHERE ${rows};\n`;
   };
-  const { lsn, prev } = positionsOf(guess);
-  const txn = guess.txn === undefined ? lsn : `coalesce(${guess.txn}::VARCHAR, ${lsn}::VARCHAR)`;
+  const inTerm = term === undefined ? {} : { term };
+  const record = term === undefined ? `${lsn}::VARCHAR` : `${term} || '/' || ${lsn}`;
+  const txn = guess.txn === undefined ? record : `coalesce(${guess.txn}::VARCHAR, ${record})`;
+  const write = {
+    lsn,
+    ...inTerm,
+    pg: "'p0'",
+    ...parentOf(guess),
+    txn,
+    cpl: "true",
+    commit: "true",
+  };
   const majority = `'${Math.floor(members.length / 2) + 1}/all'`;
   return [
-    term && LSN_MACRO,
     term && !guess.prevTerm &&
-    `CREATE VIEW written AS SELECT ${term} AS its_term, ${guess.lsn} AS its_index\n` +
+    `CREATE VIEW written AS SELECT ${term} AS its_term, ${lsn} AS its_index\n` +
       `FROM log WHERE ${rows.write ?? "false"};\n`,
     `-- trace\nSELECT ${term ? "true AS terms, " : ""}${
       areSeveral ? "'wall' AS clock, NULL AS error" : "'order' AS clock"
     };\n`,
     `-- group\nSELECT 'p0' AS pg, ${quoted(members.join())} AS members,\n` +
     `  ${majority} AS write, ${majority} AS read;\n`,
-    query("write", { lsn, pg: "'p0'", prev, txn, cpl: "true", commit: "true" }, rows.write),
-    query("store", { seg, lsn }, rows.store),
-    rows.ack ? query("ack", { seg: peer!, lsn, scl: lsn }, rows.ack) : areSeveral && QUICK_COMMITS,
-    query("commit-acked", { txn, scn: lsn }, rows["commit-acked"]),
+    query("write", write, rows.write),
+    query("store", { seg, lsn, ...inTerm }, rows.store),
+    rows.ack
+      ? query("ack", { seg: peer!, lsn, scl: lsn, ...inTerm }, rows.ack)
+      : areSeveral && QUICK_COMMITS,
+    query("commit-acked", { txn, scn: lsn, ...inTerm }, rows["commit-acked"]),
     rows["commit-unknown"] && query("commit-unknown", { txn: guess.txn! }, rows["commit-unknown"]),
     "-- ignore\n-- All other rows. Narrow it to those that you know, so that a new kind is an error.\n" +
     `SELECT file, row FROM log\nWHERE (${[...selected].join("\n  OR ")}) IS NOT TRUE;\n`,

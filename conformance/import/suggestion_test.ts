@@ -7,7 +7,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 const CSV = "event,lsn,tx,node\nappended,1,t 1,\nstored,1,,a\nstored,1,,b\ncommitted,1,t 1,\n";
 
 describe("import --suggest", () => {
-  it("shows the columns, and a mapping that runs and is judged", () =>
+  it("shows the columns, and a mapping that runs and is checked", () =>
     inTempFolder(async (folder) => {
       const log = `${folder}/log.csv`;
       await Deno.writeTextFile(log, CSV);
@@ -16,7 +16,7 @@ describe("import --suggest", () => {
       await Deno.writeTextFile(`${folder}/m.sql`, mapping);
       const trace = `${folder}/x.trace`;
       assertEquals((await runCli("import", `${folder}/m.sql`, log, "--out", trace)).code, 0);
-      const { code, out } = await runCli("check", trace, "--only", "D1");
+      const { code, out } = await runCli("check", trace, "--only", "D1a,D1b");
       assertEquals(code, 0, out);
       assertStringIncludes(out, "holds");
     }));
@@ -39,7 +39,7 @@ describe("import --suggest", () => {
         await Deno.writeTextFile(mapping, suggested.replace("NULL AS error", "100 AS error"));
         await runCli("import", mapping, folder, "--out", trace);
         assertEquals((await runCli("check", trace)).code, code);
-        assertEquals((await runCli("check", trace, "--only", "D1")).code, code);
+        assertEquals((await runCli("check", trace, "--only", "D1a,D1b")).code, code);
       }));
   }
 
@@ -76,7 +76,7 @@ describe("import --suggest", () => {
         const text = await Deno.readTextFile(trace);
         assertStringIncludes(text, "/c.log write=2/all ");
         assertStringIncludes(text, `/client.log t=${start + 250}000\n`);
-        assertEquals((await runCli("check", trace, "--only", "D1")).code, 1);
+        assertEquals((await runCli("check", trace, "--only", "D1a,D1b")).code, 1);
       }));
   }
 
@@ -121,12 +121,12 @@ describe("import --suggest", () => {
         const { out, err } = await runCli("import", `${folder}/m.sql`, folder);
         assertEquals([err, ...out.trimEnd().split("\n").slice(3)], [
           "",
-          "write lsn=1/1 pg=p0 prev=0/0 txn=r1 cpl commit by=a t=1790000000001000",
-          "store seg=a lsn=1/1 by=a t=1790000000002000",
-          "ack seg=b lsn=1/1 scl=1/1 by=a t=1790000000003000",
-          "commit-acked txn=r1 scn=1/1 by=a t=1790000000006000",
+          "write lsn=1 pg=p0 prev=0 txn=r1 cpl commit term=1 by=a t=1790000000001000",
+          "store seg=a lsn=1 term=1 by=a t=1790000000002000",
+          "ack seg=b lsn=1 scl=1 term=1 by=a t=1790000000003000",
+          "commit-acked txn=r1 scn=1 term=1 by=a t=1790000000006000",
           "commit-unknown txn=r2 by=a t=1790000000008000",
-          "store seg=b lsn=1/1 by=b t=1790000000009000",
+          "store seg=b lsn=1 term=1 by=b t=1790000000009000",
         ]);
       }));
   }
@@ -138,7 +138,7 @@ describe("import --suggest", () => {
       );
       await Deno.writeTextFile(`${folder}/x.csv`, `level,what,seq\n${rows.join("")}`);
       const { out } = await runCli("import", "--suggest", `${folder}/x.csv`);
-      assertStringIncludes(out, "is on the disk of a copy: what = '...'");
+      assertStringIncludes(out, "is on the disk of a segment: what = '...'");
     }));
 
   it("finds the column that says what happened by its words, and shows them all", () =>

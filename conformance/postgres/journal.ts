@@ -56,7 +56,7 @@ export function microsecondsNow(): bigint {
   return BigInt(Math.round((performance.timeOrigin + performance.now()) * 1000));
 }
 
-// What the processes saw, and what the WAL says, as one trace.
+// The journal and the WAL, merged into one trace.
 
 /** Where a timeline of a recording starts, and the group that it belongs to. */
 export interface LogStart {
@@ -69,13 +69,15 @@ export interface LogStart {
 }
 
 /**
- * The trace of a timeline: `seen` in its order, each acknowledgement with the LSN of its commit
+ * The trace of a timeline: the `journal` in its order, each acknowledgement with the LSN of its commit
  * record, and each WAL record as a `write` just before the first event that shows it durable or
- * acknowledged. Records that no event shows are left out. Throws a RangeError if a transaction was
- * acknowledged without a commit record, unless asynchronously: a crash may come before it is written.
+ * acknowledged. Records that no event shows are left out. Every LSN gets the timeline as its term.
+ *
+ * @throws {RangeError} If a transaction was acknowledged without a commit record, unless
+ * asynchronously: then a crash may come before the record is written.
  */
 export function mergeTrace(
-  seen: readonly TraceEvent[],
+  journal: readonly TraceEvent[],
   records: readonly WalRecord[],
   start: LogStart,
 ): TraceEvent[] {
@@ -83,14 +85,15 @@ export function mergeTrace(
   const scns = new Map(
     writes.filter(({ commit }) => commit).map(({ txn, lsn }) => [txn ?? "", lsn]),
   );
+  const term = start.timeline.id;
   const merged: TraceEvent[] = [];
   let written = 0;
-  for (const event of seen.map((event) => withCommitLsn(event, scns))) {
-    const shown = highestLsnShown(event);
-    while (written < writes.length && writes[written]!.lsn <= shown) {
-      merged.push(writes[written++]!);
+  for (const event of journal.map((event) => withCommitLsn(event, scns))) {
+    const lsn = lsnIn(event);
+    while (written < writes.length && writes[written]!.lsn <= (lsn ?? 0n)) {
+      merged.push({ ...writes[written++]!, term });
     }
-    merged.push(event);
+    merged.push(lsn === undefined ? event : { ...event, term });
   }
   return merged;
 }
@@ -124,9 +127,9 @@ function withCommitLsn(event: TraceEvent, scns: ReadonlyMap<TxnId, Lsn>): TraceE
   return { ...event, scn };
 }
 
-/** The highest LSN that the event shows to exist; 0 if it shows none. */
-function highestLsnShown(event: TraceEvent): Lsn {
+/** The LSN that a line of the journal refers to, if any. */
+function lsnIn(event: TraceEvent): Lsn | undefined {
   if (event.kind === "scl") return event.lsn;
-  if (event.kind === "commit-acked") return event.scn ?? 0n;
-  return 0n;
+  if (event.kind === "recovery") return event.from;
+  return event.kind === "commit-acked" ? event.scn : undefined;
 }

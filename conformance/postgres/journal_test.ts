@@ -42,31 +42,31 @@ function lines(...seen: TraceEvent[]): string[] {
 
 Deno.test("a record stands just before the first report that covers all of it", () => {
   assertEquals(lines(scl(100n), scl(115n), scl(130n)), [
-    "scl seg=a1 lsn=100",
-    "write lsn=110 pg=1 prev=100 txn=7 cpl by=primary",
-    "scl seg=a1 lsn=115",
-    "write lsn=120 pg=1 prev=110 txn=7 cpl commit by=primary",
-    "write lsn=130 pg=1 prev=120 cpl by=primary",
-    "scl seg=a1 lsn=130",
+    "scl seg=a1 lsn=100 term=1",
+    "write lsn=110 pg=1 prev=100 txn=7 cpl term=1 by=primary",
+    "scl seg=a1 lsn=115 term=1",
+    "write lsn=120 pg=1 prev=110 txn=7 cpl commit term=1 by=primary",
+    "write lsn=130 pg=1 prev=120 cpl term=1 by=primary",
+    "scl seg=a1 lsn=130 term=1",
   ]);
 });
 
 Deno.test("a record that only an acknowledgement shows stands before that", () => {
   assertEquals(lines(ACKED), [
-    "write lsn=110 pg=1 prev=100 txn=7 cpl by=primary",
-    "write lsn=120 pg=1 prev=110 txn=7 cpl commit by=primary",
-    "commit-acked txn=7 scn=120",
+    "write lsn=110 pg=1 prev=100 txn=7 cpl term=1 by=primary",
+    "write lsn=120 pg=1 prev=110 txn=7 cpl commit term=1 by=primary",
+    "commit-acked txn=7 scn=120 term=1",
   ]);
 });
 
 Deno.test("records that nothing shows are left out, and none is written twice", () => {
   assertEquals(lines(scl(129n), scl(129n), ACKED).filter((line) => line.startsWith("write")), [
-    "write lsn=110 pg=1 prev=100 txn=7 cpl by=primary",
-    "write lsn=120 pg=1 prev=110 txn=7 cpl commit by=primary",
+    "write lsn=110 pg=1 prev=100 txn=7 cpl term=1 by=primary",
+    "write lsn=120 pg=1 prev=110 txn=7 cpl commit term=1 by=primary",
   ]);
 });
 
-Deno.test("an acknowledgement of a transaction without a commit record is refused", () => {
+Deno.test("an acknowledgement of a transaction without a commit record is rejected", () => {
   const stranger: TraceEvent = { kind: "commit-acked", txn: "8" };
   assertThrows(() => lines(stranger), RangeError, "transaction 8 was acknowledged");
 });

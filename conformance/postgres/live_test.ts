@@ -25,7 +25,7 @@ import { segmentName, segmentStart, startAfter, type WalLayout, type WalRecord }
 import { askForCommit } from "./workload.ts";
 
 /**
- * Records a live PostgreSQL and judges what was recorded. Needs PostgreSQL, so the other tests run
+ * Records a live PostgreSQL and checks the trace. Needs PostgreSQL, so the other tests run
  * without it: `deno task test:postgres`.
  */
 
@@ -53,7 +53,7 @@ const SETUPS: readonly SetupOptions[] = [
 ];
 
 for (const setup of SETUPS) {
-  Deno.test(`a live PostgreSQL is told truthfully with ${JSON.stringify(setup)}`, async (t) => {
+  Deno.test(`a live PostgreSQL is recorded correctly with ${JSON.stringify(setup)}`, async (t) => {
     await using ground = await emptyTempFolder();
     await checkRecording(
       t,

@@ -5,7 +5,7 @@
  */
 import { chmod } from "node:fs/promises";
 import type { Lsn } from "../../model/basics.ts";
-import { type EventOf, hexOf, type TraceEvent, VERSION } from "../../traces/mod.ts";
+import { type EventOf, type TraceEvent, VERSION } from "../../traces/mod.ts";
 import { temporaryFolder } from "../file_system.ts";
 import type { PhaseEnd } from "../recording/phases.ts";
 import { Timeouts } from "../recording/processes.ts";
@@ -114,6 +114,7 @@ async function recordPhases(
   const { transactions = 1500, stall = 2.5, seed = 1, clients = CLIENTS } = options;
   const header = await traceHeader(primary, { ...context, seed, clients });
   await using nodes = new StorageNodes(context, primary);
+  context.note({ kind: "open", instance: primary.name, role: "writer", vepoch: 1 }, primary.name);
   await nodes.start();
   const workload = new Workload({ ...context, clients, seed });
   const ended = options.ended ?? (() => {});
@@ -128,43 +129,43 @@ async function recordPhases(
     stall,
   });
   nodes.compareReceivers(end);
-  const seen = await readJournal(context.journal);
-  const promotion = seen.findIndex(({ kind }) => kind === "recovery");
+  const journal = await readJournal(context.journal);
+  const promotion = journal.findIndex(({ kind }) => kind === "recovery");
   return [
     ...header,
-    ...promotion < 0 ? [] : await timelineTrace(context, primary, seen.slice(0, promotion + 1)),
-    ...await timelineTrace(context, last, seen.slice(promotion + 1), end),
+    ...promotion < 0 ? [] : await timelineTrace(context, primary, journal.slice(0, promotion + 1)),
+    ...await timelineTrace(context, last, journal.slice(promotion + 1), end),
     { kind: "end" },
   ];
 }
 
-/** What was seen under one primary, with its WAL: up to `end`, or to where it crashed. */
+/** What was recorded under one primary, with its WAL: up to `end`, or to where it crashed. */
 async function timelineTrace(
   context: RecordingContext,
   primary: Primary,
-  seen: readonly TraceEvent[],
+  journal: readonly TraceEvent[],
   end?: Lsn,
 ): Promise<TraceEvent[]> {
   return mergeTrace(
     // What the server writes by itself after the last phase is left out.
-    seen.filter((event) => event.kind !== "scl" || end === undefined || event.lsn <= end),
+    journal.filter((event) => event.kind !== "scl" || end === undefined || event.lsn <= end),
     await readWalRecords(context, primary, end),
     { pg: PROTECTION_GROUP, timeline: primary.timeline, writer: primary.name },
   );
 }
 
-// The header of a recording: what was recorded, how, and what could be seen.
+// The header of a recording: what was recorded, and how.
 
-/** Every kind that a recording can show. */
+/**
+ * The kinds that a recording declares. `scl` is not polled: every position that a node reports is
+ * recorded before the primary receives it.
+ */
 const RECORDED_KINDS: readonly string[] = [
-  ...["group", "write", "scl"],
+  ...["write", "scl", "open", "start", "recovery"],
   ...["begin", "commit-requested", "commit-acked", "commit-failed", "commit-unknown"],
-  ...["crash", "restart", "freeze", "thaw", "az-down", "az-up"],
-  ...["end", "x-phase", "x-slow"],
+  ...["crash", "restart", "freeze", "thaw", "az-down", "az-up", "disk-loss"],
+  ...["x-phase", "x-slow", "x-missing"],
 ];
-
-/** And those of a failover. */
-const FAILOVER_KINDS: readonly string[] = ["recovery", "open", "disk-loss", "x-missing"];
 
 /** The settings of the server that a reader wants to know. */
 const SHOWN_SETTINGS: readonly string[] = [
@@ -191,8 +192,7 @@ export interface RecorderSettings {
 
 /** The lines before the first event. The server is asked for its version and settings. */
 async function traceHeader({ socket }: Server, settings: RecorderSettings): Promise<TraceEvent[]> {
-  const { setup } = settings;
-  const failsOver = setup.promote !== undefined;
+  const { setup, base } = settings;
   // As a client has them: the recorder's own session waits for no node.
   const session = await connect({ socket, name: "header", commit: setup.commit });
   // Every report shows the system, so no verdict is read without this.
@@ -202,23 +202,22 @@ async function traceHeader({ socket }: Server, settings: RecorderSettings): Prom
   for (const name of SHOWN_SETTINGS) values.push(await showSetting(session, name));
   await session.end();
   return [
-    { kind: "trace", version: VERSION, clock: "order", system, ...failsOver && { terms: true } },
-    { kind: "declares", kinds: [...RECORDED_KINDS, ...failsOver ? FAILOVER_KINDS : []] },
+    { kind: "trace", version: VERSION, clock: "order", system, terms: true },
+    { kind: "declares", kinds: RECORDED_KINDS },
     ...SHOWN_SETTINGS.map((name, i) => ({ kind: "setting" as const, name, value: values[i]! })),
     ...recorderSettings(settings),
     { kind: "group", pg: PROTECTION_GROUP, ...groupOf(setup) },
+    { kind: "initial", lsn: base },
   ];
 }
 
 /** How a recording was made and how to read it, for its header. */
 export function recorderSettings(
-  { setup, base, seed, clients }: RecorderSettings,
+  { setup, seed, clients }: Omit<RecorderSettings, "base">,
 ): EventOf<"setting">[] {
   const recorder = {
     "recorder.lsn": "a record's LSN is its end: what a node must have flushed to hold it",
-    "recorder.base": `${
-      hexOf(base)
-    }: a segment start; the first record's prev names it, older WAL is not shown`,
+    "recorder.term": "the timeline",
     "recorder.write":
       "from pg_waldump; prev is the end of the record before it there, compared with the WAL's " +
       "own back-link; the place of a write line is inferred: just before the first line that " +
@@ -370,6 +369,7 @@ async function crashPrimary(cast: Participants): Promise<void> {
 /** Asks every standby how far it is, promotes one, and leads the others to it. */
 async function failOver(cast: Participants): Promise<Primary> {
   const { nodes, setup, note } = cast;
+  note({ kind: "start", op: "failover" });
   const asked = await Promise.all(
     nodes.standbys.map(async (standby) => ({ standby, end: await standby.endOfLog() })),
   );
@@ -377,8 +377,7 @@ async function failOver(cast: Participants): Promise<Primary> {
   const chosen = setup.promote === "furthest" ? asked.shift()! : asked.pop()!;
   const primary = await chosen.standby.promote();
   const { name, timeline: { id: vepoch, start: from } } = primary;
-  const to = (await readWalRecords(cast, cast.primary)).at(-1)!.end;
-  note({ kind: "recovery", vepoch, responders: NODE_NAMES, vcl: from, vdl: from, from, to }, name);
+  note({ kind: "recovery", vepoch, responders: NODE_NAMES, from }, name);
   note({ kind: "open", instance: name, role: "writer", vepoch }, name);
   await noteMissingCommits(cast, primary);
   // A standby that has replayed beyond the fork cannot follow the new timeline.
@@ -390,7 +389,7 @@ async function failOver(cast: Participants): Promise<Primary> {
   return primary;
 }
 
-/** Asks the new primary for each acknowledged commit: a second opinion, which the judge does not read. */
+/** Asks the new primary for each acknowledged commit: a second opinion, which the monitor does not read. */
 async function noteMissingCommits(
   { journal, note }: Participants,
   primary: Primary,

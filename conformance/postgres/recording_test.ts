@@ -47,11 +47,10 @@ Deno.test("the header of the long one says what a recorder says now", async () =
   const kept = events.flatMap((event) =>
     event.kind === "setting" && event.name.startsWith("recorder.") ? [event] : []
   );
-  const first = events.find((event) => event.kind === "write")!;
   const numberOf = (name: string) => Number(kept.find((setting) => setting.name === name)?.value);
   const seed = numberOf("recorder.seed");
   const clients = numberOf("recorder.clients");
-  assertEquals(kept, recorderSettings({ setup: readSetup({}), base: first.prev, seed, clients }));
+  assertEquals(kept, recorderSettings({ setup: readSetup({}), seed, clients }));
 });
 
 const scl = (seg: string, lsn: bigint): TraceEvent => ({ kind: "scl", seg, lsn, by: seg });
@@ -92,7 +91,7 @@ Deno.test("a node that notes something while it is frozen or dead is not silent"
   assertEquals(isSilent([freeze, scl("b1", 20n), thaw], "a1"), true);
 });
 
-Deno.test("wrong options are refused with what would do", () => {
+Deno.test("wrong options are rejected with the valid values", () => {
   const wrong: readonly [SetupOptions, string][] = [
     [{ quorum: "ANY 6" }, '"ANY n" or "FIRST n" with n from 1 to 5, not ANY 6'],
     [{ commit: "" }, "--commit takes on, remote_apply, remote_write, local or off, not nothing"],
@@ -125,7 +124,7 @@ Deno.test("where there is no PostgreSQL, the message says how to install it", as
   );
 });
 
-Deno.test("a PostgreSQL that is too old is refused by its version", () =>
+Deno.test("a PostgreSQL that is too old is rejected by its version", () =>
   inTempFolder(async (folder) => {
     const script = "#!/bin/sh\necho 'postgres (PostgreSQL) 14.9'\n";
     await Deno.writeTextFile(`${folder}/postgres`, script, { mode: 0o755 });

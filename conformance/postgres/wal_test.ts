@@ -196,7 +196,7 @@ Deno.test("a store that is opened again goes on where its files end", () =>
     full.close();
   }));
 
-Deno.test("a base inside a segment is refused", () =>
+Deno.test("a base inside a segment is rejected", () =>
   inTempFolder((folder) => {
     assertThrows(() => new WalStore(folder, BASE + 1n, TINY), RangeError, "starts no segment");
   }));
@@ -236,7 +236,7 @@ Deno.test("a keepalive says whether the server wants an answer", () => {
   assertEquals(readMessage(quiet), { kind: "keepalive", reply: true });
 });
 
-Deno.test("a message of an unknown kind is refused", () => {
+Deno.test("a message of an unknown kind is rejected", () => {
   assertThrows(() => readMessage(Buffer.from("x")), RangeError, "unknown kind: 120");
 });
 

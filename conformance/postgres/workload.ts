@@ -152,13 +152,13 @@ type TransactionEnding =
   | "asynchronous commit"
   | "rollback"
   | "failed statement"
-  | "refused commit";
+  | "rejected commit";
 
 /** Of 100 transactions, 88 commit, and 4 of them wait for nobody. */
 const ENDINGS: readonly (readonly [below: number, TransactionEnding])[] = [
   [5, "rollback"],
   [9, "failed statement"],
-  [12, "refused commit"],
+  [12, "rejected commit"],
   [16, "asynchronous commit"],
   [100, "commit"],
 ];
@@ -188,7 +188,7 @@ async function runTransaction(session: Session, client: Client): Promise<boolean
     return true;
   }
   if (ending === "failed statement") await failStatement(session, index);
-  if (ending === "refused commit") await insertEntry(session, NO_ACCOUNT, 1, "");
+  if (ending === "rejected commit") await insertEntry(session, NO_ACCOUNT, 1, "");
   const isAsync = ending === "asynchronous commit";
   if (isAsync) await session.query("SET LOCAL synchronous_commit = off");
   return await askForCommit(() => session.query("COMMIT"), txn, note, isAsync || client.isAsync);
@@ -217,7 +217,7 @@ async function insertEntry(session: Session, account: number, amount: number, me
   await session.query(sql, [account, amount, memo]);
 }
 
-/** The server refuses a second account of the same number, and will answer a commit with ROLLBACK. */
+/** The server rejects a second account of the same number, and will answer a commit with ROLLBACK. */
 async function failStatement(session: Session, index: number): Promise<void> {
   await session.query("INSERT INTO account VALUES ($1, 0)", [index * ACCOUNTS]).then(
     () => Promise.reject(new Error("the server took a second account of the same number")),
@@ -246,8 +246,8 @@ export async function askForCommit(
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     // Only an error that the server reports, and that leaves the connection, says that it failed.
-    const isRefused = "severity" in error && error.severity === "ERROR";
-    note({ kind: isRefused ? "commit-failed" : "commit-unknown", txn, why: error.message });
-    return isRefused;
+    const isRejected = "severity" in error && error.severity === "ERROR";
+    note({ kind: isRejected ? "commit-failed" : "commit-unknown", txn, why: error.message });
+    return isRejected;
   }
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { TxnId } from "../../model/basics.ts";
-import { print, type TraceEvent } from "../../traces/mod.ts";
+import { print, type PrintOptions, type TraceEvent } from "../../traces/mod.ts";
 
 /** How a phase ended. */
 export interface PhaseEnd {
@@ -22,7 +22,7 @@ export interface PhaseCounts {
   readonly requested: number;
   /** Commits that were acknowledged in it, of those that wait for storage. */
   readonly acked: number;
-  /** Commits that were refused in it. */
+  /** Commits that were rejected in it. */
   readonly failed: number;
   /** Transactions whose commit was asked for and not answered when the phase ended. */
   readonly unanswered: readonly TxnId[];
@@ -75,14 +75,17 @@ function countCommit(event: TraceEvent, counts: CommitCounts, waiting: Set<TxnId
 
 const LINES_AT_ONCE = 1000;
 
-/** The lines of the events, LSNs as PostgreSQL prints them. */
-export function traceText(events: readonly TraceEvent[]): string {
-  return events.map((event) => `${print(event, { lsn: "hex" })}\n`).join("");
+/** The lines of the events. */
+export function traceText(events: readonly TraceEvent[], options: PrintOptions = {}): string {
+  return events.map((event) => `${print(event, options)}\n`).join("");
 }
 
 /** The text of a trace, in parts. */
-export function* textChunks(events: readonly TraceEvent[]): Generator<string> {
+export function* textChunks(
+  events: readonly TraceEvent[],
+  options: PrintOptions,
+): Generator<string> {
   for (let i = 0; i < events.length; i += LINES_AT_ONCE) {
-    yield traceText(events.slice(i, i + LINES_AT_ONCE));
+    yield traceText(events.slice(i, i + LINES_AT_ONCE), options);
   }
 }

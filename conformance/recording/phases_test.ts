@@ -38,6 +38,6 @@ const EVENTS: readonly TraceEvent[] = [
 ];
 
 Deno.test("LSNs are written as PostgreSQL prints them, and the text reads back", () => {
-  assertEquals(traceText(EVENTS).split("\n")[2], "scl seg=a1 lsn=0/700000");
+  assertEquals(traceText(EVENTS, { lsn: "hex" }).split("\n")[2], "scl seg=a1 lsn=0/700000");
   assertEquals(parse(traceText(EVENTS)), EVENTS);
 });
