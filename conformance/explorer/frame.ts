@@ -5,7 +5,7 @@
  * @module
  */
 import type { Column, Figures } from "../../spec/trial.ts";
-import type { Verdict } from "../report.ts";
+import type { Outcome, Verdict } from "../check/report.ts";
 
 /** What a page is opened with. */
 export interface Opening {
@@ -104,13 +104,13 @@ export interface Lamp {
   readonly source?: string;
   readonly verdict: Verdict;
   readonly checks: number;
-  /** Is it unjudged because it may be violated? */
-  readonly inDoubt?: true;
-  /** Why it is unjudged, or what it takes for granted. */
+  /** Why it could not be decided, and what to record. */
   readonly note?: string | undefined;
   readonly violation?: {
     /** The number of the step or of the event, from 1. */
     readonly at: number;
+    /** Orders the violations of one event: causes come first. */
+    readonly rank?: number;
     readonly why: string;
     readonly given: readonly string[];
     readonly so: readonly string[];
@@ -208,9 +208,11 @@ export interface CopyScene extends Node {
   readonly scl: number;
 }
 
-/** A whole trace, judged. The log of a user's machine has neither lanes nor scenes. */
+/** A whole trace, checked. The log of a user's machine has neither lanes nor scenes. */
 export interface TraceOverview {
   readonly system: string | undefined;
+  /** The verdict that decides the exit code of the command line. */
+  readonly verdict: Outcome;
   /** What the reader must know to trust the verdict, such as a log that is missing. */
   readonly warnings: readonly string[];
   /** The number of the event to show where nothing is violated: the first commit, or the last event. */

@@ -119,7 +119,7 @@ export const stories: readonly Story[] = [
     weakening: {
       label: "Ignore holes",
       mutant: "scl-is-the-highest-lsn",
-      violates: "L2",
+      violates: "L2a",
       after: 3,
       steps: [
         ["", "The same run, with copies that take their highest record for their SCL."],
@@ -219,7 +219,7 @@ export const stories: readonly Story[] = [
     weakening: {
       label: "Commit on the three",
       mutant: "ack-at-three",
-      violates: "D1",
+      violates: "D1b",
       after: 5,
       steps: [
         ["", "The same outage. The quorum is still set to four, so Q1 and Q2 hold, but this writer commits at three."],
@@ -296,7 +296,7 @@ export const stories: readonly Story[] = [
     weakening: {
       label: "Ask a copy that is not fenced",
       mutant: "fence-after-reading",
-      violates: "D1",
+      violates: "D1a",
       after: 1,
       steps: [
         [`writer.allocates ${acked(1, "a1")}`,
@@ -411,7 +411,7 @@ export const stories: readonly Story[] = [
     weakening: {
       label: "Stop at the very record",
       mutant: "backtrack-into-an-mtr",
-      violates: "B1",
+      violates: "K2a",
       after: 3,
       steps: [
         ["", "The same log, in which records 2 and 3 are one atomic change of pages x and y."],
@@ -445,7 +445,7 @@ export const stories: readonly Story[] = [
     weakening: {
       label: "Write shared pages in place",
       mutant: "clone-writes-in-place",
-      violates: "K1",
+      violates: "K1b",
       after: 4,
       steps: [
         ["", "The clone changes page p2 again, on storage that makes no copy for it."],

@@ -9,7 +9,7 @@ import { inflated } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
 import { type InputTrace, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { redoubt, ROOT } from "../installation.ts";
-import type { FileReport } from "../report.ts";
+import type { FileReport } from "../check/report.ts";
 import type { Io } from "../terminal.ts";
 import { addressOf } from "./address.ts";
 import type { Opening, TextFile } from "./frame.ts";
@@ -61,7 +61,7 @@ export async function pageParts(): Promise<Parts> {
 /** What a browser can be trusted to hold. Unit: bytes. */
 const MAX_TEXT = 100_000_000;
 
-/** The page of `check`, before the traces are judged. */
+/** The page of `check`, before the traces are checked. */
 export interface TracePage {
   /** The same traces, which can now be read again, even standard input. */
   readonly traces: readonly InputTrace[];

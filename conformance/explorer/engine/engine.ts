@@ -1,5 +1,5 @@
 /**
- * All that the page asks: of the model, of the checker and of the judge. It runs in a worker.
+ * All that the page asks: of the model, of the checker and of the monitor. It runs in a worker.
  *
  * @module
  */
@@ -12,7 +12,8 @@ import {
   publishedRows,
   recordedJudgements,
 } from "../../../spec/trial.ts";
-import { checkableInvariants, mutants, scopes, verify } from "../../../spec/verification.ts";
+import { allInvariants } from "../../../spec/mod.ts";
+import { mutants, scopes, verify } from "../../../spec/verification.ts";
 import type { Chart } from "../../chart/mod.ts";
 import { comparisonSvg, figureText } from "../../comparison_chart.ts";
 import type {
@@ -85,7 +86,7 @@ export class Engine {
   /** A shortest path on which a mutant violates its invariant; undefined if it keeps it. */
   counterexample({ system, variant }: Variant): readonly string[] | undefined {
     const mutant = mutants.find(({ name }) => name === variant)!;
-    const invariants = checkableInvariants.filter((one) => one.code === mutant.caughtBy);
+    const invariants = allInvariants.filter((one) => one.code === mutant.caughtBy);
     return verify(system, { mutant, invariants }).exploration.violation?.path;
   }
 

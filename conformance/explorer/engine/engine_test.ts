@@ -16,7 +16,8 @@ Deno.test("the address of every counterexample and witness of a claim opens", ()
       const { steps, lamps } = engine.frame(place.trail);
       assertEquals(steps.length, parseInt(found), trail);
       const [, code] = /violates (\w+)$/.exec(found) ?? [];
-      if (code) assert(lamps.find((lamp) => lamp.code === code)?.violation, trail);
+      const family = RegExp(`^${code}[a-z]?$`);
+      if (code) assert(lamps.some((lamp) => family.test(lamp.code) && lamp.violation), trail);
     }
   }
 });
@@ -38,7 +39,7 @@ Deno.test("a step of a neighbour says what it showed", () => {
 });
 
 Deno.test("the trace of a neighbour has no cluster, and no lane of a writer", async () => {
-  const text = "trace version=1 clock=order\ndeclares kinds=crash,page-torn\n" +
+  const text = "trace version=2 clock=order profile=neighbours\ndeclares kinds=crash,page-torn\n" +
     "crash node=server\npage-torn page=x\n";
   const { scenes, lanes } = await new Engine().openTrace([{ name: "torn.trace", text }]);
   assertEquals([scenes, lanes], [[], ["server", "database"]]);
@@ -49,7 +50,7 @@ Deno.test("a neighbour explains an invariant of its own first", () => {
   for (const [system, { kind }] of Object.entries(scopes)) {
     if (!kind.startsWith("neighbour")) continue;
     const { lamps, featured } = engine.frame({ system, path: [] });
-    assert(featured !== "C3" && lamps.some(({ code }) => code === featured), system);
+    assert(!featured?.startsWith("C3") && lamps.some(({ code }) => code === featured), system);
   }
 });
 

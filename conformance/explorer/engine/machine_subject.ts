@@ -96,14 +96,14 @@ export class MachineSubject implements Subject {
     const [events, moves] = [rowsOf(lines, report), walk.run.path.length];
     const left = lines.length - report.events - 1;
     const lamps = [logLamp(lines, report), ...walk.properties.map((one) => lampOf(one, moves + 1))];
-    const warnings = [
-      ...report.verdict === "unjudged" ? [lamps[0]!.note!] : [],
-      ...left > 0 ? [`the log is not played beyond line ${lines[report.events]!.line}`] : [],
-    ];
+    const warnings = left > 0
+      ? [`the log is not played beyond line ${lines[report.events]!.line}`]
+      : [];
     const refused = lines[report.events];
     return {
       overview: {
         system: this.name,
+        verdict: report.verdict === "unjudged" ? "unknown" : report.verdict,
         start: 1,
         lanes: [],
         scenes: [],
@@ -287,9 +287,9 @@ function logLamp(lines: readonly LogLine[], report: LogReport): Lamp {
   const lamp = {
     code: "conformance",
     statement: "The machine allows every event of the log.",
-    verdict,
+    verdict: verdict === "unjudged" ? "unknown" : verdict,
     checks: events,
-  };
+  } as const;
   if (!refused) return lamp;
   const { states, possible, obstacle, missing } = refused;
   const why = `${machine} does not allow ${lines[events]!.event.type} here`;
@@ -320,7 +320,7 @@ function lampOf({ kind, name, verdict, reason: note, run }: PropertyVerdict, sta
   return {
     code: `${kind}: ${name}`,
     statement: "(on this path alone)",
-    verdict,
+    verdict: verdict === "unjudged" ? "unknown" : verdict,
     checks: run ? 1 : states,
     note,
     ...violation && { violation },

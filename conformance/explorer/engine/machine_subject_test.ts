@@ -41,7 +41,7 @@ Deno.test("a frame lights the last step, and a lamp tells where its property bro
     actor!.active.includes("checkout.cart"),
     actor!.events,
   ], [true, true, ["after(5000)"]]);
-  assertEquals(lamps.map(({ verdict, violation }) => violation?.at ?? verdict), [3, "unjudged"]);
+  assertEquals(lamps.map(({ verdict, violation }) => violation?.at ?? verdict), [3, "unknown"]);
 });
 
 Deno.test("a guard refuses by what is known, and not by data that nobody offers", () => {

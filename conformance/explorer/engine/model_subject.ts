@@ -1,6 +1,6 @@
 /**
  * A scope of the model in the explorer. Each path is played by XState alone, as `verify --replay`
- * plays it, and judged as any trace.
+ * plays it, and checked like any trace.
  *
  * @module
  */
@@ -15,13 +15,19 @@ import {
   startSearch,
   stateProperties,
 } from "../../../checker/mod.ts";
-import type { Mutant, ObservableSystem, Verdict } from "../../../spec/mod.ts";
 import {
-  checkableInvariants,
+  invariantsFor,
+  type Monitor,
+  type Mutant,
+  type ObservableSystem,
+  type Verdict,
+} from "../../../spec/mod.ts";
+import {
   headerOf,
   modelProperties,
   mutants,
   OBSERVER,
+  recordedRuns,
   scopes,
   systemOfScope,
   witnessesOf,
@@ -42,8 +48,8 @@ import {
 } from "./subject.ts";
 import { changeIn, changesBy, sentenceOf, wordsOf } from "./words.ts";
 
-/** A judge that has followed a path, and the events of each step. */
-interface Judged {
+/** A monitor that has followed a path, and the events of each step. */
+interface Followed {
   readonly moves: string[];
   readonly events: TraceEvent[][];
   readonly follower: SceneFollower;
@@ -53,7 +59,7 @@ export class ModelSubject implements Subject {
   readonly #system: ObservableSystem;
   readonly #replay: (path: readonly string[]) => Replay;
   #places: Places | undefined;
-  #judged: Judged | undefined;
+  #followed: Followed | undefined;
 
   constructor(scope: string, mutant?: Mutant) {
     this.#system = systemOfScope(scope, mutant);
@@ -70,7 +76,7 @@ export class ModelSubject implements Subject {
         `Step ${impossible.step}, ${impossible.name}, cannot happen there: ${impossible.why}`,
       );
     }
-    const { follower, events } = this.#judge(transitions);
+    const { follower, events } = this.#follow(transitions);
     const { steps, stutters, refusals } = played.outlook();
     // A read changes nothing, and is still worth trying.
     const reads = stutters.filter((step) =>
@@ -78,11 +84,11 @@ export class ModelSubject implements Subject {
     );
     if (steps.every(({ move }) => move.fault)) {
       follower.take({ kind: "end" }, path.length);
-      // A fault or a read may still follow, and no judge goes on behind the end.
-      this.#judged = undefined;
+      // A fault or a read may still follow, and a monitor takes no line after the end.
+      this.#followed = undefined;
     }
     const delivered = transitions.flatMap(({ deliveries }) => deliveries);
-    const { segments } = follower.checker.view.config;
+    const { segments } = follower;
     const deleted = events.flat().flatMap((one) => one.kind === "delete-volume" ? [one.name] : []);
     const actors = actorsOf(system, played, refusals);
     return {
@@ -95,35 +101,34 @@ export class ModelSubject implements Subject {
       changes: transitions.slice(-1).flatMap((step) => changesOf(step, events.at(-1)!, actors)),
       choices: [...steps, ...reads].map((step) => choiceOf(step, system.eventsOf(step), segments)),
       actors,
-      // A lamp that waits for an event of this scope has its place from the start.
-      lamps: follower.checker.finish().filter(({ lacks = [] }) =>
-        lacks.every((kinds) =>
-          kinds.some((kind) => kind === "end" || system.eventKinds.includes(kind))
-        )
-      ).map(lampOf),
+      lamps: lampsOf(system.name, follower.monitor),
       example: exampleOf(shownActors(system).map(([name]) => [name, start.local(name)])),
     };
   }
 
-  /** A judge cannot go back: it goes on from the last path, or else begins anew. */
-  #judge(transitions: readonly ReplayedTransition[]): Judged {
-    if (!this.#judged?.moves.every((name, i) => transitions[i]?.move.name === name)) {
-      this.#judged = { moves: [], events: [], follower: new SceneFollower(checkableInvariants) };
-      for (const event of headerOf(this.#system)) this.#judged.follower.take(event);
+  /** A monitor cannot go back: it continues the last path, or else starts again. */
+  #follow(transitions: readonly ReplayedTransition[]): Followed {
+    if (!this.#followed?.moves.every((name, i) => transitions[i]?.move.name === name)) {
+      this.#followed = {
+        moves: [],
+        events: [],
+        follower: new SceneFollower(invariantsFor(this.#system)),
+      };
+      for (const event of headerOf(this.#system)) this.#followed.follower.take(event);
     }
-    const { moves, events, follower } = this.#judged;
+    const { moves, events, follower } = this.#followed;
     for (const step of transitions.slice(moves.length)) {
       moves.push(step.move.name);
       events.push(this.#system.eventsOf(step));
       for (const event of events.at(-1)!) follower.take(event, moves.length);
     }
-    return this.#judged;
+    return this.#followed;
   }
 
   /** The picture after the first move that makes a volume. */
   #firstScene(): Scene | undefined {
     return this.#replay([]).outlook().steps.values()
-      .map((step) => this.#judge([step]).follower.scene())
+      .map((step) => this.#follow([step]).follower.scene())
       .find(({ volumes }) => volumes.length > 0);
   }
 
@@ -135,7 +140,7 @@ export class ModelSubject implements Subject {
     const system = this.#system;
     const witnesses = witnessesOf(system.name);
     const search = startSearch(system, {
-      properties: modelProperties(system, checkableInvariants, witnesses),
+      properties: modelProperties(system, invariantsFor(system), witnesses),
     });
     return {
       advance: () => ({ isOver: !search.advance(1024), ...search.progress }),
@@ -173,6 +178,16 @@ export class ModelSubject implements Subject {
     if (violation || complete) return violation?.path;
     throw new Error("No such state is among the first million; there may be one further on");
   }
+}
+
+/** The invariants that a search of the scope triggers, and any other that fails on this path. */
+function lampsOf(scope: string, monitor: Monitor): Lamp[] {
+  const expected = recordedRuns.find((run) => run.scope === scope)?.checks ?? {};
+  return monitor.finish()
+    .filter(({ invariant, verdict }) =>
+      invariant.code in expected || verdict === "violated" || verdict === "unknown"
+    )
+    .map((verdict) => lampOf(verdict, monitor));
 }
 
 /** The first lamp of another design is one that it shares with Aurora: its mutants break its own. */
@@ -269,14 +284,13 @@ function insightOf(
   };
 }
 
-function lampOf({ invariant: { code, statement, source }, verdict, checks, found }: Verdict): Lamp {
+function lampOf({ invariant, verdict, checks, found, undecided }: Verdict, monitor: Monitor): Lamp {
+  const { code, statement, source } = invariant;
+  const violation = found &&
+    { ...found.violation, at: found.line, rank: monitor.violations.indexOf(found) };
   return {
-    code,
-    statement,
-    source,
-    verdict,
-    checks,
-    ...found && { violation: { ...found.violation, at: found.line } },
+    ...{ code, statement, source, verdict, checks, note: undecided?.reason },
+    ...violation && { violation },
   };
 }
 

@@ -13,7 +13,7 @@ Deno.test("a frame is the same whichever frames were made before it", () => {
   }
 });
 
-Deno.test("a path that goes on by a fault behind its end is judged as one that never ended", () => {
+Deno.test("a path that goes on by a fault behind its end is checked like one that never ended", () => {
   const subject = new ModelSubject("outage");
   const path: string[] = [];
   for (let { choices } = subject.frame(path); choices.length > 0 && path.length < 24;) {

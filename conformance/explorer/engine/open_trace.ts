@@ -1,9 +1,9 @@
 /**
- * A trace in the explorer: judged as `check` judges it, laid out in lanes, and pictured at any event.
+ * A trace in the explorer: checked as by `check`, laid out in lanes, and pictured at any event.
  *
  * @module
  */
-import { invariants, ORDERS_NOT_TRIED } from "../../../spec/mod.ts";
+import { defineInvariant, Monitor } from "../../../spec/mod.ts";
 import {
   HEADER_KINDS,
   type Located,
@@ -14,17 +14,16 @@ import {
 } from "../../../traces/mod.ts";
 import { UsageError } from "../../command.ts";
 import type { InputTrace } from "../../files.ts";
-import { judgeBatches } from "../../judge.ts";
-import { areLogsOfOneRun, mergedTrace } from "../../merge.ts";
-import type { FileReport, Outcome } from "../../report.ts";
-import { hasHexLsns } from "../../violation_context.ts";
+import { checkBatches, hasHexLsns } from "../../check/check_trace.ts";
+import { areLogsOfOneRun, mergedTrace } from "../../check/merge.ts";
+import type { FileReport, Outcome } from "../../check/report.ts";
 import type { Lamp, Scene, TextFile, TraceOverview, TraceRow } from "../frame.ts";
 import { SceneFollower } from "./scene.ts";
 
 /** About as many as a slider has pixels. */
 const OVERVIEW_SCENES = 500;
 
-/** A view cannot go back: so many scenes before the one that is asked for are kept. */
+/** A monitor cannot go back: so many scenes before the one that is asked for are kept. */
 const KEPT_SCENES = 200;
 
 function inputOf({ name, text }: TextFile): InputTrace {
@@ -38,7 +37,7 @@ export interface Run {
   readonly verdict?: Outcome;
 }
 
-const WORST_FIRST: readonly Outcome[] = ["violated", "unreadable", "unjudged", "holds"];
+const WORST_FIRST: readonly Outcome[] = ["violated", "unreadable", "unknown", "holds"];
 
 /**
  * The files as one run or as a run each, the worst first. Without `isOneRun` it is decided as by
@@ -60,7 +59,7 @@ export async function runsAmong(
   const runs: Run[] = [];
   for (const one of files) {
     const { name: file, open } = inputOf(one);
-    const { verdict } = await judgeBatches(readTrace(await open(), { file }), invariants, { file });
+    const { verdict } = await checkBatches(readTrace(await open(), { file }), { file });
     runs.push({ name: file, files: [one], verdict });
   }
   return WORST_FIRST.flatMap((outcome) => runs.filter(({ verdict }) => verdict === outcome));
@@ -95,26 +94,18 @@ export class OpenTrace {
         yield batch;
       }
     }
-    const judged = await judgeBatches(batches(), invariants, { file });
-    const report = placed?.(judged) ?? judged;
+    const checked = await checkBatches(batches(), { file });
+    const report = placed?.(checked) ?? checked;
     if (report.error) throw new Error(report.error.message);
-    if (report.invariants.some(({ leansOn }) => leansOn?.includes(ORDERS_NOT_TRIED))) {
-      warnings.push(`the verdicts stand provided ${ORDERS_NOT_TRIED}`);
-    }
-    const doubtful = report.invariants.filter(({ inDoubt }) => inDoubt).map(({ code }) => code);
-    if (doubtful.length > 0) {
-      warnings.push(`${doubtful.join(", ")} may be violated: the lamps say why`);
-    }
-    return new OpenTrace(lines, report, isMerged, warnings);
+    const ordered = report.clock === "wall" ? inOrderOfChecks(lines) : lines;
+    return new OpenTrace(ordered, report, isMerged, warnings);
   }
 
   overview(): TraceOverview {
     const stride = Math.ceil(this.lines.length / OVERVIEW_SCENES);
     const follower = this.#newFollower();
-    const has = (test: (kind: string) => boolean) =>
-      this.lines.some(({ event }) => test(event.kind));
-    const isOfNeighbour = has((kind) => kind in NEIGHBOUR_EVENTS) &&
-      !has((kind) => kind === "write");
+    const header = this.lines[0]?.event;
+    const isOfNeighbour = header?.kind === "trace" && header.profile === "neighbours";
     const scenes = [follower.scene()];
     for (const { event } of this.lines) {
       follower.take(event);
@@ -122,6 +113,7 @@ export class OpenTrace {
     }
     return {
       system: this.report.system,
+      verdict: this.report.verdict,
       lamps: this.#lamps(),
       warnings: this.warnings,
       start: this.lines.findIndex(({ event }) => event.kind === "commit-acked") + 1 ||
@@ -147,19 +139,14 @@ export class OpenTrace {
   }
 
   #newFollower(): SceneFollower {
-    const follower = new SceneFollower();
-    const write = this.lines.find(({ event }) => "lsn" in event);
-    follower.checker.view.writesHexLsns = hasHexLsns(write?.text ?? "");
-    return follower;
+    const first = this.lines.find(({ event }) => "lsn" in event && event.lsn);
+    return new SceneFollower([], hasHexLsns(first?.text ?? ""));
   }
 
   #lamps(): Lamp[] {
-    return this.report.invariants.map(({ violation, unjudged, leansOn, ...lamp }) => ({
+    return this.report.invariants.map(({ violation, undecided, ...lamp }) => ({
       ...lamp,
-      note: unjudged ?? ([
-        violation?.unless && `unless ${violation.unless}`,
-        leansOn && `it assumes that ${leansOn.join("; ")}`,
-      ].filter(Boolean).join("; ") || undefined),
+      note: undecided && `${undecided.origin ?? `line ${undecided.line}`}: ${undecided.reason}`,
       ...violation &&
         {
           violation: {
@@ -169,6 +156,19 @@ export class OpenTrace {
         },
     }));
   }
+}
+
+/** Sorts the lines of wall clocks as the monitor does: by time, and each after its cause. */
+function inOrderOfChecks(lines: readonly Located[]): Located[] {
+  const ordered = new Set<Located>();
+  const everyLine = defineInvariant(
+    { id: "every-line", statement: "" },
+    Object.fromEntries(lines.map(({ event }) => [event.kind, () => true])),
+  );
+  const monitor = new Monitor([everyLine], { onFinding: (_, __, line) => ordered.add(line) });
+  for (const line of lines) monitor.take(line);
+  monitor.finish();
+  return [...ordered];
 }
 
 const FAULTS: ReadonlySet<string> = new Set([

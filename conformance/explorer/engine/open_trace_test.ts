@@ -1,4 +1,4 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { OpenTrace } from "./open_trace.ts";
 
 const TRACES = new URL("../../../traces/", import.meta.url);
@@ -7,7 +7,7 @@ function opened(name: string): Promise<OpenTrace> {
   return OpenTrace.of([{ name, text: Deno.readTextFileSync(new URL(name, TRACES)) }]);
 }
 
-Deno.test("every violating trace is pictured, and its lamp points at the line that the judge names", async () => {
+Deno.test("every violating trace is pictured, and its lamp points at the line that `check` names", async () => {
   for (const { name } of Deno.readDirSync(new URL("violating", TRACES))) {
     const trace = await opened(`violating/${name}`);
     const { lamps, events } = trace.overview();
@@ -42,4 +42,28 @@ Deno.test("a record travels to a copy once, and its acknowledgement back", async
     way.unshift(`${lanes[row.lane]} ${row.text.split(" ")[0]}`);
   }
   assertEquals(way, ["writer write", "writer ship", "a1 receive", "a1 store", "writer ack"]);
+});
+
+const HEADER = `declares kinds=write,store,recovery
+group pg=p0 members=a1,b1,c1 write=2/all read=2/all
+`;
+
+function openedText(clock: string, lines: string): Promise<OpenTrace> {
+  return OpenTrace.of([{ name: "x", text: `trace version=2 clock=${clock}\n${HEADER}${lines}` }]);
+}
+
+Deno.test("with wall clocks, a record is drawn on a segment whose clock is behind", async () => {
+  const trace = await openedText(
+    "wall error=10",
+    "write lsn=1 pg=p0 prev=0 t=1\nstore seg=a1 lsn=2 t=2\nwrite lsn=2 pg=p0 prev=1 t=5\n",
+  );
+  const { copies } = trace.sceneAfter(trace.lines.length).volumes[0]!.groups[0]!;
+  assertEquals(copies.map(({ cells }) => cells[1]), ["stored", "missing", "missing"]);
+});
+
+Deno.test("a trace that triggers nothing is unknown, and an ambiguous one is rejected", async () => {
+  assertEquals((await openedText("order", "")).overview().verdict, "unknown");
+  const write = "write lsn=1 pg=p0 prev=0\n";
+  const reused = `${write}recovery vepoch=2 from=0\n${write}`;
+  await assertRejects(() => openedText("order", reused), Error, "terms");
 });

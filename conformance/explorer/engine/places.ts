@@ -18,7 +18,11 @@ interface Location {
 /** What only a system of the storage knows of itself. */
 type Storage = Partial<{
   readonly locations: readonly Location[];
-  readonly bounds: { readonly workload?: Workload; readonly recovery?: { workload: Workload } };
+  readonly bounds: {
+    readonly workload?: Workload;
+    readonly recovery?: { workload: Workload };
+    readonly volumes?: object;
+  };
 }>;
 
 type Workload = readonly (readonly { readonly txn?: string; readonly commits?: string }[])[];
@@ -44,14 +48,14 @@ export class Places {
       (system.eventKinds.includes("store") ? locationsIn(firstScene()) : []);
     this.#instances = [...words.keys()].sort((one, other) =>
       one.localeCompare(other, "en", { numeric: true })
-    ).filter((who) => /^[rw]\d+$/.test(who) && !system.volumes?.includes(who));
+    ).filter((who) => /^[rw]\d+$/.test(who) && system.eventKinds.includes("open"));
     this.#columns = recordsIn(bounds?.workload) + recordsIn(bounds?.recovery?.workload);
   }
 
   /** @param deleted The volumes that were there once. */
   filled({ volumes, pages }: Scene, deleted: readonly string[]): Scene {
     const sharesPages = this.#system.eventKinds.includes("page");
-    const names = sharesPages && this.#system.volumes || [""];
+    const names = sharesPages ? Object.keys((this.#system as Storage).bounds!.volumes!) : [""];
     return {
       pages,
       sharesPages,

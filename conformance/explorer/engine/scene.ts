@@ -1,17 +1,23 @@
 /**
- * The picture of the storage after some events. It is read from the judge's own view, so the page
- * shows what the invariants see, of the model and of a stranger's trace alike.
+ * The picture of the storage after some events. It is read from the monitor's facts, so the page
+ * shows what the invariants see, in the model and in a recorded trace alike.
  *
  * @module
  */
 import {
+  type Branch,
+  contains,
+  type Facts,
+  type GroupConfig,
   type Invariant,
-  lsnText,
-  TraceChecker,
-  type View,
-  withLsnsAsWritten,
+  isRecord,
+  type Known,
+  type LogRecord,
+  Monitor,
+  type Position,
+  Unknown,
 } from "../../../spec/mod.ts";
-import { type Lsn, type QuorumRule, type TraceEvent } from "../../../traces/mod.ts";
+import { hexOf, type Lsn, type QuorumRule, type TraceEvent } from "../../../traces/mod.ts";
 import type {
   Cell,
   CommitState,
@@ -24,31 +30,37 @@ import type {
   VolumeScene,
 } from "../frame.ts";
 
-type LogRecord = NonNullable<View["log"]["last"]>;
-type Group = View["config"]["groups"][number];
-
 /** How many of each are shown: the latest. */
-const SHOWN = { records: 8, commits: 5, volumes: 3, groups: 4, pages: 8 };
+const SHOWN = { records: 8, commits: 5, volumes: 3, groups: 4, pages: 8, writers: 3 };
 
-/** What a view forgets, and a picture still shows. */
-interface Recent {
-  readonly records: RecentRecord[];
-  readonly commits: Map<string, CommitState>;
-  /** The record of each of those commits. */
-  readonly commitRecords: Map<string, LogRecord>;
-  isBranched: boolean;
-  read?: string | undefined;
+/** What the picture of a volume shows and no fact keeps. */
+class Recent {
+  readonly records: RecentRecord[] = [];
+  readonly commits = new Map<string, CommitState>();
+  /** The commit record of each transaction in `commits`. */
+  readonly commitRecords = new Map<string, RecentRecord>();
+  /** The last VCL and VDL that were announced, and the PGCL of each group. */
+  readonly points = new Map<string, Position>();
+  /** The members of each group before its last change. */
+  readonly earlierMembers = new Map<string, readonly string[]>();
+  /** The instances that were the writer, the current one last. */
+  readonly writers = new Set<string>();
+  /** The instance that has raised the volume epoch and not yet opened the volume. */
+  candidate: string | undefined;
+  writerEpoch = 1;
+  newest: Branch | undefined;
+  isBranched = false;
+  read: string | undefined;
 }
 
 interface RecentRecord {
   readonly record: LogRecord;
-  readonly parent: Lsn | undefined;
-  /** The copies that have it from a peer. */
-  fetchedBy?: readonly string[];
-  /** The copies whose SCL covers it though they never stored it: the view takes their word. */
-  claimedBy?: Set<string>;
-  /** Once a recovery has annulled it: the copies that are not known to have dropped it. */
-  staleOn?: Set<string>;
+  readonly parent: Position;
+  /** The segments that have it from a peer. */
+  readonly fetchedBy: string[];
+  readonly ackedBy: Set<string>;
+  /** Set while the record is not in the newest branch. */
+  fate?: "annulled" | "undone" | undefined;
 }
 
 /** What a model knows of a copy beyond its events. */
@@ -66,209 +78,270 @@ const COMMIT_STATES: Readonly<Record<string, CommitState>> = {
   "commit-unknown": "gets no answer",
 };
 
-/** Follows a trace, and pictures it on request. */
+/** A volume is drawn from its first event of one of these kinds on. */
+const FIRST_KINDS = new Set(["write", "group", "backtrack", ...Object.keys(COMMIT_STATES)]);
+
+/** The picture leaves out what the trace does not determine. */
+function known<T>(value: Known<T>): T | undefined {
+  return value instanceof Unknown ? undefined : value;
+}
+
+function dropOldest(items: Map<string, unknown> | Set<string>, kept: number): void {
+  if (items.size > kept) items.delete(items.keys().next().value!);
+}
+
+/** Follows a trace in the order of its lines, and pictures it on request. */
 export class SceneFollower {
-  readonly checker: TraceChecker;
+  readonly monitor: Monitor;
   /** How many events it has taken. */
   events = 0;
+  /** The segments that any `group` line has named. */
+  readonly segments = new Set<string>();
+  readonly #declared = new Set<string>();
   readonly #volumes = new Map<string, Recent>();
+  /** The latest pages that `page` lines have named, and the latest volumes that may share them. */
+  readonly #shared = { pages: new Set<string>(), volumes: new Set<string>() };
+  readonly #lsnText: (lsn: Lsn) => string;
 
-  constructor(invariants: readonly Invariant[] = []) {
-    this.checker = new TraceChecker(invariants);
+  constructor(invariants: readonly Invariant[] = [], hasHexLsns = false) {
+    this.monitor = new Monitor(invariants);
+    this.#lsnText = hasHexLsns ? hexOf : String;
   }
 
-  viewOf(volume = ""): View {
-    return volume === "" ? this.checker.view : this.checker.viewOf(volume);
-  }
-
-  /** @param place What a violation is said to be at. */
-  take(event: TraceEvent, place = 0): void {
+  /** @param line What a violation is said to be at. */
+  take(event: TraceEvent, line = 0): void {
     const { kind, volume = "" } = event;
-    const known = this.#volumes.get(volume);
-    const settle = known && kind === "recovery" && beforeRecovery(this.viewOf(volume), known);
-    if (known) followCopies(this.viewOf(volume), known, event);
-    this.checker.take(event, place);
+    // With wall clocks, the monitor would hold lines back, and the facts would lag behind.
+    const ordered = kind === "trace" ? { ...event, clock: "order" as const } : event;
+    const earlier = kind === "group" &&
+      this.#volumes.has(volume) &&
+      this.#ask(volume, ({ groups }) => known(groups.stated(event.pg)));
+    this.monitor.take({ event: ordered, line, text: "" });
     this.events++;
-    if (settle) settle();
+    this.#noteNames(event);
     if (kind !== "end") { for (const one of this.#volumes.values()) one.read = undefined; }
-    if (known && kind === "read" && event.lsn) {
-      known.read = `read: page ${event.page} as of record ${
-        written(this.viewOf(volume), event.lsn)
-      }`;
+    if (FIRST_KINDS.has(kind) && !this.#volumes.has(volume)) {
+      this.#volumes.set(volume, new Recent());
     }
-    if (kind === "delete-volume") this.#volumes.delete(event.name);
-    const state = COMMIT_STATES[kind];
-    if (!state && kind !== "write" && kind !== "group" && kind !== "backtrack") return;
-    if (!this.#volumes.has(volume)) {
-      this.#volumes.set(volume, {
-        records: [],
-        commits: new Map(),
-        commitRecords: new Map(),
-        isBranched: false,
-      });
+    const recent = this.#volumes.get(volume);
+    if (recent === undefined) return;
+    if (earlier) recent.earlierMembers.set(earlier.pg, earlier.segments);
+    if (kind === "read" && event.lsn) {
+      recent.read = `read: page ${event.page} as of record ${this.#lsnText(event.lsn)}`;
     }
-    const recent = this.#volumes.get(volume)!;
-    const { records, commits, commitRecords } = recent;
-    recent.isBranched ||= kind === "backtrack";
-    if (state && "txn" in event) commits.set(event.txn!, state);
-    if (commits.size > SHOWN.commits) commits.delete(commits.keys().next().value!);
-    const record = kind === "write" && this.viewOf(volume).log.last;
-    if (!record || records.some((one) => one.record === record)) return;
-    if (record.commits) commitRecords.set(record.commits, record);
-    if (commitRecords.size > 2 * SHOWN.commits) {
-      commitRecords.delete(commitRecords.keys().next().value!);
+    this.#ask(volume, (facts) => {
+      followLog(facts, recent, event);
+      followWriters(facts, recent, event);
+    });
+  }
+
+  #ask<T>(volume: string, question: (facts: Facts) => T): T {
+    return this.monitor.inspect(question, volume);
+  }
+
+  #noteNames(event: TraceEvent): void {
+    const { pages, volumes } = this.#shared;
+    if (event.kind === "declares") {
+      for (const kind of [...event.kinds, ...event.polled ?? []]) this.#declared.add(kind);
+    } else if (event.kind === "group") {
+      for (const { segment } of event.members) this.segments.add(segment);
+    } else if (event.kind === "page") {
+      dropOldest(pages.add(event.page), SHOWN.pages);
+      dropOldest(volumes.add(event.volume ?? ""), SHOWN.pages);
+    } else if (event.kind === "clone") {
+      dropOldest(volumes.add(event.as), SHOWN.pages);
+    } else if (event.kind === "delete-volume") {
+      this.#volumes.delete(event.name);
+      volumes.delete(event.name);
     }
-    if (records.push({ record, parent: record.vbefore?.lsn }) > SHOWN.records) records.shift();
   }
 
   scene(insight?: Insight): Scene {
-    const pages: Record<string, Record<string, PageScene>> = Object.create(null);
-    for (
-      const [name, { pointers }] of [...this.checker.view.clones?.volumes ?? []].slice(-SHOWN.pages)
-    ) {
-      for (const [page, { physical, lsn }] of pointers.entries(SHOWN.pages)) {
-        pages[page] = { ...pages[page], [name]: { physical, lsn: lsn?.toString() } };
-      }
-    }
+    const shared = {
+      insight,
+      declared: this.#declared,
+      segments: this.segments,
+      lsnText: this.#lsnText,
+    };
     const volumes = [...this.#volumes].slice(-SHOWN.volumes).map(([name, recent]) =>
-      volumeScene(name, this.viewOf(name), recent, insight)
+      this.#ask(name, (facts) => volumeScene(name, { facts, recent, ...shared }))
     );
-    return { volumes, pages };
+    return { volumes, pages: this.#pages() };
   }
-}
 
-/** Notes what a recovery takes out of the view; the function it returns is called after it. */
-function beforeRecovery(view: View, { records, commits, commitRecords }: Recent): () => void {
-  const held = records.filter(({ record }) => !isGone(view, record)).map((one) =>
-    [one, view.holders(one.record).filter((copy) => view.holds(copy, one.record.lsn))] as const
-  );
-  const alive = [...commitRecords].filter(([, record]) => !isGone(view, record));
-  return () => {
-    for (const [one, copies] of held) if (isGone(view, one.record)) one.staleOn = new Set(copies);
-    for (const [txn, record] of alive) {
-      if (commits.get(txn) === "committed" && isGone(view, record)) commits.set(txn, "lost");
-    }
-  };
-}
-
-/** Called before the view takes the event. */
-function followCopies(view: View, { records }: Recent, event: TraceEvent): void {
-  if (event.kind === "store" || event.kind === "gossip") {
-    const one = records.findLast(({ record }) => record.lsn === event.lsn);
-    one?.claimedBy?.delete(event.seg);
-    one?.staleOn?.add(event.seg);
-    if (one && event.kind === "gossip") one.fetchedBy = [...one.fetchedBy ?? [], event.seg];
-  } else if (event.kind === "scl" && view.isVisible("store") && view.isVisible("gossip")) {
-    for (const one of records) {
-      const { lsn } = one.record;
-      if (lsn <= event.lsn && !view.holds(event.seg, lsn)) {
-        (one.claimedBy ??= new Set()).add(event.seg);
+  #pages(): Scene["pages"] {
+    const pages: Record<string, Record<string, PageScene>> = Object.create(null);
+    for (const name of this.#shared.volumes) {
+      for (const page of this.#shared.pages) {
+        const placement = this.#ask(name, ({ catalog, physical }) => {
+          const volume = known(catalog.volumeNamed(name));
+          const own = volume && known(physical.placementOf(volume, page));
+          // Another volume may have overwritten the physical page.
+          return own && known(physical.contentOf(own.physical.name, page));
+        });
+        if (placement === undefined) continue;
+        const { physical, version: { lsn } } = placement;
+        const scene = { physical: physical.name, lsn: lsn > 0n ? this.#lsnText(lsn) : undefined };
+        pages[page] = { ...pages[page], [name]: scene };
       }
     }
-  } else if (event.kind === "truncate") {
-    for (const { record: { lsn }, staleOn } of records) {
-      if (event.from < lsn && lsn <= event.to) staleOn?.delete(event.seg);
-    }
-  } else if (event.kind === "disk-loss") {
-    for (const { staleOn } of records) staleOn?.delete(event.node);
+    return pages;
   }
 }
 
-function volumeScene(name: string, view: View, recent: Recent, insight?: Insight): VolumeScene {
-  const { instances, cluster } = view;
-  const { records, isBranched, read } = recent;
-  const writer = instances.writer ?? view.lastWriteBy ?? "writer";
-  const others = new Set([
-    ...instances.facts().former.slice(-2),
-    ...cluster.replicas,
-    ...[...instances.candidates].slice(-1),
-  ]);
-  const epoch = view.highestEpoch > 1 ? [`epoch ${instances.vepoch}`] : [];
+function isSame(one: Position, other: Position | undefined): boolean {
+  return one.lsn === other?.lsn && one.branch === other.branch;
+}
+
+/** Notes what an event did to the latest records, commits and points. */
+function followLog({ line: { position }, log }: Facts, recent: Recent, event: TraceEvent): void {
+  const { records, commits, commitRecords, points } = recent;
+  const state = COMMIT_STATES[event.kind];
+  if (state && "txn" in event) dropOldest(commits.set(event.txn!, state), SHOWN.commits);
+  const newest = known(log.newest());
+  if (newest && newest !== recent.newest) noteNewBranch(recent, newest, event.kind === "backtrack");
+  if (position === undefined) return;
+  const subject = records.find(({ record }) => record === position);
+  if (event.kind === "write" && isRecord(position) && !subject) {
+    const parent = position.branch.at(position.lsn - 1n);
+    const added: RecentRecord = { record: position, parent, fetchedBy: [], ackedBy: new Set() };
+    if (newest && contains(newest.end, position) === false) added.fate = "annulled";
+    if (records.push(added) > SHOWN.records) records.shift();
+    if (event.commit) dropOldest(commitRecords.set(event.txn!, added), 2 * SHOWN.commits);
+  } else if (event.kind === "gossip") {
+    subject?.fetchedBy.push(event.seg);
+  } else if (event.kind === "ack") {
+    for (const { record, ackedBy } of records) {
+      const isNamed = record.lsn === event.lsn || record.lsn <= event.scl;
+      if (isNamed && contains(position, record) === true) ackedBy.add(event.seg);
+    }
+  } else if (event.kind === "pgcl" || event.kind === "vcl" || event.kind === "vdl") {
+    points.set(event.kind === "pgcl" ? `PGCL ${event.pg}` : event.kind.toUpperCase(), position);
+  }
+}
+
+function noteNewBranch(recent: Recent, newest: Branch, isBacktrack: boolean): void {
+  const { records, commitRecords, points } = recent;
+  recent.newest = newest;
+  recent.isBranched ||= isBacktrack;
+  for (const one of [...records, ...commitRecords.values()]) {
+    const isGone = contains(newest.end, one.record) === false;
+    one.fate = isGone ? one.fate ?? (isBacktrack ? "undone" : "annulled") : undefined;
+  }
+  // A new writer starts from the fork, without the acknowledgements that the old one had.
+  for (const { ackedBy } of records) ackedBy.clear();
+  points.clear();
+  if (newest.fork) points.set("VCL", newest.fork).set("VDL", newest.fork);
+}
+
+/** Notes who writes, and that the clients of a writer that is gone get no answer. */
+function followWriters({ instances, line }: Facts, recent: Recent, event: TraceEvent): void {
+  const { writers, commits } = recent;
+  const last = [...writers].at(-1);
+  if (event.kind === "recovery" || event.kind === "crash" && event.node === (last ?? "writer")) {
+    for (const [txn, state] of commits) if (state === "waits") commits.set(txn, "gets no answer");
+  }
+  if (event.kind === "volume-epoch" && event.seg === undefined) recent.candidate = event.instance;
+  const writer = known(instances.writer()) ?? (event.kind === "write" ? event.by : undefined);
+  if (event.kind === "open" && event.instance === recent.candidate) recent.candidate = undefined;
+  if (event.kind === "write" || event.kind === "open" && event.role === "writer") {
+    recent.writerEpoch = Math.max(recent.writerEpoch, line.writer.term ?? 1);
+  }
+  if (writer === undefined || writer === last) return;
+  writers.delete(writer);
+  dropOldest(writers.add(writer), SHOWN.writers);
+}
+
+/** All that the picture of one volume is made from. */
+interface Sources {
+  readonly facts: Facts;
+  readonly recent: Recent;
+  readonly insight: Insight | undefined;
+  /** The kinds of events that the trace declares. */
+  readonly declared: ReadonlySet<string>;
+  readonly segments: ReadonlySet<string>;
+  lsnText(lsn: Lsn): string;
+}
+
+function volumeScene(name: string, sources: Sources): VolumeScene {
+  const { facts, recent, segments, declared } = sources;
+  const { records, writers, candidate, isBranched, read } = recent;
+  const writer = [...writers].at(-1) ?? "writer";
+  const replicas = [...facts.instances.names()].filter((one) => isReplica(facts, one));
+  const others = new Set([...writers, ...replicas, ...candidate ? [candidate] : []]);
+  const epoch = highestEpoch(facts) > 1 ? [`epoch ${recent.writerEpoch}`] : [];
   const role = /writer/i.test(writer) ? [] : ["writer"];
+  const groups = facts.groups.names().slice(0, showsCopies(declared) ? SHOWN.groups : 0);
   return {
     ...{ name, isBranched, read },
-    writer: instanceScene(view, writer, [...role, ...epoch]),
-    others: [...others].sort().filter((one) => one !== writer && !view.config.wasSegment(one)).map((
-      one,
-    ) => instanceScene(view, one, roleNotes(view, one))),
-    commits: [...recent.commits.keys()].map((txn) => ({
-      txn,
-      state: commitState(view, recent, txn),
-    })),
-    records: records.map((_, column) => recordScene(view, recent, column)),
-    groups: view.config.groups.slice(0, showsCopies(view) ? SHOWN.groups : 0).map((group) =>
-      groupScene(view, group, records, insight)
-    ),
+    writer: instanceScene(facts, writer, [...role, ...epoch]),
+    others: [...others].sort().filter((one) => one !== writer && !segments.has(one))
+      .map((one) => instanceScene(facts, one, roleNotes(sources, one))),
+    commits: [...recent.commits.keys()].map((txn) => ({ txn, state: commitState(recent, txn) })),
+    records: records.map((one) => recordScene(sources, one)),
+    groups: groups.flatMap((pg) => known(facts.groups.get(pg)) ?? [])
+      .map((group) => groupScene(sources, group)),
   };
 }
 
-function showsCopies(view: View): boolean {
-  return view.isVisible("store") || view.isVisible("scl") || view.isVisible("ack");
+function showsCopies(declared: ReadonlySet<string>): boolean {
+  return declared.has("store") || declared.has("scl") || declared.has("ack");
 }
 
-function commitState(view: View, recent: Recent, txn: string): CommitState {
-  const [state, record] = [recent.commits.get(txn)!, recent.commitRecords.get(txn)];
-  if (state === "waits" && view.commits.open.get(txn)?.abandoned) return "gets no answer";
-  return state === "committed" && recent.isBranched && record && isGone(view, record)
-    ? "undone"
-    : state;
+function commitState({ commits, commitRecords }: Recent, txn: string): CommitState {
+  const [state, fate] = [commits.get(txn)!, commitRecords.get(txn)?.fate];
+  return state !== "committed" || !fate ? state : fate === "annulled" ? "lost" : "undone";
 }
 
-function nodeOf({ faults }: View, name: string, az: string | undefined, notes: string[]): Node {
-  return { name, notes, isDown: faults.isDown(name, az), isCutOff: faults.partitioned.has(name) };
+function nodeOf({ faults }: Facts, name: string, az: string | undefined, notes: string[]): Node {
+  const isDown = faults.isDown(name, az) === true;
+  return { name, notes, isDown, isCutOff: faults.isPartitioned(name) === true };
 }
 
-function instanceScene(view: View, name: string, notes: string[]): Node {
-  const { endpoints, attributes } = view.cluster;
-  const isAddressed = endpoints.values().some(({ role, instances }) =>
-    role === "writer" && instances.includes(name)
-  );
-  return nodeOf(
-    view,
-    name,
-    attributes.get(name)?.az,
-    isAddressed ? [...notes, "clients write here"] : notes,
-  );
+function instanceScene(facts: Facts, name: string, notes: string[]): Node {
+  const isAddressed = [...facts.endpoints.names()].some((endpoint) => {
+    const route = known(facts.endpoints.routeOf(endpoint));
+    return route?.role === "writer" && route.instances?.includes(name);
+  });
+  const az = known(facts.instances.attributesOf(name))?.az;
+  return nodeOf(facts, name, az, isAddressed ? [...notes, "clients write here"] : notes);
 }
 
-function roleNotes(view: View, instance: string): string[] {
-  if (view.instances.candidates.has(instance)) {
-    return ["recovers", ...epochNotes(view.highestEpoch)];
-  }
-  if (!view.cluster.replicas.has(instance)) return ["former writer"];
-  const vdl = view.replicas.find(instance)?.vdl;
-  return ["reader", ...vdl ? [`VDL ${written(view, vdl)}`] : []];
+function isReplica({ instances }: Facts, instance: string): boolean {
+  return instances.roleOf(instance) === "replica";
 }
 
-function epochNotes(epoch: number, name = "epoch"): string[] {
-  return epoch > 1 ? [`${name} ${epoch}`] : [];
+function roleNotes({ facts, recent, lsnText }: Sources, instance: string): string[] {
+  if (instance === recent.candidate) return ["recovers", ...epochNotes(highestEpoch(facts))];
+  if (!isReplica(facts, instance)) return ["former writer"];
+  const vdl = known(facts.replica(instance).vdl())?.lsn;
+  return ["reader", ...vdl ? [`VDL ${lsnText(vdl)}`] : []];
 }
 
-function written(view: View, lsn: Lsn): string {
-  return withLsnsAsWritten(lsnText(lsn), view);
+function highestEpoch(facts: Facts): number {
+  return Math.max(known(facts.epochs().current()) ?? 0, known(facts.log.newest())?.term ?? 0);
 }
 
-/** Was it annulled or undone? Another record may have its LSN by now. */
-function isGone({ log }: View, { lsn, txn }: LogRecord): boolean {
-  const now = log.record(lsn);
-  return lsn > log.floor && (now === undefined || now.txn !== txn);
+function epochNotes(epoch: Known<number>, name = "epoch"): string[] {
+  return typeof epoch === "number" && epoch > 1 ? [`${name} ${epoch}`] : [];
 }
 
-function recordScene(view: View, { records, isBranched }: Recent, column: number): RecordScene {
-  const { record, parent, staleOn } = records[column]!;
-  const { lsn, pg, commits, page } = record;
-  const { vcl, vdl } = view.points;
-  const gone = (staleOn || isGone(view, record)) &&
-    (isBranched && !staleOn ? "undone" : "annulled");
-  const isDurable = showsCopies(view) ? view.isDurable(lsn) : lsn <= vdl;
-  const points = gone
-    ? {}
-    : { PGCL: view.points.pgcl(pg), VCL: view.isVisible("vcl") && vcl, VDL: vdl };
+function recordScene(sources: Sources, { record, parent, fate }: RecentRecord): RecordScene {
+  const { facts, recent: { records, points }, declared, lsnText } = sources;
+  const { lsn, pg, page, txn, commit } = record.write;
+  const vdl = points.get("VDL");
+  const isDurable = showsCopies(declared)
+    ? facts.durability.isDurable(record)
+    : vdl && contains(vdl, record);
+  const own = { PGCL: points.get(`PGCL ${pg}`), VCL: points.get("VCL"), VDL: vdl };
+  const isShown = (name: string) => !fate && declared.has(name.toLowerCase());
   return {
-    ...{ lsn: written(view, lsn), pg, commits, page },
-    parent: records.findLastIndex(({ record }, at) => at < column && record.lsn === parent),
-    state: gone || (isDurable ? "durable" : "pending"),
-    points: Object.entries(points).flatMap(([name, at]) => at === lsn ? [name] : []),
+    ...{ lsn: lsnText(lsn), pg, commits: commit ? txn : undefined, page },
+    parent: records.findIndex((other) => other.record === parent),
+    state: fate ?? (isDurable === true ? "durable" : "pending"),
+    points: Object.entries(own).flatMap(([name, at]) =>
+      isShown(name) && isSame(record, at) ? [name] : []
+    ),
   };
 }
 
@@ -284,26 +357,20 @@ function ruleText(rule: QuorumRule, size: number): string {
     .join(word);
 }
 
-function groupScene(
-  view: View,
-  group: Group,
-  records: readonly RecentRecord[],
-  insight?: Insight,
-): GroupScene {
-  const { pg, members, write, read } = group;
+function groupScene(sources: Sources, { pg, members, write, read }: GroupConfig): GroupScene {
+  const { facts, recent, insight } = sources;
   const hasTails = members.some(({ kind }) => kind === "tail");
-  const earlier = view.config.past(pg).at(-1)?.group.members;
   const copies = [...Map.groupBy(members, ({ az }) => az).values()].flat().map((
     { segment, az, kind },
   ) => ({
-    ...nodeOf(view, segment, az, [
+    ...nodeOf(facts, segment, az, [
       ...hasTails ? [kind] : [],
-      ...earlier?.every((one) => one.segment !== segment) ? ["new"] : [],
-      ...epochNotes(view.points.epoch(`volume on ${segment}`)),
-      ...epochNotes(view.points.epoch(`membership of ${pg} on ${segment}`), "membership"),
+      ...recent.earlierMembers.get(pg)?.includes(segment) === false ? ["new"] : [],
+      ...epochNotes(facts.epochs(segment).current()),
+      ...epochNotes(facts.layout.membershipEpochOn(segment), "membership"),
       ...insight?.hasAnswered(segment) ? ["answered"] : [],
     ]),
-    ...stripOf(view, pg, segment, records, insight),
+    ...stripOf(sources, pg, segment),
     az,
   }));
   return {
@@ -313,30 +380,28 @@ function groupScene(
 }
 
 function stripOf(
-  view: View,
+  { facts, recent: { records }, insight }: Sources,
   pg: string,
-  copy: string,
-  records: readonly RecentRecord[],
-  insight?: Insight,
+  segment: string,
 ): Pick<CopyScene, "cells" | "scl"> {
-  const isWanted = records.map(({ record, staleOn }) =>
-    record.pg === pg && !staleOn && !isGone(view, record)
-  );
-  const holds = records.map(({ record, claimedBy }, column) =>
-    isWanted[column] && !claimedBy?.has(copy) && view.holds(copy, record.lsn)
-  );
-  const cells = records.map(({ record: { lsn }, staleOn, fetchedBy }, column): Cell => {
+  const disk = facts.disk(segment);
+  const isOnDisk = ({ record }: RecentRecord) =>
+    record.write.pg === pg && disk.holds(record) === true;
+  const holds = records.map((one) => !one.fate && isOnDisk(one));
+  const cells = records.map((one, column): Cell => {
+    const { record: { lsn, write }, fate, fetchedBy, ackedBy } = one;
     const hasLater = holds.includes(true, column + 1);
-    if (!isWanted[column]) return staleOn?.has(copy) && !hasLater ? "stale" : "other";
+    if (fate === "annulled" && isOnDisk(one) && !hasLater) return "stale";
+    if (fate || write.pg !== pg) return "other";
     if (!holds[column]) {
-      return hasLater ? "hole" : insight?.fencesOff(copy, lsn) ? "refused" : "missing";
+      return hasLater ? "hole" : insight?.fencesOff(segment, lsn) ? "refused" : "missing";
     }
-    return view.acks.of(copy).has(lsn) ? "acked" : fetchedBy?.includes(copy) ? "fetched" : "stored";
+    return ackedBy.has(segment) ? "acked" : fetchedBy.includes(segment) ? "fetched" : "stored";
   });
-  // What it claims, right or wrong.
-  const end = view.segment(copy).scl || (view.chainEnd(copy) ?? 0n);
-  return {
-    cells,
-    scl: records.findLastIndex(({ record }, column) => holds[column] && record.lsn <= end),
-  };
+  // The SCL that the segment claims, right or wrong; without a claim, the true one.
+  const claimed = known(facts.scl(segment).recorded())?.lsn;
+  const start = known(facts.log.start)?.lsn ?? 0n;
+  const isComplete = ({ record }: RecentRecord) =>
+    claimed ? record.lsn <= claimed : disk.reach(record, "holds")! <= start;
+  return { cells, scl: records.findLastIndex((one, column) => holds[column] && isComplete(one)) };
 }

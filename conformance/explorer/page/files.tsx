@@ -8,7 +8,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { addressOf } from "../address.ts";
 import type { Run } from "../engine/open_trace.ts";
 import type { TextFile } from "../frame.ts";
-import { go, judge, opening } from "./hooks.ts";
+import { go, monitor, opening } from "./hooks.ts";
 import { Button, Problem } from "./parts.tsx";
 
 export function useTraces() {
@@ -24,13 +24,13 @@ export function useTraces() {
   const add = async (files: readonly TextFile[], isLatest: () => boolean, isOneRun?: boolean) => {
     const runs = opening.isOwn
       ? files.map((log) => ({ name: log.name, files: [log] }))
-      : await judge.runsAmong(files, isOneRun);
+      : await monitor.runsAmong(files, isOneRun);
     setNotice(
       !runs && (
         <p class="panel question" role="alert">
           Some of these traces look like logs of single nodes, but not all like those of one run.
-          <Button action={() => add(files, begin(), true)}>Judge them as one run</Button>
-          <Button action={() => add(files, begin(), false)}>Judge each on its own</Button>
+          <Button action={() => add(files, begin(), true)}>Check them as one run</Button>
+          <Button action={() => add(files, begin(), false)}>Check each on its own</Button>
         </p>
       ),
     );

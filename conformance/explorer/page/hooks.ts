@@ -15,7 +15,7 @@ export const engine = remote<Engine>("engine");
 /** A second engine, for what takes long. */
 export const searcher = remote<Engine>("engine");
 /** A third, so that no step waits for a long trace. */
-export const judge = remote<Engine>("engine");
+export const monitor = remote<Engine>("engine");
 export const layout = remote<{ toSvg: typeof toSvg }>("layout");
 
 /** An engine that ends, whatever it is doing, when the key changes or the component goes. */

@@ -1,5 +1,5 @@
 /**
- * The invariants as lamps: not asked yet, holding with a count, or violated with the argument.
+ * The invariants as lamps: not applicable, holding with a count, unknown, or violated with the argument.
  *
  * @module
  */
@@ -7,12 +7,13 @@ import { useId, useState } from "preact/hooks";
 import type { Lamp } from "../frame.ts";
 import { Button, count, explained, Panel } from "./parts.tsx";
 
-const SIGNS = { holds: "✓", violated: "✕", unjudged: "○" };
+const SIGNS = { holds: "✓", violated: "✕", unknown: "?", "not-applicable": "○" };
 
 /** The violations, the earliest first: it is the likely cause of the others. */
 export function violatedOf(lamps: readonly Lamp[]): Lamp[] {
   return lamps.filter(({ violation }) => violation).sort((one, other) =>
-    one.violation!.at - other.violation!.at
+    one.violation!.at - other.violation!.at ||
+    (one.violation!.rank ?? 0) - (other.violation!.rank ?? 0)
   );
 }
 
@@ -21,7 +22,7 @@ interface LampsProps {
   /** The code of the one to explain, unless another is chosen or only others are violated. */
   readonly featured?: string | undefined;
   readonly goTo: (at: number) => void;
-  /** Are those that nothing puts to the test shown only on request? */
+  /** Are the lamps that are not applicable shown only on request? */
   readonly folds?: boolean;
 }
 
@@ -34,16 +35,20 @@ export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
   const [choice, choose] = useState({ code: "", occasion });
   const chosen = choice.occasion === occasion &&
     lamps.find(({ code }) => code === choice.code);
+  const withVerdict = (wanted: Lamp["verdict"]) =>
+    lamps.filter(({ verdict }) => verdict === wanted);
+  const unknown = withVerdict("unknown");
   const shown = chosen ||
     (violated.length > 0 ? violated : lamps).find(({ code }) => code === featured) || violated[0] ||
-    (folds ? undefined : lamps[0]);
-  const holding = lamps.filter(({ verdict }) => verdict === "holds").length;
-  const untested = `${lamps.length - holding - violated.length} not put to the test`;
-  const listed = lamps.filter(({ verdict }) => !isFolded || verdict !== "unjudged");
+    (folds ? unknown : lamps)[0];
+  const holding = withVerdict("holds").length;
+  const rest = `${withVerdict("not-applicable").length} not applicable`;
+  const listed = lamps.filter(({ verdict }) => !isFolded || verdict !== "not-applicable");
   const summary = (
     <small>
-      {violated.length > 0 && <em>{violated.length} violated,</em>} {holding}{" "}
-      {holding === 1 ? "holds" : "hold"}, {folds
+      {violated.length > 0 && <em>{violated.length} violated,</em>}{" "}
+      {unknown.length > 0 && `${unknown.length} unknown, `}
+      {holding} {holding === 1 ? "holds" : "hold"}, {folds
         ? (
           <button
             type="button"
@@ -51,10 +56,10 @@ export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
             aria-expanded={!isFolded}
             onClick={() => setFolded(!isFolded)}
           >
-            {untested}
+            {rest}
           </button>
         )
-        : untested}
+        : rest}
     </small>
   );
   return (
@@ -116,7 +121,9 @@ function Argument({ lamp, goTo }: { lamp: Lamp } & Pick<LampsProps, "goTo">) {
           <p class="quiet">
             {verdict === "holds"
               ? `Holds after ${count(checks, "check")}.`
-              : "Not put to the test."} Choose a lamp to read its promise.
+              : verdict === "unknown"
+              ? "Unknown."
+              : "Not applicable."} Choose a lamp to read its promise.
           </p>
         )}
       {note && <p class="quiet note">{explained(note)}</p>}

@@ -10,7 +10,7 @@ import type { TraceOverview } from "../frame.ts";
 import { Charts } from "./charts.tsx";
 import { Cluster } from "./cluster.tsx";
 import { useKeptFocus } from "./continuity.ts";
-import { addressNow, go, judge, useAnswer, useStepKeys } from "./hooks.ts";
+import { addressNow, go, monitor, useAnswer, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
 import { Button, count, Panel, Problem } from "./parts.tsx";
 import { rankIn, SpaceTime } from "./space_time.tsx";
@@ -29,7 +29,9 @@ export function TraceView({ place, traces, open, machine }: TraceProps) {
     chosen,
     async () =>
       chosen &&
-      await (machine ? judge.openLog(machine, chosen.files[0]!) : judge.openTrace(chosen.files)),
+      await (machine
+        ? monitor.openLog(machine, chosen.files[0]!)
+        : monitor.openTrace(chosen.files)),
   );
   const chooser = (
     <div class="choosers sources">
@@ -72,7 +74,7 @@ export function TraceView({ place, traces, open, machine }: TraceProps) {
         ? <Problem>{problem}</Problem>
         : chosen && key === chosen && value
         ? <Player trace={value} place={{ ...place, trace: chosen.name }} machine={machine} />
-        : <p class="panel sentence" role="status">Judging…</p>}
+        : <p class="panel sentence" role="status">Checking…</p>}
     </>
   );
 }
@@ -142,7 +144,7 @@ function ClusterAfter({ trace: { scenes, stride }, at }: { trace: TraceOverview;
     const timer = setTimeout(() => rest(at), REST);
     return () => clearTimeout(timer);
   }, [at]);
-  const { key, value } = useAnswer(rested, () => judge.sceneAfter(rested));
+  const { key, value } = useAnswer(rested, () => monitor.sceneAfter(rested));
   const scene = Math.abs(at - Number(key)) < stride && value || scenes[Math.floor(at / stride)]!;
   // Laying out the cluster takes most of a frame, so a drag does it only now and then.
   return useMemo(() => <Cluster scene={scene} />, [
@@ -151,8 +153,18 @@ function ClusterAfter({ trace: { scenes, stride }, at }: { trace: TraceOverview;
 }
 
 function ChartsAfter({ machine, at }: { machine: string; at: number }) {
-  const { value } = useAnswer(at, () => judge.actorsAfter(at));
+  const { value } = useAnswer(at, () => monitor.actorsAfter(at));
   return value ? <Charts variant={{ system: machine }} actors={value} leads /> : null;
+}
+
+/** The verdict on a trace that violates nothing. */
+function summaryOf({ verdict, lamps }: TraceOverview): string {
+  if (verdict === "holds") return "Holds: no violation was found.";
+  const [first, ...others] = lamps.filter((lamp) => lamp.verdict === "unknown");
+  if (first === undefined) return "Unknown: no event triggered an invariant.";
+  return `Unknown: ${first.code}${
+    others.length > 0 ? ` and ${others.length} more` : ""
+  }, at ${first.note}.`;
 }
 
 function Player(
@@ -176,17 +188,13 @@ function Player(
     () => <Lamps lamps={lamps} featured={featured?.code} folds goTo={goTo} />,
     [lamps, featured],
   );
-  const verdict = lamps.some(({ inDoubt }) => inDoubt)
-    ? "No violation is proved."
-    : lamps.some(({ verdict }) => verdict === "holds")
-    ? "No violation was found."
-    : "Nothing could be judged.";
   return (
     <>
       <section class="narration" aria-label="This event">
         <div class="told">
           <p class="sentence">
-            {count(events.length, "event")}. {violated.length === 0 ? verdict : <em>Violated:</em>}
+            {count(events.length, "event")}.{" "}
+            {violated.length === 0 ? summaryOf(trace) : <em>Violated:</em>}
             {violated.map(({ code, violation }) => (
               <Button
                 key={code}

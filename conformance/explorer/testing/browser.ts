@@ -15,11 +15,13 @@ import {
   button,
   click,
   drop,
-  type Explorer,
   launchExplorer,
+  LIT,
   pathOf,
   POSTGRESQL,
+  POSTGRESQL_LINES,
   press,
+  PROMOTION,
   sees,
   settled,
   SIZES,
@@ -27,14 +29,15 @@ import {
   textOf,
   visit,
 } from "./chromium.ts";
+import { COMMANDS, LOOKS } from "./accessibility.ts";
 import { IMPATIENT } from "./impatience.ts";
 import { LEGIBLE } from "./legibility.ts";
 import { find, SEARCHES } from "./searches.ts";
 import { STEADY } from "./steadiness.ts";
 import { TRIAL } from "./trial.ts";
-import { OWN_VIEWS, VIEWS, weaken } from "./views.ts";
+import { OWN_VIEWS, weaken } from "./views.ts";
 
-const HEADER = `trace version=1 clock=order
+const HEADER = `trace version=2 clock=order
 declares kinds=write,store,commit-acked
 group pg=p0 members=a1,b1,c1 write=2/all read=2/all
 `;
@@ -46,11 +49,18 @@ commit-acked txn=t1 scn=1
 store seg=b1 lsn=1
 `;
 const SOUND = EARLY.replace("\ncommit-acked", "\nstore seg=c1 lsn=1$&");
+/** The second `store` is within the clock error of the acknowledgement. */
+const CONCURRENT = EARLY.replace("clock=order", "clock=wall error=10")
+  .replace(/^(write|store|commit-acked) .*/gm, "$& t=1");
+const LOG_HEADER = HEADER.replace("clock=order", "clock=logical");
 const LOGS = {
-  "primary.trace":
-    `${HEADER}write lsn=1 pg=p0 prev=0 cpl\nwrite lsn=2 pg=p0 prev=1 txn=t1 cpl commit\ncommit-acked txn=t1\nend\n`,
-  "a1.trace": `${HEADER}store seg=a1 lsn=1\nend\n`,
-  "b1.trace": `${HEADER}end\n`,
+  "primary.trace": `${LOG_HEADER}write lsn=1 pg=p0 prev=0 cpl t=1
+write lsn=2 pg=p0 prev=1 txn=t1 cpl commit t=2
+commit-acked txn=t1 t=4
+end
+`,
+  "a1.trace": `${LOG_HEADER}store seg=a1 lsn=1 t=3\nend\n`,
+  "b1.trace": `${LOG_HEADER}end\n`,
   "notes.txt": "No trace.",
 };
 const MARKUP = "<u id=marked>&amp;";
@@ -58,7 +68,9 @@ const MARKED = EARLY.replace("clock=order", `$& system="</script><!--${MARKUP}"`
   "scn=1",
   `$& # ${MARKUP}`,
 );
-const LIT = ".lines [aria-current=true]";
+
+/** The last line of the PostgreSQL trace. */
+const LAST = POSTGRESQL_LINES.length;
 
 const pixelsOf = (page: Page) =>
   page.locator("canvas").evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
@@ -124,14 +136,14 @@ const WALKS: Tests = {
     assertEquals((await addressIn(page)).split(",").length, 3);
     await tabTo(page, "nav a:nth-child(3)");
     await press(page, "Enter");
-    await sees(page, LIT, "567");
+    await sees(page, LIT, `${PROMOTION}`);
     await tabTo(page, ".sources select");
     await press(page, "ArrowDown");
     await sees(page, ".events h2", "etcd");
     await press(page, "ArrowUp");
     await tabTo(page, "[type=range]");
     await press(page, "j", "ArrowRight");
-    await sees(page, LIT, /^569 /);
+    await sees(page, LIT, RegExp(`^${PROMOTION + 2} `));
   },
   async "the focus stays near a button that goes with its step"(page) {
     const presses = [
@@ -215,7 +227,7 @@ const WALKS: Tests = {
   },
   async "a story explains its invariant, and strikes only guards of the protocol"(page) {
     await visit(page, "story=quorum&3");
-    await sees(page, ".argument", "Q1 Each read quorum");
+    await sees(page, ".argument", "Q1 Every read quorum");
     assertEquals(await page.locator(".refusing li, .sheet > :not(.away) .refuses").count(), 0);
     await visit(page, "story=crash&10");
     await sees(page, ".refusing", "isCurrent");
@@ -342,7 +354,7 @@ const TRACES: Tests = {
     await page.getByLabel("Trace", { exact: true }).selectOption({ index: 1 });
     await sees(page, LIT, /^8 commit-acked/);
   },
-  async "a file that was mended is judged again, and opens at its first commit"(
+  async "a file that was fixed is checked again, and opens at its first commit"(
     page,
     { folderOf },
   ) {
@@ -354,16 +366,24 @@ const TRACES: Tests = {
       await sees(page, LIT, lit);
     }
   },
-  async "a trace in doubt is not called free of violations"(page, { folderOf }) {
-    await visit(page, "trace=");
-    const doubtful = EARLY.replace("clock=order", "clock=wall");
-    await drop(page, [`${folderOf({ doubtful })}/doubtful`], "doubtful");
-    await sees(page, ".sentence", "No violation is proved.");
+  async "the verdict is that of the command line, and only `holds` is called so"(
+    page,
+    { folderOf },
+  ) {
+    const texts = {
+      sound: [SOUND, "Holds"],
+      concurrent: [CONCURRENT, /Unknown: C2 .* at line 7: .*record/],
+      idle: [HEADER, "Unknown: no event triggered"],
+    } as const;
+    for (const [name, [text, sentence]] of Object.entries(texts)) {
+      await drop(page, [`${folderOf({ [name]: text })}/${name}`], name);
+      await sees(page, ".sentence", sentence);
+    }
   },
   async "a folder of node logs is one run, told by file and line"(page, { folderOf }) {
     await drop(page, [folderOf(LOGS)], "and 2 more");
     await sees(page, LIT, "✕ primary.trace:6 commit-acked");
-    await sees(page, ".narration", /at primary.trace:6.*no log shows all that c1 \(no log\) holds/);
+    await sees(page, ".narration", /at primary.trace:6.*no log of c1 declares store/);
     assertEquals(await page.locator(".diagram li").allTextContents(), [
       "clients",
       "primary",
@@ -400,19 +420,22 @@ const TRACES: Tests = {
       [folderOf({ ...LOGS, "other/run.trace": SOUND })],
       "not all like those of one run",
     );
-    await click(page, "Judge each on its own");
+    await click(page, "Check each on its own");
     await sees(page, "option", "other/run.trace (holds)");
   },
   async "what cannot be read is explained with its place"(page, { folderOf }) {
     const folder = folderOf({
       "bad.trace": `${HEADER}store lsn=x\n`,
       "empty.trace": "",
+      "reused.trace": EARLY.replace("kinds=", "$&recovery,") +
+        "recovery vepoch=2 from=0\nwrite lsn=1 pg=p0 prev=0\n",
       "cut.gz": gzipSync(EARLY).slice(0, 40),
       "none/x.txt": "",
     });
     const problems = {
-      "bad.trace": "bad.trace:4:7",
+      "bad.trace": "bad.trace:4:11",
       "empty.trace": "empty.trace:",
+      "reused.trace": "terms",
       "cut.gz": "gzip",
       none: "no .trace",
     };
@@ -447,26 +470,27 @@ const TRACES: Tests = {
     await visit(page, address);
     await sees(page, LIT, /^100 /);
     await visit(page, `${address}000`);
-    await sees(page, LIT, /^776 /);
+    await sees(page, LIT, RegExp(`^${LAST} `));
   },
-  async "each finding leads to its own argument, and unjudged invariants are folded"(page) {
+  async "each finding leads to its own argument, and inapplicable invariants are folded"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL, at: 1 }));
-    for (const code of ["R7", "D1"]) {
-      await click(page, `${code} at line 567`);
+    for (const code of ["D1c", "D1a"]) {
+      await click(page, RegExp(`^${code} at line`));
       await sees(page, ".argument b", code);
-      await sees(page, LIT, "✕ 567");
+      await sees(page, LIT, "✕");
     }
-    assertEquals(await page.locator(".lamp.unjudged").count(), 0);
-    await click(page, /not put to the test/);
-    await sees(page, ".lamp.unjudged", "B1");
+    await sees(page, LIT, `✕ ${PROMOTION}`);
+    assertEquals(await page.locator(".lamp.not-applicable").count(), 0);
+    await click(page, /not applicable/);
+    await sees(page, ".lamp.not-applicable", "B1");
   },
   async "a trace is played, zoomed, redrawn in the dark, and filtered"(page) {
-    await visit(page, addressOf({ trace: POSTGRESQL, at: 774 }));
+    await visit(page, addressOf({ trace: POSTGRESQL, at: LAST - 2 }));
     await click(page, "Play");
-    await page.waitForURL(/&776$/);
+    await page.waitForURL(RegExp(`&${LAST}$`));
     await click(page, "Whole run");
     await page.locator("canvas").click();
-    await sees(page, LIT, /^3(8[6-9]|90) /);
+    assert(Math.abs(parseInt(await textOf(page, LIT)) - LAST / 2) <= 2);
     await page.keyboard.down("Control");
     const whole = await pixelsOf(page);
     await page.mouse.wheel(0, -100);
@@ -479,79 +503,13 @@ const TRACES: Tests = {
     await page.emulateMedia({ colorScheme: "dark" });
     await page.evaluate(() => new Promise(requestAnimationFrame));
     assert(await pixelsOf(page) !== light);
-    for (const [name, field] of [["b2", /=b2/], ["768", /txn=768|0\/E0B/]] as const) {
+    for (const [name, field] of [["b2", /=b2/], ["768", /txn=768|0\/F0B/]] as const) {
       await page.getByLabel("Only this node").fill(name);
       const rows = await page.locator(".lines button").allTextContents();
       assert(rows.length > 0 && rows.every((row) => field.test(row)), rows.join("\n"));
     }
   },
 };
-
-/** For a command that writes a page: a part of that page, and what stands there. */
-const WRITTEN = {
-  "explore 1-7 --out": [".at-stake", "This is the end of the counterexample"],
-  "explore compare --out": [".figures", "MySQL, mirrored"],
-  "explore claims --out": [".claims", "Writes go on when an AZ"],
-  "explore --out": [".narration", stories[0]!.steps[0]![1]],
-  [`check ${POSTGRESQL} --html`]: [LIT, "✕ 567"],
-  "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
-  "explore docs/examples/machines/checkout.ts --out": [".sheet .active", /./],
-} as const;
-
-const COMMANDS: Tests = Object.fromEntries(
-  Object.entries(WRITTEN).map(([command, [part, text]]) => [
-    `${command} writes a page that opens, of at most 1 MB compressed`,
-    async (_: Page, { folderOf, open }: Explorer) => {
-      const cwd = folderOf({ "page.html": "" });
-      const file = `${cwd}/page.html`;
-      const words = command.split(" ").map((word) => word.includes("/") ? pathOf(word) : word);
-      const args = ["run", "--allow-all", pathOf("conformance/cli.ts"), ...words, file];
-      const { stderr } = await new Deno.Command(Deno.execPath(), { args, cwd }).output();
-      assert(Deno.statSync(file).size > 0, new TextDecoder().decode(stderr));
-      const { length } = gzipSync(Deno.readFileSync(file));
-      assert(length <= 1e6, `${length} bytes`);
-      await using page = await open("", {}, file);
-      await sees(page, part, text);
-      await page.evaluate(axe.source);
-      assertEquals(await findingsOf(page), []);
-    },
-  ]),
-);
-
-/** What axe-core finds: by all its rules, or by these. */
-async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {
-  return await page.evaluate(async (runOnly) => {
-    scrollTo(0, 0);
-    const { run }: typeof axe = Reflect.get(globalThis, "axe");
-    const { violations } = await run({ resultTypes: ["violations"], ...runOnly && { runOnly } });
-    return violations.map(({ id, nodes: [node] }) =>
-      `${id}: ${node!.html} ${node!.failureSummary}`
-    );
-  }, runOnly);
-}
-
-const LOOKS: Tests = Object.fromEntries(
-  Object.entries({ ...VIEWS, ...OWN_VIEWS }).map(([name, show]) => [
-    `the view ${name} is accessible, on a light laptop and on a dark phone`,
-    async (shared: Page, { open, ownFile }: Explorer) => {
-      await using own = name in OWN_VIEWS ? await open("", {}, ownFile) : undefined;
-      await own?.evaluate(axe.source);
-      const page = own ?? shared;
-      await show(page);
-      const found = await findingsOf(page);
-      await page.emulateMedia({ colorScheme: "dark" });
-      await page.setViewportSize(SIZES.phone);
-      found.push(...await findingsOf(page, ["color-contrast", "scrollable-region-focusable"]));
-      assertEquals(found, []);
-      const { excess, ground } = await page.locator("html").evaluate((html) => ({
-        excess: html.scrollWidth - html.getBoundingClientRect().width,
-        ground: getComputedStyle(document.body).backgroundColor,
-      }));
-      assert(excess <= 0, `it scrolls sideways by ${excess} pixels`);
-      assert(ground.match(/\d+/g)!.every((part) => Number(part) < 64), `${ground} is not dark`);
-    },
-  ]),
-);
 
 Deno.test("the explorer, which throws nothing and requests nothing", async (test) => {
   await using explorer = await launchExplorer([{

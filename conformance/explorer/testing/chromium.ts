@@ -169,3 +169,12 @@ export type Tests = Record<string, (page: Page, explorer: Explorer) => Promise<v
 export const textOf = (page: Page, selector: string) => page.locator(selector).first().innerText();
 export const addressIn = (page: Page) =>
   settled(page).then(() => page.evaluate(() => location.hash.slice(1)));
+
+/** The selector of the current line of a trace. */
+export const LIT = ".lines [aria-current=true]";
+
+/** The lines of the PostgreSQL trace. */
+export const POSTGRESQL_LINES = Deno.readTextFileSync(pathOf(POSTGRESQL)).trimEnd().split("\n");
+
+/** The line of its promotion, which loses commits. */
+export const PROMOTION = POSTGRESQL_LINES.findIndex((line) => line.startsWith("recovery ")) + 1;

@@ -48,7 +48,7 @@ async function meanwhile(
 const leaveFor = (page: Page, address: string) => () =>
   page.evaluate((address) => location.hash = address, address);
 
-const HEADER = "trace version=1 clock=order\n";
+const HEADER = "trace version=2 clock=order\ndeclares kinds=write\n";
 
 export const IMPATIENT: Tests = {
   async "while another scope opens, the old one is neither told of nor clicked"(page) {
@@ -62,7 +62,7 @@ export const IMPATIENT: Tests = {
     });
     assertEquals(await addressIn(page), "dsql/");
   },
-  async "the model does not wait for a trace that is being judged"(page) {
+  async "the model does not wait for a trace that is being checked"(page) {
     await meanwhile(page, "openTrace", leaveFor(page, "trace="), async () => {
       await leaveFor(page, "tiny/")();
       await sees(page, ".choices", "is created");

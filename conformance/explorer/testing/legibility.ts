@@ -6,7 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { Page } from "playwright-core";
 import { addressOf } from "../address.ts";
-import { POSTGRESQL, sees, SIZES, type Tests, textOf, visit } from "./chromium.ts";
+import { click, POSTGRESQL, sees, SIZES, type Tests, textOf, visit } from "./chromium.ts";
 
 /** The texts of these parts that are cut off, or broken into lines. */
 const maimed = (page: Page, selector: string) =>
@@ -48,7 +48,9 @@ export const LEGIBLE: Tests = {
     await visit(page, "small/three-copies-in-one-az/volume.creates");
     assert((await textOf(page, ".changes")).includes("Q5. the copies"));
     await visit(page, addressOf({ trace: POSTGRESQL }));
-    await sees(page, ".argument .note code", /^store$/);
+    await click(page, /not applicable/);
+    await page.locator(".lamp", { hasText: "C1" }).click();
+    await sees(page, ".argument .note code", /^vdl$/);
   },
   async "the sign of a finding stands below the lanes, clear of their labels"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL }));

@@ -194,7 +194,11 @@ export const STEADY: Tests = {
     await click(page, "Whole run");
     await page.setViewportSize(SIZES.tablet);
     await page.locator("canvas").click();
-    const at = Number(await page.getByRole("slider").inputValue());
-    assert(Math.abs(at - 703) < 5, `the middle of the diagram is event ${at}`);
+    const slider = page.getByRole("slider");
+    const [at, last] = [
+      Number(await slider.inputValue()),
+      Number(await slider.getAttribute("max")),
+    ];
+    assert(Math.abs(at - last / 2) < 5, `the middle of the diagram is event ${at}`);
   },
 };

@@ -1,0 +1,89 @@
+/**
+ * Checks every view, and every page that a command writes, with axe-core.
+ *
+ * @module
+ */
+import { gzipSync } from "node:zlib";
+import { assert, assertEquals } from "@std/assert";
+import axe from "axe-core";
+import type { Page } from "playwright-core";
+import { stories } from "../stories.ts";
+import {
+  type Explorer,
+  LIT,
+  pathOf,
+  POSTGRESQL,
+  PROMOTION,
+  sees,
+  SIZES,
+  type Tests,
+} from "./chromium.ts";
+import { OWN_VIEWS, VIEWS } from "./views.ts";
+
+/** For a command that writes a page: a part of that page, and what stands there. */
+const WRITTEN = {
+  "explore 1-7 --out": [".at-stake", "This is the end of the counterexample"],
+  "explore compare --out": [".figures", "MySQL, mirrored"],
+  "explore claims --out": [".claims", "Writes go on when an AZ"],
+  "explore --out": [".narration", stories[0]!.steps[0]![1]],
+  [`check ${POSTGRESQL} --html`]: [LIT, `✕ ${PROMOTION}`],
+  "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
+  "explore docs/examples/machines/checkout.ts --out": [".sheet .active", /./],
+} as const;
+
+/** The pages that commands write. */
+export const COMMANDS: Tests = Object.fromEntries(
+  Object.entries(WRITTEN).map(([command, [part, text]]) => [
+    `${command} writes a page that opens, of at most 1 MB compressed`,
+    async (_: Page, { folderOf, open }: Explorer) => {
+      const cwd = folderOf({ "page.html": "" });
+      const file = `${cwd}/page.html`;
+      const words = command.split(" ").map((word) => word.includes("/") ? pathOf(word) : word);
+      const args = ["run", "--allow-all", pathOf("conformance/cli.ts"), ...words, file];
+      const { stderr } = await new Deno.Command(Deno.execPath(), { args, cwd }).output();
+      assert(Deno.statSync(file).size > 0, new TextDecoder().decode(stderr));
+      const { length } = gzipSync(Deno.readFileSync(file));
+      assert(length <= 1e6, `${length} bytes`);
+      await using page = await open("", {}, file);
+      await sees(page, part, text);
+      await page.evaluate(axe.source);
+      assertEquals(await findingsOf(page), []);
+    },
+  ]),
+);
+
+/** What axe-core finds: by all its rules, or by these. */
+async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {
+  return await page.evaluate(async (runOnly) => {
+    scrollTo(0, 0);
+    const { run }: typeof axe = Reflect.get(globalThis, "axe");
+    const { violations } = await run({ resultTypes: ["violations"], ...runOnly && { runOnly } });
+    return violations.map(({ id, nodes: [node] }) =>
+      `${id}: ${node!.html} ${node!.failureSummary}`
+    );
+  }, runOnly);
+}
+
+/** Every view, in both colour schemes. */
+export const LOOKS: Tests = Object.fromEntries(
+  Object.entries({ ...VIEWS, ...OWN_VIEWS }).map(([name, show]) => [
+    `the view ${name} is accessible, on a light laptop and on a dark phone`,
+    async (shared: Page, { open, ownFile }: Explorer) => {
+      await using own = name in OWN_VIEWS ? await open("", {}, ownFile) : undefined;
+      await own?.evaluate(axe.source);
+      const page = own ?? shared;
+      await show(page);
+      const found = await findingsOf(page);
+      await page.emulateMedia({ colorScheme: "dark" });
+      await page.setViewportSize(SIZES.phone);
+      found.push(...await findingsOf(page, ["color-contrast", "scrollable-region-focusable"]));
+      assertEquals(found, []);
+      const { excess, ground } = await page.locator("html").evaluate((html) => ({
+        excess: html.scrollWidth - html.getBoundingClientRect().width,
+        ground: getComputedStyle(document.body).backgroundColor,
+      }));
+      assert(excess <= 0, `it scrolls sideways by ${excess} pixels`);
+      assert(ground.match(/\d+/g)!.every((part) => Number(part) < 64), `${ground} is not dark`);
+    },
+  ]),
+);
