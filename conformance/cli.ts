@@ -22,8 +22,7 @@ import { type Io, OutputError, printable, printableLines, realIo, styleFor } fro
 export const commands: readonly Command[] = [
   {
     name: "check",
-    summary:
-      "Judges recorded traces: a verdict for every invariant, an argument for every violation.",
+    summary: "Checks invariants on recorded traces, and explains each violation.",
     usage: "FILE|DIR|-... [options]",
     example: `check ${shipped("traces/conforming")}`,
     load: () => import("./commands/check.ts"),
@@ -128,7 +127,7 @@ export const commands: readonly Command[] = [
   },
   {
     name: "demo",
-    summary: "Explores a scope, judges the traces that are shipped, and shows one violation.",
+    summary: "Explores a scope, checks the shipped traces, and shows one violation.",
     usage: "",
     example: "demo",
     load: () => import("./commands/demo.ts"),

@@ -24,7 +24,7 @@ for (const name of transcripts) {
     // Commands that are there to be copied, and errors that name a file, may be longer.
     const wide = shown.filter((block) => !/^\$ .* --(?:json|tap)/.test(block))
       .flatMap((block) => block.split("\n"))
-      .filter((line) => line.length > 80 && !/^(?:\$|2>| +(?:Again|Shrink) |Next )/.test(line));
+      .filter((line) => line.length > 80 && !/^(?:\$|2>|Next )/.test(line));
     assertEquals(wide, []);
   });
 }
@@ -126,7 +126,7 @@ describe("the command line as a process", () => {
         const [file, why] of [
           ["", "the name of a trace is empty"],
           [`${folder}/a`, "its symbolic links form a loop"],
-          [`${folder}/deep.jsonl`, "nested less"],
+          [`${folder}/deep.jsonl`, "Expected a text"],
           ["no\x1b[31m file", "there is no file no\u241b[31m file"],
         ] as const
       ) {
@@ -153,7 +153,7 @@ describe("the command line as a process", () => {
     );
   });
 
-  it("loads no machine to judge a trace", async () => {
+  it("loads no machine to check a trace", async () => {
     const { stdout } = await deno(["info", "--json", "conformance/commands/check.ts"]).output();
     const { roots, modules }: ModuleGraph = JSON.parse(text(stdout));
     const loaded = new Set(roots);

@@ -62,7 +62,7 @@ export async function commandHelp(command: Command, style: Style): Promise<strin
 /** The help of the tool: its commands and exit codes. */
 export function overviewHelp(commands: readonly Command[], style: Style): string {
   return [
-    "Judges recorded runs of a storage system against the promises of its design.",
+    "Checks recorded runs of a storage system against the invariants of its design.",
     "",
     `${style.strong("Usage")}    ${redoubt("COMMAND")} ...`,
     "",
@@ -86,21 +86,22 @@ function alignedRows(rows: readonly (readonly [string, string])[]): string[] {
 }
 
 /** Exit codes, the same for every command. */
-export const EXIT = { holds: 0, violated: 1, unjudged: 2, unreadable: 3, fault: 70 } as const;
+export const EXIT = { holds: 0, violated: 1, unknown: 2, unreadable: 3, fault: 70 } as const;
 
 /** One of {@link EXIT}. */
 export type ExitCode = typeof EXIT[keyof typeof EXIT];
 
 const EXIT_CODE_MEANINGS: readonly (readonly [ExitCode, string])[] = [
-  [EXIT.holds, "every invariant that could be judged holds"],
+  [EXIT.holds, "every invariant that applies holds"],
   [EXIT.violated, "an invariant is violated"],
   [
-    EXIT.unjudged,
-    "with --strict: one could not be judged; a search did not end, or missed a mutant or a witness",
+    EXIT.unknown,
+    "unknown: the trace cannot decide an invariant, or triggers none; a search did not end, " +
+    "or missed a mutant or a witness",
   ],
   [
     EXIT.unreadable,
-    "the input cannot be read or judged, the output cannot be written, a model cannot be " +
+    "the input cannot be read, the output cannot be written, a model cannot be " +
     "explored, or wrong usage",
   ],
   [EXIT.fault, "a bug in redoubt"],

@@ -21,12 +21,12 @@ describe("exit code 2", () => {
       ...mutantNamed("ack-at-three"),
       name: "missed",
       scope: "tiny",
-      caughtBy: "L1",
+      caughtBy: "C1",
     });
     const { code, out } = await runCli("mutants", "missed");
     assertStringIncludes(out, "1 missed");
     assertEquals(code, 2);
-    assertEquals((await runCli("verify", "--mutant", "missed", "--only", "L1")).code, 2);
+    assertEquals((await runCli("verify", "--mutant", "missed", "--only", "C1")).code, 2);
   });
 
   it("is for a witness that is never seen", async () => {
@@ -43,26 +43,6 @@ describe("exit code 2", () => {
       await runCli("verify", "tiny", "--shard", "1/1", "--results", folder);
       assertEquals(await runCli("merge", folder), { code, out, err: "" });
     });
-  });
-});
-
-describe("an invariant in doubt, asked for alone,", () => {
-  const TESTDATA = `${import.meta.dirname}/testdata`;
-  const check = (...more: string[]) =>
-    runCli("check", `${TESTDATA}/wall_clocks.trace`, "--only", "D1", ...more);
-
-  it("has exit code 0 and a warning, or 2 with --strict", async () => {
-    const { code, out, err } = await check();
-    assertStringIncludes(out, "No violation is proved, but D1 may be violated.");
-    assertEquals([code, err, (await check("--strict")).code], [0, "", 2]);
-    assertEquals((await check(`${TESTDATA}/nothing_to_judge.trace`, "--separate")).code, 0);
-  });
-
-  it("is no error in TAP, nor for --shrink", async () => {
-    assertEquals((await check("--tap")).out.includes("not ok"), false);
-    const { code, err } = await check("--shrink");
-    assertStringIncludes(err, "no violation is proved");
-    assertEquals(code, 0);
   });
 });
 

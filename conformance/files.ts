@@ -7,7 +7,7 @@ import { mkdir, open, readdir, readlink, rename, rm, stat } from "node:fs/promis
 import { reasonOf, UsageError } from "./command.ts";
 import { openStream } from "./file_system.ts";
 import { redoubt } from "./installation.ts";
-import type { FileReport } from "./report.ts";
+import type { FileReport } from "./check/report.ts";
 import { type Io, printable } from "./terminal.ts";
 
 /** A trace that can be read once. */
@@ -25,7 +25,7 @@ export interface InputTrace {
 /** What standard input is called. */
 export const STDIN = "standard input";
 
-/** What the logs of several nodes are called that are judged as one trace. */
+/** What the logs of several nodes are called that are checked as one trace. */
 export const MERGED = "merged logs";
 
 /** How a command line names standard input. */

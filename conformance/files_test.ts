@@ -159,7 +159,7 @@ Deno.test("no name of a file is taken for a bug, or drives the terminal", () =>
     }
     await Deno.copyFile(BROKEN, `${folder}/\x1b[2J`);
     const { out } = await runCli("check", `${folder}/\x1b[2J`);
-    assertEquals([out.includes("\x1b"), out.includes("/\\x1b\\x5b2J' --only")], [false, true]);
+    assertEquals([out.includes("\x1b"), out.includes("/\\x1b\\x5b2J' --shrink")], [false, true]);
   }));
 
 Deno.test("a trace that a folder has under another name is not left out without a word", () =>

@@ -3,13 +3,7 @@
  *
  * @module
  */
-import { Console } from "node:console";
-import { existsSync } from "node:fs";
-import { stat } from "node:fs/promises";
-import { basename, dirname, resolve } from "node:path";
-import process from "node:process";
-import { pathToFileURL } from "node:url";
-import { stripVTControlCharacters } from "node:util";
+import { basename } from "node:path";
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 import {
   isMachine,
@@ -21,6 +15,7 @@ import {
 } from "../checker/mod.ts";
 import { nearest } from "../traces/mod.ts";
 import { unknownName, UsageError } from "./command.ts";
+import { importFile } from "./user_module.ts";
 import { importWatched, withImpureUses } from "./watched_import.ts";
 
 /** A machine or a system that a file exports. */
@@ -53,7 +48,9 @@ export interface MachineFile {
  * @throws {UsageError} for a file that cannot be imported, or that exports no such machine.
  */
 export async function loadMachines(path: string, only?: string): Promise<MachineFile> {
-  const { loaded: exports, uses } = await withImpureUses(() => importFile(path));
+  const { loaded, uses } = await withImpureUses(() => importFile(path, importWatched));
+  // A CommonJS module may be the machine itself.
+  const exports: Record<string, unknown> = isMachine(loaded) ? { default: loaded } : loaded;
   const assumptions = uses.map((use) => `it does not matter that ${use} while it is loaded`);
   const specification = Object.fromEntries(
     Object.entries(exports).filter(([name, value]) =>
@@ -97,70 +94,6 @@ function misnamedExport(
     const parts = Object.values(Object(value));
     return parts.length > 0 && parts.every((part) => typeof part === "function");
   })?.[0];
-}
-
-async function importFile(path: string): Promise<Record<string, unknown>> {
-  if (!await stat(path).then((file) => file.isFile(), () => false)) {
-    throw new UsageError(`there is no file ${path}`);
-  }
-  containUserCode();
-  // What the file prints must not become part of a chart or of JSON on standard output.
-  const { log, info, debug, error } = console;
-  Object.assign(console, { log: error, info: error, debug: error });
-  try {
-    return await exportsOf(resolve(path));
-  } catch (error) {
-    const reason = error instanceof Error ? error.message.split("\nRequire stack:")[0] : error;
-    throw new UsageError(`cannot import ${path}: ${stripVTControlCharacters(`${reason}`)}`);
-  } finally {
-    Object.assign(console, { log, info, debug });
-  }
-}
-
-/**
- * What a file starts goes on until the command ends. It prints to standard error, and what it throws
- * later is a warning: neither may change the report or the exit code.
- */
-function containUserCode(): void {
-  if (process.listeners("uncaughtException").includes(warn)) return;
-  process.on("uncaughtException", warn).on("unhandledRejection", warn);
-  Object.assign(console, new Console({ stdout: process.stderr, colorMode: false }));
-  process.stdout.write = process.stderr.write.bind(process.stderr);
-}
-
-function warn(error: unknown): void {
-  const reason = error instanceof Error ? error.message : error;
-  console.error("warning: something that the file started has failed:", reason);
-}
-
-/**
- * Deno imports TypeScript itself, with its import map. Projects for Node.js need jiti, which finds
- * files as bundlers do: without extensions, by the paths of `tsconfig.json`, in `node_modules`.
- */
-async function exportsOf(path: string): Promise<Record<string, unknown>> {
-  const url = pathToFileURL(path).href;
-  if (process.versions.deno && !isInNodeProject(dirname(path))) {
-    // Written out, the scheme tells `deno publish` that no import map is needed here.
-    return await importWatched(() => import(`file://${url.slice("file://".length)}`));
-  }
-  const { createJiti } = await import("jiti");
-  const options = {
-    fsCache: false,
-    interopDefault: false,
-    jsx: true,
-    tryNative: false,
-    tsconfigPaths: true,
-  };
-  const jiti = createJiti(url, options);
-  const exports = await importWatched(() => jiti.import<Record<string, unknown>>(path));
-  return isMachine(exports) ? { default: exports } : exports; // module.exports = machine
-}
-
-function isInNodeProject(folder: string): boolean {
-  const has = (name: string) => existsSync(resolve(folder, name));
-  if (has("deno.json") || has("deno.jsonc")) return false;
-  return has("node_modules/xstate") ||
-    dirname(folder) !== folder && isInNodeProject(dirname(folder));
 }
 
 function noMachineText(path: string, exports: Record<string, unknown>): string {

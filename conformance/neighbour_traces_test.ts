@@ -1,9 +1,9 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { mutants, scopes, systemOfScope, traceOfPath, verify } from "../spec/verification.ts";
-import { invariants } from "../spec/mod.ts";
-import { print, type TraceEvent } from "../traces/mod.ts";
-import { checkTrace } from "./judge.ts";
+import { invariantsFor } from "../spec/mod.ts";
+import { neighbourKindsTable, print, type TraceEvent } from "../traces/mod.ts";
+import { checkTrace } from "./check/check_trace.ts";
 import { assertFileIsCurrent } from "./testing/commands.ts";
 
 /** `traces/neighbours/` has two runs of each neighbour: one of the model, and one of a mutant. */
@@ -74,7 +74,7 @@ const RUNS: Readonly<Record<string, readonly [mutant: string, path: string]>> = 
 };
 
 /** Compares a file with these events, and gives the verdicts of all invariants on it. */
-async function judged(name: string, about: string, events: readonly TraceEvent[]) {
+async function checked(name: string, about: string, events: readonly TraceEvent[]) {
   const text = [`# ${about}`, ...events.map((event) => print(event)), ""].join("\n");
   const file = new URL(`../traces/neighbours/${name}.trace`, import.meta.url);
   await assertFileIsCurrent(file, text, "conformance/neighbour_traces_test.ts");
@@ -92,14 +92,16 @@ for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
   describe(`traces/neighbours/${name}`, () => {
     it(`holds ${caughtBy}, and violates nothing`, async () => {
       const events = traceOfPath(systemOfScope(scope), path.trim().split(/\s+/));
-      const { verdict, of } = await judged(`${name}_holds`, scopes[scope]!.summary, events);
+      const { verdict, of } = await checked(`${name}_holds`, scopes[scope]!.summary, events);
       assertEquals([verdict, of(caughtBy)], ["holds", "holds"]);
     });
 
     it(`breaks ${caughtBy} as ${mutantName} does`, async () => {
-      const asked = invariants.filter(({ code }) => code === caughtBy);
+      const asked = invariantsFor({ profile: "neighbours" }).filter(({ code }) =>
+        code === caughtBy
+      );
       const { counterexample } = verify(scope, { mutant, invariants: asked });
-      const { of } = await judged(
+      const { of } = await checked(
         `${name}_breaks`,
         `Breaks ${caughtBy}. ${summary}`,
         counterexample!,
@@ -108,3 +110,9 @@ for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
     });
   });
 }
+
+it("docs/neighbours.md lists the kinds of the neighbours", async () => {
+  const page = await Deno.readTextFile(new URL("../docs/neighbours.md", import.meta.url));
+  const withoutPadding = (text: string) => text.replace(/[ -]+/g, "").trim();
+  assertStringIncludes(withoutPadding(page), withoutPadding(neighbourKindsTable()));
+});

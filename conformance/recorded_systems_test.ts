@@ -1,6 +1,6 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { checkTrace } from "./judge.ts";
+import { checkTrace } from "./check/check_trace.ts";
 import { inTempFolder, runCli } from "./testing/commands.ts";
 
 /** The table of `docs/recorded_systems.md`: a run is a trace, or a folder of logs below its mapping. */
@@ -11,7 +11,7 @@ const PAGE = new URL("docs/recorded_systems.md", ROOT);
 /** All other folders beside these hold recordings. */
 const WRITTEN_BY_HAND = [
   ...["traces/conforming/", "traces/violating/", "traces/neighbours/", "traces/testing/"],
-  "docs/examples/machines/",
+  ...["traces/cases/", "traces/satisfying/", "docs/examples/machines/"],
   ...["docs/examples/nodes/", "docs/examples/raft/", "docs/examples/zookeeper/"],
 ];
 
@@ -21,7 +21,7 @@ const rows = Array.from(
 );
 
 for (const { run, verdict } of rows) {
-  Deno.test(`${run} is judged as the table says`, async () => {
+  Deno.test(`${run} has the verdict in the table`, async () => {
     assertEquals(await verdictOf(await traceOf(run)), verdict);
   });
 }
@@ -58,24 +58,24 @@ async function traceOf(run: string): Promise<string> {
 }
 
 async function verdictOf(trace: string): Promise<string> {
-  const { invariants, error } = (await checkTrace(trace)).files[0]!;
+  const { invariants, error, verdict } = (await checkTrace(trace)).files[0]!;
   assertEquals(error, undefined);
   const violated = invariants.filter(({ verdict }) => verdict === "violated");
-  return violated.length > 0
-    ? `violated: ${violated.map(({ code }) => code).join(", ")}`
-    : invariants.find(({ code }) => code === "D1")!.verdict;
+  if (violated.length > 0) return `violated: ${violated.map(({ code }) => code).join(", ")}`;
+  const isDurable = invariants.find(({ code }) => code === "D1b")!.verdict !== "not-applicable";
+  return isDurable ? verdict : `${verdict}, without durability`;
 }
 
 /** Logs of real servers in `docs/examples/`, as they were recorded and with faults planted. */
 
 const EXAMPLES = new URL("../docs/examples/", import.meta.url);
 
-/** What is changed in a file before it is judged. */
+/** What is changed in a file before it is imported. */
 type Edit = readonly [file: RegExp, pattern: RegExp, by: string];
 
-/** The report on logs that lie in a folder with their mapping. */
-async function judge(folder: string, logs: readonly string[], edits: readonly Edit[] = []) {
-  let report = "";
+/** A line for each violated or unknown invariant, on logs that lie in a folder with their mapping. */
+async function check(folder: string, logs: readonly string[], edits: readonly Edit[] = []) {
+  let trace = "";
   await inTempFolder(async (temp) => {
     const paths: string[] = [];
     for (const name of ["mapping.sql", ...logs]) {
@@ -83,12 +83,16 @@ async function judge(folder: string, logs: readonly string[], edits: readonly Ed
       paths.push(`${temp}/${name.replace("/", "_")}`);
       await Deno.writeTextFile(paths.at(-1)!, edited(name, text, edits));
     }
-    const trace = `${temp}/x.trace`;
-    const { code, err } = await runCli("import", ...paths, "--out", trace);
+    const { code, out, err } = await runCli("import", ...paths);
     assertEquals(code, 0, err);
-    report = (await runCli("check", trace)).out;
+    trace = out;
   });
-  return report;
+  const { invariants, error } = (await checkTrace(trace)).files[0]!;
+  assertEquals(error, undefined);
+  return invariants.filter(({ verdict }) => verdict === "violated" || verdict === "unknown")
+    .map(({ verdict, code, violation }) => `${verdict} ${code}: ${violation?.why ?? ""}`).join(
+      "\n",
+    );
 }
 
 function edited(name: string, text: string, edits: readonly Edit[]): string {
@@ -97,15 +101,12 @@ function edited(name: string, text: string, edits: readonly Edit[]): string {
   return now;
 }
 
-const HOLDS = "No invariant is violated.";
-
 describe("Redis", () => {
   const stale = ["orders.csv", "first/redis3.txt"];
   const furthest = ["orders.csv", "second/redis2.txt", "second/redis3.txt"];
 
-  it("loses what it has confirmed where a replica is promoted that is behind", async () => {
-    assertStringIncludes(await judge("redis", stale), "and order:8 was acknowledged with");
-    assertStringIncludes(await judge("redis", furthest), HOLDS);
+  it("loses a confirmed order if a lagging replica is promoted", async () => {
+    assertMatch(await check("redis", stale), /^violated D1a: order:8 was acknowledged/m);
   });
 
   it("loses nothing with any replica where WAIT asks for all of them", async () => {
@@ -113,57 +114,48 @@ describe("Redis", () => {
       [/mapping/, /AS 1;/, "AS 2;"],
       [/orders/, /(order:[1-5],(\d+)),.*/g, "$1,2,$2,$2"],
     ];
-    assertStringIncludes(await judge("redis", stale, waitForTwo), HOLDS);
+    assertEquals(await check("redis", stale, waitForTwo), "");
   });
 
-  it("is found out when it confirms an order that no replica has", async () => {
+  it("does not pass if no sample shows a confirmed order on a replica", async () => {
     const early: Edit = [/orders/, /(order:7,\d+,1),\d+/, "$1,461"];
-    assertStringIncludes(
-      await judge("redis", furthest, [early]),
-      "order:7 is acknowledged with SCN 534, but the loss of redis1 takes",
-    );
+    assertMatch(await check("redis", furthest, [early]), /^unknown C2/);
   });
 
-  it("is found out when the new primary lacks an order", async () => {
+  it("violates D1a if the new primary lacks an order", async () => {
     const behind: Edit = [/redis2/, /second_repl_offset:\d+/, "second_repl_offset:600"];
-    assertStringIncludes(
-      await judge("redis", furthest, [behind]),
-      "and order:8 was acknowledged with",
-    );
+    assertMatch(await check("redis", furthest, [behind]), /^violated D1a: order:8 /m);
   });
 });
 
 describe("ZooKeeper", () => {
   const logsOf = (run: string) =>
     ["zk1.txt", "zk2.txt", "zk3.txt", "client.csv"].map((name) => `${run}/${name}`);
-  const judgeElection = (...edits: readonly Edit[]) =>
-    judge("zookeeper_ensemble", logsOf("election"), edits);
-  const order5 = /.* zxid 0x200000003 .*\n/;
+  const checkElection = (...edits: readonly Edit[]) =>
+    check("zookeeper_ensemble", logsOf("election"), edits);
 
-  it("loses nothing with its leader, and an order with a disk", async () => {
-    assertStringIncludes(await judgeElection(), HOLDS);
-    assertStringIncludes(
-      await judge("zookeeper_ensemble", logsOf("lost_disk")),
-      "/order7 is acknowledged with SCN 2/7, but the loss of zk2 takes",
+  it("loses an order with a disk", async () => {
+    assertMatch(
+      await check("zookeeper_ensemble", logsOf("lost_disk")),
+      /^violated D1a: \/order7 was acknowledged at LSN 2\/7/m,
     );
   });
 
   it("has the orders of a snapshot, if the dump names it", async () => {
     const wiped: Edit = [/zk[12]/, /.* zxid 0x1\w+ .*\n/g, ""];
     const snapshot: Edit = [/zk[12]/, /$/, "zk/version-2/snapshot.200000001\n"];
-    assertStringIncludes(await judgeElection(wiped), "/order1 is acknowledged with");
-    assertStringIncludes(await judgeElection(wiped, snapshot), HOLDS);
+    assertMatch(await checkElection(wiped), /^unknown C2/m);
+    assertEquals(await checkElection(wiped, snapshot), "");
   });
 
-  it("is found out when it answers an order that one server has", async () => {
-    assertStringIncludes(
-      await judgeElection([/zk[12]/, order5, ""]),
-      "/order5 is acknowledged with SCN 2/3, but the loss of zk3 takes",
+  it("does not pass if an acknowledged order is left on one server", async () => {
+    assertMatch(await checkElection([/zk[12]/, /.* zxid 0x200000003 .*\n/, ""]), /^unknown C2/);
+  });
+
+  it("violates an invariant if an order is in no log after an election", async () => {
+    assertMatch(
+      await checkElection([/zk/, /.* zxid 0x100000004 .*\n/, ""]),
+      /^violated .*\/order3 /m,
     );
-  });
-
-  it("is found out when an order is in no log after an election", async () => {
-    const order3 = /.* zxid 0x100000004 .*\n/;
-    assertStringIncludes(await judgeElection([/zk/, order3, ""]), "/order3 is acknowledged with");
   });
 });

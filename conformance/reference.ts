@@ -6,7 +6,7 @@
  */
 import { decodeTrail } from "../checker/mod.ts";
 import { storageScopes } from "../model/mod.ts";
-import { invariants } from "../spec/mod.ts";
+import { allInvariants, invariantsFor } from "../spec/mod.ts";
 import {
   counterexampleLengths,
   largeScopes,
@@ -41,8 +41,8 @@ import { playPath } from "./commands/replay.ts";
 import { comparisonSvg, tablesOf } from "./comparison_chart.ts";
 import { exportText } from "./export_formats.ts";
 import { ALLOWED } from "./mutation/allowed.ts";
-import { modelFiles, specFiles } from "./mutation/instrument.ts";
-import { allowanceOf, countsBy, FOLDERS, readTable, rowsOf } from "./mutation/outcome_table.ts";
+import { modelFiles } from "./mutation/instrument.ts";
+import { allowanceOf, countsBy, readTable, rowsOf } from "./mutation/outcome_table.ts";
 import { formatCount, styleFor } from "./terminal.ts";
 
 /** The root of the repository. */
@@ -107,9 +107,7 @@ function eventsPage(): string {
   return page(
     "Events of a trace",
     "How a line of each kind is written, and what it says. The words in capitals, and the rules for " +
-      "names and order, are explained [beside the grammar](../../traces/README.md). The kinds from " +
-      "`disks` to `decrypt` are for [other designs](../neighbours.md), and do not mix with those above " +
-      "them: a classic log has `log-append` and `txn-replay` where quorum storage has `write` and `apply`.",
+      "names and order, are explained [beside the grammar](../../traces/README.md).",
     kindsTable(),
   );
 }
@@ -118,12 +116,12 @@ function invariantsPage(): string {
   return page(
     "Invariants",
     "What must be true at every moment, of the model and of any recorded trace. Each has a trace that " +
-      "breaks it in [traces/violating](../../traces/violating), and mutants of the model that it catches.",
+      "violates it in [traces/violating](../../traces/violating), and mutants of the model that it catches.",
     table(
-      ["Code", "Name", "What must be true", "Source", "Checks in all scopes", "Mutants it catches"],
-      invariants.map(({ code, id, statement, source }) => [
-        code,
+      ["Name", "Code", "What must be true", "Source", "Checks in all scopes", "Mutants it catches"],
+      allInvariants.map(({ code, id, statement, source }) => [
         id,
+        code,
         statement,
         source,
         checksOf(code),
@@ -133,7 +131,7 @@ function invariantsPage(): string {
   );
 }
 
-/** How often all scopes together put an invariant to the test. */
+/** How many checks an invariant passed in all scopes together. */
 function checksOf(code: string): string {
   const checks = recordedSmallRuns.reduce((sum, run) => sum + (run.checks[code] ?? 0), 0);
   return checks === 0 ? "traces only" : formatCount(checks);
@@ -223,13 +221,13 @@ function generatedMutantsPage(): string {
     const [head, ...body] = countsBy(paths, rows);
     return table(head!, body);
   };
-  const missing = [...modelFiles(), ...specFiles()].filter((file) => !recorded.has(file));
+  const missing = modelFiles().filter((file) => !recorded.has(file));
   const allowances = rows.map((row) => allowanceOf(row));
   return page(
     "Generated mutants",
-    "How each small change to the model and to the invariants ended when it was last recorded. " +
+    "How each small change to the model ended when it was last recorded. " +
       "[Mutation testing](../mutation_testing.md) explains the columns.",
-    counts(FOLDERS),
+    counts(["model"]),
     ...missing.length > 0
       ? [`Files that are not recorded, and not counted: ${missing.length}.`]
       : [],
@@ -345,6 +343,7 @@ export function withCurrentDiagrams(text: string): string {
   return text.replace(DIAGRAM, (_, trail: string) => {
     const { system: scope, variant, path } = decodeTrail(trail);
     const mutant = variant === undefined ? undefined : mutantNamed(variant);
+    const invariants = invariantsFor(systemOfScope(scope));
     const { shown } = playPath({ scope, mutant, path, invariants });
     const drawn = exportText("path.mmd", shown);
     return `<!-- diagram ${trail} -->\n\n\`\`\`mermaid\n${drawn}\`\`\`\n\n<!-- /diagram -->`;

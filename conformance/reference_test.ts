@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { checkTrace } from "./judge.ts";
+import { checkTrace } from "./check/check_trace.ts";
 import { currentPages, withCurrentDiagrams } from "./reference.ts";
 
 Deno.test("generated pages and parts of pages are current (else: deno task docs)", async () => {

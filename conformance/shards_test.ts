@@ -5,7 +5,7 @@ import { inTempFolder, runCli } from "./testing/commands.ts";
 
 const DATA = "conformance/testdata";
 const GOOD = "traces/conforming/first_commit.trace";
-const MIXED = `${GOOD} ${DATA}/acked_at_three.trace ${DATA}/nothing_to_judge.trace --separate`;
+const MIXED = `${GOOD} ${DATA}/acked_at_three.trace ${DATA}/triggers_nothing.trace --separate`;
 
 const cli = (line: string) => runCli(...line.split(" "));
 
@@ -26,7 +26,7 @@ describe("merge prints, writes and exits as one machine does", () => {
   const CASES = [
     [1, `check ${MIXED} --junit OUT`],
     [3, `check ${MIXED} ${DATA}/cut.trace --tap`],
-    [2, `check ${GOOD} --strict --json`],
+    [2, `check ${DATA}/wall_clocks.trace --json`],
     [2, "verify tiny --max-states 20 --all"],
     [2, "verify tiny undo-alone --max-states 20 --json"],
     [1, "verify --mutant lal-ignored --out OUT"],

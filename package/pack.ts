@@ -15,7 +15,7 @@ import { temporaryFolder } from "../conformance/file_system.ts";
 import manifest from "../deno.json" with { type: "json" };
 
 const { "./cli": command, ...libraries } = manifest.exports;
-const bundleOf = (entry: string) => entry.slice(2) || "judge";
+const bundleOf = (entry: string) => entry.slice(2) || "monitor";
 
 const versionsOf = (...names: (keyof typeof manifest.imports)[]) =>
   Object.fromEntries(names.map((name) => [name, manifest.imports[name].split("@").at(-1)]));
@@ -23,7 +23,7 @@ const versionsOf = (...names: (keyof typeof manifest.imports)[]) =>
 const npmManifest = {
   name: manifest.name,
   version: manifest.version,
-  description: "Judges recorded runs of replicated storage, and checks any XState machine",
+  description: "Checks recorded runs of replicated storage, and any XState machine",
   license: manifest.license,
   type: "module",
   engines: { node: ">=22" },
@@ -82,9 +82,10 @@ const filesLike = (pattern: string) =>
 
 run(Deno.execPath(), ["pack", "--allow-dirty", "--output", archive]);
 run("tar", ["-xzf", archive], temporary.path);
-// The types of events are inferred from this table, where `deno pack` gives up and writes `any`.
+// The types of events are inferred from these tables, where `deno pack` gives up and writes `any`.
 run("npx", [
-  ...["--yes", "--package", "typescript@5.9.3", "tsc", "traces/vocabulary.ts", "--noCheck"],
+  ...["--yes", "--package", "typescript@5.9.3", "tsc", "--noCheck"],
+  ...["traces/vocabulary.ts", "traces/neighbour_events.ts"],
   ...["--declaration", "--emitDeclarationOnly", "--outDir", join(folder, "traces")],
 ]);
 // These are bundled. `deno pack` copies as they are the sources that no export imports.

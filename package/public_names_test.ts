@@ -18,7 +18,7 @@ Deno.test("the public names are those on record: CHANGELOG.md has to tell of a c
 
 Deno.test("every public name is on the page of its entry point", () => {
   for (const [entry, names] of Object.entries(recorded)) {
-    const page = `docs/library/${entry.slice(2) || "judge"}.md`;
+    const page = `docs/library/${entry.slice(2) || "monitor"}.md`;
     for (const name of names) {
       assert(Deno.readTextFileSync(page).includes(`\`${name}\``), `${page} lacks ${name}`);
     }

@@ -1,12 +1,13 @@
 /**
- * `demo`: the main job in three steps: explore, judge, tell a violation.
+ * `demo`: the main job in three steps: explore the model, check traces, explain a violation.
  *
  * @module
  */
 import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../command.ts";
 import { redoubt, shipped } from "../installation.ts";
 import { explain } from "../reports/explain.ts";
-import { checkTrace, selectInvariants } from "../judge.ts";
+import { checkTrace } from "../check/check_trace.ts";
+import { selectInvariants } from "../check/selection.ts";
 import { type Io, type Page, pageFor } from "../terminal.ts";
 import { run as check } from "./check.ts";
 import { mutantNamed } from "./scopes.ts";
@@ -28,8 +29,8 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   const run = exploreScope(SCOPE, {}, io);
   io.out(`${verificationText(run, page)}\n`);
 
-  title("2. Judge what was recorded: stories, and a live PostgreSQL on a 4-of-6 quorum");
-  const judged = await check(["traces/conforming", "traces/postgresql"].map(shipped), io);
+  title("2. Check recorded traces: examples, and a live PostgreSQL on a 4-of-6 quorum");
+  const checked = await check(["traces/conforming", "traces/postgresql"].map(shipped), io);
   io.out("\n");
 
   title("3. Break one rule of the model, and see it caught");
@@ -38,10 +39,10 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   const next = ["verify small", "check FILE", `verify --mutant ${MUTANT}`];
   io.out(`Next  ${next.map(redoubt).join("\n      ")}\n`);
   const green = run.exploration.violation === undefined && run.missing.length === 0 && caught;
-  return green ? judged : EXIT.violated;
+  return green ? checked : EXIT.violated;
 }
 
-/** The counterexample to a mutant, judged as any other trace. True if it is violated. */
+/** The counterexample to a mutant, checked as any other trace. True if it is violated. */
 async function showMutant(io: Io, page: Page): Promise<boolean> {
   const mutant = mutantNamed(MUTANT);
   const only = [mutant.caughtBy];
@@ -50,6 +51,6 @@ async function showMutant(io: Io, page: Page): Promise<boolean> {
   if (run.counterexample === undefined) return false;
   const report = await checkTrace(run.counterexample, { file: `${MUTANT}.trace`, only });
   const [file] = report.files;
-  io.out(`${explain(file!, file!.invariants[0]!, page, { isFile: false }).join("\n")}\n\n`);
+  io.out(`${explain(file!, file!.invariants[0]!, page).join("\n")}\n\n`);
   return report.verdict === "violated";
 }

@@ -22,7 +22,7 @@ const OBJECTS = [
   { event: "stored", lsn: 1, node: "a" },
   { event: "stored", lsn: 1, node: "b" },
 ];
-const HEADER_LINE = "trace version=1 clock=order\n";
+const HEADER_LINE = "trace version=2 clock=order\n";
 const TRACE = `${HEADER_LINE}declares kinds=write,store
 group pg=p0 members=a,b,c write=2/all read=2/all
 write lsn=1 pg=p0 prev=0 txn="t 1" cpl commit
@@ -148,6 +148,23 @@ describe("import writes", () => {
     });
   }
 
+  it("the start state, polled kinds, start lines, terms and values", async () => {
+    const mapping = `${HEADER}-- declares\nSELECT 'scl' AS polled;
+      -- start\nSELECT row, 'failover' AS op FROM log;
+      -- scl\nSELECT row, 'a' AS seg, id AS lsn, 2 AS term FROM log;
+      -- read\nSELECT row, 'x' AS page, '' AS value FROM log;
+      -- initial\nSELECT 5 AS lsn;`;
+    const { out, err } = await imported(mapping, { "log.csv": "id\n7\n" });
+    assertEquals([err, ...out.trimEnd().split("\n").slice(1)], [
+      "",
+      "declares kinds=start,scl,read polled=scl",
+      "initial lsn=5",
+      "start op=failover",
+      "scl seg=a lsn=7 term=2",
+      'read page=x value=""',
+    ]);
+  });
+
   it("members as a list or a text, with ports and AZs", async () => {
     const group = (members: string) =>
       `-- group\nSELECT 'p' AS pg, ${members} AS members, '1/all' AS write, '2 / all' AS read;`;
@@ -205,7 +222,7 @@ describe("import writes", () => {
   });
 });
 
-describe("import refuses", () => {
+describe("import rejects", () => {
   const store = (columns: string) => `${HEADER}\n-- store\nSELECT row, ${columns} FROM log;`;
   const cases: readonly [what: string, mapping: string, log: string, says: string][] = [
     [
@@ -223,7 +240,7 @@ Expected an LSN such as 17 or 0/15232A8`,
       "node,lsn\na,1\n,2\n",
       `log.csv, row 2, gives no store event by m.sql:5
 > 2 | store lsn=2
-            ^~~
+                 ^
 Expected a value in the column seg`,
     ],
     [
@@ -327,7 +344,7 @@ If none has it in this run, declare it, with its type, at the top of the mapping
     assertEquals((await imported(`${remedy}\n${MAPPING}`, { "a.csv": CSV })).out, TRACE);
   });
 
-  it("nothing of a node whose log is missing, but says that only its acks are shown", async () => {
+  it("nothing of a node whose log is missing, but says that only its acks are recorded", async () => {
     const mapping = `${store("node AS seg, lsn").replace(/;\s*$/, " WHERE event = 'stored';")}
       -- ack
       SELECT row, node AS seg, lsn, lsn AS scl FROM log WHERE event = 'acked';`;
@@ -434,7 +451,7 @@ describe("import of unusual input", () => {
     assertEquals(out.match(/(?<= t=).*/g), ["1000000", "2500000", "3000000", "4"]);
   });
 
-  it("refuses times in seconds with a fraction, and in nanoseconds", async () => {
+  it("rejects times in seconds with a fraction, and in nanoseconds", async () => {
     for (const t of ["1772366400.25", "1772366400250000000"]) {
       const { err } = await imported(vdl("lsn, t"), { "a.csv": `lsn,t\n1,${t}\n` });
       assertStringIncludes(err, "Expected a timestamp, or whole microseconds, in the column t");
@@ -448,7 +465,7 @@ describe("import of unusual input", () => {
     }
   });
 
-  it("passes over a deep field, and refuses one beyond the limit", async () => {
+  it("passes over a deep field, and rejects one beyond the limit", async () => {
     const nested = (levels: number) =>
       `{"lsn":1,"text":"\\"${"[".repeat(2000)}\\\\","own":${"[".repeat(levels - 1)}${
         "]".repeat(levels - 1)
@@ -483,7 +500,7 @@ describe("import of unusual input", () => {
       assertEquals(out, TRACE);
     }));
 
-  it("refuses what is no log", async () => {
+  it("rejects what is no log", async () => {
     assertStringIncludes((await imported(MAPPING, { "a.gz": CSV })).err, "holds no gzip data");
     assertStringIncludes((await runCli("import", "--suggest", "/dev/null")).err, "only once");
     assertEquals((await runCli("import", "--suggest", "")).code, 3);

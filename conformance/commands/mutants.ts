@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import process from "node:process";
 import type { Progress } from "../../checker/mod.ts";
-import { invariants, type Mutant } from "../../spec/mod.ts";
+import { allInvariants, type Mutant } from "../../spec/mod.ts";
 import {
   counterexampleLengths,
   livenessMutants,
@@ -36,7 +36,7 @@ export const options = {
   all: {
     type: "boolean",
     summary:
-      "Runs all mutants that are generated from model/ and spec/, and goes on where it stopped; a PATH chooses some",
+      "Runs all mutants that are generated from model/, and goes on where it stopped; a PATH chooses some",
     besides: ["list", "record", "json", "shard", "results"],
   },
   sample: { type: "number", value: "N", summary: "Runs N generated mutants, drawn at random" },
@@ -68,7 +68,7 @@ interface MutantSearch {
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { ledger, all, sample, seed, changed, record } = values;
-  const hasPaths = positionals.some((word) => isFileName(word) || /^(model|spec)$/.test(word));
+  const hasPaths = positionals.some((word) => isFileName(word) || word === "model");
   if (all || sample || seed !== undefined || changed || record || hasPaths) {
     if (ledger !== undefined) throw new UsageError("generated mutants take --record, not --ledger");
     return await (await loadGenerated()).runGenerated(positionals, values, terminal);
@@ -100,7 +100,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     io.out(`${missed.length === 0 ? good("all caught") : bad(`${missed.length} missed`)}\n`);
     if (!isListed) io.out(`${strong("Next")}  ${redoubt("mutants")} --list\n`);
   }
-  if (missed.length > 0) return EXIT.unjudged;
+  if (missed.length > 0) return EXIT.unknown;
   if (ledger) {
     // Mutants that were not named keep their recorded lengths.
     const found = new Map(searches.map(({ mutant, path }) => [mutant.name, path!.length]));
@@ -137,7 +137,7 @@ function searchMutant(mutant: Mutant, io: Io): MutantFinding {
 type MutantFinding = Pick<MutantSearch, "states" | "path">;
 
 function searchSafety(mutant: Mutant, onProgress: (progress: Progress) => void): MutantFinding {
-  const asked = invariants.filter(({ code }) => code === mutant.caughtBy);
+  const asked = allInvariants.filter(({ code }) => code === mutant.caughtBy);
   const { states, violation } =
     verify(mutant.scope, { mutant, invariants: asked, onProgress }).exploration;
   return { states, path: violation?.path };

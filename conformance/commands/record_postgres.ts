@@ -77,7 +77,7 @@ export async function run(args: string[], io: Io): Promise<number> {
   }
   const { out = "recordings/postgresql.trace", json, ...settings } = values;
   return await recordToFile(
-    { out, json },
+    { out, json, lsn: "hex" },
     io,
     (controls) => record({ ...settings, ...controls }),
   );

@@ -5,7 +5,7 @@
  * @module
  */
 import process from "node:process";
-import type { TraceEvent } from "../../traces/mod.ts";
+import type { PrintOptions, TraceEvent } from "../../traces/mod.ts";
 import { EXIT } from "../command.ts";
 import { reportingBeside, tryOutput, writeOutput } from "../files.ts";
 import { redoubt } from "../installation.ts";
@@ -25,12 +25,20 @@ export interface RecorderControls {
   readonly ended: (phase: PhaseEnd) => void;
 }
 
+/** Where and how a recording is written. */
+export interface Output extends PrintOptions {
+  /** The file of the trace. */
+  readonly out: string;
+  /** Whether the summary is printed as JSON. */
+  readonly json?: boolean | undefined;
+}
+
 /**
  * Records a trace into the file `out` and returns the exit code. Stops on SIGINT, SIGTERM or
  * SIGHUP.
  */
 export async function recordToFile(
-  { out, json = false }: { readonly out: string; readonly json?: boolean | undefined },
+  { out, json = false, ...format }: Output,
   io: Io,
   record: (controls: RecorderControls) => Promise<TraceEvent[]>,
 ): Promise<number> {
@@ -38,7 +46,7 @@ export async function recordToFile(
   return await untilInterrupted(io, "no trace was written", async (signal) => {
     const began = performance.now();
     const events = await record({ signal, ended: (phase) => io.err(phaseLine(phase)) });
-    await writeOutput(out, "trace", textChunks(events), io);
+    await writeOutput(out, "trace", textChunks(events, format), io);
     const summary = summarizeRecording(events, {
       file: out,
       seconds: (performance.now() - began) / 1000,

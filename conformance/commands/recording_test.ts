@@ -3,7 +3,7 @@ import type { TraceEvent } from "../../traces/mod.ts";
 import { phaseLine, recordingSummaryText, summarizeRecording } from "./recording.ts";
 
 const EVENTS: readonly TraceEvent[] = [
-  { kind: "trace", version: 1, clock: "order", system: "PostgreSQL 15.18" },
+  { kind: "trace", version: 2, clock: "order", system: "PostgreSQL 15.18" },
   { kind: "x-phase", x: { "x-name": "all-well" } },
   { kind: "commit-requested", txn: "7" },
   { kind: "write", lsn: 20n, pg: "1", prev: 10n, txn: "7", cpl: true, commit: true },

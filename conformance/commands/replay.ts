@@ -1,6 +1,6 @@
 /**
  * One path through the model: played step by step for `verify --replay`, or, where it is a
- * counterexample, written to files and judged as any other trace.
+ * counterexample, written to files and checked as any other trace.
  *
  * @module
  */
@@ -23,8 +23,9 @@ import { print, toJson } from "../../traces/mod.ts";
 import { EXIT, type ExitCode, suggestion, UsageError } from "../command.ts";
 import { type ExportedPath, exportPath, isDiagram, tryExports } from "../export_formats.ts";
 import { isStandardOutput, reportingBeside, reportWritten } from "../files.ts";
-import { checkTrace } from "../judge.ts";
-import type { FileReport } from "../report.ts";
+import { checkTrace } from "../check/check_trace.ts";
+import type { FileReport } from "../check/report.ts";
+import { titleOf } from "../reports/explain.ts";
 import { countOf, type Io, type Page, pageFor, wrap } from "../terminal.ts";
 import { scopeTitle, type ScopeVariant, variantName } from "./scopes.ts";
 
@@ -109,9 +110,9 @@ function replayText(request: ReplayRequest, verdict: PathVerdict, page: Page): s
   const { path, invariants } = request;
   const { style, width } = page;
   const longest = Math.max(0, ...verdict.steps.map(({ name }) => name.length));
-  const violated = verdict.violations.map(({ invariant }) => invariant.code);
+  const violated = verdict.violations.map(({ invariant }) => titleOf(invariant));
   const steps = `on this path of ${countOf(path.length, "step")}`;
-  const asked = `${countOf(invariants.length, "invariant")} asked, ${
+  const asked = `${countOf(invariants.length, "invariant")}, ${
     countOf(verdict.checks, "check")
   } passed`;
   const conclusion = violated.length === 0
@@ -142,13 +143,13 @@ function stepText(
   const right = [
     ...events.map((event) => hung(print(event), 2)),
     ...broken.map(({ invariant, violation: { why } }) =>
-      hung(`VIOLATED  ${invariant.code}  ${why}`, 10).replace("VIOLATED", style.bad("VIOLATED"))
+      hung(`VIOLATED  ${titleOf(invariant)}: ${why}`, 10).replace("VIOLATED", style.bad("VIOLATED"))
     ),
   ];
   const left = `${`${at + 1}`.padStart(4)}  ${style.strong(name)}${
     " ".repeat(longest - name.length)
   }`;
-  return `${left}  ${right.join(nextLine) || style.faint("nothing that can be seen")}`;
+  return `${left}  ${right.join(nextLine) || style.faint("no event")}`;
 }
 
 function replayToJson(
@@ -172,15 +173,15 @@ function replayToJson(
   };
 }
 
-// A counterexample of the model: written to files, and judged as any other trace.
+// A counterexample of the model: written to files, and checked as any other trace.
 
-/** A counterexample that was written and judged. */
-export interface JudgedCounterexample {
+/** A counterexample that was written and checked. */
+export interface CheckedCounterexample {
   /** What is violated, and how. */
   readonly violation: Counterexample;
   /** The files that were written, the trace first. */
   readonly files: readonly string[];
-  /** What the judge says of the trace; absent if the violation does not show in it. */
+  /** The result of checking the trace; absent if the violation does not show in it. */
   readonly report?: FileReport;
 }
 
@@ -198,19 +199,19 @@ interface SearchResult extends ScopeVariant {
 }
 
 /**
- * Writes every counterexample of a search and judges its trace by the same invariant.
+ * Writes every counterexample of a search and checks its trace by the same invariant.
  * Warns where only the states show the violation, as when a changed rule loses data without an event.
  */
 export async function writeCounterexamples(
   search: SearchResult,
   options: CounterexampleOptions,
   io: Io,
-): Promise<JudgedCounterexample[]> {
-  const judged: JudgedCounterexample[] = [];
+): Promise<CheckedCounterexample[]> {
+  const checked: CheckedCounterexample[] = [];
   for (const violation of search.exploration.violations) {
-    judged.push(await writeCounterexample(search, violation, options, io));
+    checked.push(await writeCounterexample(search, violation, options, io));
   }
-  return judged;
+  return checked;
 }
 
 async function writeCounterexample(
@@ -218,7 +219,7 @@ async function writeCounterexample(
   violation: Counterexample,
   { out = [], all = false }: CounterexampleOptions,
   io: Io,
-): Promise<JudgedCounterexample> {
+): Promise<CheckedCounterexample> {
   const { property: code, path, inTerminalState } = violation;
   const { scope, mutant } = search;
   const traces = out.filter((file) => !isDiagram(file));

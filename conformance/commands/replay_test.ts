@@ -18,7 +18,7 @@ describe("verify --replay", () => {
     assertMatch(out, /^ {3}6 {2}b1\.acks\.1 +ack seg=b1 lsn=1 scl=1\n +pgcl pg=p1 lsn=1$/m);
     assertMatch(
       out,
-      /No invariant is violated on this path of 6 steps: \d+\s+invariants\s+asked, \d+/,
+      /No invariant is violated on this path of 6 steps: \d+\s+invariants, \d+/,
     );
   });
 
@@ -36,9 +36,9 @@ describe("verify --replay", () => {
     assertEquals(code, 1);
     assertMatch(
       out,
-      /^ {3}4 {2}a1\.stores\.2 +store seg=a1 lsn=2\n.*scl.*\n +VIOLATED {2}L2 {2}a1/m,
+      /^ {3}4 {2}a1\.stores\.2 +store seg=a1 lsn=2\n.*scl.*\n +VIOLATED {2}\S+ \(L2a\): a1/m,
     );
-    assertMatch(out, /^VIOLATED {2}L2 on this path of 4 steps; \d+ invariants asked/m);
+    assertMatch(out, /^VIOLATED {2}\S+ \(L2a\) on this path of 4 steps; \d+ invariants/m);
     const alone = await runCli(
       "verify",
       "--replay",
@@ -67,7 +67,7 @@ describe("verify --replay", () => {
     assertStringIncludes(out, "No invariant is violated on this path of 0 steps");
   });
 
-  it("writes the path as a trace that check judges, and as a diagram", async () => {
+  it("writes the path as a trace that check reads, and as a diagram", async () => {
     await inTempFolder(async (folder) => {
       const files = ["trace", "jsonl", "mmd"].map((form) => `${folder}/path.${form}`);
       const outs = files.flatMap((file) => ["--out", file]);
@@ -137,5 +137,5 @@ Deno.test("a violation that no event shows is reported with a warning", () =>
     const out = [`${folder}/lost.trace`];
     const [found] = await writeCounterexamples(verify("outage", { mutant }), { out }, io);
     assertEquals([found!.files, found!.report], [out, undefined]);
-    assertMatch(written.err, /^warning: the states of the model violate L\d+: .*\n.*does not show/);
+    assertMatch(written.err, /^warning: the states of the model violate L\w+: .*\n.*does not show/);
   }));

@@ -4,17 +4,12 @@
  * @module
  */
 import { encodeTrail } from "../../checker/mod.ts";
-import type { Invariant, Mutant } from "../../spec/mod.ts";
-import {
-  checkableInvariants,
-  livenessMutants,
-  mutants,
-  scopes,
-  smallScopes,
-} from "../../spec/verification.ts";
+import { allInvariants, type Invariant, type Mutant } from "../../spec/mod.ts";
+import { livenessMutants, mutants, scopes, smallScopes } from "../../spec/verification.ts";
 import { type NamedArguments, suggestion, unknownName, UsageError } from "../command.ts";
 import { redoubt } from "../installation.ts";
-import { selectInvariants } from "../judge.ts";
+import { selectInvariants } from "../check/selection.ts";
+import { titleOf } from "../reports/explain.ts";
 import { type Page, wrap } from "../terminal.ts";
 
 /** All mutants: those that break an invariant of single steps, then those that break liveness. */
@@ -36,9 +31,16 @@ export function mutantNamed(name: string): Mutant {
   );
 }
 
-/** The invariants that `--only` names, or all that the model can put to the test. */
-export function invariantsAsked({ only }: { only?: readonly string[] }): readonly Invariant[] {
-  return only ? selectInvariants({ only }) : checkableInvariants;
+/** The invariants that `--only` names; `undefined` stands for all that apply to a scope. */
+export function invariantsAsked(
+  { only }: { only?: readonly string[] },
+): readonly Invariant[] | undefined {
+  return only && selectInvariants({ only });
+}
+
+/** The name and code of the invariant with this code. */
+export function titleOfCode(code: string): string {
+  return titleOf(allInvariants.find((one) => one.code === code) ?? { id: code, code });
 }
 
 /** The scopes that are named; else the one of a mutant, or all but the large ones. */

@@ -10,9 +10,8 @@ import {
   type Progress,
 } from "../../checker/mod.ts";
 import { unexercised } from "../../model/basics.ts";
-import { invariants, type Mutant } from "../../spec/mod.ts";
+import { allInvariants, type Mutant } from "../../spec/mod.ts";
 import {
-  checkableInvariants,
   livenessMutants,
   type Verification,
   verify,
@@ -32,8 +31,8 @@ import {
   type Style,
   wrap,
 } from "../terminal.ts";
-import type { JudgedCounterexample } from "./replay.ts";
-import { replayCommand, scopeTitle } from "./scopes.ts";
+import type { CheckedCounterexample } from "./replay.ts";
+import { replayCommand, scopeTitle, titleOfCode } from "./scopes.ts";
 
 /** One scope explored, and how long it took. Unit: seconds. */
 export interface TimedVerification extends Verification {
@@ -101,7 +100,7 @@ export function isClean(run: TimedVerification): boolean {
   return complete && !violation && !mutant && missing.length === 0 && hasChecks(run);
 }
 
-/** Was any invariant that was asked put to the test? */
+/** Was any invariant triggered? */
 export function hasChecks({ exploration }: Pick<Verification, "exploration">): boolean {
   return Object.values(exploration.checks).some((count) => count > 0);
 }
@@ -127,7 +126,7 @@ export function verificationText(
   page: Page,
   { all = false, speed = false, counterexamples = [] }: TextOptions & {
     speed?: boolean;
-    counterexamples?: readonly JudgedCounterexample[];
+    counterexamples?: readonly CheckedCounterexample[];
   } = {},
 ): string {
   const { scope, mutant, size, exploration } = run;
@@ -159,7 +158,7 @@ function replacedRule({ rule, scope: made }: Mutant, scope: string): string {
 function searchSizes({ exploration }: TimedVerification): string {
   const { states, statesWithoutSymmetry, symmetry, complete, transitions, depth, terminalStates } =
     exploration;
-  const renamings = `up to ${formatCount(symmetry)} renamings of copies`;
+  const renamings = `up to ${formatCount(symmetry)} renamings of segments`;
   // The count without symmetry is known only after a complete search.
   const counted = symmetry === 1
     ? `${formatCount(states)},`
@@ -176,22 +175,25 @@ function searchSpeed({ exploration, seconds }: TimedVerification): string {
     exploration;
   const rate = (count: number) => formatCount(Math.round(count / seconds));
   const all = symmetry > 1 && complete ? ` that stand for ${rate(statesWithoutSymmetry)},` : "";
-  const judged = countOf(Object.keys(checks).length, "invariant");
-  return `${seconds.toFixed(2)} s, ${rate(states)} states/s${all} with ${judged} asked; ` +
-    `${countOf(computedTransitions, "distinct step")} asked of XState`;
+  const checked = countOf(Object.keys(checks).length, "invariant");
+  return `${seconds.toFixed(2)} s, ${rate(states)} states/s${all} with ${checked}; ` +
+    `${countOf(computedTransitions, "distinct step")} computed by XState`;
 }
 
-/** The invariants that were asked of the model, by how often they were checked. */
+/** Up to this many invariants are listed one by one. More are counted. */
+const MAX_LISTED = 10;
+
+/** Are the invariants of a search counted rather than listed? */
+export function isSummedUp(checks: Readonly<Record<string, number>>): boolean {
+  return Object.keys(checks).length > MAX_LISTED;
+}
+
+/** The verdicts of a search without a violation, from the number of checks of each invariant. */
 export function checkRows(checks: Readonly<Record<string, number>>): InvariantRow[] {
-  return invariants.flatMap(({ code, id }): InvariantRow[] => {
-    const count = checks[code];
-    if (count === undefined) return [];
-    const unjudged = "nothing there put it to the test";
-    return [
-      count > 0
-        ? { code, id, verdict: "holds", checks: count }
-        : { code, id, verdict: "unjudged", checks: 0, unjudged },
-    ];
+  const required = !isSummedUp(checks) && { required: true as const };
+  return allInvariants.filter(({ code }) => code in checks).map(({ code, id }) => {
+    const verdict = checks[code] === 0 ? "not-applicable" : "holds";
+    return { code, id, verdict, checks: checks[code]!, ...required };
   });
 }
 
@@ -210,7 +212,7 @@ function witnessRows(
 /** Each invariant that is violated, with the commands that show how. */
 function violationLines(
   run: TimedVerification,
-  counterexamples: readonly JudgedCounterexample[],
+  counterexamples: readonly CheckedCounterexample[],
   style: Style,
 ): string[] {
   const { violations } = run.exploration;
@@ -220,10 +222,9 @@ function violationLines(
     }, each by a shortest path:`,
     ...violations.flatMap((violation) => {
       const { property: code, path } = violation;
-      const id = invariants.find((invariant) => invariant.code === code)?.id ?? "";
       const file = counterexamples.find((one) => one.violation === violation)?.files[0];
       return [
-        `  ${style.strong(code.padEnd(3))} ${countOf(path.length, "step").padStart(8)}  ${id}`,
+        `  ${style.strong(titleOfCode(code))}, after ${countOf(path.length, "step")}`,
         ...file === undefined
           ? []
           : [`      ${redoubt("check")} ${shellQuoted(file)} --only ${code}`],
@@ -243,15 +244,14 @@ function conclusion(run: TimedVerification, page: Page): string[] {
     const { property: code, path } = violation;
     const isMadeFor = mutant?.scope === run.scope && !livenessMutants.includes(mutant);
     const other = isMadeFor ? mutant.caughtBy : code;
-    const also = other === code
-      ? ""
-      : ` first; ${other} is violated, too (--only ${other} shows it)`;
+    const also = `--only ${other} shows ${titleOfCode(other)}, which is violated too`;
     return [
-      `${style.bad("VIOLATED")}  ${code}${also}`,
+      `${style.bad("VIOLATED")}  ${titleOfCode(code)}`,
       `  by a shortest path of ${countOf(path.length, "step")}:`,
       ...wrap(path.join(" "), width - 2).map((line) => `  ${line}`),
       "",
       `  ${style.strong("Replay")}    ${replayCommand(run, path)}`,
+      ...labelled("Also", other === code ? [] : also, page),
       "",
     ];
   }
@@ -264,7 +264,7 @@ function conclusion(run: TimedVerification, page: Page): string[] {
       : mutant.scope === run.scope
       ? ""
       : `; it is made for scope ${mutant.scope}`;
-    const by = asked.length < checkableInvariants.length ? ` by ${asked.join(", ")}` : "";
+    const by = isSummedUp(checks) ? "" : ` by ${asked.map(titleOfCode).join(", ")}`;
     return say(
       `Not caught${by}: e${reached}, and the mutant violates no invariant there${made}.`,
       "unsure",
@@ -272,7 +272,7 @@ function conclusion(run: TimedVerification, page: Page): string[] {
   }
   return hasChecks(run)
     ? say(`E${reached}, and no invariant is violated.`, "good")
-    : say(`E${reached}, but nothing there puts ${asked.join(", ")} to the test.`, "unsure");
+    : say(`E${reached}, but nothing there triggers ${asked.join(", ")}.`, "unsure");
 }
 
 /** The same as plain data. */

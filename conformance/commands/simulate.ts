@@ -1,5 +1,5 @@
 /**
- * `simulate`: random walks through the model, with every invariant asked of every step.
+ * `simulate`: random walks through the model, with every invariant checked on every step.
  *
  * @module
  */
@@ -23,7 +23,7 @@ import {
 import { tryExports } from "../export_formats.ts";
 import { reportingBeside, reportWritten } from "../files.ts";
 import { redoubt } from "../installation.ts";
-import { fileText, isSummedUp, type TextOptions, verdictLines } from "../reports/text.ts";
+import { type TextOptions, verdictLines, violationsText } from "../reports/text.ts";
 import {
   countOf,
   formatCount,
@@ -34,7 +34,7 @@ import {
   statusLine,
   wrap,
 } from "../terminal.ts";
-import { type JudgedCounterexample, writeCounterexamples } from "./replay.ts";
+import { type CheckedCounterexample, writeCounterexamples } from "./replay.ts";
 import {
   invariantsAsked,
   mutantNamed,
@@ -42,8 +42,9 @@ import {
   scopeNames,
   scopesNamed,
   scopeTitle,
+  titleOfCode,
 } from "./scopes.ts";
-import { chartRows, checkRows } from "./search.ts";
+import { chartRows, checkRows, isSummedUp } from "./search.ts";
 
 export const options = {
   seed: { type: "number", value: "N", from: 0, summary: "Same seed, same walks; default 1" },
@@ -55,7 +56,7 @@ export const options = {
     value: "NAME",
     summary: "Walks through a mutant: one rule is replaced",
   },
-  only: { type: "list", value: "CODE,...", summary: "Checks only these invariants" },
+  only: { type: "list", value: "NAME,...", summary: "Checks only these invariants" },
   all: { type: "boolean", summary: "Lists every invariant and chart" },
   out: {
     type: "string",
@@ -84,8 +85,9 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const scopes = scopesNamed(positionals, mutant);
   if (values.size) return printSizeEstimates(scopes, mutant, values, io);
   const { seed, depth, seconds, steps = seconds === undefined ? undefined : Infinity } = values;
+  const invariants = invariantsAsked(values);
   const walks = {
-    invariants: invariantsAsked(values),
+    ...invariants && { invariants },
     ...mutant && { mutant },
     ...seed !== undefined && { seed },
     ...depth !== undefined && { depth },
@@ -100,7 +102,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     written.push(...found?.files ?? []);
     if (values.json) continue;
     io.out(simulationText(run, pageFor(io), values));
-    if (found?.report) io.out(`${fileText(found.report, pageFor(io))}\n`);
+    if (found?.report) io.out(violationsText(found.report, pageFor(io)));
   }
   if (values.json) io.out(resultsAsJson(runs.map(simulationToJson)));
   reportWritten(written, io);
@@ -110,18 +112,18 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
 /** Violated: 1. A mutant that was not caught: 2. Walks on which nothing was checked are a wrong use. */
 function simulateExitCode(runs: readonly TimedWalks[]): ExitCode {
   if (runs.some(({ simulation }) => simulation.violation)) return EXIT.violated;
-  if (runs.some(({ mutant }) => mutant !== undefined)) return EXIT.unjudged;
+  if (runs.some(({ mutant }) => mutant !== undefined)) return EXIT.unknown;
   const asked = runs.flatMap(({ simulation }) => Object.entries(simulation.checks));
   if (asked.some(([, count]) => count > 0)) return EXIT.holds;
   const codes = [...new Set(asked.map(([code]) => code))].join(", ");
-  throw new UsageError(`nothing on these walks puts ${codes} to the test`);
+  throw new UsageError(`nothing on these walks triggers ${codes}`);
 }
 
 async function writeViolation(
   { scope, mutant, simulation: { violation } }: TimedWalks,
   { out = [] }: SimulateValues,
   io: Io,
-): Promise<JudgedCounterexample | undefined> {
+): Promise<CheckedCounterexample | undefined> {
   const exploration = { violations: violation ? [violation] : [] };
   return (await writeCounterexamples({ scope, mutant, exploration }, { out }, io))[0];
 }
@@ -182,7 +184,7 @@ function simulationText(run: TimedWalks, page: Page, { all }: TextOptions): stri
     // Walks prove nothing about other paths, so no invariant is said to hold.
     ...simulation.violation ? [] : verdictLines(rows, page, { all, held: "unbroken" }),
     "",
-    ...conclusion(run, page, isSummedUp(rows) && !all),
+    ...conclusion(run, page, isSummedUp(simulation.checks) && !all),
     "",
   ].join("\n");
 }
@@ -225,7 +227,7 @@ function conclusion(run: TimedWalks, { style, width }: Page, isShort: boolean): 
       : "";
     const steps = countOf(violation.path.length, "step");
     return [
-      `${style.bad("VIOLATED")}  ${violation.property}`,
+      `${style.bad("VIOLATED")}  ${titleOfCode(violation.property)}`,
       `  by a path of ${steps}${found}; there may be a shorter one:`,
       ...wrap(violation.path.join(" "), width - 2).map((line) => `  ${line}`),
       "",
@@ -234,7 +236,7 @@ function conclusion(run: TimedWalks, { style, width }: Page, isShort: boolean): 
   }
   return [
     ...!isShort && unseen.length > 0 ? [...wrap(`Not seen: ${unseen.join(", ")}`, width), ""] : [],
-    "No invariant was violated on these walks, which says nothing of other ways.",
+    "No invariant was violated on these walks, but other paths were not checked.",
     ...isShort ? [`${style.strong("Next")}  ${redoubt("verify")} ${run.scope}`] : [],
   ];
 }

@@ -20,15 +20,15 @@ describe("simulate", () => {
     );
     assertMatch(out, /Moves +26 of 26 taken/);
     assertMatch(out, /writer 2\/3 states, 4\/16 transitions/);
-    assertMatch(out, /unbroken +C2 +ack-leaves-no-lower-record-behind +\d+ checks/);
-    assertMatch(out, /unjudged +G1 +\S+\n +nothing there put it to the test/);
+    assertMatch(out, /unbroken +ack-leaves-no-lower-record-behind \(C2\) +\d+ checks/);
+    assertMatch(out, /n\/a +\S+ \(G1\) +not triggered/);
     assertStringIncludes(out, "No invariant was violated on these walks");
   });
 
   it("is no success where nothing was asked, or a mutant was not caught", async () => {
     const blind = await runCli("simulate", "tiny", "--steps", "200", "--only", "G1");
     assertEquals(blind.code, 3);
-    assertStringIncludes(blind.err, "error: nothing on these walks puts G1 to the test");
+    assertStringIncludes(blind.err, "error: nothing on these walks triggers G1");
     const missed = await runCli("simulate", "tiny", "--steps", "200", "--mutant", "lal-ignored");
     assertEquals(missed.code, 2);
   });
@@ -41,22 +41,25 @@ describe("simulate", () => {
     assert(one[0].states !== other[0].states || one[0].terminalStates !== other[0].terminalStates);
   });
 
-  it("writes a counterexample that check judges violated by the same invariant", async () => {
+  it("writes a counterexample that check finds to violate the same invariant", async () => {
     await inTempFolder(async (folder) => {
       const file = `${folder}/counterexample.trace`;
       const { code, out } = await runCli("simulate", "--mutant", "own-record-only", "--out", file);
       assertEquals(code, 1);
-      const property = /^VIOLATED +(\S+)$/m.exec(out)?.[1];
+      const property = /^VIOLATED +\S+ \((\w+)\)$/m.exec(out)?.[1];
       const checked = await runCli("check", file, "--only", property!, "--quiet");
       assertEquals([checked.code, property], [1, "C1"]);
       const path = /--replay (\S+)/.exec(out)?.[1];
-      assertStringIncludes((await runCli("verify", "--replay", path!)).out, "VIOLATED  C1");
+      assertStringIncludes(
+        (await runCli("verify", "--replay", path!)).out,
+        "VIOLATED  ack-waits-for-vdl",
+      );
     });
   });
 
   it("asks only the invariants that are named, and ends walks at a depth", async () => {
     const [found] = await timeless("simulate", "tiny", "--only", "C1,L2", "--depth", "9");
-    assertEquals(Object.keys(found.checks), ["L2", "C1"]);
+    assertEquals(Object.keys(found.checks), ["L2a", "L2b", "C1"]);
     assertEquals([found.longest, found.ended, found.steps], [9, "steps", 100_000]);
   });
 

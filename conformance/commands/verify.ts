@@ -4,13 +4,14 @@
  * @module
  */
 import { encodeTrail } from "../../checker/mod.ts";
-import type { Mutant } from "../../spec/mod.ts";
+import { invariantsFor, type Mutant } from "../../spec/mod.ts";
 import {
   largeScopes,
   type RecordedRun,
   recordedRuns,
   recordedSmallRuns,
   scopes,
+  systemOfScope,
   type Verification,
   type VerifyOptions,
   withoutZeros,
@@ -31,7 +32,7 @@ import { tryExports } from "../export_formats.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { redoubt } from "../installation.ts";
 import { shellQuoted } from "../reports/explain.ts";
-import { fileText, isSummedUp } from "../reports/text.ts";
+import { violationsText } from "../reports/text.ts";
 import { countOf, type Io, pageFor } from "../terminal.ts";
 import { parseTrail, replayPath, writeCounterexamples } from "./replay.ts";
 import { invariantsAsked, mutantNamed, scopeNames, scopesNamed } from "./scopes.ts";
@@ -41,6 +42,7 @@ import {
   exploreScope,
   hasChecks,
   isClean,
+  isSummedUp,
   type TimedVerification,
   verificationText,
   verificationToJson,
@@ -54,7 +56,7 @@ export const options = {
     summary:
       "Explores a mutant: the model with one rule replaced. Exit code 2 if nothing catches it",
   },
-  only: { type: "list", value: "CODE,...", summary: "Checks only these invariants" },
+  only: { type: "list", value: "NAME,...", summary: "Checks only these invariants" },
   "max-states": {
     type: "number",
     value: "N",
@@ -194,7 +196,7 @@ async function verifyScopes(
     if (runs.length > 1) io.out("\n");
     io.out(verificationText(run, page, { ...values, counterexamples }));
     const report = counterexamples.length === 1 && counterexamples[0]!.report;
-    if (report) io.out(`${fileText(report, page)}\n`);
+    if (report) io.out(violationsText(report, page));
   }
   if (values.json) io.out(resultsAsJson(runs.map((run) => verificationToJson(run, values))));
   else printSummary(runs, args, values, io);
@@ -261,7 +263,7 @@ function printSummary(
       "and no invariant is violated.";
     io.out(`\n${style.good(text)}\n`);
   }
-  if (all || !isSummedUp(Object.keys(runs[0]!.exploration.checks))) return;
+  if (all || !isSummedUp(runs[0]!.exploration.checks)) return;
   const next = [redoubt("verify"), ...args.map(shellQuoted), "--all"].join(" ");
   io.out(`${style.strong("Next")}  ${next}\n`);
 }
@@ -279,10 +281,10 @@ function verifyExitCode(runs: readonly Verification[]): ExitCode {
   if (runs.some(({ exploration }) => exploration.violation)) return EXIT.violated;
   const isConclusive = ({ exploration, mutant, missing }: Verification) =>
     exploration.complete && !mutant && missing.length === 0;
-  return runs.every(isConclusive) ? EXIT.holds : EXIT.unjudged;
+  return runs.every(isConclusive) ? EXIT.holds : EXIT.unknown;
 }
 
-/** A search in which nothing was put to the test proves nothing. */
+/** A search in which no invariant was triggered proves nothing. */
 function requireChecks(runs: readonly TimedVerification[]): void {
   if (runs.some((run) => run.mutant || !run.exploration.complete || hasChecks(run))) return;
   const codes = Object.keys(runs[0]!.exploration.checks);
@@ -290,7 +292,7 @@ function requireChecks(runs: readonly TimedVerification[]): void {
     .filter(({ checks }) => codes.some((code) => (checks[code] ?? 0) > 0))
     .map(({ scope }) => scope);
   throw new UsageError(
-    `nothing in ${runs.map(({ scope }) => scope).join(", ")} puts ${codes.join(", ")} to the test` +
+    `nothing in ${runs.map(({ scope }) => scope).join(", ")} triggers ${codes.join(", ")}` +
       (others.length > 0 ? `; these scopes do: ${others.join(", ")}` : ""),
   );
 }
@@ -310,7 +312,7 @@ function replayArgument(
     throw new UsageError("--replay needs a scope: SCOPE/PATH, or verify SCOPE --replay PATH");
   }
   const [known] = scopesNamed(scope === undefined ? [] : [scope], mutant);
-  const invariants = invariantsAsked(values);
+  const invariants = invariantsAsked(values) ?? invariantsFor(systemOfScope(known!));
   return replayPath({ ...values, scope: known!, mutant, path, invariants }, io);
 }
 
@@ -327,7 +329,7 @@ function livenessScopes(names: readonly string[], mutant: Mutant | undefined): r
   const named = scopesNamed(names, mutant);
   const other = named.find((name) => scopes[name]!.kind !== "storage");
   if (other === undefined) return named;
-  throw new UsageError(`liveness is judged of the storage, and scope ${other} has none`);
+  throw new UsageError(`liveness is checked on the storage, and scope ${other} has none`);
 }
 
 // The ledger: the size of every scope that was explored to the end, and the revision of the model.

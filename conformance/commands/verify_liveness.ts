@@ -13,7 +13,7 @@ import {
   verifyLiveness,
 } from "../../spec/verification.ts";
 import { EXIT, type ExitCode, resultsAsJson, UsageError } from "../command.ts";
-import { namedIn } from "../judge.ts";
+import { namedIn } from "../check/selection.ts";
 import { verdictWord } from "../reports/text.ts";
 import {
   countOf,
@@ -39,21 +39,21 @@ export interface LivenessSearch {
   readonly json?: boolean | undefined;
 }
 
-/** Judges what must eventually happen, and gives the exit code. */
+/** Checks what must eventually happen, and gives the exit code. */
 export async function runLiveness(search: LivenessSearch, io: Io): Promise<ExitCode> {
   const { mutant, json = false } = search;
   const requirements = livenessInvariantsNamed(search.only);
   const promised = [...new Set(requirements.flatMap(({ scopes }) => scopes))];
   const named = search.scopes.length > 0 ? search.scopes : mutant ? [mutant.scope] : promised;
-  const judge = (scope: string) => judgeScope(scope, search.only && requirements, search, io);
+  const check = (scope: string) => checkScope(scope, search.only && requirements, search, io);
   // A merged requirement has lost its functions; reports read only its texts.
   const merged = await io.distribute?.({
     all: named,
     name: (scope) => scope,
-    run: (some) => some.map(judge),
+    run: (some) => some.map(check),
   });
   const runs = named.map((scope, i) => {
-    const run = { ...merged?.[i] ?? judge(scope), ...mutant && { mutant } };
+    const run = { ...merged?.[i] ?? check(scope), ...mutant && { mutant } };
     if (!json) io.out(livenessText(run, pageFor(io)));
     return run;
   });
@@ -67,7 +67,7 @@ function livenessExitCode(runs: readonly TimedLiveness[]): ExitCode {
   const findings = runs.flatMap((run) => run.findings.map((finding) => ({ ...finding, run })));
   if (findings.some((finding) => livenessVerdict(finding) === "violated")) return EXIT.violated;
   const isConclusive = findings.every(({ liveness, run }) => liveness.complete && !run.mutant);
-  return isConclusive ? EXIT.holds : EXIT.unjudged;
+  return isConclusive ? EXIT.holds : EXIT.unknown;
 }
 
 /** A search in which no goal was ever pending proves nothing. */
@@ -85,7 +85,7 @@ function requireChecks(
   );
 }
 
-function judgeScope(
+function checkScope(
   scope: string,
   requirements: readonly LivenessRequirement[] | undefined,
   { mutant, limit, speed }: LivenessSearch,
@@ -120,16 +120,16 @@ function livenessInvariantsNamed(
 
 // Reports of liveness checks, as text and as JSON. Every verdict lists its assumptions.
 
-/** One scope judged, and with `--speed` how long it took. Unit: seconds. */
+/** One scope checked, and with `--speed` how long it took. Unit: seconds. */
 interface TimedLiveness extends LivenessVerification {
   readonly seconds?: number;
 }
 
 /** The worst verdict over the goals of a requirement. */
-function livenessVerdict({ liveness }: LivenessFinding): LivenessVerdict["verdict"] {
+function livenessVerdict({ liveness }: LivenessFinding): "holds" | "violated" | "unknown" {
   const found = liveness.verdicts.map(({ verdict }) => verdict);
   if (found.includes("violated")) return "violated";
-  return found.includes("holds") && liveness.complete ? "holds" : "unjudged";
+  return found.includes("holds") && liveness.complete ? "holds" : "unknown";
 }
 
 /** Was a goal ever pending? */
@@ -164,8 +164,8 @@ function livenessRows(finding: LivenessFinding, page: Page): string[] {
     ? countOf(checksOf(liveness.verdicts), "check")
     : "no goal is pending in this scope";
   return [
-    `  ${word}  ${code.padEnd(3)}  ${id}  ${page.style.faint(detail)}`,
-    ...wrap(`if ${assumes}`, page.width - 17).map((line) => `${" ".repeat(17)}${line}`),
+    `  ${word}  ${id} (${code})  ${page.style.faint(detail)}`,
+    ...wrap(`if ${assumes}`, page.width - 12).map((line) => `${" ".repeat(12)}${line}`),
   ];
 }
 
@@ -183,7 +183,7 @@ function lassoLines(
   const { style } = page;
   return [
     "",
-    `${style.bad("VIOLATED")}  ${style.strong(`${requirement.code}  ${requirement.id}`)}`,
+    `${style.bad("VIOLATED")}  ${style.strong(`${requirement.id} (${requirement.code})`)}`,
     ...wrap(requirement.statement, page.width - 2).map((line) => `  ${line}`),
     `  ${style.faint(`Source: ${requirement.source}`)}`,
     "",

@@ -13,15 +13,15 @@ describe("verify --liveness", () => {
     const { code, out, err } = await said("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /States +758, 6,464 steps; no symmetry reduction/);
-    assertMatch(out, /holds +L12 +hole-is-closed-by-gossip +1,176 checks if a copy fetches/);
+    assertMatch(out, /holds +hole-is-closed-by-gossip \(L12\) +1,176 checks if a copy fetches/);
     assertMatch(
       out,
-      /holds +C4 +durable-commit-is-acknowledged-at-last +715 checks if acknowledgements/,
+      /holds +durable-commit-is-acknowledged-at-last \(C4\) +715 checks if acknowledgements/,
     );
     assertStringIncludes(out, "in any fair behaviour within these bounds.\n");
   });
 
-  it("judges all scopes that its requirements are made for, if none is named", async () => {
+  it("checks all scopes that its requirements are made for, if none is named", async () => {
     const args = ["--only", "L12", "--max-states", "20", "--json"];
     const { code, out } = await said("verify", "--liveness", ...args);
     assertEquals(code, 2);
@@ -40,7 +40,7 @@ describe("verify --liveness", () => {
   it("shows a lasso where a mutant keeps somebody waiting, which can be played", async () => {
     const { code, out } = await said("verify", "--liveness", "--mutant", "strictly-below-vdl");
     assertEquals(code, 1);
-    assertMatch(out, /VIOLATED {2}C4 {2}durable-commit-is-acknowledged-at-last\n/);
+    assertMatch(out, /VIOLATED {2}durable-commit-is-acknowledged-at-last \(C4\)\n/);
     assertMatch(out, /Goal +the acknowledgement of T1 is missed, and 1 more\n/);
     assertMatch(out, /Stem +6 steps: volume.creates writer.allocates .* b1.acks.1\n/);
     assertMatch(out, /Cycle +none: all stays as it is, for ever\n/);
@@ -82,10 +82,10 @@ describe("verify --liveness", () => {
   it("proves nothing where no goal is ever pending", async () => {
     const { code, out, err } = await said("verify", "long-mtr", "--liveness");
     assertEquals(code, 3);
-    assertMatch(out, /unjudged +C4 .* no goal is pending in this scope/);
+    assertMatch(out, /unknown +\S+ \(C4\) +no goal is pending in this scope/);
     assertStringIncludes(
       err,
-      "nothing in long-mtr triggers a goal that M6, L2, L12, C4, C5, R8, U1, P5, E1 could ask",
+      "nothing in long-mtr triggers a goal that M6, L2, L12, C4, C5",
     );
   });
 
@@ -103,8 +103,8 @@ describe("verify --liveness", () => {
       [["--reduction"], "there is no option --reduction"],
       [["--out", "x.trace"], "--liveness and --out cannot be given together"],
       [["--replay", "tiny/volume.creates"], "--liveness and --replay cannot be given together"],
-      [["clone"], "liveness is judged of the storage, and scope clone has none"],
-      [["--mutant", "clone-at-vcl"], "judged of the storage, and scope clone has none"],
+      [["clone"], "liveness is checked on the storage, and scope clone has none"],
+      [["--mutant", "clone-at-vcl"], "checked on the storage, and scope clone has none"],
       [["tin"], "there is no scope tin; did you mean tiny?"],
     ] as const
   ) {

@@ -19,6 +19,9 @@ import { hasFindings, logText, machineText, walkText } from "../reports/machine.
 import { countOf, type Io, pageFor, printable, statusLine, wrap } from "../terminal.ts";
 import { parseTrail } from "./replay.ts";
 
+/** The exit code for each verdict of the model checker. */
+const EXIT_CODES = { holds: EXIT.holds, violated: EXIT.violated, unjudged: EXIT.unknown } as const;
+
 /** The options of `verify` that are about a file. */
 export interface MachineValues {
   readonly machine?: string;
@@ -56,7 +59,7 @@ export async function verifyFiles(
           page,
         ));
       }
-      return values.strict && hasFindings(report) ? EXIT.violated : EXIT[report.verdict];
+      return values.strict && hasFindings(report) ? EXIT.violated : EXIT_CODES[report.verdict];
     } catch (error) {
       if (!(error instanceof ModelError)) throw error;
       results.push({
@@ -71,7 +74,7 @@ export async function verifyFiles(
     }
   });
   if (values.json) io.out(resultsAsJson(results));
-  return [EXIT.violated, EXIT.unreadable, EXIT.unjudged].find((code) => codes.includes(code)) ??
+  return [EXIT.violated, EXIT.unreadable, EXIT.unknown].find((code) => codes.includes(code)) ??
     EXIT.holds;
 }
 
@@ -169,7 +172,7 @@ async function verifyLog(
     const refused = report.refused && { ...report.refused, line: lines[report.events]!.line };
     io.out(resultsAsJson({ ...report, hidden, refused }));
   } else io.out(logText(report, file, lines, { ...pageFor(io), all: values.all }));
-  return EXIT[report.verdict];
+  return EXIT_CODES[report.verdict];
 }
 
 async function readLog(path: string, io: Io): Promise<string> {

@@ -35,7 +35,7 @@ describe("verify", () => {
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /Bounds +group p1 \(3 copies, 2\/3\); 2 records/);
     assertMatch(out, /States +177 that stand for 758, up to 6 renamings/);
-    assertMatch(out, /holds +C2 +ack-leaves-no-lower-record-behind +190 checks/);
+    assertMatch(out, /holds +ack-leaves-no-lower-record-behind \(C2\) +190 checks/);
     assertMatch(out, /seen +hole-closed-by-gossip, after 6 steps/);
     assertStringIncludes(out, "Every state within these bounds was reached");
   });
@@ -49,11 +49,12 @@ describe("verify", () => {
     assertEquals([apart.violations, apart.missing], [alike.violations, alike.missing]);
   });
 
-  it("writes a counterexample that check judges violated by the same invariant", async () => {
+  it("writes a counterexample that check finds to violate the same invariant", async () => {
     await inTempFile(async (file) => {
       const verified = await runCli("verify", "--mutant", "own-record-only", "--out", file);
       assertEquals(verified.code, 1);
-      const told = /^VIOLATED {2}(\S+) first; C2 is violated, too \(--only C2 shows it\)$/m;
+      assertMatch(verified.out, /Also +--only C2 shows ack-leaves-no-lower-record-behind/);
+      const told = /^VIOLATED {2}\S+ \((\w+)\)$/m;
       const property = told.exec(verified.out)?.[1];
       const checked = await runCli("check", file, "--json");
       assertEquals(checked.code, 1);
@@ -75,12 +76,14 @@ describe("verify", () => {
     });
   });
 
-  it("writes one counterexample for every invariant that breaks, each judged by it, with --all", async () => {
+  it("writes one counterexample for every invariant that breaks, each checked by it, with --all", async () => {
     await inTempFile(async (file) => {
       const args = ["--mutant", "own-record-only", "--all", "--out", file];
       const { code, out } = await runCli("verify", ...args);
       assertEquals(code, 1);
-      const codes = [...out.matchAll(/^ {2}([A-Z]\d+) +(\d+) steps? {2}/gm)].map((row) => row[1]!);
+      const codes = [...out.matchAll(/^ {2}\S+ \((\w+)\), after \d+ steps?$/gm)].map((row) =>
+        row[1]!
+      );
       assertMatch(
         out,
         new RegExp(`VIOLATED  ${codes.length} invariants, each by a shortest path:`),
@@ -102,7 +105,7 @@ describe("verify", () => {
       const lengths = Object.fromEntries(
         all.violations.map(({ property, path }: Found) => [property, path.length]),
       );
-      for (const property of ["L4", "C1", "C2", "C4", "D1"]) {
+      for (const property of ["L4", "C1", "C2", "C4", "D1b"]) {
         const [alone] = JSON.parse((await runCli("verify", ...args, "--only", property)).out);
         assertEquals([property, alone.violation?.path.length], [property, lengths[property]]);
       }
@@ -214,16 +217,16 @@ describe("what a search does not prove", () => {
     assertEquals(code, 3);
     assertStringIncludes(
       err,
-      "error: nothing in tiny, mtr puts G1 to the test; these scopes do: background,",
+      "error: nothing in tiny, mtr triggers G1; these scopes do: background,",
     );
-    assertStringIncludes(out.replaceAll("\n", " "), "but nothing there puts G1 to the test.");
+    assertStringIncludes(out.replaceAll("\n", " "), "but nothing there triggers G1.");
     assertEquals((await runCli("verify", "tiny", "background", "--only", "G1")).code, 0);
   });
 
   it("is an invariant that was not asked", async () => {
-    const { out } = await runCli("verify", "full-tail", "--only", "Q4,L1");
-    assertEquals(out.match(/^ {2}(holds|unjudged) +\w+/gm), ["  holds     Q4", "  holds     L1"]);
-    assertMatch(out, /lsns-increase +1 check\n/);
+    const { out } = await runCli("verify", "full-tail", "--only", "Q4a,L1");
+    assertEquals(out.match(/(?<=^ {2}(holds|n\/a) .*\()\w+/gm), ["Q4a", "L1"]);
+    assertMatch(out, /lsns-increase \(L1\) +1 check\n/);
   });
 
   it("stands in no ledger", async () => {

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { EXIT } from "../command.ts";
 import { sampleOf } from "../mutation/command.ts";
-import { modelFiles, specFiles } from "../mutation/instrument.ts";
+import { modelFiles } from "../mutation/instrument.ts";
 import { mutationScopes } from "../mutation/model_mutants.ts";
 import { readTable, rowsOf } from "../mutation/outcome_table.ts";
 import { runCli } from "../testing/commands.ts";
@@ -16,13 +16,9 @@ async function assertAsRecorded(...args: string[]): Promise<void> {
 
 Deno.test("the generated mutants of files that changed end as recorded", async () => {
   const table = readTable();
-  const missing = [...modelFiles(), ...specFiles()].filter((file) => !table.has(file));
+  const missing = modelFiles().filter((file) => !table.has(file));
   assertEquals(missing, [], "run deno task mutants --changed --record");
   await assertAsRecorded("--changed");
-});
-
-Deno.test(`a sample of the mutants of spec/ ends as recorded (seed ${SEED})`, async () => {
-  await assertAsRecorded("spec/", "--sample=300", `--seed=${SEED}`);
 });
 
 // A mutant that stays alive is searched in every scope, which takes too long here.

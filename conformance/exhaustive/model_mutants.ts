@@ -17,7 +17,7 @@ Deno.test("the shared search kills the mutants that a search of their own kills"
   const seen = new Set<string>();
   for (const run of searches.mutationScopes.filter(({ scope }) => SCOPES.includes(scope))) {
     const mutants = [...searches.reachedIn(run)].filter((number) => number % 3 === 0);
-    for (const [number, outcome] of searches.judgeModelMutants(mutants, undefined, [run])) {
+    for (const [number, outcome] of searches.runModelMutants(mutants, undefined, [run])) {
       const [{ name }, plain] = [copy.mutants[number]!, searches.plainOutcome(number, run)];
       assertEquals(outcome.kind === "killed", plain === "killed", name);
       seen.add(`${outcome.kind}: ${plain}`);
@@ -39,6 +39,6 @@ Deno.test("a mutant of the data in a rule is searched, though no call runs it", 
   // `showSwitchover` shows a takeover that is not `planned`.
   const { number } = copy.mutants.find(({ name }) => name.endsWith(":region:1"))!;
   const runs = searches.mutationScopes.filter(({ scope }) => scope === "global");
-  const [outcome] = searches.judgeModelMutants([number], undefined, runs);
+  const [outcome] = searches.runModelMutants([number], undefined, runs);
   assertEquals(outcome![1].kind, "killed");
 });

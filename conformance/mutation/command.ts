@@ -10,15 +10,13 @@ import { fileURLToPath } from "node:url";
 import { EXIT, type ExitCode, resultsAsJson, suggestion, UsageError } from "../command.ts";
 import { redoubt, ROOT } from "../installation.ts";
 import { countOf, formatCount, type Io, styleFor } from "../terminal.ts";
-import { type GeneratedMutant, instrument, modelFiles, specFiles } from "./instrument.ts";
-import { hashOfFiles, journalOf, judgeIn, outcomesOf } from "./journal.ts";
+import { type GeneratedMutant, instrument, modelFiles } from "./instrument.ts";
+import { currentJournal, hashOfFiles, outcomesOf, runnerIn } from "./journal.ts";
 import type { Outcome } from "./outcome.ts";
 import {
   allowanceOf,
   changeOf,
   countsBy,
-  type Folder,
-  FOLDERS,
   isUnexplained,
   type OutcomeTable,
   readTable,
@@ -52,20 +50,19 @@ export async function runGenerated(
   options: MutationOptions,
   io: Io,
 ): Promise<ExitCode> {
-  const paths = given.length > 0 ? given.map((path) => path.replace(/^\.\/|\/$/g, "")) : FOLDERS;
+  const paths = given.length > 0 ? given.map((path) => path.replace(/^\.\/|\/$/g, "")) : ["model"];
   const { sample = 0, changed, record } = options;
   const seed = seedOf(options, io);
   const table = readTable();
   const hashes = new Map<string, string>();
-  for (const file of [...modelFiles(), ...specFiles()]) hashes.set(file, await hashOfFiles([file]));
+  for (const file of modelFiles()) hashes.set(file, await hashOfFiles([file]));
   const isChanged = (file: string) => hashes.get(file) !== table.get(file)?.hash;
   const files = within(paths.map((path) => path.split(":")[0]!), [...hashes.keys()])
     .filter((file) => !changed || sample > 0 || isChanged(file));
 
-  // A copy for each folder: switches in the invariants would slow down the searches of the model.
-  await using model = await prepare("model", files, io);
-  await using spec = await prepare("spec", files, io);
-  const all = [...model.mutants, ...spec.mutants];
+  const journal = await currentJournal();
+  await using copy = await instrument(files);
+  const all = copy.mutants;
   const names = all.map(({ name }) => name);
   const named = changed && !sample
     ? []
@@ -76,9 +73,8 @@ export async function runGenerated(
     picked.has(name) || (changed || record) && isChanged(file)
   );
 
-  const run = async (
-    some: readonly GeneratedMutant[],
-  ) => [...await model.run(some), ...await spec.run(some)];
+  const run = (some: readonly GeneratedMutant[]) =>
+    outcomesOf(some, { runner: runnerIn(copy), journal }, io);
   const outcomes =
     await (io.distribute?.({ all: chosen, name: ({ name }) => name, run }) ?? run(chosen));
   const rows = new Map(rowsOf(table).map((row) => [row.name, row]));
@@ -120,8 +116,8 @@ export function within(paths: readonly string[], names: readonly string[]): stri
   const empty = paths.find((path) => !names.some((name) => isIn(path, name)));
   if (empty === undefined) return names.filter((name) => paths.some((path) => isIn(path, name)));
   const advice = existsSync(resolve(fileURLToPath(ROOT), empty))
-    ? ": only the rules of model/, the invariants of spec/ and the checks that they share are mutated"
-    : suggestion(empty, names) || "; conformance/mutation/*.tsv lists them";
+    ? ": only the rules of model/ are mutated"
+    : suggestion(empty, names) || "; conformance/mutation/model.tsv lists them";
   throw new UsageError(`there is no generated mutant in ${empty}${advice}`);
 }
 
@@ -129,15 +125,6 @@ export function within(paths: readonly string[], names: readonly string[]): stri
 export function sampleOf(names: readonly string[], size: number, seed: number): string[] {
   return names.map((name) => [createHash("sha256").update(`${seed} ${name}`).digest("hex"), name])
     .sort().slice(0, size).map(([, name]) => name!);
-}
-
-async function prepare(folder: Folder, files: readonly string[], io: Io) {
-  const journal = await journalOf(folder);
-  const copy = await instrument(files.filter((file) => file.startsWith(folder)));
-  const judge = judgeIn(copy, folder);
-  const run = (some: readonly GeneratedMutant[]) =>
-    outcomesOf(some.filter(({ file }) => file.startsWith(folder)), { judge, journal }, io);
-  return { ...copy, run };
 }
 
 /** Prints the results. It is a failure if one is not as recorded, or if an allowance is unused. */
@@ -154,7 +141,7 @@ export function report(
   for (const { pattern } of unused) {
     io.err(`conformance/mutation/allowed.ts: no recorded survivor matches ${pattern}; remove it\n`);
   }
-  const code = differing.length + unused.length > 0 ? EXIT.unjudged : EXIT.holds;
+  const code = differing.length + unused.length > 0 ? EXIT.unknown : EXIT.holds;
   const rows = results.map((result) => rowOf(result, result.outcome));
   if (json) {
     const mutants = results.map(({ number: _, ...result }, i) => ({
@@ -180,8 +167,8 @@ export function report(
   }
   section("Unexplained survivors", others(unexplained, ...differing));
   section("Not as recorded", differing);
-  const counts = countsBy(FOLDERS, rows).filter(([, mutants]) => mutants !== "0");
-  for (const [path, ...cells] of counts.length > 1 ? counts : []) {
+  const counts = countsBy(["model"], rows);
+  for (const [path, ...cells] of rows.length > 0 ? counts : []) {
     io.out(
       `${path!.padEnd(5)}${
         cells.map((cell, i) => cell.padStart(counts[0]![i + 1]!.length + 2)).join("")

@@ -18,24 +18,24 @@ import { runCli } from "../testing/commands.ts";
 import { ALLOWED } from "./allowed.ts";
 import { report, sampleOf, within } from "./command.ts";
 import { sourcesLike } from "./instrument.ts";
-import { type MutantJudge, outcomesOf } from "./journal.ts";
+import { type MutantRunner, outcomesOf } from "./journal.ts";
 import { mayReach } from "./model_mutants.ts";
 import { parseTable, printTable, readTable, rowsOf, unusedAllowances } from "./outcome_table.ts";
 
 const mutants = Array.from({ length: 40 }, (_, number) => ({
-  ...{ number, name: `spec/a.ts:f:${number}`, file: "spec/a.ts", line: 7 },
+  ...{ number, name: `model/a.ts:f:${number}`, file: "model/a.ts", line: 7 },
   ...{ original: "a < b", replacement: "a <= b" },
 }));
 const names = mutants.map(({ name }) => name);
 
 describe("generated mutants", () => {
   it("are chosen by whole parts of their names", () => {
-    assertEquals(within(["spec/a.ts:f:1"], names), ["spec/a.ts:f:1"]);
-    assertEquals(within(["spec"], [...names, "model/a.ts:f:1"]), names);
+    assertEquals(within(["model/a.ts:f:1"], names), ["model/a.ts:f:1"]);
+    assertEquals(within(["model"], [...names, "models/a.ts:f:1"]), names);
   });
 
   it("are not in every file, and a file without any is not taken for a misspelled one", () => {
-    assertThrows(() => within(["spec/mod.ts"], ["spec/mad.ts"]), UsageError, "only the rules");
+    assertThrows(() => within(["model/mod.ts"], ["model/mad.ts"]), UsageError, "only the rules");
   });
 
   it("are sampled by the seed, whichever others there are", () => {
@@ -45,7 +45,7 @@ describe("generated mutants", () => {
   });
 
   it("are not made for wrong arguments", async () => {
-    assertStringIncludes((await runCli("mutants", "spec/histor.ts")).err, "mean spec/history.ts?");
+    assertStringIncludes((await runCli("mutants", "model/cloc.ts")).err, "mean model/clock.ts?");
     assertStringIncludes((await runCli("mutants", "--seed", "1")).err, "needs --sample");
     assertStringIncludes((await runCli("mutants", "--sample=1", "--shard=1/2")).err, "one --seed");
     assertStringIncludes((await runCli("mutants", "model", "--ledger=x")).err, "take --record");
@@ -55,13 +55,13 @@ describe("generated mutants", () => {
     await using folder = await temporaryFolder();
     const journal = pathToFileURL(`${folder.path}/journal`);
     const asked: number[] = [];
-    const judge: MutantJudge = async function* (numbers) {
+    const runner: MutantRunner = async function* (numbers) {
       for (const number of numbers) {
         if (asked.push(number) === 3) throw new Error("killed");
         yield [number, { kind: "killed", by: `C${number}`, scope: "tiny" }];
       }
     };
-    const run = () => outcomesOf(mutants.slice(0, 4), { judge, journal }, capturedIo().io);
+    const run = () => outcomesOf(mutants.slice(0, 4), { runner, journal }, capturedIo().io);
     await assertRejects(run, Error, "killed");
     await Deno.truncate(`${folder.path}/journal`, (await Deno.stat(journal)).size - 5);
     assertEquals(await run(), await run());
@@ -73,7 +73,7 @@ describe("generated mutants", () => {
     for (const recorded of ["survived", "killed", undefined] as const) {
       const { io, written } = capturedIo();
       const code = report([{ ...mutants[0]!, outcome, recorded }], readTable(), {}, io);
-      assertEquals(code, recorded === "survived" ? EXIT.holds : EXIT.unjudged);
+      assertEquals(code, recorded === "survived" ? EXIT.holds : EXIT.unknown);
       assertStringIncludes(
         written.out,
         "line 7: a < b → a <= b\n    survived in tiny: one more ack",
@@ -112,9 +112,9 @@ describe("a scope is skipped", () => {
 });
 
 describe("the table of outcomes", () => {
-  it("is read as it is written, or refused with its line", () => {
-    const text = "spec/a.ts\t12ab\nf:1\tkilled\tC1 in tiny\nspec/b.ts\t34cd\n";
-    assertEquals(printTable(parseTable("t.tsv", text), "spec"), text);
+  it("is read as it is written, or rejected with its line", () => {
+    const text = "model/a.ts\t12ab\nf:1\tkilled\tC1 in tiny\nmodel/b.ts\t34cd\n";
+    assertEquals(printTable(parseTable("t.tsv", text)), text);
     assertThrows(() => parseTable("t.tsv", `${text}=======\n`), UsageError, "t.tsv:4: expected");
   });
 

@@ -4,10 +4,10 @@
  * @module
  */
 import { execFile } from "node:child_process";
-import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, globSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import { promisify, stripVTControlCharacters } from "node:util";
 import { reasonOf, UsageError } from "../command.ts";
 import { temporaryFolder } from "../file_system.ts";
@@ -53,28 +53,6 @@ export function modelFiles(): string[] {
   return sourcesLike("model/**/*.ts").filter((file) => !excluded.test(file));
 }
 
-/** The invariants and the checks that they share. The views that they read are not mutated. */
-export function specFiles(): string[] {
-  const shared = "spec/{invariant,history,quorum/losses,quorum/read_coverage,reads/dirty_reads}.ts";
-  return sourcesLike("spec/*/*invariants.ts", shared);
-}
-
-/**
- * Has tests and their helpers declare themselves to `spec_mutants.ts`. Bounds the loops, too: a
- * mutant can leave a view in a state in which a loop without any switch never ends.
- */
-function prepareSpec(copy: string): void {
-  const folder = pathToFileURL(join(copy, "conformance/mutation"));
-  const runner = `"${folder}/spec_mutants.ts"`;
-  for (const path of sourcesLike("spec/**/*.ts").map((file) => join(copy, file))) {
-    const code = readFileSync(path, "utf8")
-      .replace(/^ +(while \(|for \((let [^;]*)?; )/gm, "$&$$turn(), ")
-      .replace('"@std/testing/bdd"', runner).replace(/\bDeno\.test\(/g, "$$test(");
-    const test = code.includes("$test(") ? `import { it as $test } from ${runner};` : "";
-    writeFileSync(path, `import { hit as $turn } from "${folder}/switches.ts";${test}\n${code}`);
-  }
-}
-
 /** Copies the sources and instruments `files`. The first call downloads Stryker. */
 export async function instrument(files: readonly string[]): Promise<InstrumentedCopy> {
   const folder = await temporaryFolder();
@@ -89,7 +67,6 @@ export async function instrument(files: readonly string[]): Promise<Instrumented
       ...["--allow-read", "--allow-write=.", "--allow-env", "--allow-sys"],
       ...[beside("stryker.ts"), ...files],
     ], { cwd: folder.path, maxBuffer: Infinity });
-    if (files.some((file) => file.startsWith("spec/"))) prepareSpec(folder.path);
     return { ...folder, mutants: JSON.parse(stdout) };
   } catch (error) {
     await folder[Symbol.asyncDispose]();

@@ -6,36 +6,25 @@
  */
 import { appendFileSync, mkdirSync, readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import { UsageError } from "../command.ts";
 import { ROOT } from "../installation.ts";
 import { hashOf } from "../revision.ts";
 import { formatCount, type Io, statusLine } from "../terminal.ts";
 import { type GeneratedMutant, type InstrumentedCopy, sourcesLike } from "./instrument.ts";
 import type { Outcome } from "./outcome.ts";
-import type { Folder } from "./outcome_table.ts";
 
 /** Yields the outcome of each mutant, in any order. */
-export type MutantJudge = (
+export type MutantRunner = (
   mutants: readonly number[],
   onProgress: (text: string) => void,
 ) => AsyncIterable<[number, Outcome]>;
 
-/** The judge of a folder, which is loaded from the copy when it is first asked. */
-export function judgeIn(copy: InstrumentedCopy, folder: Folder): MutantJudge {
+/** Runs mutants with the code of the copy, which is loaded on first use. */
+export function runnerIn(copy: InstrumentedCopy): MutantRunner {
   const files = copy.mutants.map(({ file }) => file);
   return async function* (mutants, onProgress) {
-    const url = pathToFileURL(`${copy.path}/conformance/mutation/${folder}_mutants.ts`);
-    const { judgeModelMutants, judgeSpecMutants } = await import(url.href);
-    try {
-      yield* folder === "model"
-        ? judgeModelMutants(mutants, onProgress, undefined, files)
-        : judgeSpecMutants(mutants, onProgress);
-    } catch (error) {
-      // The copy has a class of its own by that name.
-      throw (error as Error).name === "UsageError"
-        ? new UsageError((error as Error).message)
-        : error;
-    }
+    const url = pathToFileURL(`${copy.path}/conformance/mutation/model_mutants.ts`);
+    const { runModelMutants } = await import(url.href);
+    yield* runModelMutants(mutants, onProgress, undefined, files);
   };
 }
 
@@ -43,15 +32,12 @@ export const hashOfFiles = (files: readonly string[]): Promise<string> =>
   hashOf(files.map((file) => readFileSync(new URL(file, ROOT), "utf8")));
 
 /** The journal for the sources as they are now. */
-export async function journalOf(folder: Folder): Promise<URL> {
-  const ignored = folder === "model"
-    ? /(\/allowed\.ts|_test\.ts|\.trace|\.txt)$/
-    : /\/allowed\.ts$/;
+export async function currentJournal(): Promise<URL> {
   const files = sourcesLike(
-    "{checker,model,traces,spec,conformance/mutation}/**/*.{ts,json,ohm,trace,txt,lock}",
+    "{checker,model,traces,spec,conformance/mutation}/**/*.{ts,json,ohm,lock}",
     "deno.lock",
-  ).filter((file) => !ignored.test(file));
-  return new URL(`coverage/mutants/${folder}_${await hashOfFiles(files)}.jsonl`, ROOT);
+  ).filter((file) => !/(\/allowed|_test)\.ts$/.test(file));
+  return new URL(`coverage/mutants/${await hashOfFiles(files)}.jsonl`, ROOT);
 }
 
 function readJournal(journal: URL): Map<string, Outcome> {
@@ -68,10 +54,10 @@ function readJournal(journal: URL): Map<string, Outcome> {
   );
 }
 
-/** The outcomes of these mutants, in their order: from the journal, or else from the judge. */
+/** The outcomes of these mutants, in their order: from the journal, or else from the runner. */
 export async function outcomesOf(
   mutants: readonly GeneratedMutant[],
-  { judge, journal }: { judge: MutantJudge; journal: URL },
+  { runner, journal }: { runner: MutantRunner; journal: URL },
   io: Io,
 ): Promise<Outcome[]> {
   const known = readJournal(journal);
@@ -89,7 +75,7 @@ export async function outcomesOf(
     logged = performance.now();
     io.err(`${status}\n`);
   };
-  for await (const [number, outcome] of left.size > 0 ? judge([...left.keys()], show) : []) {
+  for await (const [number, outcome] of left.size > 0 ? runner([...left.keys()], show) : []) {
     known.set(left.get(number)!, outcome);
     appendFileSync(journal, `\n${JSON.stringify([left.get(number), outcome])}`);
     left.delete(number);

@@ -1,5 +1,5 @@
 /**
- * Judges the generated mutants of the model, scope by scope, the smallest first. It runs in the
+ * Runs the generated mutants of the model, scope by scope, the smallest first. It runs in the
  * instrumented copy of the sources.
  *
  * @module
@@ -15,7 +15,7 @@ const costOf = ({ steps, symmetry }: RecordedRun) => steps * Math.max(1, symmetr
 
 /**
  * The bounds of "equivalent within bounds": the scopes of up to 50,000 steps, and those of up to
- * 100,000 that are the first to put an invariant to the test.
+ * 100,000 that are the first to trigger an invariant.
  */
 export const mutationScopes: readonly RecordedRun[] = recordedSmallRuns
   .toSorted((one, other) => costOf(one) - costOf(other))
@@ -43,7 +43,7 @@ export function mayReach(scope: string, file = ""): boolean {
  *
  * @param files The file of each mutant, by its number. Without it, no scope is skipped.
  */
-export function* judgeModelMutants(
+export function* runModelMutants(
   mutants: readonly number[],
   onProgress?: (text: string) => void,
   runs: readonly RecordedRun[] = mutationScopes,
@@ -53,7 +53,7 @@ export function* judgeModelMutants(
   for (const [nth, run] of runs.entries()) {
     const waiting = new Map([...alive].filter(([mutant]) => mayReach(run.scope, files[mutant])));
     while (waiting.size > 0) {
-      for (const [mutant, outcome] of judgeInScope(run, waiting)) {
+      for (const [mutant, outcome] of runInScope(run, waiting)) {
         onProgress?.(`${run.scope}, scope ${nth + 1} of ${runs.length}: ${alive.size} alive`);
         waiting.delete(mutant);
         alive.set(mutant, outcome);
@@ -67,7 +67,7 @@ export function* judgeModelMutants(
 }
 
 /** The outcomes after one more scope, of as many mutants as memory allows. */
-function* judgeInScope(
+function* runInScope(
   run: RecordedRun,
   mutants: ReadonlyMap<number, Outcome>,
 ): Generator<[number, Outcome]> {
@@ -93,7 +93,7 @@ function* judgeInScope(
       return { by: "error" };
     }
   };
-  const judge = (mutant: number, before: Outcome): Outcome => {
+  const outcomeOf = (mutant: number, before: Outcome): Outcome => {
     const found = switched.differing.has(mutant) ? search(mutant) : undefined;
     if (found && "by" in found) return { kind: "killed", scope, ...found };
     if (before.kind === "survived" || !switched.reached.has(mutant)) return before;
@@ -103,7 +103,7 @@ function* judgeInScope(
   const most = shared.kept + MAX_KEPT;
   for (const [mutant, before] of mutants) {
     if (shared.kept <= most || !switched.differing.has(mutant)) {
-      yield [mutant, judge(mutant, before)];
+      yield [mutant, outcomeOf(mutant, before)];
     }
   }
 }

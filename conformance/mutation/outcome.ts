@@ -4,7 +4,7 @@
  * @module
  */
 
-/** What came of running a mutant in every scope, or on every trace, that reaches it. */
+/** What came of running a mutant in every scope that reaches it. */
 export type Outcome =
   | {
     readonly kind: "killed";

@@ -1,6 +1,6 @@
 /**
- * The recorded outcome of every generated mutant, in `model.tsv` and `spec.tsv`: for each source file
- * a line with its hash, and then a line for each of its mutants.
+ * The recorded outcome of every generated mutant, in `model.tsv`: for each source file a line with
+ * its hash, and then a line for each of its mutants.
  *
  * @module
  */
@@ -10,10 +10,6 @@ import { formatCount } from "../terminal.ts";
 import { type Allowance, ALLOWED } from "./allowed.ts";
 import type { GeneratedMutant } from "./instrument.ts";
 import type { Outcome } from "./outcome.ts";
-
-/** The folders that are mutated. */
-export const FOLDERS = ["model", "spec"] as const;
-export type Folder = typeof FOLDERS[number];
 
 const KINDS = ["killed", "equivalent", "unreached", "survived"] as const;
 
@@ -57,8 +53,8 @@ export function parseTable(path: string, text: string): OutcomeTable {
   return table;
 }
 
-export function printTable(table: OutcomeTable, folder: Folder): string {
-  return [...table.keys()].filter((file) => file.startsWith(folder)).sort().flatMap((file) => [
+export function printTable(table: OutcomeTable): string {
+  return [...table.keys()].sort().flatMap((file) => [
     `${file}\t${table.get(file)!.hash}\n`,
     ...table.get(file)!.rows.map(({ name, kind, detail }) =>
       `${name.slice(file.length + 1)}\t${kind}\t${detail}\n`
@@ -66,16 +62,14 @@ export function printTable(table: OutcomeTable, folder: Folder): string {
   ]).join("");
 }
 
-const tableUrl = (folder: Folder) => new URL(`${folder}.tsv`, import.meta.url);
+const TABLE = new URL("model.tsv", import.meta.url);
 
 export function readTable(): OutcomeTable {
-  return new Map(FOLDERS.flatMap((folder) => [
-    ...parseTable(`conformance/mutation/${folder}.tsv`, readFileSync(tableUrl(folder), "utf8")),
-  ]));
+  return parseTable("conformance/mutation/model.tsv", readFileSync(TABLE, "utf8"));
 }
 
 export function writeTable(table: OutcomeTable): void {
-  for (const folder of FOLDERS) writeFileSync(tableUrl(folder), printTable(table, folder));
+  writeFileSync(TABLE, printTable(table));
 }
 
 /** The first line of the list that allows this survivor. */

@@ -24,7 +24,8 @@ import {
   StateEncoder,
   TransitionSystem,
 } from "../../checker/tables.ts";
-import { checkableInvariants, modelProperties, witnessesOf } from "../../spec/verification.ts";
+import { invariantsFor } from "../../spec/mod.ts";
+import { modelProperties, witnessesOf } from "../../spec/verification.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { Labels, type VisibleGraph } from "./visible_graph.ts";
 import { cached, CORRECT, type SwitchedSystem } from "./switched_system.ts";
@@ -96,7 +97,7 @@ export class SharedSearch {
     this.#encoder = new StateEncoder(this.#model);
     this.#properties = modelProperties(
       { ...switched.system, eventsOf: ({ move }) => this.#events.get(move)! },
-      checkableInvariants,
+      invariantsFor(switched.system),
       witnessesOf(switched.scope),
     );
     this.#correctPlans = this.#plansOf(switched.correctMoves());

@@ -32,7 +32,6 @@ interface NodePath {
     end: number;
     id?: { name?: string };
     key?: { name?: string; value?: string };
-    tag?: { callee?: { name?: string } };
   };
   getAncestry(): NodePath[];
   getFunctionParent(): NodePath | null;
@@ -56,7 +55,7 @@ function withSwitches(file: string, code: string, numbers: ReadonlyMap<string, n
   const from = `${"../".repeat(file.split("/").length - 1)}conformance/mutation/switches.ts`;
   const renumber = (ids: string) => ids.match(/\d+/g)!.flatMap((id) => numbers.get(id) ?? []);
   return `import { hit as $hit, reach as $reach, switches as $switches } from "${from}";\n` +
-    (file.startsWith("model/") ? `import { Cache as WeakMap } from "${from}";\n` : "") +
+    `import { Cache as WeakMap } from "${from}";\n` +
     code.replace(/stry(MutAct|Cov)_9fa48\((.*?)\)/g, (_, call, ids) => {
       const mutants = renumber(ids);
       if (mutants.length === 0) return "false";
@@ -70,8 +69,7 @@ async function instrumentFile(file: string, first: number): Promise<GeneratedMut
   const content = readFileSync(file, "utf8");
   const places = new Map<string, { within: string; original: string }>();
   const shouldIgnore = (path: NodePath) => {
-    const { loc, start, end, tag, id } = path.node;
-    if (tag?.callee?.name === "violation") return "the wording of a violation";
+    const { loc, start, end, id } = path.node;
     if (id?.name?.endsWith("Scopes")) return "a table of scopes";
     // Code outside of functions has run before any switch is set.
     if (!loc || path.getFunctionParent() === null) return;

@@ -4,7 +4,7 @@
  * scope, and needs no search. Source: Just, Ernst and Fraser, "Efficient mutation analysis by
  * propagating and partitioning infected execution states", ISSTA 2014.
  *
- * A mutant is on only within these calls, so the invariants judge by the correct helper functions.
+ * A mutant is on only within these calls, so the invariants use the correct helper functions.
  *
  * @module
  */

@@ -1,69 +1,50 @@
 /**
- * A violation as an argument: the invariant, the line, what it changed, what was given, what
- * follows, and how to see it again.
+ * A violation as an argument: the invariant, the line, what is given, and what follows.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
-import type { Clock } from "../../traces/mod.ts";
-import { MERGED, STDIN } from "../files.ts";
-import { redoubt } from "../installation.ts";
-import type { FileReport, InvariantReport, TraceLine } from "../report.ts";
+import type { InvariantStatement } from "../../spec/mod.ts";
+import type { FileReport, InvariantReport, TraceLine } from "../check/report.ts";
+import { MERGED } from "../files.ts";
 import { labelled, type Page, printable, type Style, wrap } from "../terminal.ts";
 
-/** The argument against one invariant in one file, line by line; nothing if it is not violated. */
-export function explain(
-  file: FileReport,
-  invariant: InvariantReport,
-  page: Page,
-  { isFile = true }: {
-    /** False: the trace is no file, and no command can judge it again. */
-    readonly isFile?: boolean;
-  } = {},
+/** The name of an invariant, then its code: `acked-commit-survives (D1a)`. */
+export function titleOf({ id, code }: Pick<InvariantStatement, "id" | "code">): string {
+  return id === code ? id : `${id} (${code})`;
+}
+
+/** The statement of an invariant and its source, indented. */
+export function statementLines(
+  { statement, source }: InvariantStatement,
+  { style, width }: Page,
 ): string[] {
-  const { code, id, statement, source, violation } = invariant;
-  if (violation === undefined) return [];
-  const { style, width } = page;
-  const row = (label: string, lines: readonly string[]) =>
-    lines.length === 0 ? [] : labelled(label, lines.map(printable), page);
-  const again = `${redoubt("check")} ${shellQuoted(file.file)} --only ${code}`;
   return [
-    `${style.bad("VIOLATED")}  ${style.strong(`${code}  ${id}`)}`,
-    ...wrap(statement, width - 2).map((line) => `  ${line}`),
-    ...wrap(`Source: ${source}`, width - 2).map((line) => `  ${style.faint(line)}`),
+    ...wrap(statement, width - 2),
+    ...source === "" ? [] : wrap(`Source: ${source}`, width - 2).map(style.faint),
+  ].map((line) => `  ${line}`);
+}
+
+/** Explains the violation of an invariant, line by line; empty if it is not violated. */
+export function explain(file: FileReport, invariant: InvariantReport, page: Page): string[] {
+  const { violation } = invariant;
+  if (violation === undefined) return [];
+  const argument = [
+    ...labelled("Given", violation.given.map(printable), page),
+    ...labelled("Then", violation.so.map(printable), page),
+    ...labelled("Clocks", file.clock === "wall" ? WALL_CLOCKS : [], page),
+  ];
+  return [
+    `${page.style.bad("VIOLATED")}  ${page.style.strong(titleOf(invariant))}`,
+    ...statementLines(invariant, page),
     "",
     `  ${violation.origin ?? `${printable(file.file)}:${violation.line}`}`,
     ...excerpt(violation, page, { isMerged: file.file === MERGED }),
-    "",
-    ...row(
-      "Changed",
-      violation.changed.map(({ of, fact, from, to }) => `${of}: ${fact} ${from} -> ${to}`),
-    ),
-    ...row("Given", violation.given),
-    ...row("Then", violation.so),
-    ...row("Unless", violation.unless === undefined ? [] : [violation.unless]),
-    ...row("Order", [orderBasis(file.clock)]),
-    // Commands are never broken into lines: they are there to be copied.
-    ...isFile && file.file !== STDIN && file.file !== MERGED
-      ? [
-        `  ${style.strong("Again")}     ${again}`,
-        `  ${style.strong("Shrink")}    ${again} --shrink`,
-      ]
-      : [],
+    ...argument.length > 0 ? ["", ...argument] : [],
   ];
 }
 
-/** What the order of lines rests on, for the reader of a verdict. */
-export function orderBasis(clock: Clock = "order"): string {
-  switch (clock) {
-    case "order":
-      return "as recorded: no line precedes one that caused it";
-    case "logical":
-      return "of a logical clock: no line precedes one that caused it";
-    case "wall":
-      return "of wall clocks, which differ: broken in every order that they allow and that was tried";
-  }
-}
+const WALL_CLOCKS = "violated in every order of events that the clock error allows";
 
 /** A path as a shell takes it. */
 export function shellQuoted(path: string): string {

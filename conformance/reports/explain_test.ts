@@ -1,13 +1,11 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { STDIN } from "../files.ts";
-import { checkTrace } from "../judge.ts";
-import type { FileReport, InvariantReport, ReportedViolation } from "../report.ts";
+import type { FileReport, InvariantReport, ReportedViolation } from "../check/report.ts";
 import { COLORED, PLAIN, printable } from "../terminal.ts";
-import { excerpt, explain, fieldRange, orderBasis } from "./explain.ts";
-import { hasHexLsns } from "../violation_context.ts";
+import { excerpt, explain, fieldRange, shellQuoted } from "./explain.ts";
 
 const violation: ReportedViolation = {
+  rank: 0,
   line: 14,
   text: "commit-acked txn=t1 scn=3",
   before: [{ line: 13, text: "vdl lsn=1" }],
@@ -18,10 +16,6 @@ const violation: ReportedViolation = {
     "a recovery may cut the volume above 1, and the commit record of t1 with it: a contradiction",
   ],
   field: "scn",
-  changed: [
-    { of: "t1", fact: "commit", from: "waits", to: "acknowledged" },
-    { of: "volume", fact: "VDL", from: "1", to: "3" },
-  ],
 };
 const invariant: InvariantReport = {
   id: "ack-waits-for-vdl",
@@ -31,11 +25,13 @@ const invariant: InvariantReport = {
   verdict: "violated",
   checks: 2,
   violations: 1,
+  unknowns: 0,
   violation,
 };
 const file: FileReport = {
   file: "a.trace",
   verdict: "violated",
+  triggered: true,
   events: 14,
   clock: "order",
   invariants: [invariant],
@@ -44,9 +40,9 @@ const page = { style: PLAIN, width: 80 };
 const told = (more: Partial<FileReport>) => explain({ ...file, ...more }, invariant, page);
 
 describe("explain", () => {
-  it("tells invariant, place, change, premises, contradiction and how to see it again", () => {
+  it("shows the invariant, the line, the premises and the contradiction", () => {
     assertEquals(told({}), [
-      "VIOLATED  C1  ack-waits-for-vdl",
+      "VIOLATED  ack-waits-for-vdl (C1)",
       "  A commit is acknowledged only once VDL has reached its SCN.",
       "  Source: S17 §4.2.2",
       "",
@@ -55,32 +51,15 @@ describe("explain", () => {
       "  > 14 | commit-acked txn=t1 scn=3",
       "                             ^~~~~ t1 is acknowledged with SCN 3 while VDL is 1",
       "",
-      "  Changed   t1: commit waits -> acknowledged",
-      "            volume: VDL 1 -> 3",
       "  Given     the SCN of t1 is 3",
       "            VDL is 1",
       "  Then      a recovery may cut the volume above 1, and the commit record of t1",
       "              with it: a contradiction",
-      "  Order     as recorded: no line precedes one that caused it",
-      "  Again     deno task check a.trace --only C1",
-      "  Shrink    deno task check a.trace --only C1 --shrink",
     ]);
   });
 
-  it("says which order the verdict relied on", () => {
-    assertStringIncludes(
-      told({ clock: "wall" }).join("\n"),
-      "of wall clocks, which differ",
-    );
-    assertEquals(new Set([orderBasis("order"), orderBasis("wall"), orderBasis("logical")]).size, 3);
-  });
-
-  it("offers no command for standard input, which is gone", () => {
-    assertEquals(told({ file: STDIN }).at(-1)!.startsWith("  Order"), true);
-  });
-
-  it("quotes a path as a shell takes it", () => {
-    assertStringIncludes(told({ file: "it's mine.trace" }).at(-2)!, `check 'it'\\''s mine.trace'`);
+  it("says that a violation does not depend on wall clocks", () => {
+    assertStringIncludes(told({ clock: "wall" }).at(-1)!, "in every order of events");
   });
 
   it("colours words and never what is measured in columns", () => {
@@ -169,33 +148,6 @@ describe("printable", () => {
   });
 });
 
-Deno.test("a line that writes LSNs as X/Y is told from one that has a slash elsewhere", () => {
-  assertEquals(hasHexLsns("vdl lsn=0/15232A8 by=w"), true);
-  assertEquals(hasHexLsns('{"kind":"vdl","lsn":"0/15232A8"}'), true);
-  assertEquals(hasHexLsns("vdl lsn=22164136"), false);
-  assertEquals(hasHexLsns("group pg=p0 members=a1@A write=4/all read=3/all"), false);
-  assertEquals(hasHexLsns("crash node=rel.7/0:3"), false);
-});
-
-Deno.test("a violation that may be a word left out names the word, and no other does", async () => {
-  const start = `trace version=1 clock=order
-declares kinds=write,scl,commit-acked,commit-failed,disk-loss
-group pg=p members=a,b,c write=2/all read=2/all
-write lsn=1 pg=p prev=0 txn=t cpl commit`;
-  const durable = "scl seg=a lsn=1\nscl seg=b lsn=1";
-  for (
-    const [word, ...lines] of [
-      ["async", "commit-acked txn=t"],
-      ["commit-unknown", durable, "commit-failed txn=t"],
-      ["terms", "write lsn=1 pg=p prev=0"],
-      [undefined, "lal records=9", "write lsn=1 pg=p prev=0"],
-      [undefined, durable, "disk-loss node=a", "disk-loss node=b", "commit-acked txn=t"],
-    ]
-  ) {
-    const trace = new Blob([[start, ...lines, ""].join("\n")]).stream();
-    const report = (await checkTrace(trace)).files[0]!;
-    const violated = report.invariants.find(({ verdict }) => verdict === "violated")!;
-    const text = explain(report, violated, page).join("\n");
-    assertEquals(text.match(/Unless .*`(\S+)`/s)?.[1], word, text);
-  }
+Deno.test("shellQuoted quotes a path as a shell reads it", () => {
+  assertEquals(shellQuoted("it's mine.trace"), `'it'\\''s mine.trace'`);
 });

@@ -1,99 +1,76 @@
 /**
- * What was found, as cases of a test run: one for each invariant in each trace. JUnit and TAP are printed
- * from them.
+ * A report as test cases, one for each invariant in each trace, and those as JUnit XML and TAP.
+ * A case fails exactly if it makes the exit code nonzero.
  *
  * @module
  */
-import {
-  emptyTraces,
-  type FileReport,
-  type InvariantReport,
-  type Report,
-  showsNothing,
-} from "../report.ts";
+import type { FileReport, InvariantReport, Outcome, Report } from "../check/report.ts";
 import { PLAIN, printable } from "../terminal.ts";
-import { explain } from "./explain.ts";
-import { nothingJudgedText } from "./text.ts";
+import { explain, titleOf } from "./explain.ts";
+import { NOTHING_TRIGGERED, placeOf } from "./text.ts";
 
-/** One invariant in one trace, or the reading of it. */
+/** One invariant in one trace, or a failure of the whole trace. */
 export interface TestCase {
-  /** The trace. */
+  /** The name of the trace. */
   readonly file: string;
-  /** Code and id of the invariant, or what else was tried. */
+  /** The name and code of the invariant, or what is expected of the trace. */
   readonly name: string;
-  /** `error`: there was nothing to judge. */
+  /** `error` is a failure of the whole trace. */
   readonly outcome: "passed" | "failed" | "skipped" | "error";
-  /** How often the invariant was checked, and held. */
+  /** How many lines passed the invariant. */
   readonly checks: number;
-  /** What is wrong, in one word; empty where nothing is. */
-  readonly type: "" | "violated" | "unjudged" | "unreadable";
-  /** Why it did not pass, in one line. */
+  /** The verdict. */
+  readonly type: Outcome | "not-applicable";
+  /** Why the case did not pass, in one line. */
   readonly message: string;
-  /** The whole argument. */
+  /** The full explanation. */
   readonly text: readonly string[];
-  /** What the verdict takes for granted. */
-  readonly leansOn?: readonly string[];
-  /** The line that breaks the invariant. */
+  /** The line that violates the invariant, or that cannot be decided. */
   readonly line?: number;
-  /** In its place, where it is in the logs that were merged: `logs/a.trace:3`. */
+  /** Replaces `line` in merged logs: `logs/a.trace:3`. */
   readonly origin?: string;
 }
 
-export interface TestCaseOptions {
-  /** Does an invariant that the trace cannot show fail? */
-  readonly strict: boolean;
-  /** Were only some invariants asked? A trace need not show them then. */
-  readonly some: boolean;
-}
-
-/** The cases of a run, trace by trace. */
-export function testCasesOf(report: Report, options: TestCaseOptions): TestCase[][] {
-  const mayBeSilent = options.some && emptyTraces(report, options).length === 0;
-  return report.files.map((file) => [
-    ...readingCases(file, mayBeSilent),
-    ...file.invariants.map((invariant) => invariantCase(file, invariant, options)),
+/** The cases of each trace. An invariant that was neither triggered nor required has none. */
+export function testCasesOf({ files, allowUnknown }: Report): TestCase[][] {
+  return files.map((file) => [
+    ...traceErrors(file),
+    ...file.invariants
+      .filter((one) => one.verdict !== "not-applicable" || one.undecided || one.required)
+      .map((invariant) => invariantCase(file, invariant, allowUnknown)),
   ]);
 }
 
-function readingCases({ error, ...file }: FileReport, mayBeSilent: boolean): TestCase[] {
-  const failed = (name: string, text: string): TestCase => {
-    const [message = ""] = text.split("\n");
-    const [outcome, type] = ["error", error === undefined ? "unjudged" : "unreadable"] as const;
-    return {
-      file: file.file,
-      name,
-      outcome,
-      type,
-      checks: 0,
-      message,
-      text: text.split("\n"),
-    };
-  };
-  if (error !== undefined) return [failed("can be read", error.message)];
-  if (!showsNothing(file) || mayBeSilent) return [];
-  return [failed("shows what can be judged", nothingJudgedText(file))];
+function traceErrors({ file, error, triggered }: FileReport): TestCase[] {
+  if (triggered) return [];
+  const [name, type] = error
+    ? ["can be read", "unreadable"] as const
+    : ["triggers an invariant", "unknown"] as const;
+  const text = (error?.message ?? NOTHING_TRIGGERED).split("\n");
+  return [{ file, name, outcome: "error", type, checks: 0, message: text[0]!, text }];
 }
 
 function invariantCase(
   file: FileReport,
   invariant: InvariantReport,
-  { strict }: TestCaseOptions,
+  allowUnknown: boolean,
 ): TestCase {
-  const { code, id, verdict, checks, unjudged = "", violation, leansOn } = invariant;
-  const base = { file: file.file, name: `${code} ${id}`, checks, ...leansOn && { leansOn } };
-  if (verdict === "holds") return { ...base, outcome: "passed", type: "", message: "", text: [] };
-  if (violation === undefined) {
-    const outcome = strict ? "failed" : "skipped";
-    return { ...base, outcome, type: "unjudged", message: unjudged, text: [unjudged] };
+  const { verdict: type, checks, violation, undecided } = invariant;
+  const { line, origin } = violation ?? undecided ?? {};
+  const place = origin === undefined ? line !== undefined && { line } : { origin };
+  const base = { file: file.file, name: titleOf(invariant), checks, type, ...place };
+  if (type === "holds") return { ...base, outcome: "passed", message: "", text: [] };
+  if (violation !== undefined) {
+    const text = explain(file, invariant, { style: PLAIN, width: 80 });
+    return { ...base, outcome: "failed", message: violation.why, text };
   }
-  const text = explain(file, invariant, { style: PLAIN, width: 80 });
-  const { why: message, line, origin } = violation;
-  const place = origin === undefined ? { line } : { origin };
-  return { ...base, outcome: "failed", type: "violated", message, text, ...place };
-}
-
-function assumptionLines({ leansOn = [] }: TestCase): string[] {
-  return leansOn.map((basis) => `provided ${basis}`);
+  if (type === "not-applicable") {
+    const message = undecided ? `not checked: ${undecided.reason}` : "not triggered";
+    return { ...base, outcome: "skipped", message, text: [] };
+  }
+  const message = `unknown at ${placeOf(undecided!)}: ${undecided!.reason}`;
+  const text = [`${base.name} is ${message}`];
+  return { ...base, outcome: allowUnknown ? "skipped" : "failed", message, text };
 }
 
 // A report as JUnit XML, as continuous integration reads it.
@@ -122,21 +99,16 @@ function junitCase(testCase: TestCase): string[] {
   const { file, name, checks } = testCase;
   const named = `${xmlAttribute("classname", file)} ${xmlAttribute("name", name)}`;
   const open = `    <testcase ${named} assertions="${checks}"`;
-  const assumed = xmlEscaped(assumptionLines(testCase).join("\n"));
-  const inner = [
-    ...junitOutcome(testCase),
-    ...assumed ? [`<system-out>${assumed}</system-out>`] : [],
-  ];
-  if (inner.length === 0) return [`${open}/>`];
-  return [`${open}>`, ...inner.map((element) => `      ${element}`), "    </testcase>"];
+  const inner = junitOutcome(testCase);
+  return inner === undefined ? [`${open}/>`] : [`${open}>`, `      ${inner}`, "    </testcase>"];
 }
 
-function junitOutcome({ outcome, type, message, text }: TestCase): string[] {
-  if (outcome === "passed") return [];
+function junitOutcome({ outcome, type, message, text }: TestCase): string | undefined {
+  if (outcome === "passed") return undefined;
   const why = xmlAttribute("message", message);
-  if (outcome === "skipped") return [`<skipped ${why}/>`];
+  if (outcome === "skipped") return `<skipped ${why}/>`;
   const kind = outcome === "failed" ? "failure" : "error";
-  return [`<${kind} ${why} type="${type}">${xmlEscaped(text.join("\n"))}</${kind}>`];
+  return `<${kind} ${why} type="${type}">${xmlEscaped(text.join("\n"))}</${kind}>`;
 }
 
 function junitCounts(cases: readonly TestCase[]): string {
@@ -173,10 +145,7 @@ export function toTap(files: readonly (readonly TestCase[])[]): string {
   return [
     "TAP version 13",
     `1..${cases.length}`,
-    ...cases.flatMap((each, i) => [
-      ...tapLines(each, i + 1),
-      ...assumptionLines(each).map((line) => `# ${line}`),
-    ]),
+    ...cases.flatMap((each, i) => tapLines(each, i + 1)),
     "",
   ].join("\n");
 }

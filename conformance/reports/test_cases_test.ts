@@ -1,66 +1,28 @@
 import fc from "fast-check";
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { locate } from "../../traces/mod.ts";
 import { run } from "../cli.ts";
-import { judgeBatches, selectInvariants } from "../judge.ts";
-import { reportOf } from "../report.ts";
+import { checkTrace } from "../check/check_trace.ts";
+import { reportOf } from "../check/report.ts";
 import { capturedIo } from "../terminal.ts";
 import { type TestCase, testCasesOf, toJunit, toTap } from "./test_cases.ts";
 
 /** Reports as test runs: cases, JUnit XML and TAP. */
 
-const HEADER = "trace version=1 clock=order\ndeclares kinds=vdl\n";
+const HEADER =
+  "trace version=2 clock=order\ndeclares kinds=write,vdl,commit-acked\nwrite lsn=5 pg=p prev=0 txn=t cpl commit\n";
 const TRACES = {
-  good: `${HEADER}vdl lsn=5\nvdl lsn=6\n`,
-  bad: `${HEADER}vdl lsn=5\nvdl lsn=4\n`,
-  silent: `${HEADER}`,
+  good: `${HEADER}vdl lsn=5\ncommit-acked txn=t\n`,
+  bad: `${HEADER}commit-acked txn=t\n`,
   damaged: `${HEADER}vdl lsn=x\n`,
 };
 
-async function* batches(file: keyof typeof TRACES) {
-  yield locate(TRACES[file], file);
+/** One invariant that the traces trigger, and one that they do not. */
+async function cases(names: readonly (keyof typeof TRACES)[]): Promise<TestCase[][]> {
+  const only = ["C1", "D1c"];
+  const reports = await Array.fromAsync(names, (file) => checkTrace(TRACES[file], { file, only }));
+  return testCasesOf(reportOf(reports.flatMap(({ files }) => files)));
 }
-
-async function cases(names: readonly (keyof typeof TRACES)[], options = {}): Promise<TestCase[][]> {
-  const asked = selectInvariants({ only: ["L8", "C3"] });
-  const files = names.map((file) => judgeBatches(batches(file), asked, { file }));
-  const how = { strict: false, some: true, ...options };
-  return testCasesOf(reportOf(await Promise.all(files), how), how);
-}
-
-const told = (found: readonly TestCase[][]) =>
-  found.flat().map(({ file, name, outcome, type }) =>
-    `${file} ${name.split(" ")[0]} ${outcome} ${type}`.trimEnd()
-  );
-
-describe("the cases of a run", () => {
-  it("are one for each invariant, and one for what cannot be read", async () => {
-    assertEquals(told(await cases(["good", "bad", "damaged"])), [
-      "good L8 passed",
-      "good C3 skipped unjudged",
-      "bad L8 failed violated",
-      "bad C3 skipped unjudged",
-      "damaged can error unreadable",
-    ]);
-  });
-
-  it("have one more where nothing can be judged, unless another trace shows what was asked", async () => {
-    const silent = ["silent L8 skipped unjudged", "silent C3 skipped unjudged"];
-    const error = "silent shows error unjudged";
-    assertEquals(told(await cases(["silent"])), [error, ...silent]);
-    assertEquals(told(await cases(["good", "silent"])).slice(2), silent);
-    const all = await cases(["good", "silent"], { some: false });
-    assertEquals(told(all).slice(2), [error, ...silent]);
-  });
-
-  it("fail where an invariant is unjudged, if asked to be strict", async () => {
-    assertEquals(told(await cases(["good"], { strict: true })), [
-      "good L8 passed",
-      "good C3 failed unjudged",
-    ]);
-  });
-});
 
 /** Names of elements in the order of their tags, and all texts; throws for what is not well formed. */
 function parsed(xml: string) {
@@ -86,7 +48,7 @@ const anyCase: fc.Arbitrary<TestCase> = fc.record({
   file: anyText,
   name: anyText,
   outcome: fc.constantFrom("passed", "failed", "skipped", "error"),
-  type: fc.constantFrom("", "violated"),
+  type: fc.constantFrom("holds", "violated"),
   checks: fc.nat(),
   message: anyText,
   text: fc.array(anyText, { maxLength: 3 }),
@@ -111,24 +73,27 @@ describe("JUnit XML", () => {
     );
     assertStringIncludes(
       xml,
-      '<testcase classname="good" name="L8 points-never-go-back" assertions="1"/>',
+      '<testcase classname="good" name="ack-waits-for-vdl (C1)" assertions="1"/>',
     );
-    assertStringIncludes(xml, '<skipped message="the trace does not show commit-acked"/>');
+    assertStringIncludes(xml, '<skipped message="not triggered"/>');
     assertStringIncludes(
       xml,
-      '<failure message="VDL falls from 5 to 4" type="violated">VIOLATED  L8',
+      '<failure message="t is acknowledged at LSN 5, which VDL has not reached" type="violated">VIOLATED  ack-waits',
     );
     assertMatch(
       xml,
-      /<error message="damaged:3:9" type="unreadable">damaged:3:9\n&gt; 3 \| vdl lsn=x/,
+      /<error message="damaged:4:9" type="unreadable">damaged:4:9\n&gt; 4 \| vdl lsn=x/,
     );
   });
 
   it("is written to a file, beside what is printed", async () => {
     const folder = await Deno.makeTempDir();
     const { io, written } = capturedIo({ stdin: TRACES.bad });
-    assertEquals(await run(["check", "-", "--quiet", "--junit", `${folder}/a/b.xml`], io), 1);
-    assertStringIncludes(written.out, "VDL falls from 5 to 4");
+    assertEquals(
+      await run(["check", "-", "--only=C1", "--quiet", "--junit", `${folder}/a/b.xml`], io),
+      1,
+    );
+    assertStringIncludes(written.out, "t is acknowledged at LSN 5, which VDL has not reached");
     assertStringIncludes(await Deno.readTextFile(`${folder}/a/b.xml`), 'failures="1"');
     await Deno.remove(folder, { recursive: true });
   });
@@ -155,22 +120,22 @@ describe("TAP", () => {
     assertEquals(lines.slice(0, 8), [
       "TAP version 13",
       "1..2",
-      "not ok 1 - bad: L8 points-never-go-back",
+      "not ok 1 - bad: ack-waits-for-vdl (C1)",
       "  ---",
-      '  message: "VDL falls from 5 to 4"',
+      '  message: "t is acknowledged at LSN 5, which VDL has not reached"',
       '  file: "bad"',
       "  line: 4",
       "  ...",
     ]);
     assertEquals(
       lines.at(-2),
-      "ok 2 - bad: C3 commit-is-answered-once # SKIP the trace does not show commit-acked",
+      "ok 2 - bad: acked-commit-stays-stored (D1c) # SKIP not triggered",
     );
   });
 
   it("has no directive that a name or a reason brings along", () => {
     const sneaky: TestCase = {
-      ...{ file: "a # SKIP", name: "b\\", outcome: "passed", type: "" },
+      ...{ file: "a # SKIP", name: "b\\", outcome: "passed", type: "holds" },
       ...{ checks: 1, message: "", text: [] },
     };
     assertStringIncludes(toTap([[sneaky]]), "ok 1 - a \\# SKIP: b\\\\\n");

@@ -1,12 +1,12 @@
 /**
- * What a recording must show, whether it was made a moment ago or is kept in the repository.
+ * The checks of a PostgreSQL recording, whether it is live or shipped.
  *
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Lsn, SegmentId } from "../../model/basics.ts";
 import { type EventOf, lsnOf, parse, type TraceEvent } from "../../traces/mod.ts";
-import { checkTrace } from "../judge.ts";
+import { checkTrace } from "../check/check_trace.ts";
 import { countPhases, traceText } from "../recording/phases.ts";
 import {
   isAsynchronous,
@@ -16,7 +16,7 @@ import {
   type SetupOptions,
   standbyNames,
 } from "../postgres/setup.ts";
-import type { InvariantReport } from "../report.ts";
+import type { InvariantReport } from "../check/report.ts";
 
 /** Checks a recording with a quorum of four step by step. */
 export async function checkRecording(
@@ -125,14 +125,14 @@ async function checkWaits(
 }
 
 async function checkNoPromise(t: Deno.TestContext, events: readonly TraceEvent[]): Promise<void> {
-  await t.step("nothing is violated, and durability is not said to hold", async () => {
-    assertEquals(await violated(events), []);
-    const verdicts = (await judgeEvents(events)).filter(({ code }) => ["C1", "D1"].includes(code));
-    assertEquals(verdicts.map(({ verdict }) => verdict), ["unjudged", "unjudged"]);
+  await t.step("nothing is violated or unknown, and durability is not applicable", async () => {
+    assertEquals(await failures(events), []);
+    const verdicts = (await verdictsOf(events)).filter(({ code }) => ["C2", "D1b"].includes(code));
+    assertEquals(verdicts.map(({ verdict }) => verdict), ["not-applicable", "not-applicable"]);
   });
-  await t.step("taken for promises, its acknowledgements come before the quorum", async () => {
+  await t.step("without `async`, its acknowledgements come before the quorum", async () => {
     const promised = parse(traceText(events).replaceAll(" async ", " "));
-    assert((await violated(promised)).includes("C1"));
+    assert((await violated(promised)).includes("C2"));
   });
 }
 
@@ -153,11 +153,11 @@ async function checkPromotion(
   });
   if (isAsynchronous(setup)) return;
   if (setup.promote === "lagging") {
-    await t.step("the judge blames the promotion, and nothing else", async () => {
-      const found = (await judgeEvents(events)).flatMap(({ code, violation }) =>
-        violation ? [[code, violation.line]] : []
-      );
-      assertEquals(found, [["D1", at + 1], ["R7", at + 1]]);
+    await t.step("the promotion loses commits, and the rebuilt standbys erase them", async () => {
+      const found = (await failures(events)).map((
+        { code, violation },
+      ) => [code, violation && events[violation.line - 1]!.kind]);
+      assertEquals(found, [["D1a", "recovery"], ["D1c", "disk-loss"]]);
     });
     return;
   }
@@ -168,15 +168,15 @@ async function checkPromotion(
       const { prev } = events.slice(0, at).filter((event) => event.kind === "write").findLast((
         { lsn },
       ) => promised.has(lsn))!;
-      const earlier = events.with(at, { ...recovery, vcl: prev, vdl: prev, from: prev });
-      assert((await violated(earlier.slice(0, at + 1))).includes("D1"));
+      const earlier = events.with(at, { ...recovery, from: prev });
+      assert((await violated(earlier.slice(0, at + 1))).includes("D1a"));
     },
   );
   await t.step(
     "reports of the old timeline are no quorum for a commit of the new one",
     async () => {
       const unreported = events.filter(({ kind }, i) => i < at || kind !== "scl");
-      assert((await violated(unreported)).includes("C1"));
+      assert((await violated(unreported)).includes("C2"));
     },
   );
 }
@@ -189,44 +189,50 @@ async function checkVerdicts(t: Deno.TestContext, events: readonly TraceEvent[])
     assertEquals(acksBeforeQuorum(events), []);
   });
 
-  await t.step("the judge finds the same, and nothing violated", async () => {
-    const verdicts = await judgeEvents(events);
-    assertEquals(verdicts.filter(({ verdict }) => verdict === "violated"), []);
-    for (const code of ["C1", "C2", "C3"]) {
+  await t.step("the monitor finds the same, and nothing is violated or unknown", async () => {
+    assertEquals(await failures(events), []);
+    const verdicts = await verdictsOf(events);
+    for (const code of ["C2", "C3", "D1a", "D1b"]) {
       const invariant = verdicts.find((invariant) => invariant.code === code)!;
       assertEquals(invariant.verdict, "holds");
       assert(invariant.checks >= acks, `${code}: ${invariant.checks} checks`);
     }
-    const spread = verdicts.find((invariant) => invariant.code === "Q5")!;
-    assertEquals([spread.verdict, spread.checks], ["holds", 3]);
+    assertEquals(verdicts.find(({ code }) => code === "Q5")!.verdict, "holds");
   });
 
   await t.step("one acknowledgement before its fourth report is found", async () => {
     const { sabotaged, line } = withEarlyAck(events);
     assertEquals(acksBeforeQuorum(sabotaged).length, 1);
-    const invariant = (await judgeEvents(sabotaged)).find(({ code }) => code === "C1")!;
+    const invariant = (await verdictsOf(sabotaged)).find(({ code }) => code === "C2")!;
     assertEquals([invariant.verdict, invariant.violation?.line], ["violated", line]);
   });
 
-  await t.step("an acknowledged entry that the log goes on without is found", async () => {
+  await t.step("a writer that skips an acknowledged record is found", async () => {
     const ack = events.find(isPromise)!;
     const before = events.slice(0, events.indexOf(ack) + 1);
     const writes = before.filter((event) => event.kind === "write");
     const { pg, prev } = writes.find(({ lsn }) => lsn === ack.scn)!;
-    const skipping: TraceEvent = { kind: "write", lsn: writes.at(-1)!.lsn + 8n, pg, prev };
-    assert((await violated([...before, skipping])).includes("D1"));
+    const skipping: TraceEvent = { kind: "write", lsn: writes.at(-1)!.lsn + 8n, pg, prev, term: 1 };
+    assert((await violated([...before, skipping])).includes("L7a"));
   });
 }
 
 /** The codes of the invariants that the events violate. */
 async function violated(events: readonly TraceEvent[]): Promise<string[]> {
-  const verdicts = await judgeEvents(events);
+  const verdicts = await verdictsOf(events);
   return verdicts.filter(({ verdict }) => verdict === "violated").map(({ code }) => code);
 }
 
-async function judgeEvents(events: readonly TraceEvent[]): Promise<readonly InvariantReport[]> {
-  const report = await checkTrace(events);
-  return report.files[0]!.invariants;
+/** The invariants that are violated or unknown. */
+async function failures(events: readonly TraceEvent[]): Promise<InvariantReport[]> {
+  const verdicts = await verdictsOf(events);
+  return verdicts.filter(({ verdict }) => verdict === "violated" || verdict === "unknown");
+}
+
+async function verdictsOf(events: readonly TraceEvent[]): Promise<readonly InvariantReport[]> {
+  const { invariants, error } = (await checkTrace(events)).files[0]!;
+  assertEquals(error, undefined);
+  return invariants;
 }
 
 function settingOf(events: readonly TraceEvent[], name: string): string | undefined {
@@ -234,7 +240,7 @@ function settingOf(events: readonly TraceEvent[], name: string): string | undefi
   return setting?.kind === "setting" ? setting.value : undefined;
 }
 
-// What a recording shows, read in the plainest way: a second opinion beside the judge's.
+// Direct checks of a recording, independent of the monitor.
 
 type Ack = EventOf<"commit-acked">;
 

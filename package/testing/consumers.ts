@@ -14,7 +14,7 @@ const TOOLS = "xstate@5.19.4 typescript@5.9.3 @types/node@22 vitest@5.1.2";
 const INSTALLED = `node_modules/${manifest.name}`;
 const [NPX, DENO_RUN] = ["npx redoubt", `deno run -A npm:${manifest.name}`];
 
-const examples = ["judge", "checker", "model", "traces", "charts"].flatMap((page) => {
+const examples = ["monitor", "checker", "model", "traces", "charts"].flatMap((page) => {
   const example = codeBlocks(Deno.readTextFileSync(`docs/library/${page}.md`))[0]!.lines.join("\n");
   return [
     [`test/${page}.test.mts`, example],
@@ -36,6 +36,8 @@ const FILES: Readonly<Record<string, string>> = {
     include: ["test"],
   }),
   "run.trace": Deno.readTextFileSync("docs/examples/first_broken.trace"),
+  "src/own.ts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
+  "test/own.mts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/types.mts": `
     import { createMachine } from "xstate";
     import { assertMachine } from "@redoubt/redoubt/checker";
@@ -160,10 +162,9 @@ async function testLibraries(t: Deno.TestContext, sh: Shell): Promise<void> {
   ) {
     await t.step(`the examples pass ${line}`, async () => assertMatch(await sh(line), passed));
   }
-  await t.step("plain JavaScript fails with the argument, and a command that works", async () => {
+  await t.step("plain JavaScript fails with the explanation", async () => {
     for (const line of ["node plain.js", "node plain.mjs", "deno run --allow-read plain.mjs"]) {
-      const [, again] = /VIOLATED {2}D1[^]*?Again +(.*)/.exec(await sh(line, 1))!;
-      assertStringIncludes(await sh(again!, 1), "VIOLATED  D1");
+      assertStringIncludes(await sh(line, 1), "VIOLATED  acked-commit-survives");
     }
   });
   await t.step("a function that is imported from node:crypto is watched", async () => {
@@ -175,7 +176,7 @@ async function testLibraries(t: Deno.TestContext, sh: Shell): Promise<void> {
       assertStringIncludes(await sh(`${program} watched.mjs dice`, 1), "draws at random");
     }
   });
-  await t.step("no entry point loads a heavy part, and the judge no XState", async () => {
+  await t.step("no entry point loads a heavy part, and the monitor no XState", async () => {
     assertEquals(await sh("node loads.mjs '' /traces /charts"), "");
     assertEquals(await sh("node loads.mjs /checker /model | sort -u"), "xstate\n");
   });
@@ -202,6 +203,11 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
   await t.step("merges shards", async () => {
     await sh(`${redoubt} check run.trace --shard 1/1`);
     assertEquals(await sh(`${redoubt} merge`, 1), await sh(`${redoubt} check run.trace`, 1));
+  });
+  await t.step("loads the project's invariants", async () => {
+    const trace = `${INSTALLED}/traces/conforming/first_commit.trace`;
+    const printed = await sh(`${redoubt} check ${trace} --invariants src/own.ts`);
+    assertMatch(printed, /holds +commit-reaches-zone-c/);
   });
   await t.step("loads the project's machines", async () => {
     assertMatch(
@@ -236,7 +242,7 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
   });
   for (const recorder of ["record:postgres --standbys 1", "record:etcd"]) {
     await t.step(`Node.js runs ${recorder}`, async () => {
-      await sh(`${NPX} ${recorder} --out live.trace && ${NPX} check live.trace --only D1 --strict`);
+      await sh(`${NPX} ${recorder} --out live.trace && ${NPX} check live.trace --only D1`);
     });
   }
 }

@@ -1,20 +1,15 @@
 /**
- * Generated mutants judged by `verify`, one search after the other: the yardstick of the shared
+ * Generated mutants searched by `verify`, one search after the other: the yardstick of the shared
  * search. It runs in the instrumented copy.
  *
  * @module
  */
-import {
-  checkableInvariants,
-  type RecordedRun,
-  systemOfScope,
-  verify,
-  verifyPath,
-} from "../../../spec/verification.ts";
+import { invariantsFor } from "../../../spec/mod.ts";
+import { type RecordedRun, systemOfScope, verify, verifyPath } from "../../../spec/verification.ts";
 import { growthLimit } from "../model_mutants.ts";
 import { CORRECT, under } from "../switched_system.ts";
 
-export { judgeModelMutants, mutationScopes } from "../model_mutants.ts";
+export { mutationScopes, runModelMutants } from "../model_mutants.ts";
 
 /** The mutants that a search of a scope reaches. */
 export function reachedIn({ scope }: RecordedRun): Set<number> {
@@ -42,6 +37,8 @@ export function plainOutcome(
 
 /** The invariants that a path violates under a mutant, played by XState alone. */
 export function violatedBy(mutant: number, scope: string, path: readonly string[]): string[] {
-  return under(mutant, () => verifyPath(systemOfScope(scope), path, checkableInvariants))
-    .violations.map(({ invariant }) => invariant.code);
+  return under(mutant, () => {
+    const system = systemOfScope(scope);
+    return verifyPath(system, path, invariantsFor(system));
+  }).violations.map(({ invariant }) => invariant.code);
 }

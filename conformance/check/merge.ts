@@ -1,72 +1,71 @@
 /**
- * The logs of several nodes as one trace. They are merged by their clocks or, where lines have no time,
- * by how far in the log each node is. That is one order of many: the trace says `clock=wall`, so that
- * the judge looks at the others, too.
+ * Merges the logs of several nodes into one trace, by the times of their lines.
  *
  * @module
  */
 import {
-  type EventOf,
   HEADER_KINDS,
   type Located,
-  type Lsn,
-  LSN_MAX,
   print,
   readTrace,
   recorderOf,
   TraceError,
   type TraceEvent,
-} from "../traces/mod.ts";
-import { isSystemError, UsageError } from "./command.ts";
-import { type InputTrace, MERGED } from "./files.ts";
-import { type Batches, type Survey, surveyOf, Trust } from "./merge_trust.ts";
-import type { InvariantReport } from "./report.ts";
-import { printable } from "./terminal.ts";
-import { hasHexLsns } from "./violation_context.ts";
+} from "../../traces/mod.ts";
+import { isSystemError, UsageError } from "../command.ts";
+import { type InputTrace, MERGED } from "../files.ts";
+import { printable } from "../terminal.ts";
+import { hasHexLsns } from "./check_trace.ts";
+import { type Batches, commonHeader, type Survey, surveyOf } from "./merged_header.ts";
+import type { FileReport } from "./report.ts";
 
-/** One trace of all these, each the log of one node. `warn` is told of kinds that are left out. */
+/** One trace from the logs of several nodes. `warn` is told what not all of them record. */
 export function mergedTrace(
   sources: readonly InputTrace[],
   warn: (note: string) => void,
 ): InputTrace {
   const logs: NodeLog[] = [];
-  let trust: Trust | undefined;
-  const placeOf = (line: number) => logs.flatMap((log) => log.placeOf(line) ?? [])[0];
-  const placed = (text: string, place: RegExp) =>
-    text.replace(place, (all, line) => placeOf(Number(line)) ?? all);
-  const placedInvariant = (one: InvariantReport): InvariantReport => {
-    const { unjudged, violation } = one;
-    if (unjudged !== undefined) {
-      return { ...one, unjudged: placed(unjudged, /\bline (\d+)/g) + trust!.hint(unjudged) };
-    }
-    const origin = violation && placeOf(violation.line);
-    return origin === undefined ? one : { ...one, violation: { ...violation!, origin } };
-  };
   async function* text(): AsyncGenerator<string> {
     const shared = sharedFolder(sources.map(({ name }) => name)).length;
     const surveyed = await Array.fromAsync(sources, async (source) => {
       const batches = await rereadable(source);
       return { batches, survey: await surveyOf(source.name.slice(shared), await batches()) };
     });
-    trust = new Trust(surveyed.map(({ survey }) => survey));
-    trust.notes.forEach((note) => warn(note));
+    const { header, notes } = commonHeader(surveyed.map(({ survey }) => survey));
+    notes.forEach((note) => warn(note));
     for (const [at, { batches, survey }] of surveyed.entries()) {
-      logs.push(new NodeLog(sources[at]!.name, survey, trust.kept(survey, await batches())));
+      logs.push(new NodeLog(sources[at]!.name, survey, await batches()));
     }
-    yield* mergedText(logs, trust);
+    yield* mergedText(logs, header);
   }
   return {
     name: MERGED,
     open: () => Promise.resolve(streamOf(text()).pipeThrough(new TextEncoderStream())),
-    placed: ({ error, invariants, ...report }) => ({
-      ...report,
-      ...trust?.isLogical && report.clock && { clock: "logical" },
-      invariants: invariants.map(placedInvariant),
-      ...error &&
-        { error: { ...error, message: placed(error.message, RegExp(`^${MERGED}:(\\d+):\\d+`)) } },
-    }),
+    placed: (report) => withOrigins(report, logs),
   };
 }
+
+/** Adds to a report the places in the logs that its line numbers stand for. */
+function withOrigins({ error, ...report }: FileReport, logs: readonly NodeLog[]): FileReport {
+  const originOf = (line: number) => logs.flatMap((log) => log.placeOf(line) ?? [])[0];
+  const placed = <T extends { readonly line: number }>(at: T): T => {
+    const origin = originOf(at.line);
+    return origin === undefined ? at : { ...at, origin };
+  };
+  const replaced = (text: string, lineNumber: RegExp) =>
+    text.replace(lineNumber, (all, line) => originOf(Number(line)) ?? all);
+  const invariants = report.invariants.map(({ violation, undecided, ...rest }) => ({
+    ...rest,
+    ...violation && { violation: placed(violation) },
+    ...undecided &&
+      { undecided: placed({ ...undecided, reason: replaced(undecided.reason, LINE_IN_REASON) }) },
+  }));
+  const message = error && replaced(error.message, RegExp(`^${MERGED}:(\\d+):\\d+`));
+  return { ...report, invariants, ...message && { error: { ...error, message } } };
+}
+
+/** The numbers in `line 5` and in `lines 5 and 7`. */
+const LINE_IN_REASON = /(?<=\blines? |\blines \d+ and )(\d+)/g;
 
 /** Reads a log as often as it is called. One from a pipe is kept in memory for that. */
 async function rereadable({ name, size, open }: InputTrace): Promise<() => Promise<Batches>> {
@@ -98,9 +97,12 @@ function sharedFolder([first = "", ...others]: readonly string[]): string {
 const LINES_AT_ONCE = 1000;
 
 /** The text of the trace, in pieces. */
-async function* mergedText(logs: readonly NodeLog[], trust: Trust): AsyncGenerator<string> {
+async function* mergedText(
+  logs: readonly NodeLog[],
+  header: readonly TraceEvent[],
+): AsyncGenerator<string> {
   try {
-    let lines = await mergedHeader(logs, trust);
+    let lines = await headerLines(logs, header);
     for await (const line of linesInOrder(logs, lines.length)) {
       if (lines.push(line) < LINES_AT_ONCE) continue;
       yield `${lines.join("\n")}\n`;
@@ -114,12 +116,7 @@ async function* mergedText(logs: readonly NodeLog[], trust: Trust): AsyncGenerat
 
 /** The lines behind a header of `count` lines. */
 async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGenerator<string> {
-  /** The commit records that have no answer yet. */
-  const commits = new Map<string, Lsn>();
-  for (let log = firstOf(logs, commits); log !== undefined; log = firstOf(logs, commits)) {
-    const { event } = log.head!;
-    if (event.kind === "write" && event.commit && event.txn) commits.set(event.txn, event.lsn);
-    if (isAnswer(event)) commits.delete(event.txn);
+  for (let log = earliest(logs); log !== undefined; log = earliest(logs)) {
     yield log.line(++count);
     await log.next();
   }
@@ -129,41 +126,14 @@ async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGene
   yield "end";
 }
 
-/**
- * The log whose next line comes first. At the same LSN, a log without times goes before the others.
- */
-function firstOf(
-  logs: readonly NodeLog[],
-  commits: ReadonlyMap<string, Lsn>,
-): NodeLog | undefined {
-  let timed: NodeLog | undefined;
-  let placed: NodeLog | undefined;
-  let least = 0n;
+/** The log whose next line has the lowest time. */
+function earliest(logs: readonly NodeLog[]): NodeLog | undefined {
+  let first: NodeLog | undefined;
   for (const log of logs) {
-    if (log.head === undefined) continue;
-    if (log.time !== undefined) {
-      if (timed === undefined || log.time < timed.time!) timed = log;
-      continue;
-    }
-    const position = log.position(commits);
-    if (placed === undefined || position < least) [placed, least] = [log, position];
+    if (log.head !== undefined && (first === undefined || log.time < first.time)) first = log;
   }
-  return timed === undefined || placed !== undefined && least <= timed.position(commits)
-    ? placed
-    : timed;
+  return first;
 }
-
-/** Was a client told what became of its commit? */
-function isAnswer(event: TraceEvent): event is EventOf<"commit-acked" | "commit-failed"> {
-  return event.kind === "commit-acked" || event.kind === "commit-failed";
-}
-
-/** What happens to a record first and last; all else is between. */
-const STAGES: ReadonlyMap<string, bigint> = new Map([
-  ["write", 0n],
-  ...["ack", "pgcl", "vcl", "vdl"].map((kind) => [kind, 2n] as const),
-  ...["commit-acked", "commit-failed"].map((kind) => [kind, 3n] as const),
-]);
 
 /** The log of one node, read line by line. */
 class NodeLog {
@@ -171,8 +141,8 @@ class NodeLog {
   head: Located | undefined;
   /** The line that says that nothing is missing at its end, if it has one. */
   end: number | undefined;
-  /** The latest time so far; undefined if it has none. */
-  time: bigint | undefined;
+  /** The latest time so far. */
+  time = -1n;
   readonly file: string;
   /** The numbers of its lines so far: in the merged trace, and in its file. */
   readonly #merged: number[] = [];
@@ -182,8 +152,6 @@ class NodeLog {
   readonly #batches: Batches;
   #batch: readonly Located[] = [];
   #at = 0;
-  /** The highest LSN that it has mentioned. */
-  #reached: Lsn = 0n;
 
   constructor(file: string, { shownAs, node }: Survey, batches: Batches) {
     this.file = file;
@@ -205,21 +173,7 @@ class NodeLog {
       this.end = this.head.line;
       return await this.next();
     }
-    if (event.t !== undefined && event.t > (this.time ?? -1n)) this.time = event.t;
-    const lsn = "lsn" in event ? event.lsn : "scn" in event ? event.scn : undefined;
-    if (lsn !== undefined && lsn > this.#reached) this.#reached = lsn;
-  }
-
-  /**
-   * How far in the log of the store the next line is. At one LSN the record is written first, and
-   * clients are told last.
-   */
-  position(commits: ReadonlyMap<string, Lsn>): bigint {
-    const { event } = this.head!;
-    const waits = isAnswer(event) && !("scn" in event && event.scn !== undefined);
-    const record = waits ? commits.get(event.txn) ?? (this.time === undefined ? LSN_MAX : 0n) : 0n;
-    const lsn = record > this.#reached ? record : this.#reached;
-    return lsn * 4n + (STAGES.get(event.kind) ?? 1n);
+    if (event.t !== undefined && event.t > this.time) this.time = event.t;
   }
 
   /** The next line with its node, and with its place for the reader; `number` is its place in the merged trace. */
@@ -227,8 +181,8 @@ class NodeLog {
     const { event, line, text } = this.head!;
     this.place(number, line);
     const lsn = hasHexLsns(text) ? "hex" : "decimal";
-    const told = print({ ...event, by: event.by ?? this.#node }, { lsn });
-    return `${told}  # ${this.#shownAs}:${line}`;
+    const printed = print({ ...event, by: event.by ?? this.#node }, { lsn });
+    return `${printed}  # ${this.#shownAs}:${line}`;
   }
 
   /** Notes that line `merged` of the merged trace is line `own` of this log. */
@@ -248,14 +202,16 @@ class NodeLog {
   }
 }
 
-/** Reads the headers, and gives one for all: what they can be trusted with, and what any describes. */
-async function mergedHeader(logs: readonly NodeLog[], trust: Trust): Promise<string[]> {
-  const { header } = trust;
+/** The merged header: its first lines, then the groups, instances and limits that any log describes. */
+async function headerLines(
+  logs: readonly NodeLog[],
+  header: readonly TraceEvent[],
+): Promise<string[]> {
   const described = new Descriptions(header.length);
   for (const log of logs) await log.next();
   // By time, so that a description comes before the one that changes it.
   for (const open = [...logs]; open.length > 0;) {
-    const log = open.sort((one, other) => Number((one.time ?? -1n) - (other.time ?? -1n)))[0]!;
+    const log = open.sort((one, other) => Number(one.time - other.time))[0]!;
     const kind = log.head?.event.kind;
     if (kind === "trace" || kind === "declares" || described.take(log)) await log.next();
     else open.shift();
@@ -286,8 +242,12 @@ class Descriptions {
     const { event, line, text } = log.head;
     const { by: _by, t, ...description } = event;
     const shown = print(description as TraceEvent);
-    const own = event.kind === "group" ? event.pg : event.kind === "instance" ? event.name : "";
-    const name = event.kind === "setting" ? shown : `${event.kind} ${event.volume} ${own}`;
+    const { pg, name: own, seg, page } = event as Partial<
+      Record<"pg" | "name" | "seg" | "page", string>
+    >;
+    const name = event.kind === "setting"
+      ? shown
+      : [event.kind, event.volume, pg, own, seg, page].join();
     const known = this.#known.get(name) ?? { line: shown, logs: [] };
     if (known.line === shown) {
       this.#known.set(name, { line: shown, logs: [...known.logs, log] });
@@ -301,7 +261,7 @@ class Descriptions {
 }
 
 // Tells from their beginnings whether several traces are runs of their own, or the logs of the nodes of
-// one run: judged alone, such a log lacks what the other nodes did.
+// one run: checked alone, such a log lacks what the other nodes did.
 
 /** What the beginning of a trace shows. */
 interface Beginning {
@@ -342,8 +302,8 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
   if (!areMany && ![all, ...folders.values()].some(mayFit)) return false;
   throw new UsageError(
     "some of these traces look like logs of single nodes, but not all like those of one run\n" +
-      "  --merge judges them as one run, also where a node has several logs, as after a rotation\n" +
-      "  --separate judges each on its own",
+      "  --merge checks them as one run, also where a node has several logs, as after a rotation\n" +
+      "  --separate checks each on its own",
   );
 }
 

@@ -1,0 +1,225 @@
+/**
+ * Runs the monitor on one trace and reports the result.
+ *
+ * @module
+ */
+import { type Invariant, Monitor, type Verdict } from "../../spec/mod.ts";
+import {
+  type EventOf,
+  locate,
+  type Located,
+  print,
+  readTrace,
+  TraceError,
+  type TraceEvent,
+  TraceValidator,
+} from "../../traces/mod.ts";
+import { isSystemError } from "../command.ts";
+import { RecentLines } from "./recent_lines.ts";
+import {
+  type FileReport,
+  type InvariantReport,
+  type Report,
+  type ReportedViolation,
+  reportOf,
+  worstOf,
+} from "./report.ts";
+import { type InvariantSelection, selectInvariants } from "./selection.ts";
+
+/** A trace: its text, its bytes (gzipped or not), or its events. */
+export type TraceSource =
+  | string
+  | ReadableStream<Uint8Array>
+  | Iterable<TraceEvent>
+  | AsyncIterable<TraceEvent>;
+
+/** How a trace is checked. */
+export interface CheckOptions extends InvariantSelection {
+  /** The name of the trace in the report. Default: `trace`. */
+  readonly file?: string;
+  /** If true, unknown invariants do not fail the check. */
+  readonly allowUnknown?: boolean;
+  /** How many of the latest records are kept; questions about older ones are unknown. Default: 100,000. */
+  readonly retain?: number;
+}
+
+/**
+ * Checks one trace. If the trace cannot be read, the report says where and why.
+ *
+ * @example A commit that was acknowledged too early
+ * ```ts
+ * import { checkTrace } from "@redoubt/redoubt";
+ *
+ * const report = await checkTrace(`
+ * trace version=2 clock=order
+ * declares kinds=write,store,commit-requested,commit-acked
+ * group pg=p0 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C write=4/all read=3/all
+ * commit-requested txn=t1
+ * write lsn=1 pg=p0 prev=0 txn=t1 cpl commit
+ * store seg=a1 lsn=1
+ * store seg=b1 lsn=1
+ * store seg=c1 lsn=1
+ * commit-acked txn=t1 scn=1
+ * `);
+ * console.assert(report.verdict === "violated");
+ * ```
+ *
+ * @throws {Error} If an option names an invariant that does not exist, or if one of your own
+ * invariants throws.
+ */
+export async function checkTrace(source: TraceSource, options: CheckOptions = {}): Promise<Report> {
+  const batches = traceBatches(source, options.file ?? "trace");
+  return reportOf([await checkBatches(batches, options)], options.allowUnknown);
+}
+
+async function* traceBatches(source: TraceSource, file: string): AsyncGenerator<Located[]> {
+  if (typeof source === "string") yield locate(source, file);
+  else if (source instanceof ReadableStream) yield* readTrace(source, { file });
+  else {
+    let line = 0;
+    for await (const event of source) {
+      if (typeof event === "string") {
+        throw new TypeError("Expected one trace or its events, not a list of names or of lines");
+      }
+      yield [locateEvent(event, ++line)];
+    }
+  }
+}
+
+/** Gives an event a line number. Its text is printed only on demand. */
+function locateEvent(event: TraceEvent, line: number): Located {
+  return {
+    event,
+    line,
+    get text() {
+      return print(event);
+    },
+  };
+}
+
+/**
+ * Checks a trace that arrives in batches of lines.
+ *
+ * @param onProgress Called after each batch with the number of events so far, and whether a
+ * violation was found.
+ */
+export async function checkBatches(
+  batches: AsyncIterable<readonly Located[]>,
+  options: CheckOptions,
+  onProgress?: (events: number, isViolated: boolean) => void,
+): Promise<FileReport> {
+  const { file = "trace" } = options;
+  const validator = new TraceValidator(file);
+  let check: TraceCheck | undefined;
+  try {
+    for await (const batch of batches) {
+      for (const located of batch) {
+        validator.take(located);
+        (check ??= new TraceCheck(located.event, { ...options, file })).take(located);
+      }
+      if (check) onProgress?.(check.events, check.isViolated);
+    }
+    validator.finish();
+    return (check ?? new TraceCheck(undefined, { ...options, file })).finish();
+  } catch (error) {
+    return unreadableReport(file, error);
+  }
+}
+
+/** The monitor of one trace, and what the report needs besides its verdicts. */
+class TraceCheck {
+  events = 0;
+  readonly #file: string;
+  readonly #header: EventOf<"trace"> | undefined;
+  readonly #required: readonly Invariant[];
+  readonly #monitor: Monitor;
+  readonly #recent: RecentLines;
+  readonly #violations = new Map<Invariant, ReportedViolation>();
+  readonly #unpromised = { unknown: 0, async: 0 };
+
+  constructor(first: TraceEvent | undefined, options: CheckOptions & { readonly file: string }) {
+    const { file, only, retain, invariants: own = [] } = options;
+    this.#file = file;
+    this.#header = first?.kind === "trace" ? first : undefined;
+    this.#recent = new RecentLines(this.#header?.clock);
+    const invariants = selectInvariants(options, this.#header);
+    const required = invariants.filter(({ id }) => only || own.some((one) => one.id === id));
+    this.#required = required;
+    this.#monitor = new Monitor(invariants, { file, required, ...retain && { retain } });
+  }
+
+  get isViolated(): boolean {
+    return this.#violations.size > 0;
+  }
+
+  take(located: Located): void {
+    const { event } = located;
+    this.events++;
+    if (event.kind === "commit-unknown") this.#unpromised.unknown++;
+    if (event.kind === "commit-acked" && event.async) this.#unpromised.async++;
+    this.#recent.add(located);
+    // Violations are collected one line late, so that their excerpts include the next line.
+    this.#collectViolations();
+    this.#monitor.take(located);
+  }
+
+  finish(): FileReport {
+    const verdicts = this.#monitor.finish();
+    this.#collectViolations();
+    const invariants = verdicts.map((verdict) => this.#reportOn(verdict));
+    const [worst, triggered] = [worstOf(invariants), this.#monitor.isTriggered];
+    const { clock, system } = this.#header ?? {};
+    const unpromised = this.#unpromised;
+    return {
+      file: this.#file,
+      verdict: worst === "holds" && !triggered ? "unknown" : worst,
+      triggered,
+      events: this.events,
+      ...unpromised.unknown + unpromised.async > 0 && { unpromised },
+      ...clock !== undefined && { clock },
+      ...system !== undefined && { system },
+      invariants,
+    };
+  }
+
+  #collectViolations(): void {
+    const found = this.#monitor.violations;
+    for (let rank = this.#violations.size; rank < found.length; rank++) {
+      const { invariant, line, text, violation: { why, given, so, field } } = found[rank]!;
+      const argument = { why, given, so, ...field !== undefined && { field } };
+      const excerpt = { line, text, ...this.#recent.around(line) };
+      this.#violations.set(invariant, { rank, ...excerpt, ...argument });
+    }
+  }
+
+  #reportOn({ invariant, found: _, ...result }: Verdict): InvariantReport {
+    const { id, code, statement, source } = invariant;
+    const violation = this.#violations.get(invariant);
+    const required = this.#required.includes(invariant) && { required: true as const };
+    return { id, code, statement, source, ...required, ...result, ...violation && { violation } };
+  }
+}
+
+/** The report on a trace that cannot be read. Rethrows an error that is not about the trace. */
+function unreadableReport(file: string, error: unknown): FileReport {
+  const report = {
+    file,
+    verdict: "unreadable",
+    triggered: false,
+    events: 0,
+    invariants: [],
+  } as const;
+  if (error instanceof TraceError) {
+    const { message, line, column } = error;
+    return { ...report, error: { message, line, column } };
+  }
+  if (isSystemError(error)) {
+    return { ...report, error: { message: `cannot read ${file}: ${error.message}` } };
+  }
+  throw error;
+}
+
+/** Does a line write an LSN as PostgreSQL does, such as `0/15232A8`? */
+export function hasHexLsns(line: string): boolean {
+  return /[="][0-9A-F]{1,8}\/[0-9A-F]{1,8}(?=["\s]|$)/i.test(line);
+}

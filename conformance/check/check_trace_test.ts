@@ -1,0 +1,156 @@
+import {
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { invariants } from "../../spec/mod.ts";
+import { type EventOf, parse, printJson } from "../../traces/mod.ts";
+import { UsageError } from "../command.ts";
+import { fileText, runText } from "../reports/text.ts";
+import { PLAIN } from "../terminal.ts";
+import { quorumLog } from "../testing/quorum_log.ts";
+import { type CheckOptions, checkTrace, hasHexLsns, type TraceSource } from "./check_trace.ts";
+import { violatedIn } from "./report.ts";
+import { type InvariantSelection, selectInvariants } from "./selection.ts";
+
+const page = { style: PLAIN, width: 80 };
+const fileOf = async (source: TraceSource, options?: CheckOptions) =>
+  (await checkTrace(source, options)).files[0]!;
+
+const header = `trace version=2 clock=order system="a test"
+declares kinds=write,store,commit-requested,commit-acked
+group pg=p0 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C write=4/all read=3/all
+commit-requested txn=t1
+write lsn=1 pg=p0 prev=0 txn=t1 cpl commit
+`;
+const tooEarly = `${header}store seg=a1 lsn=1
+store seg=b1 lsn=1
+store seg=c1 lsn=1
+commit-acked txn=t1 scn=1
+`;
+
+describe("checkTrace", () => {
+  it("checks a text, its bytes, its gzipped bytes and its events alike", async () => {
+    const only = ["C1", "C2"];
+    const bytes = () => ReadableStream.from([new TextEncoder().encode(tooEarly)]);
+    const gzip = bytes().pipeThrough(new CompressionStream("gzip"));
+    const expected = await checkTrace(tooEarly, { only });
+    assertEquals(expected.verdict, "violated");
+    assertEquals(await checkTrace(bytes(), { only }), expected);
+    assertEquals(await checkTrace(gzip, { only }), expected);
+    assertEquals(await checkTrace(parse(tooEarly), { only }), expected);
+    const json = parse(tooEarly).map(printJson).join("\n");
+    assertEquals((await checkTrace(json, { only })).totals, expected.totals);
+  });
+
+  it("reports the header, the violating line and its neighbours", async () => {
+    const more = "# a comment\nstore seg=c2 lsn=1\ncommit-acked txn=t2 scn=7\n";
+    const { system, clock, events, invariants: [c2] } = await fileOf(tooEarly + more, {
+      only: ["C2"],
+    });
+    assertEquals([system, clock, events, c2!.violations], ["a test", "order", 11, 2]);
+    const { line, text, field, before, after } = c2!.violation!;
+    assertEquals([line, text, field], [9, "commit-acked txn=t1 scn=1", "scn"]);
+    assertEquals([before, after].map((lines) => lines.map(({ line }) => line)), [[7, 8], [11]]);
+    assertEquals(violatedIn(await fileOf(tooEarly))[0]!.violation!.after, []);
+  });
+
+  it("reports the neighbours of a line that wall clocks delay", async () => {
+    const lines = Array.from({ length: 50_000 }, (_, i) => `vdl lsn=0 t=${i}`)
+      .with(25_000, "commit-acked txn=t1 scn=1 t=25000");
+    const start =
+      "declares kinds=write,vdl,commit-acked\nwrite lsn=1 pg=p prev=0 txn=t1 commit t=0";
+    const trace = ["trace version=2 clock=wall error=9", start, ...lines, ""];
+    const { before, after } = violatedIn(await fileOf(trace.join("\n")))[0]!.violation!;
+    assertEquals([...before, ...after].map(({ line }) => line), [25_002, 25_003, 25_005]);
+  });
+
+  it("ranks violations by time, not by their place in the file", async () => {
+    const file = await fileOf(`trace version=2 clock=wall error=1
+declares kinds=write,vdl,commit-acked
+write lsn=1 pg=p prev=0 txn=t1 cpl commit t=10
+write lsn=1 pg=p prev=1 t=60
+commit-acked txn=t1 scn=1 t=20
+`);
+    const lines = violatedIn(file).map(({ violation }) => violation!.line);
+    assertEquals([lines[0], lines.at(-1)], [5, 4]);
+  });
+
+  it("says that durability was not checked, which is unknown if it was asked for", async () => {
+    const trace = tooEarly.replace(/store,|^store .*\n/gm, "");
+    const file = await fileOf(trace);
+    assertEquals(file.verdict, "holds");
+    assertMatch(fileText(file, page), /not checked: \d+ invariants; record `store`/);
+    assertEquals((await fileOf(trace, { only: ["C2"] })).verdict, "unknown");
+  });
+
+  it("counts the commits that promise nothing", async () => {
+    const ends = "commit-acked txn=t1 async\ncommit-unknown txn=t2\ncommit-unknown txn=t3\n";
+    const report = await checkTrace(header.replace("acked\n", "acked,commit-unknown\n") + ends);
+    for (const text of [fileText(report.files[0]!, page), runText(report, page)]) {
+      assertStringIncludes(text, "2 commits with an unknown outcome, 1 asynchronous commit");
+    }
+  });
+
+  it("reports a trace that cannot be read, and counts nothing of it", async () => {
+    const { verdict, files: [file], totals } = await checkTrace(
+      `${tooEarly}store seg=a1 lsn=one\n`,
+    );
+    assertEquals([verdict, file!.events, file!.invariants], ["unreadable", 0, []]);
+    assertEquals([file!.error!.line, file!.error!.column], [10, 18]);
+    assertEquals(totals.checks + totals.violated, 0);
+  });
+
+  it("cannot decide about records that are no longer retained", async () => {
+    const writes = Array.from(
+      { length: 9 },
+      (_, i) => `write lsn=${i + 2} pg=p0 prev=${i + 1} cpl\n`,
+    );
+    const trace = tooEarly.replace("commit-acked txn", `${writes.join("")}$&`);
+    assertEquals((await fileOf(trace, { only: ["C2"] })).verdict, "violated");
+    assertEquals((await fileOf(trace, { only: ["C2"], retain: 2 })).verdict, "unknown");
+  });
+
+  it("finds that a generated quorum log holds", async () => {
+    for (let seed = 0; seed < 10; seed++) {
+      assertEquals((await checkTrace(quorumLog({ seed, events: 400 }))).verdict, "holds");
+    }
+  });
+
+  it("rejects an invariant that does not exist", async () => {
+    await assertRejects(() => checkTrace(tooEarly, { only: ["C99"] }), Error, "no invariant C99");
+  });
+});
+
+describe("selectInvariants", () => {
+  const codes = (choice: InvariantSelection) => selectInvariants(choice).map(({ code }) => code);
+
+  it("takes names, codes and families in any case, in the order of the catalogue", () => {
+    assertEquals(codes({ only: ["c2", "ack-waits-for-vdl"] }), ["C1", "C2"]);
+    assertEquals(codes({ only: ["d1"], except: ["D1b"] }).slice(0, 2), ["D1a", "D1c"]);
+    assertEquals(codes({ only: ["L1"] }).filter((code) => /\d\d/.test(code)), []);
+    assertEquals(codes({ except: ["C2"] }).length, invariants.length - 1);
+  });
+
+  it("takes the invariants of the neighbouring designs only for their traces", () => {
+    const [header] = parse("trace version=2 clock=order profile=neighbours\n");
+    const theirs = selectInvariants({}, header as EventOf<"trace">).map(({ code }) => code);
+    assertEquals([theirs.includes("X2"), codes({}).includes("X2")], [true, false]);
+  });
+
+  it("rejects an unknown name in either list, and an empty selection", () => {
+    assertThrows(() => codes({ only: ["C99"] }), UsageError, "there is no invariant C99");
+    const near = "did you mean ack-waits-for-vdl?";
+    assertThrows(() => codes({ except: ["ack-waits-for-vld"] }), UsageError, near);
+    assertThrows(() => codes({ only: ["C1"], except: ["C1"] }), UsageError, "leave no invariant");
+  });
+});
+
+Deno.test("hasHexLsns tells an LSN such as 0/1F from other slashes", () => {
+  const hex = ["vdl lsn=0/15232A8 by=w", '{"kind":"vdl","lsn":"0/15232A8"}'];
+  const others = ["vdl lsn=22164136", "group pg=p0 write=4/all", "crash node=rel.7/0:3"];
+  assertEquals([...hex, ...others].filter(hasHexLsns), hex);
+});

@@ -1,0 +1,80 @@
+import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { checkTrace } from "./check_trace.ts";
+import { loadInvariants } from "./invariant_file.ts";
+import { conforms } from "./test_trace.ts";
+import { inTempFolder, runCli } from "../testing/commands.ts";
+
+const EXAMPLE = "docs/examples/own_invariants.ts";
+const GOOD = "traces/conforming/first_commit.trace";
+
+/** A commit that is acknowledged at time 500. */
+const trace = (clock: string, kinds: string, ...lines: string[]) =>
+  `trace version=2 clock=${clock}
+declares kinds=write,commit-acked${kinds}
+group pg=p members=a1,c1,c2 write=2/all read=2/all
+write lsn=1 pg=p prev=0 txn=t1 cpl commit t=100
+${lines.join("\n")}
+commit-acked txn=t1 scn=1 t=500
+`;
+
+describe("the invariant of the documentation", () => {
+  const [inA, inC] = ["store seg=a1 lsn=1 t=200", "store seg=c2 lsn=1 t=495"];
+  for (
+    const [verdict, situation, text] of [
+      ["holds", "zone C has the record", trace("order", ",store", inC)],
+      ["violated", "zone C lacks the record", trace("order", ",store", inA)],
+      ["holds", "an SCL shows the record", trace("order", ",scl", "scl seg=c1 lsn=1")],
+      ["unknown", "stores are not recorded", trace("order", "")],
+      ["unknown", "SCLs are polled", trace("order", " polled=scl", "scl seg=c1 lsn=0")],
+      ["unknown", "one segment is not recorded", trace("order", ",store except=c2", inA)],
+      ["unknown", "clocks leave the order open", trace("wall error=10", ",store", inC)],
+    ] as const
+  ) {
+    it(`is ${verdict} where ${situation}`, async () => {
+      const invariants = await loadInvariants([EXAMPLE]);
+      const options = { invariants, only: ["commit-reaches-zone-c"] };
+      assertEquals((await checkTrace(text, options)).verdict, verdict);
+    });
+  }
+
+  it("is checked in addition to the built-in ones, and is required", async () => {
+    const { code, out } = await runCli("check", GOOD, "--invariants", EXAMPLE);
+    assertMatch(out, /holds +commit-reaches-zone-c +1 check\n\n +holds +\d\d invariants/);
+    assertEquals(code, 0);
+    const invariants = await loadInvariants([EXAMPLE]);
+    const unknown = "commit-reaches-zone-c is unknown at line 6: record `store`";
+    await assertRejects(() => conforms(trace("order", ""), { invariants }), Error, unknown);
+  });
+
+  it("is the one in the example file", () => {
+    const page = Deno.readTextFileSync("docs/library/monitor.md");
+    assertStringIncludes(page, Deno.readTextFileSync(EXAMPLE));
+  });
+});
+
+describe("a mistake in a module of invariants is an error without a stack trace:", () => {
+  const defined = (id: string, checks: string) =>
+    `defineInvariant({ id: "${id}", statement: "" }, { ${checks} })`;
+  for (
+    const [message, exported] of [
+      ["exports no invariant", "7"],
+      ["cannot import", "nothing"],
+      ["two invariants are named mine", `[${defined("mine", "")}, ${defined("mine", "")}]`],
+      ["two invariants are named c2", defined("C2", "")],
+      ["not a kind of event; did you mean write?", defined("mine", "wirte: () => true")],
+      ["invariant mine failed on line", defined("mine", "write: (facts) => facts.no.such")],
+      ["it returned a value of type number", defined("mine", "write: () => 1")],
+    ] as const
+  ) {
+    it(message, () =>
+      inTempFolder(async (folder) => {
+        const library = import.meta.resolve("../../package/monitor.ts");
+        const code = `import { defineInvariant } from "${library}"; export default ${exported};`;
+        await Deno.writeTextFile(`${folder}/mine.ts`, code);
+        const result = await runCli("check", GOOD, "--invariants", `${folder}/mine.ts`);
+        assertStringIncludes(result.err, message);
+        assertEquals([result.code, result.out, result.err.includes("    at ")], [3, "", false]);
+      }));
+  }
+});

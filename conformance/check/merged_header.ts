@@ -1,0 +1,133 @@
+/**
+ * The header of merged logs. The header of one log is a promise about that log alone, so the merged
+ * header promises only what all of them do.
+ *
+ * @module
+ */
+import {
+  type EventKind,
+  type EventOf,
+  HEADER_KINDS,
+  type Located,
+  type TraceEvent,
+} from "../../traces/mod.ts";
+import { UsageError } from "../command.ts";
+import { printable } from "../terminal.ts";
+
+/** The lines of a log, as they are read. */
+export type Batches = AsyncGenerator<readonly Located[]>;
+
+/** The kinds that a segment records about itself, so that only its own log can be complete. */
+const OWN_KINDS: readonly EventKind[] = [
+  ...["receive", "store", "gossip", "baseline", "scl", "truncate", "discard"] as const,
+  ...["coalesce", "stage", "collect", "scrub", "volume-epoch", "membership-epoch"] as const,
+];
+
+/** What the merge needs to know about a whole log in advance. */
+export interface Survey {
+  /** Its name in reports. */
+  readonly shownAs: string;
+  /** The node of its lines without `by`, which is named like the file. */
+  readonly node: string;
+  header?: EventOf<"trace">;
+  declares?: EventOf<"declares">;
+  hasEvents: boolean;
+  /** The first event that has no time. */
+  untimed?: Located;
+  /** The members and learners of its groups. */
+  readonly members: Set<string>;
+  /** Whose log it is: by its name, by who recorded its lines, and by the segments that it reports on. */
+  readonly owners: Set<string>;
+}
+
+/** Reads a log to its end. `name` is its path below the folder that holds all logs. */
+export async function surveyOf(name: string, batches: Batches): Promise<Survey> {
+  const node = name.replace(/(\.(trace|jsonl))?(\.gz)?$/, "");
+  const [members, owners] = [new Set<string>(), new Set([node, name.split(/[/.]/)[0]!])];
+  const log: Survey = { shownAs: printable(name), node, hasEvents: false, members, owners };
+  for await (const batch of batches) {
+    for (const located of batch) {
+      const { event } = located;
+      if (event.kind === "trace") log.header = event;
+      if (event.kind === "declares") log.declares = event;
+      if (event.kind === "group") {
+        for (const { segment } of event.members) members.add(segment);
+        for (const segment of event.learners ?? []) members.add(segment);
+      }
+      if (event.kind === "store" || event.kind === "scl") owners.add(event.seg);
+      if (event.by !== undefined) owners.add(event.by);
+      if (event.kind === "end" || HEADER_KINDS.has(event.kind)) continue;
+      log.hasEvents = true;
+      if (event.t === undefined) log.untimed ??= located;
+    }
+  }
+  return log;
+}
+
+/**
+ * The `trace` and `declares` lines of the merged trace, and notes on what not all logs record.
+ *
+ * @throws {UsageError} If the times of the logs cannot be compared.
+ */
+export function commonHeader(logs: readonly Survey[]): { header: TraceEvent[]; notes: string[] } {
+  const headers = logs.flatMap(({ header }) => header ?? []);
+  const { system } = headers.find(({ system }) => system !== undefined) ?? {};
+  const { profile } = headers.find(({ profile }) => profile !== undefined) ?? {};
+  const trace: EventOf<"trace"> = {
+    kind: "trace",
+    version: Math.max(...headers.map(({ version }) => version)),
+    clock: "wall",
+    error: clockError(logs.filter(({ hasEvents }) => hasEvents)),
+    terms: headers.some(({ terms }) => terms),
+    ...system !== undefined && { system },
+    ...profile !== undefined && { profile },
+  };
+  const { declares, notes } = commonDeclaration(logs);
+  return { header: [trace, declares], notes };
+}
+
+/** The largest error of wall clocks. Logical clocks have none: only equal times are concurrent. */
+function clockError(logs: readonly Survey[]): bigint {
+  const isLogical = logs.every(({ header }) => header?.clock === "logical");
+  let largest = 0n;
+  for (const { shownAs, header, untimed } of logs) {
+    const error = isLogical ? 0n : header?.clock === "wall" ? header.error : undefined;
+    if (untimed !== undefined || error === undefined) {
+      const lacks = untimed ? `:${untimed.line} has no \`t=\`` : " has no `clock=wall error=N`";
+      throw new UsageError(
+        `cannot merge the logs of one run: ${shownAs}${lacks}\n` +
+          "  every event needs a time, and every log `clock=wall error=N`, or else `clock=logical`\n" +
+          "  --separate checks each log on its own",
+      );
+    }
+    if (error > largest) largest = error;
+  }
+  return largest;
+}
+
+/**
+ * A segment that declares none of its own kinds is listed in `except`. A kind that only some of the
+ * other segments declare is polled: its lines are true, but some may be missing.
+ */
+function commonDeclaration(logs: readonly Survey[]) {
+  const listed = (field: "kinds" | "polled" | "except", some = logs) =>
+    new Set<string>(some.flatMap(({ declares }) => declares?.[field] ?? []));
+  const [kinds, polled, except] = [listed("kinds"), listed("polled"), listed("except")];
+  const own = OWN_KINDS.filter((kind) => kinds.has(kind));
+  const notes: string[] = [];
+  for (const member of new Set(logs.flatMap(({ members }) => [...members]))) {
+    const itsLogs = logs.filter(({ owners }) => owners.has(member));
+    const lacking = own.filter((kind) => !listed("kinds", itsLogs).has(kind));
+    if (lacking.length === 0) continue;
+    if (lacking.length === own.length) except.add(member);
+    else for (const kind of lacking) polled.add(kind);
+    notes.push(`no log of ${printable(member)} declares ${lacking.join(", ")}`);
+  }
+  const declares: EventOf<"declares"> = {
+    kind: "declares",
+    kinds: [...kinds.difference(polled)],
+    ...except.size > 0 && { except: [...except] },
+    ...polled.size > 0 && { polled: [...polled] },
+  };
+  return { declares, notes };
+}

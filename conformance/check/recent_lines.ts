@@ -1,0 +1,40 @@
+/**
+ * The last lines of a trace, for the excerpt around a violation.
+ *
+ * @module
+ */
+import type { Clock, Located } from "../../traces/mod.ts";
+import type { ReportedViolation, TraceLine } from "./report.ts";
+
+const LINES_BEFORE = 2;
+
+/** With wall clocks the monitor checks a short trace at its end, and a long one some lines late. */
+const [SHORT_TRACE, WALL_CLOCK_LAG] = [20_000, 2000];
+
+/** The lines that were read last. */
+export class RecentLines {
+  readonly #kept: number;
+  #limit: number;
+  #lines: Located[] = [];
+
+  constructor(clock: Clock | undefined) {
+    this.#kept = clock === "wall" ? WALL_CLOCK_LAG : LINES_BEFORE + 2;
+    this.#limit = clock === "wall" ? SHORT_TRACE : 16 * this.#kept;
+  }
+
+  /** Takes the next line. */
+  add(line: Located): void {
+    if (this.#lines.push(line) < this.#limit) return;
+    this.#lines = this.#lines.slice(-this.#kept);
+    this.#limit = Math.min(this.#limit, this.#kept + 1000);
+  }
+
+  /** The lines before and after a line; none if that line is no longer kept. */
+  around(number: number): Pick<ReportedViolation, "before" | "after"> {
+    const lines = this.#lines;
+    const at = lines.findIndex(({ line }) => line === number);
+    const range = (from: number, to: number): TraceLine[] =>
+      at < 0 ? [] : lines.slice(Math.max(0, from), to).map(({ line, text }) => ({ line, text }));
+    return { before: range(at - LINES_BEFORE, at), after: range(at + 1, at + 2) };
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * The result of checking traces, as one plain object. It is the JSON format, and every other format
+ * and the exit code are derived from it.
+ *
+ * @module
+ */
+import type { Clock } from "../../traces/mod.ts";
+
+/**
+ * The verdict on one invariant in one trace.
+ *
+ * - `holds`: triggered, and true every time.
+ * - `violated`: false in every run that fits the trace.
+ * - `unknown`: triggered, and the trace cannot decide.
+ * - `not-applicable`: never triggered, or the events that it needs are not declared.
+ */
+export type Verdict = "holds" | "violated" | "unknown" | "not-applicable";
+
+/** The verdict on a trace or on a run: exit code 0, 1, 2 or 3. */
+export type Outcome = "holds" | "violated" | "unknown" | "unreadable";
+
+/** A line of a trace. */
+export interface TraceLine {
+  /** The line number, from 1. */
+  readonly line: number;
+  /** The text of the line. */
+  readonly text: string;
+}
+
+/** The first violation of an invariant in a trace. */
+export interface ReportedViolation extends TraceLine {
+  /** Its place among the violations of the trace, from 0. Causes come before their effects. */
+  readonly rank: number;
+  /** In merged logs: the file and line that it comes from, such as `logs/a.trace:7`. */
+  readonly origin?: string;
+  /** The preceding lines. */
+  readonly before: readonly TraceLine[];
+  /** The following lines. */
+  readonly after: readonly TraceLine[];
+  /** What is wrong, in one sentence. */
+  readonly why: string;
+  /** The facts that the argument uses. */
+  readonly given: readonly string[];
+  /** What follows from those facts. */
+  readonly so: readonly string[];
+  /** The field of the event to blame. */
+  readonly field?: string;
+}
+
+/** The first line on which an invariant could not be decided. */
+export interface UndecidedLine {
+  /** The line number, from 1. */
+  readonly line: number;
+  /** In merged logs: the file and line that it comes from. */
+  readonly origin?: string;
+  /** What the trace would have to record. */
+  readonly reason: string;
+}
+
+/** The result for one invariant in one trace. */
+export interface InvariantReport {
+  /** The name of the invariant. */
+  readonly id: string;
+  /** Its short name, such as `D1a`. */
+  readonly code: string;
+  /** The invariant in one sentence. */
+  readonly statement: string;
+  /** Where the statement comes from. */
+  readonly source: string;
+  /** Present if the user named or supplied the invariant. Undeclared events then make it unknown. */
+  readonly required?: true;
+  /** The verdict. */
+  readonly verdict: Verdict;
+  /** How many lines passed it. */
+  readonly checks: number;
+  /** How many lines violated it. */
+  readonly violations: number;
+  /** How many lines could not be decided. */
+  readonly unknowns: number;
+  /** The first violation. */
+  readonly violation?: ReportedViolation;
+  /** Present if it is unknown, or not applicable although it was triggered. */
+  readonly undecided?: UndecidedLine;
+}
+
+/** Why a trace cannot be read. */
+export interface FileError {
+  /** The whole message, with an excerpt if it is about a line. */
+  readonly message: string;
+  /** The line number, from 1. */
+  readonly line?: number;
+  /** The column, from 1. */
+  readonly column?: number;
+}
+
+/** The commits for which clients were promised no durability. */
+export interface UnpromisedCommits {
+  /** Commits whose outcome the client never learned. */
+  readonly unknown: number;
+  /** Asynchronous commits. */
+  readonly async: number;
+}
+
+/** The result for one trace. */
+export interface FileReport {
+  /** The name that the user gave, or `standard input`. */
+  readonly file: string;
+  /** The worst verdict of its invariants; `unknown` if none was triggered. */
+  readonly verdict: Outcome;
+  /** Did a line after the header trigger an invariant? */
+  readonly triggered: boolean;
+  /** How many events were checked. */
+  readonly events: number;
+  /** Present if there are such commits. */
+  readonly unpromised?: UnpromisedCommits;
+  /** The `system` of the header. */
+  readonly system?: string;
+  /** The `clock` of the header. */
+  readonly clock?: Clock;
+  /** The result for each invariant; empty if the trace cannot be read. */
+  readonly invariants: readonly InvariantReport[];
+  /** Why the trace cannot be read. */
+  readonly error?: FileError;
+}
+
+/** Sums over all traces and invariants. */
+export interface Totals {
+  /** Traces. */
+  readonly files: number;
+  /** Events that were checked. */
+  readonly events: number;
+  /** Checks that passed. */
+  readonly checks: number;
+  /** Verdicts `holds`. */
+  readonly holds: number;
+  /** Verdicts `violated`. */
+  readonly violated: number;
+  /** Verdicts `unknown`. */
+  readonly unknown: number;
+  /** Traces that cannot be read. */
+  readonly unreadable: number;
+}
+
+/** The result of checking one or more traces. */
+export interface Report {
+  /** The version of this format. */
+  readonly version: 3;
+  /** The worst verdict of the traces. It determines the exit code. */
+  readonly verdict: Outcome;
+  /** If true, unknown invariants do not count towards `verdict`. */
+  readonly allowUnknown: boolean;
+  /** The result for each trace. */
+  readonly files: readonly FileReport[];
+  /** The sums. */
+  readonly totals: Totals;
+}
+
+/** Combines the results for several traces. A trace that triggers nothing never passes. */
+export function reportOf(files: readonly FileReport[], allowUnknown = false): Report {
+  const invariants = files.flatMap((file) => file.invariants);
+  const count = (all: readonly { readonly verdict: string }[], wanted: Outcome) =>
+    all.filter(({ verdict }) => verdict === wanted).length;
+  const totals = {
+    files: files.length,
+    events: files.reduce((sum, { events }) => sum + events, 0),
+    checks: invariants.reduce((sum, { checks }) => sum + checks, 0),
+    holds: count(invariants, "holds"),
+    violated: count(invariants, "violated"),
+    unknown: count(invariants, "unknown"),
+    unreadable: count(files, "unreadable"),
+  };
+  const counted = files.filter(({ verdict, triggered }) =>
+    !(allowUnknown && triggered && verdict === "unknown")
+  );
+  return { version: 3, verdict: worstOf(counted), allowUnknown, files, totals };
+}
+
+/** The worst of some verdicts; `holds` if there are none. */
+export function worstOf(results: readonly { readonly verdict: Verdict | Outcome }[]): Outcome {
+  const order = ["unreadable", "violated", "unknown"] as const;
+  return order.find((worst) => results.some(({ verdict }) => verdict === worst)) ?? "holds";
+}
+
+/** The violated invariants of a trace, causes first. */
+export function violatedIn({ invariants }: FileReport): InvariantReport[] {
+  return invariants.filter(({ violation }) => violation !== undefined)
+    .sort((a, b) => a.violation!.rank - b.violation!.rank);
+}

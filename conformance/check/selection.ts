@@ -1,0 +1,121 @@
+/**
+ * Which invariants are checked: the built-in ones, the user's own, and a selection of both by name.
+ *
+ * @module
+ */
+import {
+  allInvariants,
+  type Check,
+  type Finding,
+  type Invariant,
+  invariantsFor,
+  isFalse,
+  Unknown,
+} from "../../spec/mod.ts";
+import { type EventOf, KINDS, print } from "../../traces/mod.ts";
+import { suggestion, UsageError } from "../command.ts";
+
+/** Selects invariants by name or by code, in upper or lower case. `D1` means D1a, D1b and so on. */
+export interface InvariantSelection {
+  /** Checks only these. Where their events are not declared, they are unknown. */
+  readonly only?: readonly string[];
+  /** Leaves these out. */
+  readonly except?: readonly string[];
+  /** Your own invariants, checked in addition. Where their events are not declared, they are unknown. */
+  readonly invariants?: readonly Invariant[];
+}
+
+/**
+ * The selected invariants for a trace with this header.
+ *
+ * @throws {UsageError} If a name is unknown or taken twice, or if no invariant is left.
+ */
+export function selectInvariants(
+  { only, except = [], invariants: own = [] }: InvariantSelection,
+  header?: EventOf<"trace">,
+): readonly Invariant[] {
+  validate(own);
+  const all = [...allInvariants, ...own];
+  const wanted = only === undefined ? [...invariantsFor(header ?? {}), ...own] : namedIn(all, only);
+  const unwanted = namedIn(all, except);
+  const left = all.filter((one) => wanted.includes(one) && !unwanted.includes(one));
+  if (left.length === 0) throw new UsageError("--only and --except leave no invariant to check");
+  return left.map((one) => own.includes(one) ? guarded(one) : one);
+}
+
+/** Was the value made by `defineInvariant`? */
+export function isInvariant(value: unknown): value is Invariant {
+  const { id, code, statement, checks } = Object(value);
+  return [id, code, statement].every((text) => typeof text === "string") &&
+    checks instanceof Object;
+}
+
+function validate(own: readonly Invariant[]): void {
+  const namesOf = ({ id, code }: Invariant) => new Set([id.toLowerCase(), code.toLowerCase()]);
+  const taken = new Set(allInvariants.flatMap((one) => [...namesOf(one)]));
+  for (const one of own) {
+    if (!isInvariant(one)) {
+      throw new UsageError("expected invariants from defineInvariant({ id, statement }, checks)");
+    }
+    for (const name of namesOf(one)) {
+      if (taken.has(name)) throw new UsageError(`two invariants are named ${name}`);
+      taken.add(name);
+    }
+    const kind = Object.keys(one.checks).find((kind) => !KINDS.some((known) => known === kind));
+    if (kind === undefined) continue;
+    throw new UsageError(
+      `invariant ${one.id} checks ${kind}, which is not a kind of event${suggestion(kind, KINDS)}`,
+    );
+  }
+}
+
+/** Wraps a user's invariant, so that a mistake in it is not reported as a bug in redoubt. */
+function guarded(invariant: Invariant): Invariant {
+  const checks = Object.entries(invariant.checks).map(([kind, check]) => {
+    const guardedCheck: Check = (facts, event) => {
+      try {
+        return validFinding((check as Check)(facts, event));
+      } catch (cause) {
+        const reason = cause instanceof Error ? cause.message : cause;
+        throw new UsageError(
+          `invariant ${invariant.id} failed on line ${facts.line.at.line} (${
+            print(event)
+          }): ${reason}`,
+          { cause },
+        );
+      }
+    };
+    return [kind, guardedCheck];
+  });
+  return { ...invariant, checks: Object.fromEntries(checks) };
+}
+
+function validFinding(finding: Finding): Finding {
+  if (finding === undefined || finding === true || finding instanceof Unknown) return finding;
+  if (isFalse(finding)) return finding;
+  throw new TypeError(
+    `it returned a value of type ${typeof finding}; ` +
+      "expected true, false, a violation, an unknown fact or undefined",
+  );
+}
+
+/**
+ * The items that have these names or codes.
+ *
+ * @throws {UsageError} For a name that matches no item.
+ */
+export function namedIn<T extends { readonly id: string; readonly code: string }>(
+  all: readonly T[],
+  names: readonly string[],
+  { what = "invariant", hint = "; check --list shows them" } = {},
+): T[] {
+  return names.flatMap((name) => {
+    const found = all.filter(({ id, code }) =>
+      [id, code, code.replace(/(?<=\d)[a-z]$/, "")]
+        .some((known) => known.toLowerCase() === name.toLowerCase())
+    );
+    if (found.length > 0) return found;
+    const near = name.length > 3 ? suggestion(name.toLowerCase(), all.map(({ id }) => id)) : "";
+    throw new UsageError(`there is no ${what} ${name}${near || hint}`);
+  });
+}

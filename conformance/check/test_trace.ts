@@ -1,0 +1,98 @@
+/**
+ * A recorded trace in a test of any runner: as one assertion, or as a step for each invariant.
+ *
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import { tracesAt } from "../files.ts";
+import { titleOf } from "../reports/explain.ts";
+import { type TestCase, testCasesOf } from "../reports/test_cases.ts";
+import { notCheckedText } from "../reports/text.ts";
+import { countOf, printable } from "../terminal.ts";
+import { type CheckOptions, checkTrace, type TraceSource } from "./check_trace.ts";
+import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
+import { type FileReport, reportOf, violatedIn } from "./report.ts";
+
+/** How a trace is tested. */
+export type ConformsOptions = Omit<CheckOptions, "file">;
+
+/** One step of a test. */
+export interface InvariantStep {
+  /** The name and code of the invariant, and its number of checks or the reason why it is skipped. */
+  readonly name: string;
+  /** Throws if the invariant is violated, or unknown without `allowUnknown`. */
+  readonly fn: () => void;
+}
+
+/**
+ * Asserts that a trace passes: `await conforms("run.trace")`. It fails exactly if `check` would exit
+ * with a nonzero code. It warns of triggered invariants whose events the trace does not declare.
+ *
+ * @param source A file, a folder with the logs of the nodes of one run, or the trace itself; a
+ * string of more than one line is its text.
+ * @throws {Error} That explains each violation, causes first, and each unknown invariant; also if the
+ * trace cannot be read or triggers nothing.
+ */
+export async function conforms(
+  source: TraceSource | URL,
+  options: ConformsOptions = {},
+): Promise<void> {
+  const { file, cases } = await checked(source, options);
+  const violated = violatedIn(file).map((one) => cases.find(({ name }) => name === titleOf(one))!);
+  const failed = new Set([...violated, ...cases.filter(isFailure)]);
+  if (failed.size > 0) throw new Error([...failed].map(({ text }) => text.join("\n")).join("\n\n"));
+  const notChecked = notCheckedText(file.invariants);
+  if (notChecked !== undefined) console.warn(printable(`${file.file}: ${notChecked}`));
+}
+
+/**
+ * Checks a trace, and gives a step for each invariant that it triggers:
+ * `for (const { name, fn } of await invariantSteps("run.trace")) test(name, fn)`.
+ *
+ * @param source As for {@link conforms}.
+ * @throws {Error} If the trace cannot be read.
+ */
+export async function invariantSteps(
+  source: TraceSource | URL,
+  options: ConformsOptions = {},
+): Promise<InvariantStep[]> {
+  return (await checked(source, options)).cases.map((testCase) => {
+    const { name, outcome, checks, message, text } = testCase;
+    const detail = outcome === "passed" ? countOf(checks, "check") : message;
+    return {
+      name: isFailure(testCase) ? name : `${name}: ${detail}`,
+      fn() {
+        if (isFailure(testCase)) throw new Error(text.join("\n"));
+      },
+    };
+  });
+}
+
+const isFailure = ({ outcome }: TestCase) => outcome === "failed" || outcome === "error";
+
+const OPTIONS: readonly string[] = [
+  ...["only", "except", "invariants", "allowUnknown", "retain"] satisfies (keyof ConformsOptions)[],
+];
+
+async function checked(source: TraceSource | URL, options: ConformsOptions) {
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  if (unknown !== undefined) {
+    throw new TypeError(`There is no option "${unknown}"; the options are ${OPTIONS.join(", ")}`);
+  }
+  const trace = source instanceof URL ? fileURLToPath(source) : source;
+  const file = typeof trace === "string" && !trace.includes("\n")
+    ? await checkPath(trace, options)
+    : (await checkTrace(trace, options)).files[0]!;
+  if (file.error !== undefined) throw new Error(file.error.message);
+  return { file, cases: testCasesOf(reportOf([file], options.allowUnknown))[0]! };
+}
+
+async function checkPath(path: string, options: ConformsOptions): Promise<FileReport> {
+  const traces = await tracesAt(path);
+  if (traces.length > 1 && !await areLogsOfOneRun(traces)) {
+    throw new Error(`${path} holds the traces of several runs: check each file on its own`);
+  }
+  const trace = traces.length > 1 ? mergedTrace(traces, console.warn) : traces[0]!;
+  const { files } = await checkTrace(await trace.open(), { ...options, file: trace.name });
+  return trace.placed?.(files[0]!) ?? files[0]!;
+}

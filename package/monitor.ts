@@ -1,0 +1,46 @@
+/**
+ * The monitor: checks invariants, built in or your own, on a recorded run of a store. See
+ * `docs/library/monitor.md`.
+ *
+ * @module
+ */
+export {
+  type CheckOptions,
+  checkTrace,
+  type TraceSource,
+} from "../conformance/check/check_trace.ts";
+export type { FileReport, InvariantReport, Report } from "../conformance/check/report.ts";
+export type { InvariantSelection } from "../conformance/check/selection.ts";
+export {
+  conforms,
+  type ConformsOptions,
+  type InvariantStep,
+  invariantSteps,
+} from "../conformance/check/test_trace.ts";
+export {
+  all,
+  and,
+  defineInvariant,
+  each,
+  type EventChecks,
+  type Facts,
+  type Finding,
+  given,
+  type Invariant,
+  type InvariantDefinition,
+  invariants,
+  type InvariantStatement,
+  type Known,
+  type LogRecord,
+  must,
+  not,
+  or,
+  type Position,
+  some,
+  type Truth,
+  Unknown,
+  unless,
+  type Violation,
+  violation,
+  when,
+} from "../spec/mod.ts";
