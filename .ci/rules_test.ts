@@ -291,10 +291,13 @@ describe("a circle of imports", () => {
     assertEquals(findCircle(importGraph([a, b, [c[0], `import "../d.ts";`]])), undefined);
   });
 
-  it("is nowhere in the repository", () => {
+  it("is nowhere in the repository, except among the types of the facts", () => {
     const files = repository.filter(({ path }) => /\.tsx?$/.test(path));
     const graph = importGraph(files.map(({ path, text }) => [path, text]));
     assert([...graph.values()].flat().length > files.length);
-    assertEquals(findCircle(graph), undefined);
+    // Facts are defined in terms of each other, so each part needs the type of all of them.
+    const [part, facts] = ["spec/monitor/part.ts", "spec/monitor/facts.ts"];
+    const rest = new Map(graph).set(part, graph.get(part)!.filter((file) => file !== facts));
+    assertEquals(findCircle(rest), undefined);
   });
 });

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { inTempFolder } from "../../conformance/testing/commands.ts";
-import { checkTrace } from "../../package/judge.ts";
+import { checkTrace } from "../../package/monitor.ts";
 import {
   assertRunsAsShown,
   codeBlocks,
@@ -75,7 +75,11 @@ Deno.test("an invariant and its mutant are added as the how-to says", async () =
       Deno.writeTextFileSync(`${copy}/${path}`, text);
     }
     insert("spec/writer/log_invariants.ts", /$/, invariant!);
-    insert("spec/invariants.ts", /READING_ORDER = `/, "Z1");
+    const [satisfying, violating] = inLanguage("trace");
+    for (const [folder, lines] of Object.entries({ satisfying, violating })) {
+      const path = `${copy}/traces/${folder}/l99_vcl_stays_below_the_end.trace`;
+      Deno.writeTextFileSync(path, `${lines!.join("\n")}\n`);
+    }
     insert("spec/writer/mutants.ts", /writerMutants.*= \[/, mutant!);
     for (const line of inLanguage("text").flat()) {
       // All scopes take minutes, and `spec/exhaustive/` searches them.
@@ -84,9 +88,8 @@ Deno.test("an invariant and its mutant are added as the how-to says", async () =
       assertEquals(status, command.includes("--mutant") ? 1 : 0, `${command}\n${out}${err}`);
       if (status === 1) assertMatch(out, /VCL \d+ is above LSN \d+/);
     }
-    assertMatch(read("traces/violating/z1_vcl_stays_below_the_end.trace"), /vcl lsn=2/);
-    assertMatch(read("docs/reference/invariants.md"), /Z1 .*\| [1-9][\d,]* \| vcl-runs-ahead/);
-    assertMatch(read("docs/reference/mutants.md"), /vcl-runs-ahead .* Z1 \| \d+ /);
+    assertMatch(read("docs/reference/invariants.md"), /L99 .*\| [1-9][\d,]* \| vcl-runs-ahead/);
+    assertMatch(read("docs/reference/mutants.md"), /vcl-runs-ahead .* L99 \| \d+ /);
   } finally {
     await Deno.remove(copy, { recursive: true });
   }

@@ -1,0 +1,57 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { allInvariants } from "../spec/invariants.ts";
+import { type SourceFile, sourceFiles } from "./text_rules.ts";
+
+/** The rules that keep special cases out of the monitor. */
+
+const code = ["spec/", "conformance/", "package/"].flatMap((folder) => sourceFiles(folder))
+  .filter(({ path }) => /\.tsx?$/.test(path) && !/_test\.|\/(testing|exhaustive)\//.test(path));
+
+const definesInvariants = ({ text }: SourceFile) => /= defineInvariant\(/.test(text);
+
+/** Catalogues of expected results, which say which invariant must catch what. */
+const EXPECTATIONS = /\/(\w*mutants|stories|allowed)\.ts$|^spec\/claims\//;
+
+const CODES = allInvariants.map(({ code }) => code.replace(/[a-z]$/, ""));
+const CODE_IN_A_STRING = new RegExp(`["'\`](${CODES.join("|")})[a-z]?["'\`]`);
+
+const DEFINITION = /(invariants|liveness_properties)\.ts:\d+: code: "\w+",$/;
+
+/** The model names its transactions T1, T2 and T3, which are also codes. */
+const TRANSACTION_NAME = /\/(witnesses|contenders)\.ts:\d+: .*"T[1-3]"/;
+
+/** What tells whether a kind of event is declared. */
+const DECLARATIONS =
+  /\b(recording|isComplete|isUndeclared|undeclared|unlisted)\b|\.(declares|gap)\(/;
+
+/** The lines of code, without comments, in which a pattern is found. */
+function linesWith(pattern: RegExp, { path, text }: SourceFile): string[] {
+  return text.split("\n").flatMap((line, i) =>
+    !/^\s*(\/?\*|\/\/)/.test(line) && pattern.test(line) ? [`${path}:${i + 1}: ${line.trim()}`] : []
+  );
+}
+
+describe("the monitor", () => {
+  it("has no invariant that asks which kinds of events are declared", () => {
+    const checks = code.filter((file) =>
+      file.path.startsWith("spec/") && !file.path.startsWith("spec/monitor/") &&
+      (definesInvariants(file) || file.text.includes("EventChecks"))
+    );
+    assert(checks.length > 10);
+    assertEquals(checks.flatMap((file) => linesWith(DECLARATIONS, file)), []);
+  });
+
+  it("names the code of an invariant only where that invariant is defined", () => {
+    const naming = code.filter(({ path }) => !EXPECTATIONS.test(path))
+      .flatMap((file) => linesWith(CODE_IN_A_STRING, file))
+      .filter((line) => !DEFINITION.test(line) && !TRANSACTION_NAME.test(line));
+    assertEquals(naming, []);
+  });
+
+  it("would be caught breaking either rule", () => {
+    const file = (text: string) => ({ path: "spec/z.ts", text });
+    assertEquals(linesWith(DECLARATIONS, file(`if (this.gap("store")) return;`)).length, 1);
+    assertEquals(linesWith(CODE_IN_A_STRING, file(`if (code === "D1a") return;`)).length, 1);
+  });
+});
