@@ -1,7 +1,8 @@
 /**
- * How fast `check` judges a long trace, beside a bare `JSON.parse` loop over the same events.
+ * How fast `check` is on a long trace, beside a bare `JSON.parse` loop over the same events. With
+ * FOLDER, `check` is also timed as a process, beside that of the revision that is checked out there.
  *
- *     deno run --allow-read --allow-write bench/check_bench.ts [EVENTS]
+ *     deno run -A bench/check_bench.ts [EVENTS] [FOLDER]
  *
  * @module
  */
@@ -9,6 +10,7 @@ import { run as check } from "../conformance/commands/check.ts";
 import { capturedIo, formatCount } from "../conformance/terminal.ts";
 import { quorumLog } from "../conformance/testing/quorum_log.ts";
 import { print, printJson, readTrace, type TraceEvent } from "../traces/mod.ts";
+import { formatUsages, HERE, measureCheck } from "./revisions.ts";
 
 const ROUNDS = 3;
 const SEED = 20171014;
@@ -50,10 +52,10 @@ async function best(act: () => unknown): Promise<number> {
   return least;
 }
 
-async function judge(file: string): Promise<void> {
+async function checkFile(file: string): Promise<void> {
   const { io, written } = capturedIo();
   const code = await check([file, "--json"], io);
-  if (code !== 0) throw new Error(`the generated trace is not judged to hold: ${written.out}`);
+  if (code !== 0) throw new Error(`the generated trace does not conform: ${written.out}`);
 }
 
 async function read(file: string): Promise<void> {
@@ -69,7 +71,7 @@ async function parse(file: string): Promise<number> {
 }
 
 /** Runs all rounds and prints the rates. */
-async function main(wanted: number): Promise<void> {
+async function main(wanted: number, other?: string): Promise<void> {
   const folder = await Deno.makeTempDir();
   try {
     const events = await write(folder, wanted);
@@ -79,7 +81,7 @@ async function main(wanted: number): Promise<void> {
     const rows: [string, number][] = [];
     for (const encoding of ["trace", "jsonl"]) {
       const file = `${folder}/log.${encoding}`;
-      rows.push([`check, every invariant, .${encoding}`, await best(() => judge(file))]);
+      rows.push([`check, every invariant, .${encoding}`, await best(() => checkFile(file))]);
       rows.push([`only reading, .${encoding}`, await best(() => read(file))]);
     }
     // Before the whole file is a text in memory.
@@ -92,6 +94,10 @@ async function main(wanted: number): Promise<void> {
       );
     }
     console.log(`memory after check: ${formatCount(Math.round(rss / 2 ** 20))} MiB`);
+    if (other === undefined) return;
+    const [, ...lines] = (await Deno.readTextFile(`${folder}/log.trace`)).split("\n");
+    const usages = await measureCheck([HERE, other], "clock=order profile=aurora", lines);
+    console.log(`check as a process: ${formatUsages(usages)}`);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -101,4 +107,4 @@ function build(): string {
   return `Deno ${Deno.version.deno}, V8 ${Deno.version.v8}, ${Deno.build.target}`;
 }
 
-if (import.meta.main) await main(Number(Deno.args[0] ?? 1_000_000));
+if (import.meta.main) await main(Number(Deno.args[0] ?? 1_000_000), Deno.args[1]);

@@ -1,19 +1,17 @@
 /**
  * How long `check` takes for traces with an eventful history: recoveries, elections, lost disks,
- * backtracks, snapshots, clones, and members that are replaced. Each kind is judged at one length and
+ * backtracks, snapshots, clones, and members that are replaced. Each kind is checked at one length and
  * at three times that, which should take three times as long, beside another revision where one is
  * given.
  *
- *     deno run -A --v8-flags=--expose-gc bench/histories_bench.ts [EVENTS] [FOLDER] [--only=TEXT]...
+ *     deno run -A bench/histories_bench.ts [EVENTS] [FOLDER] [--only=TEXT]...
  *
  * `--only` picks the histories whose names contain the text, such as `--only=lags --only=member`.
  *
  * @module
  */
 import { parseArgs } from "node:util";
-import { checkTrace } from "../package/judge.ts";
-
-declare function gc(): void;
+import { formatUsages, HERE, measureCheck, type Usage } from "./revisions.ts";
 
 type Emit = (line: string) => void;
 
@@ -60,15 +58,15 @@ const GROUP = "group pg=p0 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C write=4/all rea
 const STORES = "write,store,commit-requested,commit-acked";
 const COMMITS = `${STORES},ack,pgcl,vcl,vdl`;
 
-/** What a kind of history begins with, and what happens again and again. */
+/** A kind of history: its declared kinds, its `trace` fields, its first lines and one round. */
 type History = (
   emit: Emit,
-) => { readonly kinds: string; readonly hasTerms?: true; begin(): void; round(nth: number): void };
+) => { readonly kinds: string; readonly header?: string; begin(): void; round(nth: number): void };
 
-// Only `copies` get the records, `commits` of them between two faults. The judge must keep what the
+// Only `copies` get the records, `commits` of them between two faults. The monitor must keep what the
 // others lack, so a fault that costs a pass over the log shows only while a copy lags.
 
-/** `more`: further kinds to declare, for which the judge keeps more. */
+/** `more`: further kinds to declare, for which the monitor keeps more. */
 function recoveries(
   copies: readonly string[],
   commits: number,
@@ -106,6 +104,7 @@ const elections: History = (emit) => {
   let [last, index] = ["0/0", 0];
   return {
     kinds: `${STORES},recovery,truncate`,
+    header: "",
     begin: () => emit(`group pg=p0 members=${up},m5 write=3/all read=3/all`),
     round(nth) {
       const [term, leader, deposed] = [nth + 1, up[nth % 4], up[(nth + 3) % 4]];
@@ -126,18 +125,23 @@ const elections: History = (emit) => {
   };
 };
 
-/** Paxos: each leader proposes the last two values again, so each violates D1 until it has. */
+/** Paxos: each leader is deposed with two undecided values, which the next one proposes again. */
 const proposals: History = (emit) => ({
   kinds: "write,store,commit-acked",
-  hasTerms: true,
+  header: "terms",
   begin: () => emit("group pg=p0 members=a,b,c write=2/all read=2/all"),
   round(nth) {
     const lsns = [2 * nth - 1, 2 * nth];
     for (const vepoch of [nth, nth + 1]) {
+      const isDecided = vepoch > nth;
       for (const lsn of lsns) {
-        emit(`write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit vepoch=${vepoch}`);
-        for (const seg of "abc") emit(`store seg=${seg} lsn=${lsn} vepoch=${vepoch}`);
-        if (vepoch === nth) emit(`commit-acked txn=t${lsn} scn=${lsn}`);
+        const pterm = isDecided && lsn === lsns[0] && nth > 1 ? ` pterm=${nth}` : "";
+        const fields = `txn=t${lsn} cpl commit vepoch=${vepoch}${pterm}`;
+        emit(`write lsn=${lsn} pg=p0 prev=${lsn - 1} ${fields}`);
+        for (const seg of isDecided ? "abc" : "a") {
+          emit(`store seg=${seg} lsn=${lsn} vepoch=${vepoch}`);
+        }
+        if (isDecided) emit(`commit-acked txn=t${lsn} scn=${lsn} term=${vepoch}`);
       }
     }
   },
@@ -287,7 +291,6 @@ const histories: Readonly<Record<string, History>> = {
         for (let i = 0; i < 130; i++, last = highest) {
           emit(`write lsn=${++highest} pg=p0 prev=${last} page=${highest} cpl`);
         }
-        // Further back than the judge keeps records.
         last -= 66;
         emit(`backtrack target=${last} actual=${last}`);
       },
@@ -375,48 +378,18 @@ function bothMembers(old: string, newcomer: string): string {
   return `${old}@C,${newcomer}@C write=${both.join("&")} read=${both.join("|")}`;
 }
 
-async function writeHistory(file: string, history: History, events: number): Promise<void> {
+/** Measures `check` of each revision on a history of at least so many events. */
+function measureHistory(history: History, events: number, folders: string[]): Promise<Usage[]> {
   const lines: string[] = [];
-  const { kinds, hasTerms, begin, round } = history((line) => {
-    if (!unseen.includes(line.split(" ")[0]!)) lines.push(line);
+  const { kinds, header = "profile=aurora", begin, round } = history((line) => {
+    if (!undeclared.includes(line.split(" ")[0]!)) lines.push(line);
   });
-  const unseen: string[] = COMMITS.split(",").filter((kind) => !kinds.split(",").includes(kind));
-  lines.push(`trace version=1 clock=order${hasTerms ? " terms" : ""}`);
-  // Older revisions know the word `sees` alone.
-  lines.push(`sees kinds=${kinds}`);
+  const undeclared: string[] = COMMITS.split(",").filter((it) => !kinds.split(",").includes(it));
+  lines.push(`declares kinds=${kinds}`);
   begin();
   for (let nth = 1; lines.length < events; nth++) round(nth);
-  await Deno.writeTextFile(file, `${lines.join("\n")}\n`);
+  return measureCheck(folders, `clock=order ${header}`, lines);
 }
-
-/** The other revision is stopped once it has taken so many times as long. */
-const MAX_RATIO = 12;
-
-/** Runs `check` of a revision, for `limit` at most. Unit: seconds. Throws unless the trace holds. */
-async function timeToJudge(folder: string, file: string, limit = 600): Promise<number> {
-  const args = ["run", "--no-check", "--allow-read", "conformance/cli.ts", "check", file];
-  const signal = AbortSignal.timeout(Math.ceil(limit * 1000));
-  const start = performance.now();
-  const { code } = await new Deno.Command(Deno.execPath(), { args, cwd: folder, signal }).output();
-  if (signal.aborted) return Infinity;
-  if (code !== 0) throw new Error(`check in ${folder} ends with ${code} on ${file}`);
-  return (performance.now() - start) / 1000;
-}
-
-/** The heap that is in use when the judge has read all of a trace. Unit: MB. */
-async function heapToJudge(file: string): Promise<number> {
-  let bytes = 0;
-  async function* chunks() {
-    yield* (await Deno.open(file)).readable;
-    gc();
-    bytes = Deno.memoryUsage().heapUsed;
-  }
-  await checkTrace(ReadableStream.from(chunks()));
-  return bytes / 1e6;
-}
-
-/** This revision is timed so often, and the best time counts. The other one runs once. */
-const RUNS = 3;
 
 async function main(only: readonly string[], events: number, other?: string): Promise<void> {
   const names = Object.keys(histories);
@@ -425,35 +398,15 @@ async function main(only: readonly string[], events: number, other?: string): Pr
     console.error(`--only=${unknown}: expected a part of one of\n  ${names.join("\n  ")}`);
     Deno.exit(2);
   }
-  const file = await Deno.makeTempFile({ suffix: ".trace" });
-  const measure = async (history: History, length: number) => {
-    await writeHistory(file, history, length);
-    let seconds = Infinity;
-    for (let run = 0; run < RUNS; run++) {
-      seconds = Math.min(seconds, await timeToJudge(`${import.meta.dirname}/..`, file));
-    }
-    const heap = await heapToJudge(file);
-    return { seconds, text: `${seconds.toFixed(2)} s ${heap.toFixed(1).padStart(5)} MB` };
-  };
-  console.log(
-    `${events} and ${3 * events} events: best of ${RUNS} with start-up, and the heap in use`,
-  );
+  console.log(`${3 * events} events, and the growth in time from ${events} events`);
+  const folders = other === undefined ? [HERE] : [HERE, other];
   for (const [name, history] of Object.entries(histories)) {
     if (!only.some((text) => name.includes(text))) continue;
-    const [short, long] = [await measure(history, events), await measure(history, 3 * events)];
-    const growth = `x ${(long.seconds / short.seconds).toFixed(1)}`;
-    const cells = [name.padEnd(34), short.text, long.text, growth];
-    // Older revisions do not know the word `terms`.
-    if (other !== undefined && !name.startsWith("elections")) {
-      const length = name.startsWith("a member") ? 0.4 * events : 3 * events;
-      const { seconds } = length < events ? await measure(history, length) : long;
-      const ratio = await timeToJudge(other, file, MAX_RATIO * seconds) / seconds;
-      const times = ratio > MAX_RATIO ? `over ${MAX_RATIO}` : ratio.toFixed(1);
-      cells.push(`at ${length} the other takes ${times} times as long`);
-    }
-    console.log(cells.join("  "));
+    const [short] = await measureHistory(history, events, [HERE]);
+    const long = await measureHistory(history, 3 * events, folders);
+    const growth = (long[0]!.seconds / short!.seconds).toFixed(1);
+    console.log(`${name.padEnd(34)}  x ${growth}  ${formatUsages(long)}`);
   }
-  await Deno.remove(file);
 }
 
 if (import.meta.main) {

@@ -10,7 +10,7 @@
 import { rmSync } from "node:fs";
 import process from "node:process";
 import { instrument, modelFiles } from "../conformance/mutation/instrument.ts";
-import { journalOf, judgeIn, outcomesOf } from "../conformance/mutation/journal.ts";
+import { currentJournal, outcomesOf, runnerIn } from "../conformance/mutation/journal.ts";
 import { formatCount, realIo } from "../conformance/terminal.ts";
 
 /** What `run` gives, and its processor time in seconds. */
@@ -24,10 +24,10 @@ async function measure<T>(run: () => T | Promise<T>): Promise<[T, number]> {
 const seconds = (count: number) => `${formatCount(Math.round(count))} s`;
 
 await using copy = await instrument(modelFiles());
-const journal = await journalOf("model");
+const journal = await currentJournal();
 rmSync(journal, { force: true });
 const [outcomes, shared] = await measure(() =>
-  outcomesOf(copy.mutants, { judge: judgeIn(copy, "model"), journal }, realIo())
+  outcomesOf(copy.mutants, { runner: runnerIn(copy), journal }, realIo())
 );
 const reached = copy.mutants.filter((_, nth) => outcomes[nth]!.kind !== "unreached");
 console.log(`shared: ${formatCount(reached.length)} mutants that are reached, ${seconds(shared)}`);

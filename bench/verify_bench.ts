@@ -1,17 +1,19 @@
 /**
  * States per second of the scope `small`, with every invariant and witness asked of every step, beside
- * the bare exploration of the same states in the same run.
+ * the bare exploration of the same states in the same run. With FOLDER, `verify` is also timed as a
+ * process, beside that of the revision that is checked out there.
  *
- *     deno run bench/verify_bench.ts [SCOPE]
+ *     deno run -A bench/verify_bench.ts [SCOPE] [FOLDER]
  *
  * @module
  */
 import { explore } from "../checker/mod.ts";
 import { formatCount } from "../conformance/terminal.ts";
 import { systemOfScope, verify } from "../spec/verification.ts";
+import { formatUsages, HERE, measure } from "./revisions.ts";
 
 const ROUNDS = 3;
-const scope = Deno.args[0] ?? "small";
+const [scope = "small", other] = Deno.args;
 
 function timed(run: () => { readonly states: number }): { states: number; seconds: number } {
   const start = performance.now();
@@ -22,11 +24,15 @@ function timed(run: () => { readonly states: number }): { states: number; second
 console.log(`Deno ${Deno.version.deno}, ${navigator.hardwareConcurrency} cores, one thread`);
 for (let round = 1; round <= ROUNDS; round++) {
   const bare = timed(() => explore(systemOfScope(scope)));
-  const judged = timed(() => verify(scope).exploration);
+  const checked = timed(() => verify(scope).exploration);
   const rate = ({ states, seconds }: typeof bare) =>
     `${formatCount(Math.round(states / seconds))}/s`;
   console.log(
-    `${scope}, ${formatCount(judged.states)} states: bare ${rate(bare)}, with every invariant ` +
-      `${rate(judged)}, ratio ${(bare.seconds / judged.seconds).toFixed(2)}`,
+    `${scope}, ${formatCount(checked.states)} states: bare ${rate(bare)}, with every invariant ` +
+      `${rate(checked)}, ratio ${(bare.seconds / checked.seconds).toFixed(2)}`,
   );
+}
+if (other !== undefined) {
+  const usages = await measure([HERE, other].map((folder) => [folder, ["verify", scope]]));
+  console.log(`verify ${scope}: ${formatUsages(usages)}`);
 }

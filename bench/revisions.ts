@@ -1,0 +1,88 @@
+/**
+ * Runs the command line of this revision, or of another one that is checked out in a folder, as a
+ * process of its own.
+ *
+ * @module
+ */
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+
+/** The folder of this revision. */
+export const HERE: string = resolve(import.meta.dirname!, "..");
+
+/** What one process took, start-up included. */
+export interface Usage {
+  readonly seconds: number;
+  /** The peak resident set size. */
+  readonly megabytes: number;
+}
+
+/** Prints the peak in KiB. Linux only: `getrusage` would report the parent's peak if that is higher. */
+const REPORT_PEAK = `data:text/javascript,addEventListener("unload", () =>
+  console.error(Deno.readTextFileSync("/proc/self/status").match(/VmHWM:\\s*(\\d+)/)[1]))`;
+
+/** Runs the command line once. Throws unless it exits with 0. */
+async function runOnce(folder: string, command: readonly string[]): Promise<Usage> {
+  const flags = ["--no-check", "--allow-all", `--preload=${REPORT_PEAK}`];
+  const args = ["run", ...flags, "conformance/cli.ts", ...command];
+  const start = performance.now();
+  const output = await new Deno.Command(Deno.execPath(), { args, cwd: folder }).output();
+  const seconds = (performance.now() - start) / 1000;
+  const [out, errors] = [output.stdout, output.stderr].map((it) => new TextDecoder().decode(it));
+  if (!output.success) {
+    throw new Error(
+      `${command.join(" ")} exits with ${output.code} in ${folder}:\n${out}${errors}`,
+    );
+  }
+  return { seconds, megabytes: Number(errors!.trim().split("\n").at(-1)) / 1024 };
+}
+
+/** A revision's folder, and the arguments of its command line. */
+export type Job = readonly [folder: string, command: readonly string[]];
+
+/** The best of three runs of each job. The jobs take turns, so that they share the machine's load. */
+export async function measure(jobs: readonly Job[]): Promise<Usage[]> {
+  const runs = jobs.map((): Usage[] => []);
+  for (let round = 0; round < 3; round++) {
+    for (const [i, job] of jobs.entries()) runs[i]!.push(await runOnce(...job));
+  }
+  return runs.map((usages) => usages.reduce((a, b) => b.seconds < a.seconds ? b : a));
+}
+
+/** A trace in the newest format that a revision reads. */
+async function traceFor(folder: string, fields: string, lines: readonly string[]): Promise<string> {
+  const { VERSION } = await import(pathToFileURL(resolve(folder, "traces/vocabulary.ts")).href);
+  const trace = `trace version=${VERSION} ${fields}\n${lines.join("\n")}\n`;
+  // Version 1 always applies Aurora's limits, and derives the terms that lines leave out.
+  return VERSION > 1 ? trace : trace.replace(/ (profile|p?term)=\S+/g, "");
+}
+
+/** Measures `check` of each revision on the same lines, under a header with the given fields. */
+export async function measureCheck(
+  folders: readonly string[],
+  fields: string,
+  lines: readonly string[],
+): Promise<Usage[]> {
+  const directory = await Deno.makeTempDir();
+  try {
+    return await measure(
+      await Promise.all(folders.map(async (folder, i): Promise<Job> => {
+        const file = `${directory}/${i}.trace`;
+        await Deno.writeTextFile(file, await traceFor(folder, fields, lines));
+        return [folder, ["check", file]];
+      })),
+    );
+  } finally {
+    await Deno.remove(directory, { recursive: true });
+  }
+}
+
+/** The usage of this revision, followed by that of the other and the ratios if there is one. */
+export function formatUsages([here, other]: readonly Usage[]): string {
+  const format = ({ seconds, megabytes }: Usage) =>
+    `${seconds.toFixed(2).padStart(5)} s ${megabytes.toFixed(0).padStart(4)} MB`;
+  if (other === undefined) return format(here!);
+  const ratio = (key: keyof Usage) => (here![key] / other[key]).toFixed(2);
+  return `${format(here!)}; other revision ${format(other)}; ` +
+    `${ratio("seconds")} x its time, ${ratio("megabytes")} x its memory`;
+}
