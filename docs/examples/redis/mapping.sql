@@ -2,7 +2,12 @@
 CREATE MACRO replicas_needed() AS 1;
 
 -- trace
+-- A new primary uses offsets again, so each primary has a term: 1, then 2.
 SELECT 'order' AS clock, 'Redis' AS system, true AS terms;
+
+-- declares
+-- The client samples the offsets of the servers: a server may have more.
+SELECT 'scl' AS polled;
 
 -- group
 -- write: the primary and the replicas that confirm an order. read: as many servers as find it then.
@@ -11,17 +16,18 @@ SELECT 'redis' AS pg, 'redis1,redis2,redis3' AS members,
 
 -- write
 SELECT file, row, "offset" AS lsn, 'redis' AS pg, lag("offset", 1, 0) OVER (ORDER BY row) AS prev,
-  key AS txn, true AS cpl, true AS commit
+  key AS txn, true AS cpl, true AS commit, 1 AS term
 FROM log WHERE key IS NOT NULL;
 
 -- scl
 -- How far each server is when WAIT answers. The primary has what it wrote.
-SELECT file, row, seg, lsn
+SELECT file, row, seg, lsn, 1 AS term
 FROM (SELECT file, row, "offset" AS redis1, redis2, redis3 FROM log)
 UNPIVOT (lsn FOR seg IN (redis1, redis2, redis3));
 
 -- commit-acked
-SELECT file, row, key AS txn, "offset" AS scn FROM log WHERE replicas >= replicas_needed();
+SELECT file, row, key AS txn, "offset" AS scn, 1 AS term
+FROM log WHERE replicas >= replicas_needed();
 
 -- commit-unknown
 SELECT file, row, key AS txn, 'WAIT answered ' || replicas AS why
@@ -36,11 +42,8 @@ FROM log WHERE text IS NOT NULL GROUP BY file;
 
 -- recovery
 SELECT file, row, 2 AS vepoch, (SELECT string_agg(server, ',') FROM asked) AS responders,
-  kept AS vcl, kept AS vdl, kept AS "from", (SELECT max("offset") FROM log) AS "to"
-FROM (
-  SELECT *, (SELECT coalesce(max("offset"), 0) FROM log WHERE "offset" < next::BIGINT) AS kept
-  FROM asked WHERE leads
-);
+  (SELECT coalesce(max("offset"), 0) FROM log WHERE "offset" < next::BIGINT) AS "from", 1 AS term
+FROM asked WHERE leads;
 
 -- ignore
 -- The lines of INFO give no event each: the view asked sums them up.

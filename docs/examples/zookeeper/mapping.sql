@@ -18,7 +18,7 @@ CREATE MACRO lsn_of(zxid) AS format('{:x}/{:x}', zxid >> 32, zxid & 4294967295);
 -- No log tells when the leader wrote them: in the order of zxids, before all that the files tell.
 SELECT 'leader' AS file, 0 AS row, lsn_of(zxid) AS lsn, 'zk' AS pg,
   lsn_of(lag(zxid, 1, 0) OVER (ORDER BY zxid)) AS prev,
-  path AS txn, true AS cpl, path IS NOT NULL AS commit
+  path AS txn, true AS cpl, path IS NOT NULL AS commit, zxid >> 32 AS vepoch
 FROM (SELECT DISTINCT zxid, path FROM stored) ORDER BY zxid;
 
 -- store

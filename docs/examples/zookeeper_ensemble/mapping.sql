@@ -1,5 +1,10 @@
 -- trace
-SELECT 'order' AS clock, 'ZooKeeper' AS system, true AS terms;
+-- A zxid contains its epoch and is never reused, so the trace needs no terms.
+SELECT 'order' AS clock, 'ZooKeeper' AS system;
+
+-- declares
+-- A dump shows what is left on a disk. A server may have stored more, and lost it since.
+SELECT 'store' AS polled;
 
 -- group
 SELECT 'zk' AS pg, 'zk1,zk2,zk3' AS members, '2/all' AS write, '2/all' AS read;
@@ -39,7 +44,7 @@ WHERE old.id <= (SELECT max(id) FROM snapshots WHERE server = shared.server);
 
 -- write
 SELECT 'zk' AS file, id AS row, lsn_of(id) AS lsn, 'zk' AS pg, lsn_of(max(before)) AS prev,
-  created AS txn, true AS cpl, created IS NOT NULL AS commit
+  created AS txn, true AS cpl, created IS NOT NULL AS commit, id >> 32 AS vepoch
 FROM stored GROUP BY id, created;
 
 -- store
