@@ -77,7 +77,9 @@ export function storageSummary(system: StorageSystem, state: GlobalState): Summa
     readPoints: () => readPointsSummary(system, state),
     transactions: () => transactionsSummary(system, state),
     failures: () => [],
-    availability: () => availabilitySummary(system, state),
+    // The model's traces have no `start` lines, so one must not excuse an SCL that falls.
+    availability: (_key, _volume, { event }) =>
+      event.kind === "scl" ? [] : availabilitySummary(system, state),
   };
 }
 

@@ -189,7 +189,7 @@ function checkScl(facts: Facts, { seg, lsn }: EventOf<"scl">): Finding {
     or(
       given(log.newest(), (newest) => not(contains(newest.end, last))),
       promises.isRewinding(),
-      facts.scl(seg).mayHaveFallen && availability.isChangingWriter(),
+      availability.isChangingWriter(),
       facts.scl(seg).mayHaveFallen,
     );
   return given(facts.scl(seg).recorded(), (last) => {
