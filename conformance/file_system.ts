@@ -15,7 +15,7 @@ export async function openStream(path: string | URL): Promise<ReadableStream<Uin
   const file = await open(path);
   return new ReadableStream({
     async pull(stream) {
-      const bytes = new Uint8Array(CHUNK_BYTES);
+      const bytes = new Uint8Array(4 * CHUNK_BYTES);
       const { bytesRead } = await file.read(bytes, 0, bytes.length).catch(async (error) => {
         await file.close();
         throw error;

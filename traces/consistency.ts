@@ -26,8 +26,10 @@ const WAITING_MAX = 1000;
 interface Volume extends Readonly<Record<What, Names>> {
   /** The volume that this one was cloned or restored from, whose names it inherits. */
   readonly source?: Volume;
-  /** The group of each page. */
-  readonly pages: Map<string, string>;
+  /** The pages of the first group that was written. Most volumes have no other. */
+  first?: { readonly pg: string; readonly pages: Names } | undefined;
+  /** The group of each other page. */
+  homes?: Map<string, string> | undefined;
   /** The line of its first event after the header. */
   firstEvent?: number;
   /** True after a `geometry-epoch` line: groups may be added. */
@@ -132,13 +134,14 @@ export class TraceValidator {
 
   #checkFields(located: Located, volume: Volume): void {
     const { event } = located;
-    if (event.kind === "write") this.#checkWrite(event, located, volume);
-    else if (event.kind === "commit-acked" && event.scn === 0n) {
+    const { kind } = event;
+    if (kind === "write") this.#checkWrite(event, located, volume);
+    else if (kind === "commit-acked" && event.scn === 0n) {
       throw this.#errorAt(located, "scn", "an LSN of 1 or more", ADD_ONE);
-    } else if (event.kind === "initial" && volume.firstEvent !== undefined) {
+    } else if (kind === "initial" && volume.firstEvent !== undefined) {
       const expected = "`initial` before the first event of its volume";
       throw this.#errorAt(located, "kind", expected, `move it above line ${volume.firstEvent}`);
-    } else if (event.kind === "disks") {
+    } else if (kind === "disks") {
       const { nodes, quorum } = event;
       if (new Set(nodes).size < nodes.length) {
         throw this.#errorAt(located, "nodes", "each disk once only");
@@ -148,7 +151,7 @@ export class TraceValidator {
     }
   }
 
-  #checkWrite(event: EventOf<"write">, located: Located, { pages, grows }: Volume): void {
+  #checkWrite(event: EventOf<"write">, located: Located, volume: Volume): void {
     const { page, pg } = event;
     if (event.lsn === 0n) throw this.#errorAt(located, "lsn", "an LSN of 1 or more", ADD_ONE);
     if (!this.#hasTerms && event.pterm !== undefined) {
@@ -159,9 +162,11 @@ export class TraceValidator {
       throw this.#errorAt(located, "page", '"page="', "add the page that has this value");
     }
     // Where the volume grows, an invariant checks that pages stay in their group.
-    if (grows) return;
-    const home = pages.get(page);
-    if (home === undefined) pages.set(page, pg);
+    if (volume.grows) return;
+    const first = volume.first ??= { pg, pages: new Names() };
+    const home = first.pages.has(page) ? first.pg : volume.homes?.get(page);
+    if (home === undefined && pg === first.pg) first.pages.add(page);
+    else if (home === undefined) (volume.homes ??= new Map()).set(page, pg);
     else if (home !== pg) {
       const hint = `an earlier line writes page "${page}" to group ${home}`;
       throw this.#errorAt(located, "page", `a page of group ${pg}`, hint);
@@ -170,33 +175,31 @@ export class TraceValidator {
 
   #checkNames(located: Located, volume: Volume): void {
     const { event } = located;
-    const use = (what: What, field: string, name: string | undefined) => {
-      if (name === undefined || declares(volume, what, name)) return;
-      this.#wait({ what, field, name, volume: event.volume ?? "", place: this.#placeOf(located) });
-    };
-    use("segment", "seg", (event as { seg?: string }).seg);
+    this.#use(located, volume, "segment", "seg", (event as { seg?: string }).seg);
     switch (event.kind) {
       case "write":
         // Where the volume grows, an invariant checks writes to a group that does not exist yet.
-        return volume.grows ? undefined : use("group", "pg", event.pg);
+        return volume.grows ? undefined : this.#use(located, volume, "group", "pg", event.pg);
       case "pgcl":
       case "pgmrpl":
       case "membership-epoch":
-        return use("group", "pg", event.pg);
+        return this.#use(located, volume, "group", "pg", event.pg);
       case "gossip":
       case "baseline":
       case "scrub":
-        return use("segment", "from", event.from);
+        return this.#use(located, volume, "segment", "from", event.from);
       case "recovery":
-        return event.responders?.forEach((name) => use("segment", "responders", name));
+        return event.responders?.forEach((name) =>
+          this.#use(located, volume, "segment", "responders", name)
+        );
       case "az-down":
       case "az-up":
-        return use("az", "az", event.az);
+        return this.#use(located, volume, "az", "az", event.az);
       case "disk-loss": {
         // A disk may hold segments of several volumes, so the line need not name one.
         const isShared = event.volume === undefined &&
           this.#volumes.values().some(({ segment }) => segment.has(event.node));
-        return isShared ? undefined : use("segment", "node", event.node);
+        return isShared ? undefined : this.#use(located, volume, "segment", "node", event.node);
       }
       case "group":
         return this.#declare(event, volume);
@@ -208,8 +211,10 @@ export class TraceValidator {
       case "restore":
         this.#volumes.set(event.as, { ...this.#volume(event.as), source: this.#volume(event.of) });
         return;
-      case "delete-volume":
-        return this.#volumes.get(event.name)?.pages.clear();
+      case "delete-volume": {
+        const deleted = this.#volumes.get(event.name);
+        if (deleted) deleted.first = deleted.homes = undefined;
+      }
     }
   }
 
@@ -223,20 +228,23 @@ export class TraceValidator {
     for (const segment of learners) volume.segment.add(segment);
   }
 
-  #wait(use: Use): void {
-    const key = `${use.what} ${use.volume.length} ${use.volume} ${use.name}`;
+  /** Takes note of a name that is not declared yet. */
+  #use(located: Located, owner: Volume, what: What, field: string, name: string | undefined): void {
+    if (name === undefined || declares(owner, what, name)) return;
+    const { volume = "" } = located.event;
+    const key = `${what} ${volume.length} ${volume} ${name}`;
     if (this.#waiting.has(key)) return;
     if (this.#waiting.size >= WAITING_MAX) {
       this.finish();
       this.#waiting.clear();
     }
-    this.#waiting.set(key, use);
+    this.#waiting.set(key, { what, field, name, volume, place: this.#placeOf(located) });
   }
 
   #volume(name: string): Volume {
     let volume = this.#volumes.get(name);
     if (volume === undefined) {
-      volume = { segment: new Names(), group: new Names(), az: new Names(), pages: new Map() };
+      volume = { segment: new Names(), group: new Names(), az: new Names() };
       this.#volumes.set(name, volume);
     }
     return volume;
@@ -253,9 +261,10 @@ export class TraceValidator {
 
 /** True if the volume or one of its sources declares the name. Caches an inherited name. */
 function declares(volume: Volume, what: What, name: string): boolean {
-  let owner: Volume | undefined = volume;
+  if (volume[what].has(name)) return true;
+  let owner = volume.source;
   while (owner !== undefined && !owner[what].has(name)) owner = owner.source;
-  if (owner !== undefined && owner !== volume) volume[what].add(name);
+  if (owner !== undefined) volume[what].add(name);
   return owner !== undefined;
 }
 
@@ -274,10 +283,11 @@ function hintFor(name: string, known: readonly string[]): string {
  * on its segment, its instance, its client, or the writer.
  */
 export function recorderOf(event: TraceEvent): string {
-  if (event.by !== undefined) return event.by;
+  const { by, kind } = event;
+  if (by !== undefined) return by;
+  if (kind === "ship" || kind === "ack") return WRITER;
   if ("node" in event) return event.node;
-  if ("az" in event || "nodes" in event || event.kind === "heal") return NETWORK;
-  if (event.kind === "ship" || event.kind === "ack") return WRITER;
+  if ("az" in event || "nodes" in event || kind === "heal") return NETWORK;
   if ("seg" in event && event.seg !== undefined) return event.seg;
   if ("instance" in event && event.instance !== undefined) return event.instance;
   const isOfClient = "txn" in event && event.kind !== "write" && event.kind !== "rolled-back";

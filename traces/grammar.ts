@@ -268,24 +268,24 @@ function cachedLsnOf(token: string): bigint | undefined {
 }
 
 function unquoted(token: string): string {
-  if (!token.startsWith('"')) return copyString(token);
+  if (token[0] !== '"') return copyString(token);
   return token.includes("\\") ? JSON.parse(token) : copyString(token.slice(1, -1));
 }
 
 /** V8 copies shorter substrings; a longer one keeps the whole string in memory. */
 const SHARED_FROM = 13;
-const COPIES_MAX = 8192;
-const copies = new Map<string, string>();
+const recent = new Array<string>(4096).fill("");
 
-/** A copy of `part` that does not keep the input chunk that it was cut from in memory. */
+/**
+ * A copy of `part` that does not keep the input chunk that it was cut from in memory. A recent name
+ * gets the same copy again, which maps find faster because its hash is already computed.
+ */
 function copyString(part: string): string {
-  if (part.length < SHARED_FROM) return part;
-  const copy = copies.get(part);
-  if (copy !== undefined) return copy;
-  if (copies.size >= COPIES_MAX) copies.clear();
-  const fresh: string = JSON.parse(JSON.stringify(part));
-  copies.set(fresh, fresh);
-  return fresh;
+  let hash = 0;
+  for (let at = 0; at < part.length; at++) hash = Math.imul(hash, 31) + part.charCodeAt(at) | 0;
+  const slot = hash & (recent.length - 1);
+  if (recent[slot] === part) return recent[slot];
+  return recent[slot] = part.length < SHARED_FROM ? part : JSON.parse(JSON.stringify(part));
 }
 
 /** Explains why the rule `line` failed: it accepts everything but control characters. */

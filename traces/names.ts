@@ -51,9 +51,9 @@ function countUpto(bounds: readonly number[], number: number): number {
 
 /** A set of names that only grows. */
 export class Names {
-  readonly #listed = new Set<string>();
+  #listed: Set<string> | undefined;
   /** By what stands before the number: the first number of each range, and the one behind it. */
-  readonly #bounds = new Map<string, number[]>();
+  #bounds: Map<string, number[]> | undefined;
   /** How many names it has. */
   size = 0;
   /** How many listed names and ranges it has. */
@@ -61,9 +61,8 @@ export class Names {
 
   /** Was the name added? */
   has(name: string): boolean {
-    if (this.size === 0) return false;
-    if (this.#listed.has(name)) return true;
-    if (this.#bounds.size === 0) return false;
+    if (this.#listed?.has(name)) return true;
+    if (this.#bounds === undefined) return false;
     const { stem, number } = split(name);
     const bounds = this.#bounds.get(stem);
     return bounds !== undefined && countUpto(bounds, number) % 2 === 1;
@@ -73,14 +72,14 @@ export class Names {
   add(name: string): void {
     if (this.has(name)) return;
     if (++this.size > FEW_NAMES && this.#addToRanges(name)) return;
-    this.#listed.add(name);
+    (this.#listed ??= new Set()).add(name);
     this.entries++;
   }
 
   /** The listed names, then those of the ranges. */
   *[Symbol.iterator](): Generator<string> {
-    yield* this.#listed;
-    for (const [stem, bounds] of this.#bounds) {
+    yield* this.#listed ?? [];
+    for (const [stem, bounds] of this.#bounds ?? []) {
       for (let at = 0; at < bounds.length; at += 2) {
         for (let number = bounds[at]!; number < bounds[at + 1]!; number++) yield stem + number;
       }
@@ -91,11 +90,11 @@ export class Names {
   #addToRanges(name: string): boolean {
     const { stem, number } = split(name);
     if (number === 0) return false;
-    let bounds = this.#bounds.get(stem);
+    let bounds = this.#bounds?.get(stem);
     if (bounds === undefined) {
       // Random names may end in digits, too.
-      if (!this.#listed.has(stem + (number - 1))) return false;
-      this.#bounds.set(stem, bounds = []);
+      if (!this.#listed!.has(stem + (number - 1))) return false;
+      (this.#bounds ??= new Map()).set(stem, bounds = []);
     }
     const at = countUpto(bounds, number);
     if (at < bounds.length - 2 * OPEN_RANGES) return false;

@@ -38,7 +38,7 @@ function encodingOf(text: string): ReadLine {
 }
 
 /** The line without the carriage return that Windows puts at its end. */
-const bare = (line: string): string => line.endsWith("\r") ? line.slice(0, -1) : line;
+const bare = (line: string): string => line[line.length - 1] === "\r" ? line.slice(0, -1) : line;
 
 /** Reads the lines of one file, one after the other. */
 export class Lines {

@@ -112,7 +112,8 @@ interface Block {
 }
 
 const NEWLINE = 10;
-const PIECE = 65_536;
+/** Small enough for the events of a block to stay in the processor's cache until they are checked. */
+const PIECE = 16_384;
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
 

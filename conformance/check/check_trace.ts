@@ -154,9 +154,10 @@ class TraceCheck {
 
   take(located: Located): void {
     const { event } = located;
+    const { kind } = event;
     this.events++;
-    if (event.kind === "commit-unknown") this.#unpromised.unknown++;
-    if (event.kind === "commit-acked" && event.async) this.#unpromised.async++;
+    if (kind === "commit-unknown") this.#unpromised.unknown++;
+    if (kind === "commit-acked" && event.async) this.#unpromised.async++;
     this.#recent.add(located);
     // Violations are collected one line late, so that their excerpts include the next line.
     this.#collectViolations();

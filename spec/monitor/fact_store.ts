@@ -9,8 +9,10 @@ import type { Naming } from "./naming.ts";
 import type { Part } from "./part.ts";
 import type { Line, Volumes } from "./volumes.ts";
 
+const TYPES = Object.values(PARTS);
+
 const typesByKind = Map.groupBy(
-  PART_NAMES.map((name) => PARTS[name]).flatMap(({ kinds, keyOf, isShared }, number) =>
+  TYPES.flatMap(({ kinds, keyOf, isShared }, number) =>
     kinds.map((kind) => ({ kind: kind as string, number, keyOf, isShared }))
   ),
   ({ kind }) => kind,
@@ -27,35 +29,43 @@ export function concernsAllVolumes({ kind, volume }: TraceEvent): boolean {
 /** The facts of a trace: each part is the fold of the lines of its kinds. */
 export class FactStore implements FactSource {
   line!: Line;
-  readonly #facts = new WeakMap<Naming, Facts>();
-  readonly #shared = new Map<PartName, Map<string, Part>>();
+  readonly #facts = new Map<Naming, Facts>();
+  /** The `delete-volume` lines of the volumes whose facts are to be dropped. */
+  readonly #deletions: Line[] = [];
+  readonly #shared: Part[] = [];
 
   constructor(readonly volumes: Volumes) {}
 
   /** The facts about a volume. */
-  factsOf(volume: Naming): Facts {
-    return this.#facts.get(volume) ?? this.#facts.set(volume, new Facts(this, volume)).get(volume)!;
-  }
+  readonly factsOf = (volume: Naming): Facts =>
+    this.#facts.get(volume) ?? this.#facts.set(volume, new Facts(this, volume)).get(volume)!;
 
-  partsOf(name: PartName): Map<string, Part> {
-    if (!PARTS[name].isShared) return new Map();
-    return this.#shared.get(name) ?? this.#shared.set(name, new Map()).get(name)!;
-  }
-
-  create(name: PartName, volume: Naming, key: string, parts: Map<string, Part>): Part {
-    const type = PARTS[name];
-    const { volumes, volumes: { recording, clock } } = this;
-    const owner = type.isShared ? volumes.named("") : volume;
-    const factsOf = (other: Naming) => this.factsOf(other);
+  create(number: number, volume: Naming, key: string, keep: (part: Part) => void): Part {
+    const type = TYPES[number]!;
+    const { factsOf, volumes, volumes: { recording, clock } } = this;
+    const shared = this.#shared[number];
+    const owner = type.isShared && !shared ? volumes.named("") : volume;
     const facts = factsOf(owner);
-    const part = new type({ recording, clock, volumes, volume: owner, facts, key, factsOf });
-    parts.set(key, part);
-    this.initialise(part, name, volume, key);
+    const part = shared ??
+      new type({ recording, clock, volumes, volume: owner, facts, key, factsOf });
+    if (type.isShared) this.#shared[number] = part;
+    keep(part);
+    if (!shared) this.initialise(part, PART_NAMES[number]!, volume, key);
     return part;
   }
 
   /** Called once for each new part. */
   protected initialise(_part: Part, _name: PartName, _volume: Naming, _key: string): void {}
+
+  /** Takes a line that was checked, and drops the facts of deleted volumes that nothing can ask about. */
+  release(line: Line): void {
+    const { volumes, volumes: { clock: { horizon, error } } } = this;
+    if (line.event.kind === "delete-volume") this.#deletions.push(line);
+    while (this.#deletions.length > 0 && this.#deletions[0]!.at.reached + error < horizon) {
+      const { volume } = this.#deletions.shift()!;
+      if (!volume.hasHeirs && volumes.find(volume.name) !== volume) this.#facts.delete(volume);
+    }
+  }
 
   after<T>(ask: () => T): T {
     const { clock } = this.volumes;

@@ -160,10 +160,8 @@ export interface FactSource {
   readonly line: Line;
   /** The facts about another volume. */
   factsOf(volume: Naming): Facts;
-  /** Where a volume keeps the parts of one class, by key. Shared parts have one place for all. */
-  partsOf(name: PartName): Map<string, Part>;
-  /** Makes a part, adds it to `parts`, and applies the lines that precede it. */
-  create(name: PartName, volume: Naming, key: string, parts: Map<string, Part>): Part;
+  /** Makes a part of the class with this number, passes it to `keep`, and applies the earlier lines. */
+  create(number: number, volume: Naming, key: string, keep: (part: Part) => void): Part;
   /** Asks a question with the effect of the current line included. */
   after<T>(ask: () => T): T;
 }
@@ -176,8 +174,8 @@ export class Facts {
   readonly #source: FactSource;
   readonly #volume: Naming;
   /** By the number of their class: the parts by key, and the one part of a class without keys. */
-  readonly #parts: Map<string, Part>[] = [];
-  readonly #single: Part[] = [];
+  readonly #parts = new Array<Map<string, Part> | undefined>(PART_NAMES.length);
+  readonly #single = new Array<Part | undefined>(PART_NAMES.length);
 
   /** @internal */
   constructor(source: FactSource, volume: Naming) {
@@ -187,23 +185,35 @@ export class Facts {
 
   static {
     for (const [number, name] of PART_NAMES.entries()) {
-      const get = function (this: Facts, key?: string): Part {
-        return Facts.part(this, number, key);
+      const get = function (this: Facts): Part {
+        return this.#single[number] ?? this.#create(number);
       };
-      Object.defineProperty(this.prototype, name, PARTS[name].keyOf ? { value: get } : { get });
+      const value = function (this: Facts, key = ""): Part {
+        return this.#parts[number]?.get(key) ?? this.#create(number, key);
+      };
+      Object.defineProperty(this.prototype, name, PARTS[name].keyOf ? { value } : { get });
     }
   }
 
   /** One part, which is made when it is first used. */
   static part(facts: Facts, number: number, key?: string): Part {
-    if (key === undefined) return facts.#single[number] ??= Facts.part(facts, number, "");
-    const parts = facts.#parts[number] ??= facts.#source.partsOf(PART_NAMES[number]!);
-    return parts.get(key) ?? facts.#source.create(PART_NAMES[number]!, facts.#volume, key, parts);
+    const part = key === undefined ? facts.#single[number] : facts.#parts[number]?.get(key);
+    return part ?? facts.#create(number, key);
+  }
+
+  #create(number: number, key?: string): Part {
+    return this.#source.create(number, this.#volume, key ?? "", (part) => {
+      if (key === undefined) this.#single[number] = part;
+      else (this.#parts[number] ??= new Map()).set(key, part);
+    });
   }
 
   /** The parts that have been used, for the monitor to prune. */
   static parts(facts: Facts): Part[] {
-    return facts.#parts.flatMap((parts) => [...parts.values()]);
+    return [
+      ...facts.#parts.flatMap((parts) => [...parts!.values()]),
+      ...facts.#single.flat(),
+    ] as Part[];
   }
 
   /** The line that is being checked, and its place in the tree. */

@@ -62,9 +62,10 @@ export class GroupConfig implements Group {
     this.#readable = this.members.filter((one) => countsIn(read, one)).map((one) => one.segment);
     this.azs = segmentsByAz(this.members);
     this.memberships = membershipsOf(this);
+    const placements = this.isJoint ? this.memberships.map(segmentsByAz) : [this.azs];
     this.toleratesAzLoss = members.every(({ az }) => az !== undefined) &&
-      this.memberships.every((membership) => segmentsByAz(membership).size >= 3);
-    this.toleratesAzPlusOne = this.toleratesAzLoss && this.memberships.every(allowsAzPlusOne);
+      placements.every(({ size }) => size >= 3);
+    this.toleratesAzPlusOne = this.toleratesAzLoss && placements.every(allowsAzPlusOne);
   }
 
   /** Is a membership change in progress, so that the rules name several memberships? */
@@ -94,7 +95,7 @@ export class GroupConfig implements Group {
 
   /** Does another configuration have the same members and rules, in any order? */
   equals(other: GroupConfig): boolean {
-    return keyOf(this) === keyOf(other);
+    return this.members.length === other.members.length && keyOf(this) === keyOf(other);
   }
 
   /** Do the members, or those that pass a test, meet the write rule? */
@@ -141,9 +142,9 @@ export class GroupConfig implements Group {
 }
 
 /** Can any quorum rules both write without an AZ, and read without one more segment? */
-function allowsAzPlusOne(members: readonly Member[]): boolean {
-  const sizes = [...segmentsByAz(members).values()].map(({ length }) => length);
-  return Math.min(...sizes) > 1 && members.length > 2 * Math.max(...sizes) + 1;
+function allowsAzPlusOne(azs: GroupConfig["azs"]): boolean {
+  const sizes = [...azs.values()].map(({ length }) => length);
+  return Math.min(...sizes) > 1 && sizes.reduce((a, b) => a + b) > 2 * Math.max(...sizes) + 1;
 }
 
 const partsOf = (rule: QuorumRule) => "and" in rule ? rule.and : "or" in rule ? rule.or : [rule];
@@ -155,6 +156,7 @@ function countsIn(rule: QuorumRule, member: Member): boolean {
 
 /** A group is joint if the parts of both its rules name the same overlapping sets of members. */
 function membershipsOf({ members, write, read }: Group): readonly (readonly Member[])[] {
+  if ("count" in write) return [members];
   const [written, answering] = [setsNamedIn(write), setsNamedIn(read)];
   const [first, ...others] = written.values();
   const isJoint = others.length > 0 && others.every((set) => !set.isDisjointFrom(first!)) &&

@@ -131,14 +131,16 @@ export class Monitor {
    */
   take(located: Located): void {
     const { event } = located;
-    this.#recording.take(event);
-    if (event.kind === "trace" && event.clock === "wall") this.#useWallClocks(Number(event.error));
-    this.#rejecting(() => {
+    const { kind } = event;
+    if (kind === "trace" || kind === "declares") this.#recording.take(event);
+    if (kind === "trace" && event.clock === "wall") this.#useWallClocks(Number(event.error));
+    try {
       if (this.#schedule !== undefined) return this.#schedule.take(located);
-      const line = this.#process(located, orderedMoment(++this.#index, located.line));
-      this.#clock.horizon = this.#index;
-      this.#check(located, line);
-    });
+      this.#clock.horizon = ++this.#index;
+      this.#check(located, this.#process(located, orderedMoment(this.#index, located.line)));
+    } catch (error) {
+      throw this.#located(error);
+    }
   }
 
   /**
@@ -147,7 +149,11 @@ export class Monitor {
    * @throws {TraceError} As {@link take} does.
    */
   finish(): Verdict[] {
-    this.#rejecting(() => this.#schedule?.finish());
+    try {
+      this.#schedule?.finish();
+    } catch (error) {
+      throw this.#located(error);
+    }
     return this.#tallies.map(({ verdict }) => verdict);
   }
 
@@ -169,29 +175,26 @@ export class Monitor {
     });
   }
 
-  /** Reports an ambiguity as an error of the line that was being processed or checked. */
-  #rejecting(run: () => void): void {
-    try {
-      run();
-    } catch (error) {
-      if (!(error instanceof Ambiguity)) throw error;
-      const { line, text } = this.#current!;
-      const file = this.#options.file ?? "trace";
-      throw errorAt({ line, text, file }, error.field, error.expected, error.message);
-    }
+  /** Turns an ambiguity into an error of the line that was being processed or checked. */
+  #located(error: unknown): unknown {
+    if (!(error instanceof Ambiguity)) return error;
+    const { line, text } = this.#current!;
+    const file = this.#options.file ?? "trace";
+    return errorAt({ line, text, file }, error.field, error.expected, error.message);
   }
 
   #process(located: Located, at: Moment): Line {
     this.#clock.now = at;
     this.#current = located;
     const line = this.#volumes.place(located.event);
-    if (line.position?.lsn) this.#isHex ??= HEX_LSN.test(located.text);
+    if (this.#isHex === undefined && line.position?.lsn) this.#isHex = HEX_LSN.test(located.text);
     this.#store.apply(line);
     return line;
   }
 
   #check(located: Located, line: Line): void {
     const { event, written, volume } = line;
+    const { retain = RETAINED_RECORDS, onFinding } = this.#options;
     const checks = this.#checks.get(event.kind);
     this.#current = located;
     this.#store.moveTo(line);
@@ -199,13 +202,14 @@ export class Monitor {
       const facts = this.#store.factsOf(one);
       for (const { tally, check } of checks!) {
         const finding = check(facts, event);
-        if (finding !== undefined) this.#count(tally, finding, located);
+        if (finding === true && this.#isTriggered && !onFinding) tally.checks++;
+        else if (finding !== undefined) this.#count(tally, finding, located);
       }
     }
+    this.#store.release(line);
     if (written && written.conflict === undefined) this.#retain(written.record, volume);
     // Without `write` lines there are no records to count, so lines count instead.
-    const { retain = RETAINED_RECORDS } = this.#options;
-    if (line.at.index % retain === 0 && !this.#recording.isComplete("write")) {
+    if (!this.#recording.hasWrites && line.at.index % retain === 0) {
       this.#store.prune(line.at.index - retain);
     }
   }

@@ -5,7 +5,7 @@
  * @module
  */
 import { type Lsn, maxLsn } from "../../model/basics.ts";
-import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import type { Epochs, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { Recording } from "./recording.ts";
 import { countWhile } from "./sorted.ts";
 import { type Clock, type Moment, Timeline } from "./time.ts";
@@ -57,7 +57,7 @@ export interface NamingContext {
 
 /** The term that a line states for its LSNs. On a `recovery`, `vepoch` is the term that it starts. */
 export function termOf(event: TraceEvent): number | undefined {
-  return event.term ?? (event.kind !== "recovery" && "vepoch" in event ? event.vepoch : undefined);
+  return event.term ?? (event.kind === "recovery" ? undefined : (event as Epochs).vepoch);
 }
 
 const NAMING_FIELDS: ReadonlySet<string> = new Set(["scn", "from", "prev", "vprev"]);
@@ -84,13 +84,15 @@ export class Naming {
   hasCpls: boolean;
   /** Whether any record names the page that it changes. */
   hasPages: boolean;
+  /** Whether a clone, a restored volume or a snapshot was made from it. */
+  hasHeirs = false;
   readonly #context: NamingContext;
   /** The branches that were once the newest, oldest first. */
   readonly #history: Branch[];
   readonly #byTerm = new Map<number, Branch>();
   readonly #byWriter = new Map<string, Branch>();
   /** The records that have each LSN. Without terms, only those that `#allocatorOf` does not find. */
-  readonly #byLsn = new Map<Lsn, LogRecord[]>();
+  #byLsn: Map<Lsn, LogRecord[]> | undefined;
   /** The index of the last line that named each term. */
   readonly #lastNamed = new Map<number, number>();
   #highestTerm = -1;
@@ -127,7 +129,7 @@ export class Naming {
   }
 
   get #latest(): Branch {
-    return this.#history.at(-1)!;
+    return this.#history[this.#history.length - 1]!;
   }
 
   #branchAt(fork: Position | undefined): Branch {
@@ -162,17 +164,19 @@ export class Naming {
    */
   resolve(lsn: Lsn, term: number | undefined, field = "lsn", remedy = "term"): Position {
     if (lsn === 0n) return this.first.at(0n);
-    if (!this.#context.recording.hasTerms) {
-      // A position that a segment reports may lie beyond the last record; a record's name may not.
-      const isName = term !== undefined || NAMING_FIELDS.has(field) ||
-        this.#context.recording.isAurora;
-      if (isName && lsn > this.highest && this.#firstWritten) this.#requireStart(field);
-      if (this.start === undefined && lsn > this.#highestNamed) this.#highestNamed = lsn;
-      return this.#byLsn.get(lsn)?.[0] ?? this.#allocatorOf(lsn).at(lsn);
+    const { recording } = this.#context;
+    if (!recording.hasTerms) {
+      if (this.start === undefined) {
+        // A position that a segment reports may lie beyond the last record; a record's name may not.
+        const isName = term !== undefined || NAMING_FIELDS.has(field) || recording.isAurora;
+        if (isName && lsn > this.highest && this.#firstWritten) this.#requireStart(field);
+        if (lsn > this.#highestNamed) this.#highestNamed = lsn;
+      }
+      return this.#byLsn?.get(lsn)?.[0] ?? this.#allocatorOf(lsn).at(lsn);
     }
     const named = term === undefined ? undefined : this.#inTerm(lsn, term);
     if (named !== undefined) return named;
-    if (lsn <= (this.start?.lsn ?? 0n) && !this.#byLsn.has(lsn)) return this.first.at(lsn);
+    if (lsn <= (this.start?.lsn ?? 0n) && !this.#byLsn?.has(lsn)) return this.first.at(lsn);
     const fitting = this.#fitting(lsn);
     if (fitting.length <= 1) return fitting[0] ?? this.#latest.at(lsn);
     const terms = fitting.map(({ branch }) => branch.term ?? "an unnamed one").join(" and ");
@@ -181,7 +185,8 @@ export class Naming {
 
   /** Without terms: the branch that was the newest when the log reached an LSN. */
   #allocatorOf(lsn: Lsn): Branch {
-    if (this.mayPrecede(lsn) && this.#context.recording.isComplete("write")) return this.first;
+    if (this.mayPrecede(lsn) && this.#context.recording.hasWrites) return this.first;
+    if (this.#latest.floor < lsn) return this.#latest;
     return this.#history[Math.max(0, countWhile(this.#history, ({ floor }) => floor < lsn) - 1)]!;
   }
 
@@ -194,7 +199,7 @@ export class Naming {
   }
 
   #fitting(lsn: Lsn): Position[] {
-    return this.#byLsn.get(lsn) ?? this.#history
+    return this.#byLsn?.get(lsn) ?? this.#history
       .filter((branch) => branch.ownerOf(lsn) === branch && lsn <= branch.end.lsn)
       .map((branch) => branch.at(lsn));
   }
@@ -203,10 +208,10 @@ export class Naming {
   isWritten(lsn: Lsn, term: number | undefined): boolean {
     if (lsn <= (this.start?.lsn ?? 0n)) return true;
     const { hasTerms } = this.#context.recording;
-    if (hasTerms && term === undefined) return this.#byLsn.has(lsn);
+    if (hasTerms && term === undefined) return this.#byLsn?.has(lsn) ?? false;
     const position = hasTerms
       ? this.#own(lsn, term!) ?? this.#byTerm.get(term!)?.at(lsn)
-      : this.#byLsn.get(lsn)?.[0] ?? this.#allocatorOf(lsn).at(lsn);
+      : this.#byLsn?.get(lsn)?.[0] ?? this.#allocatorOf(lsn).at(lsn);
     return position?.lsn === lsn && isRecord(position);
   }
 
@@ -219,7 +224,7 @@ export class Naming {
   }
 
   #own(lsn: Lsn, term: number): LogRecord | undefined {
-    return this.#byLsn.get(lsn)?.find(({ branch }) => branch.term === term);
+    return this.#byLsn?.get(lsn)?.find(({ branch }) => branch.term === term);
   }
 
   /** The record with this name that the volume has inherited, if there is one. */
@@ -235,7 +240,7 @@ export class Naming {
       this.#byTerm.get(term)?.at(lsn);
     if (known !== undefined) return known;
     if (this.start !== undefined && lsn <= this.start.lsn) return this.first.at(lsn);
-    if (this.start !== undefined && recording.isComplete("write")) return undefined;
+    if (this.start !== undefined && recording.hasWrites) return undefined;
     // No line tells where the log of this term forks, so it starts a tree of its own.
     const claimed = lsn <= this.#latest.end.lsn ? this.#claim(term) : undefined;
     return (claimed ?? this.#open(undefined, term)).at(lsn);
@@ -245,13 +250,14 @@ export class Naming {
   writerOf(event: TraceEvent): Branch {
     const term = termOf(event);
     const latest = this.#latest;
+    if (term !== undefined && term === latest.term) return latest;
     if (term !== undefined && this.#byTerm.has(term)) {
       const isClaimable = latest.term === undefined && term === this.#highestTerm;
       return isClaimable ? latest : this.#byTerm.get(term)!;
     }
     if (term !== undefined && term < this.#highestTerm) return this.first;
-    const own = event.by === undefined ? undefined : this.#byWriter.get(event.by);
     if (event.by === undefined || latest.writer === event.by) return latest;
+    const own = this.#byWriter.get(event.by);
     const isAnnulled = event.kind === "write" && event.lsn <= latest.floor;
     if (own === undefined) return isAnnulled && latest.writer !== undefined ? this.first : latest;
     // A former writer whose LSN exceeds those of its successor has been elected again.
@@ -386,7 +392,7 @@ export class Naming {
 
   #checkNamed(event: EventOf<"write">, term: number | undefined): void {
     const { recording } = this.#context;
-    if (!recording.isComplete("write")) {
+    if (!recording.hasWrites) {
       throw new Ambiguity("lsn", "`write` in `declares kinds=`", "the log needs all its records");
     }
     if (recording.hasTerms && term === undefined) {
@@ -404,7 +410,7 @@ export class Naming {
     if (recording.version > 1 || event.pterm !== undefined || term === undefined) return;
     const own = this.#own(event.prev, term);
     const rival = own &&
-      this.#byLsn.get(event.prev)!.find(({ branch }) =>
+      this.#byLsn!.get(event.prev)!.find(({ branch }) =>
         branch.term !== term && this.#lastNamed.get(branch.term!)! > own.at.index
       );
     if (rival === undefined) return;
@@ -489,13 +495,14 @@ export class Naming {
     if (lsn > this.highest) this.highest = lsn;
     if (commit && txn !== undefined) this.commits.set(txn, record);
     const isIndexed = branch.hasTerms || branch !== latest && branch !== this.#allocatorOf(lsn);
-    if (isIndexed && !this.#byLsn.get(lsn)?.push(record)) this.#byLsn.set(lsn, [record]);
+    if (!isIndexed || this.#byLsn?.get(lsn)?.push(record)) return;
+    (this.#byLsn ??= new Map()).set(lsn, [record]);
   }
 
   /** Forgets the names of a record that is pruned. */
   prune(record: LogRecord): void {
     const { lsn, write: { txn } } = record;
     if (txn !== undefined && this.commits.get(txn) === record) this.commits.delete(txn);
-    if (this.#byLsn.get(lsn)?.length === 1) this.#byLsn.delete(lsn);
+    if (this.#byLsn?.get(lsn)?.length === 1) this.#byLsn.delete(lsn);
   }
 }

@@ -10,7 +10,7 @@ import type { Naming } from "./naming.ts";
 import type { Recording } from "./recording.ts";
 import { type Clock, Timeline } from "./time.ts";
 import { UNKNOWN_START } from "./tree.ts";
-import { derive, type Known, type Unknown } from "./truth.ts";
+import { derive, type Known, Unknown } from "./truth.ts";
 import type { Line, Volumes } from "./volumes.ts";
 
 /** What a part can consult, and an invariant cannot. */
@@ -59,20 +59,16 @@ export abstract class Part {
     return new Table(this.context, kinds, empty);
   }
 
-  /** Why an event of one of these kinds may have happened without a line, if one may have. */
-  protected gap(...kinds: EventKind[]): Unknown<never> | undefined {
-    return gapIn(this.context.recording, kinds);
+  /** Why an event of either kind may have happened without a line, if one may have. */
+  protected gap(kind: EventKind, other?: EventKind): Unknown<never> | undefined {
+    const { recording } = this.context;
+    return recording.gap(kind) ?? (other && recording.gap(other));
   }
 
   /** Why the state before the first line is unknown, if it is. */
   protected get unknownStart(): Unknown<never> | undefined {
     return unknownStartOf(this.context);
   }
-}
-
-function gapIn(recording: Recording, kinds: readonly EventKind[]): Unknown<never> | undefined {
-  for (const kind of kinds) if (!recording.isComplete(kind)) return recording.gap(kind);
-  return undefined;
 }
 
 function unknownStartOf({ volume, volumes }: PartContext): Unknown<never> | undefined {
@@ -89,7 +85,8 @@ export class Table<T> {
   readonly #context: PartContext;
   readonly #kinds: readonly EventKind[];
   readonly #empty: T;
-  readonly #timelines = new Map<string, Timeline<T | typeof UNSET>>();
+  /** Made on first use: most tables of most volumes stay empty. */
+  #timelines: Map<string, Timeline<T | typeof UNSET>> | undefined;
 
   constructor(context: PartContext, kinds: readonly EventKind[], empty: T) {
     this.#context = context;
@@ -99,49 +96,52 @@ export class Table<T> {
 
   /** Changes a value, as of the current line. */
   set(key: string, value: T): void {
-    let timeline = this.#timelines.get(key);
-    if (!timeline) this.#timelines.set(key, timeline = new Timeline(this.#context.clock, UNSET));
+    const timelines = this.#timelines ??= new Map();
+    let timeline = timelines.get(key);
+    if (!timeline) timelines.set(key, timeline = new Timeline(this.#context.clock, UNSET));
     timeline.set(value);
   }
 
   /** The value. Unknown if a change may have no line, or may precede the trace. */
   get(key: string): Known<T> {
-    return gapIn(this.#context.recording, this.#kinds) ??
-      derive(
-        this.#raw(key),
-        (value) => value === UNSET ? unknownStartOf(this.#context) ?? this.#empty : value,
-      );
+    const { recording } = this.#context;
+    for (const kind of this.#kinds) if (!recording.isComplete(kind)) return recording.gap(kind)!;
+    const orStart = (value: T | typeof UNSET) =>
+      value === UNSET ? unknownStartOf(this.#context) ?? this.#empty : value;
+    return derive(this.#raw(key), orStart);
   }
 
   /** The value that the last line gave it, or `empty`, whatever else may have happened. */
   recorded(key: string): Known<T> {
-    return derive(this.#raw(key), (value) => value === UNSET ? this.#empty : value);
+    const raw = this.#raw(key);
+    if (!(raw instanceof Unknown)) return raw === UNSET ? this.#empty : raw;
+    return derive(raw, (value) => value === UNSET ? this.#empty : value);
   }
 
   #raw(key: string): Known<T | typeof UNSET> {
-    const timeline = this.#timelines.get(key);
+    const timeline = this.#timelines?.get(key);
     return timeline === undefined ? UNSET : timeline.get();
   }
 
   /** The value in the order of processing, with the current line. Changes build on this value. */
   latest(key: string): T {
-    const timeline = this.#timelines.get(key);
+    const timeline = this.#timelines?.get(key);
     const value = timeline === undefined ? UNSET : timeline.latest;
     return value === UNSET ? this.#empty : value;
   }
 
   /** Has any processed line set this name? */
   has(key: string): boolean {
-    return this.#timelines.has(key);
+    return this.#timelines?.has(key) ?? false;
   }
 
   /** The names that any processed line has set. */
   keys(): Iterable<string> {
-    return this.#timelines.keys();
+    return this.#timelines?.keys() ?? [];
   }
 
   /** Forgets a name and its history. */
   delete(key: string): void {
-    this.#timelines.delete(key);
+    this.#timelines?.delete(key);
   }
 }

@@ -12,7 +12,7 @@ import type { Known, Truth, Unknown } from "./truth.ts";
 /** For each branch: the LSN up to which its log has passed a test. */
 class Cursor {
   readonly #context: PartContext;
-  readonly #byBranch = new WeakMap<Branch, Timeline<Lsn>>();
+  readonly #byBranch = new Map<Branch, Timeline<Lsn>>();
 
   constructor(context: PartContext) {
     this.#context = context;
@@ -60,6 +60,7 @@ export class Prefix {
     }
     const { branch, lsn } = upto;
     let after = cursors.certain.below(upto, context.volume.start?.lsn ?? 0n);
+    if (after >= lsn) return undefined;
     let truth: Truth = branch.gap(after, lsn) ?? true;
     if (truth === true) {
       const open = branch.find(after, lsn, (record) => (truth = this.#test(record)) !== true, pg);

@@ -38,6 +38,10 @@ export function withPrefix(set: RecordSet, upto: Position): RecordSet {
 
 function withRun(set: RecordSet, from: Lsn, last: Position): RecordSet {
   if (last.lsn === 0n) return set;
+  // The common case: a segment that has everything gets the next record.
+  if (set?.after === 0n && set.last.branch === last.branch && set.last.lsn >= from) {
+    return set.last.lsn >= last.lsn ? set : { after: 0n, last, lower: set.lower };
+  }
   const passed: Run[] = [];
   let after = from;
   let rest = set;

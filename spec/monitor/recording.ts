@@ -17,6 +17,8 @@ export class Recording {
   version: number = VERSION;
   /** Whether a record is named by its term and its LSN. */
   hasTerms = false;
+  /** Whether every `write` has a line. */
+  hasWrites = false;
   /** Whether Aurora's own limits and policies apply. */
   isAurora = false;
   /** The segments whose events are not recorded. */
@@ -37,6 +39,7 @@ export class Recording {
         this.#gaps.set(kind, new Unknown(`\`${kind}\` is polled: record every change`));
       }
       for (const segment of event.except ?? []) this.unrecordedSegments.add(segment);
+      this.hasWrites = this.isComplete("write");
     }
   }
 

@@ -80,15 +80,18 @@ export class Clock {
 }
 
 interface Change<T> {
-  readonly at: Moment;
+  at: Moment;
   value: T;
 }
+
+const NO_CHANGES: never[] = [];
 
 /** A value that lines change. It keeps the changes that a pending check can still ask about. */
 export class Timeline<T> {
   readonly #clock: Clock;
-  readonly #initial: T;
-  #changes: Change<T>[] = [];
+  /** The value before the first change that is kept. */
+  #initial: T;
+  #changes: Change<T>[] = NO_CHANGES;
   #last: Change<T> | undefined;
   #hasSeveralNodes = false;
   #trimAt = 2;
@@ -100,11 +103,17 @@ export class Timeline<T> {
 
   /** Changes the value, as of the current line. */
   set(value: T): void {
-    const at = this.#clock.now;
-    if (this.#changes.length >= this.#trimAt) this.#trim();
+    const { now: at, horizon } = this.#clock;
     const last = this.#last;
-    if (last?.at === at) return void (last.value = value);
-    if (last !== undefined && last.at.node !== at.node) this.#hasSeveralNodes = true;
+    if (last === undefined) return void (this.#changes = [this.#last = { at, value }]);
+    if (this.#changes.length === 1 && last.at.reached < horizon) {
+      // With one clock this is always the case, and reusing the change saves an allocation.
+      this.#initial = last.value;
+      last.at = at;
+    }
+    if (last.at === at) return void (last.value = value);
+    if (this.#changes.length >= this.#trimAt) this.#trim();
+    if (last.at.node !== at.node) this.#hasSeveralNodes = true;
     this.#changes.push(this.#last = { at, value });
   }
 
@@ -135,11 +144,11 @@ export class Timeline<T> {
   get least(): T {
     const clock = this.#clock;
     const changes = this.#changes;
-    if (!this.#hasSeveralNodes) {
-      if (this.#last !== undefined && clock.isPast(this.#last.at)) return this.#last.value;
-      return this.#after(countWhile(changes, ({ at }) => clock.isPast(at)));
-    }
-    let count = countWhile(changes, ({ at }) => at.reached + clock.error < clock.now.t);
+    const isLastPast = this.#last === undefined || clock.isPast(this.#last.at);
+    if (isLastPast && !this.#hasSeveralNodes) return this.#after(changes.length);
+    const isOwn = !this.#hasSeveralNodes && this.#last!.at.node === clock.now.node;
+    if (isOwn) return clock.includesNow ? this.latest : this.preceding;
+    let count = this.#countReached(clock.now.t - clock.error);
     while (count < changes.length && clock.isPast(changes[count]!.at)) count++;
     return this.#after(count);
   }
@@ -148,6 +157,14 @@ export class Timeline<T> {
   get most(): T {
     let count = this.#changes.length;
     while (count > 0 && this.#clock.isFuture(this.#changes[count - 1]!.at)) count--;
+    return this.#after(count);
+  }
+
+  /** As {@link most}, but after the current line. */
+  get mostAfter(): T {
+    const { now } = this.#clock;
+    let count = this.#changes.length;
+    while (count > 0 && this.#clock.isBefore(now, this.#changes[count - 1]!.at)) count--;
     return this.#after(count);
   }
 
@@ -163,7 +180,15 @@ export class Timeline<T> {
 
   #upTo(index: number): T {
     if (this.#last !== undefined && this.#last.at.index <= index) return this.#last.value;
-    return this.#after(countWhile(this.#changes, ({ at }) => at.index <= index));
+    return this.#after(this.#changes.length === 1 ? 0 : this.#countUpTo(index));
+  }
+
+  #countUpTo(index: number): number {
+    return countWhile(this.#changes, ({ at }) => at.index <= index);
+  }
+
+  #countReached(time: number): number {
+    return countWhile(this.#changes, ({ at }) => at.reached < time);
   }
 
   #after(count: number): T {
@@ -172,8 +197,9 @@ export class Timeline<T> {
 
   /** Drops the changes that were certainly overwritten before the horizon. */
   #trim(): void {
-    const [clock, changes] = [this.#clock, this.#changes];
-    const last = changes[countWhile(changes, ({ at }) => at.reached < clock.horizon) - 1];
+    const clock = this.#clock;
+    const changes = this.#changes;
+    const last = changes[this.#countReached(clock.horizon) - 1];
     if (last !== undefined) {
       this.#changes = changes.slice(changes.findIndex(({ at }) => !clock.isBefore(at, last.at)));
       this.#hasSeveralNodes &&= this.#changes.some(({ at }) => at.node !== last.at.node);

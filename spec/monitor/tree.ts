@@ -52,7 +52,7 @@ export const PRUNED: Unknown<never> = new Unknown<never>(
 
 /** Is the position a listed record? */
 export function isRecord(position: Position): position is LogRecord {
-  return "write" in position;
+  return (position as LogRecord).write !== undefined;
 }
 
 /** Is `position` equal to `tip`, or one of its ancestors? */
@@ -74,8 +74,17 @@ export function commonLsn(a: Position, b: Position): Lsn {
   return a.lsn < b.lsn ? a.lsn : b.lsn;
 }
 
-const recordsUpTo = (list: readonly LogRecord[], lsn: Lsn) =>
-  countWhile(list, (record) => record.lsn <= lsn);
+/** How many records of a list are at or below an LSN. Most questions are about the last few. */
+function recordsUpTo(list: readonly LogRecord[], lsn: Lsn): number {
+  let low = 0;
+  let high = list.length === 0 || lsn < list[0]!.lsn ? 0 : list.length;
+  for (let step = 1; low < high; step *= 4) {
+    const probe = Math.max(high - step, (low + high) >> 1);
+    if (list[probe]!.lsn <= lsn) low = probe + 1;
+    else high = probe;
+  }
+  return low;
+}
 
 /**
  * A run of records without a fork. Its log is the ancestors of its fork, and then its own records.
@@ -255,6 +264,7 @@ export class Branch {
   #pieces(after: Lsn, upto: Lsn): Position[] {
     const pieces: Position[] = [];
     let piece: Position | undefined = { branch: this.ownerOf(upto), lsn: upto };
+    if (upto > after && piece.branch.#base <= after) return [piece];
     for (; piece !== undefined && piece.lsn > after; piece = piece.branch.fork) pieces.push(piece);
     return pieces.reverse();
   }

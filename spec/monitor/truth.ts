@@ -35,10 +35,11 @@ export type Finding = Truth | Violation | undefined;
 
 /** True for `false` and for a violation. */
 export function isFalse(finding: Finding): finding is false | Violation {
-  return finding === false || finding instanceof Violation;
+  return typeof finding === "object" ? finding instanceof Violation : finding === false;
 }
 
 function conjunction<F extends Finding>(a: F, b: F): F {
+  if (a === true) return b ?? a;
   if (isFalse(a) || b === undefined) return a;
   if (isFalse(b) || !(a instanceof Unknown)) return b;
   return b instanceof Unknown && b.isUndeclared ? b : a;
@@ -46,7 +47,9 @@ function conjunction<F extends Finding>(a: F, b: F): F {
 
 /** The first finding that is false, or else an unknown one; `undefined` if none was triggered. */
 export function and<F extends Finding[]>(...findings: F): F[number] {
-  return findings.reduce(conjunction);
+  let result = findings[0];
+  for (let i = 1; i < findings.length; i++) result = conjunction(result, findings[i]);
+  return result;
 }
 
 /** True if one of the truths is, and false if all are false. */
@@ -93,7 +96,10 @@ export function some<T>(items: Iterable<T>, test: (item: T) => Truth): Truth {
  * it is the same for all of them, and is unknown otherwise.
  */
 export function given<T, F extends Finding>(value: Known<T>, check: (value: T) => F): F | Unknown {
-  if (!(value instanceof Unknown)) return check(value);
+  return value instanceof Unknown ? givenAny(value, check) : check(value);
+}
+
+function givenAny<T, F extends Finding>(value: Unknown<T>, check: (value: T) => F): F | Unknown {
   if (value.candidates === undefined) return value;
   let result: F | undefined;
   for (const [i, candidate] of value.candidates.entries()) {

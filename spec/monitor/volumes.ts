@@ -30,54 +30,28 @@ export interface Line {
   readonly created?: Naming;
 }
 
-/** The field with the LSN that an event is about. */
-function subjectOf(
-  event: TraceEvent,
-): "lsn" | "scl" | "upto" | "at" | "scn" | "from" | "actual" | "" {
-  switch (event.kind) {
-    case "ship":
-    case "receive":
-    case "store":
-    case "gossip":
-    case "coalesce":
-    case "scl":
-    case "pgcl":
-    case "vcl":
-    case "vdl":
-    case "pgmrpl":
-    case "replica-vdl":
-    case "apply":
-    case "cache":
-    case "page":
-    case "initial":
-      return "lsn";
-    case "ack":
-      return event.scl > event.lsn ? "scl" : "lsn";
-    case "baseline":
-    case "stage":
-    case "collect":
-      return "upto";
-    case "read":
-    case "read-view":
-    case "clone":
-    case "restore":
-    case "snapshot":
-    case "rewindable":
-      return "at";
-    case "commit-acked":
-    case "commit-noted":
-      return "scn";
-    case "recovery":
-      return "from";
-    case "backtrack":
-      return "actual";
-    default:
-      return "";
-  }
+/** The field with the LSN that each kind of event is about. */
+const SUBJECTS: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    lsn:
+      "ship receive store ack gossip coalesce scl pgcl vcl vdl pgmrpl replica-vdl apply cache page initial",
+    upto: "baseline stage collect",
+    at: "read read-view clone restore snapshot rewindable",
+    scn: "commit-acked commit-noted",
+    from: "recovery",
+    actual: "backtrack",
+  }).flatMap(([field, kinds]) => kinds.split(" ").map((kind) => [kind, field])),
+);
+
+function subjectOf(event: TraceEvent): string {
+  const { kind } = event;
+  return kind === "ack" && event.scl > event.lsn ? "scl" : SUBJECTS.get(kind) ?? "";
 }
 
 const lsnIn = (event: TraceEvent, field: string) =>
-  (event as unknown as Record<string, Lsn | undefined>)[field];
+  field === "lsn"
+    ? (event as EventOf<"store">).lsn
+    : (event as unknown as Record<string, Lsn | undefined>)[field];
 
 /** The kinds of events that change the tree or its names. */
 export const TREE_KINDS: ReadonlySet<string> = new Set([
@@ -115,7 +89,8 @@ export class Volumes implements NamingContext {
   }
 
   #volumeOf(event: TraceEvent): Naming {
-    if (event.kind === "clone" || event.kind === "restore") {
+    const { kind } = event;
+    if (kind === "clone" || kind === "restore") {
       const snapshot = this.#snapshotOf(event);
       if (snapshot !== undefined && snapshot.volume.name !== "") return snapshot.volume;
       // The lines of the source need not name it while it is the only volume.
@@ -125,7 +100,7 @@ export class Volumes implements NamingContext {
       if (isUnnamed) this.#byName.set(event.of, unnamed);
       return this.named(event.of);
     }
-    const name = event.kind === "delete-volume" ? event.name : event.kind === "usage" && event.of;
+    const name = kind === "delete-volume" ? event.name : kind === "usage" && event.of;
     return name && this.find(name) || this.named(event.volume ?? "");
   }
 
@@ -143,7 +118,7 @@ export class Volumes implements NamingContext {
     const volume = name === undefined ? this.#volumeOf(event) : this.find(name);
     const { recording } = this;
     if (volume === undefined) return recording.declares("clone") || recording.declares("restore");
-    if (!recording.isComplete("write")) return false;
+    if (!recording.hasWrites) return false;
     if (event.kind === "commit-acked" && !volume.commits.has(event.txn)) return true;
     const hasForkLines = recording.declares("backtrack") || recording.declares("recovery");
     if (event.kind === "write" && hasForkLines && volume.startsBranch(event)) return true;
@@ -159,26 +134,30 @@ export class Volumes implements NamingContext {
    * @throws {Ambiguity} If it does not say which record it means.
    */
   place(event: TraceEvent): Line {
+    const { kind } = event;
     const at = this.clock.now;
-    if (event.kind === "trace" || event.kind === "declares") this.#byName.clear();
+    if (kind === "trace" || kind === "declares") this.#byName.clear();
     const volume = this.#volumeOf(event);
-    if (event.kind === "write") {
+    if (kind === "write") {
       const written = volume.write(event);
       const { record } = written;
       this.hasKnownStart ||= volume.start !== undefined;
       return { event, at, volume, position: record, writer: record.branch, written };
     }
-    if (event.kind === "initial" && event.seg === undefined && event.page === undefined) {
+    if (kind === "initial" && event.seg === undefined && event.page === undefined) {
       volume.startAt(event.lsn);
       this.hasKnownStart = true;
     }
     const position = this.positionOf(event, volume);
-    if (position && !this.recording.isComplete("write")) {
+    if (position && !this.recording.hasWrites) {
       volume.highest = maxLsn(volume.highest, position.lsn);
     }
     const line = { event, at, volume, position, writer: this.#apply(event, volume, position!) };
-    if (event.kind === "snapshot") this.#snapshots.set(event.name, line);
-    if (event.kind !== "clone" && event.kind !== "restore") return line;
+    if (kind !== "clone" && kind !== "restore" && kind !== "snapshot") {
+      return line;
+    }
+    volume.hasHeirs = true;
+    if (kind === "snapshot") return this.#snapshots.set(event.name, line) && line;
     const created = new Naming(event.as, this, volume, position);
     this.#byName.set(event.as, created);
     return { ...line, created };
@@ -186,11 +165,12 @@ export class Volumes implements NamingContext {
 
   /** Applies an event to the tree, and returns the branch of its writer. */
   #apply(event: TraceEvent, volume: Naming, position: Position): Branch {
-    if (event.kind === "recovery") return volume.recover(event, position);
-    if (event.kind === "backtrack") return volume.rewind(position);
-    if (event.kind === "open" && event.role === "writer") return volume.openWriter(event);
-    if (event.kind === "group") volume.groups.add(event.pg);
-    if (event.kind === "delete-volume") this.#byName.delete(event.name);
+    const { kind } = event;
+    if (kind === "recovery") return volume.recover(event, position);
+    if (kind === "backtrack") return volume.rewind(position);
+    if (kind === "open" && event.role === "writer") return volume.openWriter(event);
+    if (kind === "group") volume.groups.add(event.pg);
+    if (kind === "delete-volume") this.#byName.delete(event.name);
     return volume.writerOf(event);
   }
 
@@ -203,7 +183,7 @@ export class Volumes implements NamingContext {
     const field = subjectOf(event);
     if (field === "") return undefined;
     const lsn = lsnIn(event, field);
-    const snapshot = this.#snapshotOf(event);
+    const snapshot = field === "at" ? this.#snapshotOf(event) : undefined;
     if (snapshot && lsnIn(snapshot.event, "at") === lsn) return snapshot.position;
     const commit = field === "scn"
       ? volume.commits.get((event as EventOf<"commit-acked">).txn)

@@ -54,6 +54,6 @@ export class NeighbourFacts extends Part {
 
   /** The state, for a question whose answer depends on every event of these kinds. */
   dependingOn(kinds: readonly EventKind[]): Known<Neighbours> {
-    return this.gap(...kinds) ?? this.recorded;
+    return kinds.map((kind) => this.gap(kind)).find(Boolean) ?? this.recorded;
   }
 }

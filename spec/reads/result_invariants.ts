@@ -221,7 +221,7 @@ function onceSeen(checks: EventChecks): EventChecks {
   return Object.fromEntries(
     Object.entries(checks).map(([kind, check]) => [
       kind,
-      (facts: Facts, event: never) => facts.seen.commit.preceding && check(facts, event),
+      (facts: Facts, event: never) => facts.seen.hasCommit ? check(facts, event) : undefined,
     ]),
   );
 }

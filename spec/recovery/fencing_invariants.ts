@@ -4,6 +4,7 @@
  * @module
  */
 import type { Lsn } from "../../model/basics.ts";
+import type { EventOf } from "../../traces/mod.ts";
 import {
   and,
   type Annulment,
@@ -28,42 +29,38 @@ import {
 } from "../monitor/mod.ts";
 
 /** Does the node of the current line know of a recovery? */
-type Knows = (recovery: Annulment) => Truth;
+type Knows = (facts: Facts, recovery: Annulment) => Truth;
 
-/** Checks that the LSNs in some fields of the current line are not annulled, as far as its node knows. */
-function checkNotAnnulled(facts: Facts, lsns: Partial<Record<string, Lsn>>, knows: Knows): Finding {
+/** Checks that the LSN in a field of the current line is not annulled, as far as its node knows. */
+function checkNotAnnulled(facts: Facts, field: string, lsn: Lsn = 0n, knows: Knows): Finding {
   if (!facts.recoveries.hasAnnulled) return undefined;
-  return each(Object.entries(lsns), ([field, lsn = 0n]) => {
-    const annulling = facts.recoveries.annulling(lsn);
-    return given(annulling, (recovery) =>
-      !recovery || when(knows(recovery), () =>
+  const annulling = facts.recoveries.annulling(lsn);
+  return !annulling ||
+    given(annulling, (recovery) =>
+      !recovery || when(knows(facts, recovery), () =>
         violation(field)`
-          This \`${facts.line.event.kind}\` uses LSN ${lsn}, which the recovery of volume epoch
-            ${recovery.vepoch} annulled
-          given: that recovery annulled the LSNs above ${recovery.from} up to ${recovery.to}
-          so: a record that is no longer part of the volume is treated as one`));
-  });
+        This \`${facts.line.event.kind}\` uses LSN ${lsn}, which the recovery of volume epoch
+          ${recovery.vepoch} annulled
+        given: that recovery annulled the LSNs above ${recovery.from} up to ${recovery.to}
+        so: a record that is no longer part of the volume is treated as one`));
 }
 
 /** A segment that was down during a recovery may still hold annulled records, and receive more. */
-function segmentKnows(facts: Facts, event: { seg: string; vepoch?: number }): Knows {
-  return ({ vepoch }) =>
-    (event.vepoch ?? 0) >= vepoch ||
-    given(facts.epochs(event.seg).current(), (installed) => installed >= vepoch);
-}
+const segmentKnows: Knows = (facts, { vepoch }) => {
+  const { seg, vepoch: stated = 0 } = facts.line.event as EventOf<"store">;
+  return stated >= vepoch || given(facts.epochs(seg).current(), (installed) => installed >= vepoch);
+};
 
 const WHICH_WRITER = new Unknown(
   "a replaced writer may have recorded this line: name the writer with `by=` or `vepoch=`",
 );
 
 /** A replaced writer may still get acknowledgements, and advance its own PGCL and VCL. */
-function writerKnows({ line: { writer } }: Facts, event: { by?: string; vepoch?: number }): Knows {
-  return ({ vepoch, branch }) => {
-    if (event.vepoch !== undefined) return event.vepoch >= vepoch;
-    const isNamed = event.by !== undefined && event.by === writer.writer;
-    return writer.rank >= branch.rank && (isNamed || WHICH_WRITER);
-  };
-}
+const writerKnows: Knows = ({ line: { writer, event } }, { vepoch, branch }) => {
+  const { by, vepoch: stated } = event as EventOf<"ack">;
+  if (stated !== undefined) return stated >= vepoch;
+  return writer.rank >= branch.rank && (by !== undefined && by === writer.writer || WHICH_WRITER);
+};
 
 /** Collecting makes a record permanent, so even a segment that missed the recovery must not do it. */
 export const annulledRecordsAreNotUsed = defineInvariant({
@@ -73,17 +70,27 @@ export const annulledRecordsAreNotUsed = defineInvariant({
     "that volume epoch or a later one, and is never garbage-collected.",
   source: "S17 §4.2.3, §4.3; S18 §2.4 (Figure 4)",
 }, {
-  ...onEach(["store", "gossip", "baseline", "coalesce", "stage", "scl"], (facts, event) => {
-    const lsns = "upto" in event ? { upto: event.upto } : { lsn: event.lsn };
-    return checkNotAnnulled(facts, lsns, segmentKnows(facts, event));
-  }),
-  ...onEach(["ack", "pgcl", "vcl"], (facts, event) => {
-    const lsns = { lsn: event.lsn, scl: event.kind === "ack" ? event.scl : undefined };
-    return checkNotAnnulled(facts, lsns, writerKnows(facts, event));
-  }),
-  collect: (facts, { upto }) => checkNotAnnulled(facts, { upto }, () => true),
-  recovery: (facts, { vdl, vcl, from, vepoch }) =>
-    checkNotAnnulled(facts, { vdl, vcl, from }, (earlier) => earlier.vepoch < vepoch),
+  ...onEach(
+    ["store", "gossip", "coalesce", "scl"],
+    (facts, { lsn }) => checkNotAnnulled(facts, "lsn", lsn, segmentKnows),
+  ),
+  ...onEach(
+    ["baseline", "stage"],
+    (facts, { upto }) => checkNotAnnulled(facts, "upto", upto, segmentKnows),
+  ),
+  ...onEach(["pgcl", "vcl"], (facts, { lsn }) => checkNotAnnulled(facts, "lsn", lsn, writerKnows)),
+  ack: (facts, { lsn, scl }) =>
+    and(
+      checkNotAnnulled(facts, "lsn", lsn, writerKnows),
+      checkNotAnnulled(facts, "scl", scl, writerKnows),
+    ),
+  collect: (facts, { upto }) => checkNotAnnulled(facts, "upto", upto, () => true),
+  recovery: (facts, event) =>
+    each(
+      ["vdl", "vcl", "from"] as const,
+      (field) =>
+        checkNotAnnulled(facts, field, event[field], (_, { vepoch }) => vepoch < event.vepoch),
+    ),
 });
 
 const WHICH_TERM = new Unknown(
@@ -168,11 +175,11 @@ function checkFenced(facts: Facts, group: GroupConfig, vepoch: number): Finding 
   // A store whose segments install no epochs fences its writers in some other way.
   const usesEpochs = facts.log.isAurora ||
     some(group.segments, (segment) => facts.epochs(segment).hasReached(1));
-  const installed = onlySegments(group.segments.filter((one) => hasInstalled(one) === true));
+  const installed = () => onlySegments(group.segments.filter((one) => hasInstalled(one) === true));
   return when(usesEpochs, () =>
     must(isFenced, () =>
       violation("vepoch")`
-        A writer takes over in volume epoch ${vepoch}, but ${installed} of group ${group.pg} installed it
+        A writer takes over in volume epoch ${vepoch}, but ${installed()} of group ${group.pg} installed it
         given: the other members of ${group.pg} accept the requests of an older writer
         so: that writer may have a commit acknowledged that the new one does not know`));
 }

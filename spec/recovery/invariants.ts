@@ -73,10 +73,10 @@ export const annulledRangeCoversOldWriters = defineInvariant({
     const { annulledNow: now, lal } = recoveries;
     if (now === undefined) return undefined;
     return and(
-      checkReaches(now, now.lastWritten, text`LSN ${now.lastWritten} was allocated`),
+      checkReaches(now, now.lastWritten, () => text`LSN ${now.lastWritten} was allocated`),
       lal === undefined || given(recoveries.lastSkippedByWriter(), (skipped) => {
         const base = maxLsn(skipped, now.from);
-        const reason = text`a writer may allocate ${`${lal}`} LSNs above ${base}`;
+        const reason = () => text`a writer may allocate ${`${lal}`} LSNs above ${base}`;
         return checkReaches(now, base + lal, reason);
       }),
     );
@@ -84,14 +84,14 @@ export const annulledRangeCoversOldWriters = defineInvariant({
   write: ({ recoveries, line: { writer, written } }, { lsn }) =>
     given(recoveries.last(), (last) => {
       if (!last || writer.rank >= last.branch.rank || written!.conflict !== undefined) return;
-      return checkReaches(last, lsn, text`a replaced writer allocates LSN ${lsn}`, "lsn");
+      return checkReaches(last, lsn, () => text`a replaced writer allocates LSN ${lsn}`, "lsn");
     }),
 });
 
-function checkReaches({ to }: Annulment, lsn: Lsn, reason: string, field = "to"): Finding {
+function checkReaches({ to }: Annulment, lsn: Lsn, reason: () => string, field = "to"): Finding {
   return lsn <= to || violation(field)`
     The recovery annuls no LSN above ${to}, but an earlier writer can reach ${lsn}
-    given: ${reason}
+    given: ${reason()}
     so: a record above LSN ${to} may arrive after the recovery
     so: no segment can distinguish it from a record of the next writer`;
 }
@@ -162,10 +162,10 @@ function checkRangeIsStored(facts: Facts, recovery: Annulment, instance: string)
   if (!facts.recoveries.areRangesStored || to <= from) return undefined;
   const knows = (segment: string) => facts.epochs(segment).hasStored(recovery);
   return facts.groups.each((group) => {
-    const informed = onlySegments(group.segments.filter((one) => knows(one) === true));
+    const informed = () => onlySegments(group.segments.filter((one) => knows(one) === true));
     return must(group.writeQuorum(knows), () =>
       violation()`
-        ${instance} uses the volume, but ${informed} of group ${group.pg} stored the annulled range
+        ${instance} uses the volume, but ${informed()} of group ${group.pg} stored the annulled range
         given: the recovery of volume epoch ${vepoch} annulled the LSNs above ${from} up to ${to}
         so: the next recovery may hear no segment that knows the range, and keep annulled records`);
   });

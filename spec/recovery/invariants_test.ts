@@ -19,7 +19,7 @@ const CASES: readonly (readonly [string, string, string, string, string])[] = [
   ["R1", "a backtrack has brought the record back", "holds", "write,scl,volume-epoch,recovery,backtrack", `${LOG}; backtrack actual=1; ${INSTALLED}; recovery vepoch=2 from=1 to=11; backtrack actual=2; scl seg=a1 lsn=2`],
   ["R1", "a segment that missed the recovery collects one", "violated", "write,collect,recovery", `${CUT}; collect seg=c1 upto=2`],
   ["R1", "the new writer counts an annulled record", "violated", "write,vcl,recovery", `${CUT}; vcl lsn=2 by=w2`],
-  ["R1", "the old writer counts it", "holds", "write,vcl,recovery", `${CUT}; vcl lsn=2 by=w1`],
+  ["R1", "the old writer counts it", "not-applicable", "write,vcl,recovery", `${CUT}; vcl lsn=2 by=w1`],
   ["R1", "the writer is not named", "unknown", "write,vcl,recovery", `${CUT}; vcl lsn=2`],
   ["R2", "VDL is above VCL", "violated", "write,recovery", `${LOG}; recovery vepoch=2 vcl=1 vdl=2 from=2`],
   ["R2", "a range begins above VDL", "violated", "write,recovery", `${LOG}; recovery vepoch=2 vdl=1 from=2 to=11`],

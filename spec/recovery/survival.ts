@@ -43,8 +43,6 @@ export function staysInTheLog(
       const finding = promised && checkKept(facts, branch, promised);
       return finding === true ? true : finding && when(isInCharge(), () => finding);
     });
-  const isProposal = ({ promises }: Facts, branch: Branch) =>
-    given(promises.leader(), (leader) => branch.rank > leader.rank);
   return {
     recovery(facts) {
       const { promises, line: { writer } } = facts;
@@ -67,13 +65,13 @@ export function staysInTheLog(
     }),
     write(facts) {
       const { writer, written } = facts.line;
-      if (written!.parent.branch === writer || isProposal(facts, writer) !== true) return undefined;
+      if (written!.parent.branch === writer || !facts.promises.isProposal(writer)) return undefined;
       const finding = keepsEarlier(facts, writer);
       return unless(() => not(facts.promises.hasUnrecordedTakeover), finding);
     },
     store(facts) {
       const record = facts.line.position!;
-      if (!isRecord(record) || isProposal(facts, record.branch) !== true) return undefined;
+      if (!isRecord(record) || !facts.promises.isProposal(record.branch)) return undefined;
       const isDurable = () => facts.after(() => facts.durability.isDurable(record));
       return keepsEarlier(facts, record.branch, isDurable);
     },

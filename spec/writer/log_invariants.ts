@@ -176,7 +176,7 @@ const epochName = (kind: string, node = "the metadata service") => `The ${kind} 
 function checkPoint({ points, promises }: Facts, event: EventOf<"pgcl" | "vcl" | "vdl">): Finding {
   const { kind, lsn, term, by } = event;
   const pg = kind === "pgcl" ? event.pg : undefined;
-  const name = pg === undefined ? kind.toUpperCase() : `The PGCL of group ${pg}`;
+  const name = pg === undefined ? kind === "vcl" ? "VCL" : "VDL" : `The PGCL of group ${pg}`;
   const last = derive(points.recorded(kind, pg), (one) => one?.by === by ? one?.lsn : undefined);
   const mayFall = () =>
     or(promises.isRewinding(), term === undefined && promises.hasUnrecordedTakeover);

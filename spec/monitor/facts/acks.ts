@@ -32,11 +32,12 @@ export class Acks extends Part {
   readonly #acked = this.table<Acked | undefined>([], undefined);
   readonly #learned = this.table<Learned>([], { epoch: 0 });
   readonly #pgcl = this.table<Position | undefined>([], undefined);
+  readonly #isUsed = this.context.recording.declares("pgcl");
   #hasEpochs = false;
 
   apply(event: TraceEvent, { position }: Line): void {
     if (event.kind === "pgcl") this.#pgcl.set(event.pg, position);
-    else if (event.kind === "ack" && this.context.recording.declares("pgcl")) this.#count(event);
+    else if (event.kind === "ack" && this.#isUsed) this.#count(event);
     else if (event.kind === "membership-epoch" && event.instance !== undefined) {
       const key = `${event.pg} ${event.instance}`;
       this.#learned.set(key, { epoch: event.mepoch, earlier: this.#learned.latest(key) });

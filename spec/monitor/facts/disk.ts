@@ -35,7 +35,7 @@ export class Disk extends Part {
   ];
 
   static keyOf(event: TraceEvent): string | undefined {
-    return event.kind === "disk-loss" ? event.node : "seg" in event ? event.seg : undefined;
+    return event.kind === "disk-loss" ? event.node : (event as { seg?: string }).seg;
   }
 
   readonly #inherited = this.context.volume.origin &&
@@ -64,7 +64,9 @@ export class Disk extends Part {
       case "scl":
         return this.#hasStores ? undefined : this.#report(position!, at);
       case "ack":
-        return this.#acknowledge(event.lsn, event.scl);
+        return this.#hasStores && at.node === 0
+          ? undefined
+          : this.#acknowledge(event.lsn, event.scl);
       case "truncate": {
         const to = this.context.recording.hasTerms ? NO_LIMIT : event.to;
         return this.#drop(truncated(this.#now.latest, event.from, to));
@@ -96,8 +98,7 @@ export class Disk extends Part {
   }
 
   #acknowledge(lsn: bigint, scl: bigint): void {
-    const { clock, facts: { log } } = this.context;
-    if (this.#hasStores && clock.now.node === 0) return;
+    const { log } = this.context.facts;
     const record = log.position(lsn);
     const add = (set: RecordSet) =>
       withPrefix(record.lsn === lsn ? withRecord(set, record) : set, log.position(scl));

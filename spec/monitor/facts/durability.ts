@@ -105,13 +105,15 @@ export class Durability extends Part {
   /** The last record of its group, up to a position, that a segment does not hold or has never stored. */
   lastLacking(segment: SegmentId, upto: Position, sense: Sense): Known<Position | undefined> {
     const { facts, facts: { groups, log: { startLsn } } } = this.context;
-    const hasAllUpTo = (last: Position) => facts.disk(segment).reach(last, sense)! <= startLsn;
-    if (upto.lsn <= startLsn || hasAllUpTo(upto)) return undefined;
-    const stored = facts.disk(segment).stored(upto);
+    const disk = facts.disk(segment);
+    if (upto.lsn <= startLsn || disk.reach(upto, sense)! <= startLsn) return undefined;
+    const stored = disk.stored(upto);
     const pg = stored instanceof Unknown && stored.isUndeclared ? stored : groups.homeOf(segment);
     if (pg instanceof Unknown) return pg as Unknown<never>;
     const last = facts.log.lastOfGroup(pg, upto);
-    if (last === undefined || !(last instanceof Unknown) && hasAllUpTo(last)) return undefined;
+    if (!last || !(last instanceof Unknown) && disk.reach(last, sense)! <= startLsn) {
+      return undefined;
+    }
     return this.lastMissing([segment], pg, upto, sense);
   }
 

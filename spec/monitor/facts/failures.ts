@@ -22,7 +22,7 @@ export interface Failure {
 export class Failures extends Part {
   static readonly kinds = ["commit-failed", "write"] as const;
   /** For each branch, the failures that were the lowest on it when they came. */
-  readonly #lowest = new WeakMap<Branch, Failure[]>();
+  readonly #lowest = new Map<Branch, Failure[]>();
   #hasFailures = false;
   #hasRecords = false;
 

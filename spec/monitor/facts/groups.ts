@@ -104,6 +104,7 @@ export class Groups extends Part {
     const { clock } = this.context;
     let membership = this.#history.get(pg);
     if (membership === undefined) return this.#inherited?.someSince(pg, since, test) ?? NO_GROUP;
+    if (membership.previous === undefined) return test(membership.config);
     let [result, isLateEnough]: Truth[] = [false, true];
     for (; membership && result !== true && isLateEnough; membership = membership.previous) {
       const hasBegun = membership.previous === undefined || clock.hasHappened(membership.from);

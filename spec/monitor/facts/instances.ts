@@ -63,11 +63,14 @@ export class Instances extends Part {
   #changedBy(event: TraceEvent): string[] {
     if (event.kind === "instance") return [event.name];
     if (event.kind === "instance-status" || event.kind === "open") return [event.instance];
-    return [...this.names()].filter((name) => {
-      if (event.kind === "az-up") return this.#attributes.latest(name).az === event.az;
-      if (event.kind === "heal") return this.context.facts.faults.isPartitioned(name) !== false;
-      return (event.kind === "restart" || event.kind === "thaw") && name === event.node;
-    });
+    if (event.kind === "restart" || event.kind === "thaw") {
+      return this.hasOpened(event.node) ? [event.node] : [];
+    }
+    const isBack = (name: string) =>
+      event.kind === "az-up"
+        ? this.#attributes.latest(name).az === event.az
+        : this.context.facts.faults.isPartitioned(name) !== false;
+    return event.kind === "az-up" || event.kind === "heal" ? [...this.names()].filter(isBack) : [];
   }
 
   #takeOver(instance: string, epoch = this.#epoch): void {

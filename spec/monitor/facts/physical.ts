@@ -19,6 +19,7 @@ import {
   each,
   type Finding,
   given,
+  isFalse,
   type Known,
   not,
   or,
@@ -33,15 +34,14 @@ import type { Family, Volume } from "./catalog.ts";
 interface PhysicalPage {
   readonly name: PhysicalId;
   readonly family: Family;
-  /** For each page in it: the first line of each volume that stored the page here. */
-  readonly users: Map<PageId, Map<Volume, Placement>>;
-  /** For each page in it: what it holds. */
-  readonly contents: Map<PageId, Timeline<Placement | undefined>>;
+  /** For each page in it: what it holds, and the first line of each volume that stored the page here. */
+  readonly slots: Map<PageId, { content: Timeline<Placement | undefined>; firsts: Placement[] }>;
   freed?: Moment;
 }
 
 /** A `page` line: a volume has stored a version of a page in a physical page. */
 export interface Placement {
+  readonly volume: Volume;
   readonly physical: PhysicalPage;
   readonly version: Position;
   readonly at: Moment;
@@ -97,7 +97,7 @@ export class PhysicalPages extends Part {
   }
 
   #allocate(name: PhysicalId, family: Family): PhysicalPage {
-    const physical = { name, family, users: new Map(), contents: new Map() };
+    const physical = { name, family, slots: new Map() };
     const { pages, count } = this.#allocationOf(family);
     count.set(pages.add(physical).size);
     this.#byName.set(name, physical);
@@ -108,15 +108,17 @@ export class PhysicalPages extends Part {
     const volume = this.#catalog.entryOf(line.volume);
     const physical = this.#byName.latest(name) ?? this.#allocate(name, volume.family);
     const version = line.position ?? this.#lastWritten(page, line.writer.end);
-    const placement: Placement = { physical, version, at: line.at };
+    const placement: Placement = { volume, physical, version, at: line.at };
     const unplaced = () => this.timeline<Placement | undefined>(undefined);
-    const content = getOrAdd(physical.contents, page, unplaced);
+    const empty = () => ({ content: unplaced(), firsts: [placement] });
+    const { content, firsts } = getOrAdd(physical.slots, page, empty);
     if (content.latest !== undefined) content.latest.next = placement;
     content.set(placement);
-    getOrAdd(getOrAdd(physical.users, page, () => new Map()), volume, () => placement);
+    if (!firsts.some((first) => first.volume === volume)) firsts.push(placement);
     const table = getOrAdd(this.#tables, volume, () => new Map());
-    const { all, last } = getOrAdd(table, page, () => ({ all: [], last: unplaced() }));
-    all.splice(countWhile(all, (other) => other.version.lsn <= version.lsn), 0, placement);
+    const { all, last } = getOrAdd(table, page, () => ({ all: [placement], last: unplaced() }));
+    const place = countWhile(all, (other) => other.version.lsn <= version.lsn);
+    if (all[0] !== placement) all.splice(place, 0, placement);
     last.set(placement);
   }
 
@@ -171,14 +173,17 @@ export class PhysicalPages extends Part {
 
   /** What a physical page holds of a page; `undefined` if nothing. */
   contentOf(name: PhysicalId, page: PageId): Known<Placement | undefined> {
-    return derive(this.#byName.recorded(name), (physical) => physical?.contents.get(page)?.get());
+    return derive(
+      this.#byName.recorded(name),
+      (physical) => physical?.slots.get(page)?.content.get(),
+    );
   }
 
   /** Checks everybody who points at a physical page, for any page in it or `only` for one. */
   eachNeed(name: PhysicalId, check: (need: Need) => Finding, only?: PageId): Finding {
     return this.#gap ?? given(this.#byName.recorded(name), (physical) => {
       if (physical === undefined) return this.#earlierPages() ?? true;
-      const pages = only === undefined ? physical.users.keys() : [only];
+      const pages = only === undefined ? physical.slots.keys() : [only];
       return each(pages, (page) => this.#eachNeed(physical, page, check)) ?? true;
     });
   }
@@ -190,46 +195,62 @@ export class PhysicalPages extends Part {
   }
 
   #eachNeed(physical: PhysicalPage, page: PageId, check: (need: Need) => Finding): Finding {
-    return each(physical.users.get(page) ?? [], ([user, first]) => {
+    return each(physical.slots.get(page)?.firsts ?? [], (first) => {
+      const { volume: user } = first;
       // Only a clone that was made after a volume stored the page can have inherited it.
       const isOlder = ({ created }: Volume) =>
         created!.reached + this.context.clock.error < first.at.t;
       const volumes = [user, ...user.clones.slice(countWhile(user.clones, isOlder))];
       for (let i = 1; i < volumes.length; i++) volumes.push(...volumes[i]!.clones);
-      return each(this.#candidates(volumes, page, first.version), ([need, exists]) => {
-        if (exists === false) return undefined;
-        const placement = need.kind === "volume"
-          ? this.placementOf(need.volume, page)
-          : this.#storedAt(need.volume, page, need.position, this.context.clock.now);
-        const points = given(placement, (one) => one?.physical === physical);
-        return when(and(exists, points), () => check(need));
-      });
+      return each(
+        volumes,
+        (volume) =>
+          this.#eachCandidate(volume, first.version, (kind, name, position, exists) => {
+            if (exists === false) return undefined;
+            const placement = kind === "volume"
+              ? this.placementOf(volume, page)
+              : this.#storedAt(volume, page, position, this.context.clock.now);
+            const points = given(placement, (one) => one?.physical === physical);
+            return when(and(exists, points), () => check({ kind, name, volume, page, position }));
+          }),
+      );
     });
   }
 
-  /** The volumes, and those of their snapshots and windows that may contain a version. */
-  *#candidates(volumes: Volume[], page: PageId, version: Position): Iterable<[Need, Truth]> {
-    for (const volume of volumes) {
-      const { name, naming, snapshots } = volume;
-      const [exists, end] = [this.#catalog.exists(volume), naming.newest.most.end];
-      yield [{ kind: "volume", name, volume, page, position: end }, exists];
-      const first = countWhile(snapshots, ({ position }) => position.lsn < version.lsn);
-      for (let i = first; i < snapshots.length; i++) {
-        const { name, position } = snapshots[i]!;
-        const isKept = this.#catalog.exists(snapshots[i]!);
-        yield [{ kind: "snapshot", name, volume, page, position }, isKept];
-      }
-      const { past } = this.context.factsOf(naming);
-      for (const [kind, state] of past.firstStatesWith(version, end)) {
-        const [position, isInWindow] = state instanceof Unknown ? [version, state] : [state, true];
-        if (position) yield [{ kind, name, volume, page, position }, and(exists, isInWindow)];
-      }
-    }
+  /** Checks a volume, and those of its snapshots and windows that may contain a version. */
+  #eachCandidate(
+    volume: Volume,
+    version: Position,
+    check: (kind: Need["kind"], name: string, position: Position, exists: Truth) => Finding,
+  ): Finding {
+    const { name, naming, snapshots } = volume;
+    const exists = this.#catalog.exists(volume);
+    const own = check("volume", name, naming.newest.most.end, exists);
+    if (isFalse(own)) return own;
+    const later = snapshots.slice(countWhile(snapshots, (one) => one.position.lsn < version.lsn));
+    const kept = each(
+      later,
+      (one) => check("snapshot", one.name, one.position, this.#catalog.exists(one)),
+    );
+    const states = exists
+      ? this.context.factsOf(naming).past.firstStatesWith(version, naming.newest.most.end)
+      : [];
+    return and(
+      own,
+      kept,
+      each(
+        states,
+        ([kind, state]) =>
+          state instanceof Unknown
+            ? check(kind, name, version, and(exists, state))
+            : state && check(kind, name, state, exists),
+      ),
+    );
   }
 
   #isNeeded(physical: PhysicalPage, counts: (need: Need) => boolean): Truth {
     const isUnneeded = (page: PageId) => this.#eachNeed(physical, page, (need) => !counts(need));
-    return not(each(physical.users.keys(), isUnneeded) as Truth | undefined ?? true);
+    return not(each(physical.slots.keys(), isUnneeded) as Truth | undefined ?? true);
   }
 
   /** Do the volumes of a family point at more than so many physical pages? */

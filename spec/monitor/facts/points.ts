@@ -13,25 +13,28 @@ import type { Line } from "../volumes.ts";
 /** A line on which a writer announces a point. */
 export type Announcement = EventOf<"pgcl" | "vcl" | "vdl">;
 
+/** A PGCL is kept under the name of its group, and no group has one of these names. */
+const KEYS = { vcl: "", vdl: "\0" };
+
 /** The points of each writer. Questions are about the writer of the current line. */
 export class Points extends Part {
   static readonly kinds = ["pgcl", "vcl", "vdl", "recovery"] as const;
-  readonly #byWriter = new WeakMap<Branch, Table<Announcement | undefined>>();
-  readonly #annulled = new WeakMap<Branch, Lsn>();
+  readonly #byWriter = new Map<Branch, Table<Announcement | undefined>>();
+  readonly #annulled = new Map<Branch, Lsn>();
 
   apply(event: EventOf<typeof Points.kinds[number]>, { writer }: Line): void {
     if (event.kind === "recovery") {
       if (event.to !== undefined) this.#annulled.set(writer, event.to);
     } else {
       if (!this.#byWriter.has(writer)) this.#byWriter.set(writer, this.table([], undefined));
-      this.#byWriter.get(writer)!.set(event.kind === "pgcl" ? ` ${event.pg}` : event.kind, event);
+      this.#byWriter.get(writer)!.set(event.kind === "pgcl" ? event.pg : KEYS[event.kind], event);
     }
   }
 
   /** The last line on which the writer announced a point, whatever else may have happened. */
   recorded(kind: Announcement["kind"], pg?: PgId): Known<Announcement | undefined> {
     const table = this.#byWriter.get(this.context.facts.line.writer);
-    return table?.recorded(kind === "pgcl" ? ` ${pg}` : kind);
+    return table?.recorded(kind === "pgcl" ? pg! : KEYS[kind]);
   }
 
   /** VCL, VDL or the PGCL of a group; before the first announcement, the LSN that the writer started from. */

@@ -188,8 +188,14 @@ export class Promises extends Part {
    * was made on it. A newer branch than this one is only a proposal.
    */
   leader(): Known<Branch> {
-    const hasForks = !this.gap("write") || !this.gap("recovery");
-    return hasForks ? this.context.facts.after(() => this.#leader.most) : NO_FORKS;
+    const hasForks = this.context.recording.hasWrites || !this.gap("recovery");
+    return hasForks ? this.#leader.mostAfter : NO_FORKS;
+  }
+
+  /** Is a branch certainly newer than the leader? */
+  isProposal({ rank }: Branch): boolean {
+    const leader = this.leader();
+    return !(leader instanceof Unknown) && rank > leader.rank;
   }
 
   /** The newest branch that has certainly taken over. */

@@ -143,7 +143,7 @@ export class Replica extends Part {
 
   /** A page in its cache; `undefined` if it does not have the page. */
   cached(page: PageId): Known<CachedPage | undefined> {
-    return this.gap("apply", "read", "cache") ??
+    return this.gap("apply", "read") ?? this.gap("cache") ??
       derive(
         this.#cache.get(),
         (cache) => derive(cache.recorded(page), (one) => this.#current(one) ?? this.#unknownPast),

@@ -223,6 +223,11 @@ export class Seen extends Part {
     return answer !== undefined && "async" in answer.event && answer.event.async === true;
   }
 
+  /** Has a client read a commit since the last backtrack? */
+  get hasCommit(): boolean {
+    return this.#commit.preceding !== undefined && this.commit.preceding !== undefined;
+  }
+
   /** The highest commit that a client has read since the last backtrack. */
   get commit(): Watermark {
     const unlessAsync = (seen?: Promised) =>

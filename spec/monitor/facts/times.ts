@@ -49,7 +49,7 @@ export class Times extends Part {
     let [low, high] = [0n, end.lsn];
     while (low < high) {
       const middle = (low + high + 1n) / 2n;
-      const latest = this.latestCommit(branch.at(middle));
+      const latest = this.latestCommit({ branch, lsn: middle });
       // Records that are not listed are the oldest ones, so the search goes on above them.
       if (latest instanceof Unknown || !latest || latest.write.time! <= time) low = middle;
       else high = middle - 1n;

@@ -72,9 +72,9 @@ export class Transactions extends Part {
     const { at, writer, position } = line;
     const transaction = this.#transactionOf(event, at);
     if (event.kind === "begin" || event.kind === "commit-requested") {
-      const request = { event, at, writer, follows: this.context.facts.promises.acked.least };
-      if (event.kind === "begin") return void (transaction.begin = request);
-      transaction.lastRequest = { ...request, scn: event.scn };
+      const follows = this.context.facts.promises.acked.least;
+      if (event.kind === "begin") return void (transaction.begin = { event, at, writer, follows });
+      transaction.lastRequest = { event, at, writer, follows, scn: event.scn };
       return void (transaction.request ??= transaction.lastRequest);
     }
     transaction.end ??= at;
