@@ -27,23 +27,9 @@ import * as commits from "./writer/commit_invariants.ts";
 import * as log from "./writer/log_invariants.ts";
 import * as undo from "./writer/undo_invariants.ts";
 
-const ofStorage = [
-  ...[
-    quorum,
-    membership,
-    growth,
-    log,
-    segment,
-    commits,
-    answers,
-    undo,
-    recovery,
-    reads,
-    results,
-  ],
-  ...[replica, cluster, lifecycle, backup, clones, backtrack],
-  ...[blocks, fencing],
-].flatMap((file) => Object.values<Invariant>(file));
+const ofLog = [quorum, membership, growth, log, segment, blocks, recovery, fencing];
+const ofClients = [commits, answers, undo, reads, results, replica];
+const ofVolumes = [cluster, lifecycle, backup, clones, backtrack];
 
 /**
  * The letters of the codes: quorums, log, commits, recovery, pages, replicas, clusters, backups; then
@@ -57,15 +43,14 @@ const sortKey = ({ code }: Invariant) => {
   return AREAS.indexOf(area!) * 1e5 + Number(number) * 1e3 + (part!.codePointAt(0) ?? 0);
 };
 
-const sorted = (some: Iterable<Invariant>) => [...some].sort((a, b) => sortKey(a) - sortKey(b));
+const sorted = (...files: Record<string, Invariant>[]) =>
+  files.flatMap((file) => Object.values(file)).sort((a, b) => sortKey(a) - sortKey(b));
 
 /** The invariants of a store, by area and then by code. */
-export const invariants: readonly Invariant[] = sorted(ofStorage);
+export const invariants: readonly Invariant[] = sorted(...ofLog, ...ofClients, ...ofVolumes);
 
 /** The invariants that only the neighbouring designs have. */
-export const neighbourInvariants: readonly Invariant[] = sorted(
-  [classic, followers, services].flatMap((file) => Object.values<Invariant>(file)),
-);
+export const neighbourInvariants: readonly Invariant[] = sorted(classic, followers, services);
 
 /** The invariants of a store, and those of the neighbouring designs. */
 export const allInvariants: readonly Invariant[] = [...invariants, ...neighbourInvariants];

@@ -42,3 +42,20 @@ describe("fewer kinds of events, a later start or a larger clock error reverse n
     });
   }
 });
+
+describe("no weakening reverses a verdict on a run that once had a reversal", () => {
+  const runs = [
+    ["Aurora", 3170, "low-cut"],
+    ["Aurora", 3533, "low-cut"],
+    ["Kafka", 1221, "unclean-election"],
+    ["Kafka", 1512, "early-ack"],
+    ["PostgreSQL", 1212, "early-ack"],
+  ] as const;
+  for (const [name, seed, fault] of runs) {
+    it(`${name}, ${fault}`, () => {
+      const { trace } = new Trial({ store: STORES[name]!, seed, clock: "order", fault });
+      const full = new FullRecording(trace);
+      full.assertNoReversal(Object.values(full.weakenings).flat(), `seed ${seed}`);
+    });
+  }
+});

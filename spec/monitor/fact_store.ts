@@ -6,10 +6,10 @@
 import type { TraceEvent } from "../../traces/mod.ts";
 import { Facts, type FactSource, PART_NAMES, type PartName, PARTS } from "./facts.ts";
 import type { Naming } from "./naming.ts";
-import type { Part } from "./part.ts";
+import type { Part, PartType } from "./part.ts";
 import type { Line, Volumes } from "./volumes.ts";
 
-const TYPES = Object.values(PARTS);
+const TYPES: readonly PartType[] = Object.values(PARTS);
 
 const typesByKind = Map.groupBy(
   TYPES.flatMap(({ kinds, keyOf, isShared }, number) =>

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { SegmentId } from "../../model/basics.ts";
 import { Blocks } from "./facts/blocks.ts";
 import { Acks } from "./facts/acks.ts";
 import { Disk } from "./facts/disk.ts";
@@ -37,118 +36,89 @@ import { PhysicalPages } from "./facts/physical.ts";
 import { Past } from "./facts/past.ts";
 import { Backtracks } from "./facts/backtracks.ts";
 import type { Naming } from "./naming.ts";
-import type { Part, PartType } from "./part.ts";
+import type { Part } from "./part.ts";
 import type { Line } from "./volumes.ts";
 
+/** The class of parts for each subject. A line is applied to them in this order. */
+export const PARTS = {
+  /** The records of the volume. */
+  log: Log,
+  /** The protection groups, their members and their quorums. */
+  groups: Groups,
+  /** The nodes and AZs that are down or cut off. */
+  faults: Faults,
+  /** The statuses and settings of the cluster and of its instances. */
+  lifecycle: Lifecycle,
+  /** The writer and the replicas. */
+  instances: Instances,
+  /** The records on the disk of a segment. */
+  disk: Disk,
+  /** The incoming queue, the blocks and the GC point of a segment. */
+  blocks: Blocks,
+  /** The volume epoch of a segment; by default, of the metadata service. */
+  epochs: Epochs,
+  /** The recoveries, and the LSNs that they have annulled. */
+  recoveries: Recoveries,
+  /** The records that have reached a write quorum. */
+  durability: Durability,
+  /** What was acknowledged or announced, and must therefore survive. */
+  promises: Promises,
+  /** The membership and geometry epochs, and the size of the volume. */
+  layout: Layout,
+  /** The acknowledgements that the writer may count. */
+  acks: Acks,
+  /** The endpoints of the cluster. */
+  endpoints: Endpoints,
+  /** The state of a neighbouring design, in a trace with `profile=neighbours`. @internal */
+  neighbours: NeighbourFacts,
+  /** The times of the commit records. */
+  times: Times,
+  /** PGCL, VCL and VDL, as the writer of the line has announced them. */
+  points: Points,
+  /** The SCL that a segment has announced. */
+  scl: Scl,
+  /** The lowest read points that instances have announced (PGMRPL). */
+  readPoints: ReadPoints,
+  /** What clients have asked and were told. */
+  transactions: Transactions,
+  /** The versions of pages and their values. */
+  pages: Pages,
+  /** The read views that are open. */
+  views: ReadViews,
+  /** The VDL, the cache and the visible commits of a replica. */
+  replica: Replica,
+  /** Who reads, and which logs it may follow. */
+  readers: Readers,
+  /** What earlier reads have found. */
+  seen: Seen,
+  /** The changes of transactions, and which of them are undone. */
+  changes: Changes,
+  /** The commit records of transactions that were reported as failed. */
+  failures: Failures,
+  /** Whether the writer and its clients can still act. */
+  availability: Availability,
+  /** The volumes and snapshots that exist. */
+  catalog: Catalog,
+  /** The physical pages of all volumes. */
+  physical: PhysicalPages,
+  /** The past states of the volume, and how far back it can be rewound and restored. */
+  past: Past,
+  /** The backtracks of the volume. */
+  backtracks: Backtracks,
+} as const;
+
+/** The name of a class of parts. */
+export type PartName = keyof typeof PARTS;
+
 /**
- * The facts by subject.
+ * The facts by subject. Those about one segment or instance are a function of its name.
  *
  * @ignore The classes of the parts are documented in `facts/`, and are not exported.
  */
-export interface Subjects {
-  /** The records of the volume. */
-  readonly log: Log;
-  /** The protection groups, their members and their quorums. */
-  readonly groups: Groups;
-  /** The membership and geometry epochs, and the size of the volume. */
-  readonly layout: Layout;
-  /** The acknowledgements that the writer may count. */
-  readonly acks: Acks;
-  /** The nodes and AZs that are down or cut off. */
-  readonly faults: Faults;
-  /** The writer and the replicas. */
-  readonly instances: Instances;
-  /** The records on the disk of a segment. */
-  disk(segment: SegmentId): Disk;
-  /** The statuses and settings of the cluster and of its instances. */
-  readonly lifecycle: Lifecycle;
-  /** The endpoints of the cluster. */
-  readonly endpoints: Endpoints;
-  /** The state of a neighbouring design, in a trace with `profile=neighbours`. @internal */
-  readonly neighbours: NeighbourFacts;
-  /** The incoming queue, the blocks and the GC point of a segment. */
-  blocks(segment: SegmentId): Blocks;
-  /** The volume epoch of a segment; by default, of the metadata service. */
-  epochs(segment?: SegmentId): Epochs;
-  /** The recoveries, and the LSNs that they have annulled. */
-  readonly recoveries: Recoveries;
-  /** The records that have reached a write quorum. */
-  readonly durability: Durability;
-  /** What was acknowledged or announced, and must therefore survive. */
-  readonly promises: Promises;
-  /** The times of the commit records. */
-  readonly times: Times;
-  /** PGCL, VCL and VDL, as the writer of the line has announced them. */
-  readonly points: Points;
-  /** The SCL that a segment has announced. */
-  scl(segment: SegmentId): Scl;
-  /** The lowest read points that instances have announced (PGMRPL). */
-  readonly readPoints: ReadPoints;
-  /** What clients have asked and were told. */
-  readonly transactions: Transactions;
-  /** The versions of pages and their values. */
-  readonly pages: Pages;
-  /** The read views that are open. */
-  readonly views: ReadViews;
-  /** The VDL, the cache and the visible commits of a replica. */
-  replica(instance: string): Replica;
-  /** Who reads, and which logs it may follow. */
-  readonly readers: Readers;
-  /** What earlier reads have found. */
-  readonly seen: Seen;
-  /** The changes of transactions, and which of them are undone. */
-  readonly changes: Changes;
-  /** The commit records of transactions that were reported as failed. */
-  readonly failures: Failures;
-  /** Whether the writer and its clients can still act. */
-  readonly availability: Availability;
-  /** The volumes and snapshots that exist. */
-  readonly catalog: Catalog;
-  /** The physical pages of all volumes. */
-  readonly physical: PhysicalPages;
-  /** The past states of the volume, and how far back it can be rewound and restored. */
-  readonly past: Past;
-  /** The backtracks of the volume. */
-  readonly backtracks: Backtracks;
-}
-
-/** The name of a class of parts. */
-export type PartName = keyof Subjects;
-
-/** Every class of parts. A line is applied to them in this order. */
-export const PARTS: Readonly<Record<PartName, PartType>> = {
-  log: Log,
-  groups: Groups,
-  faults: Faults,
-  lifecycle: Lifecycle,
-  instances: Instances,
-  disk: Disk,
-  blocks: Blocks,
-  epochs: Epochs,
-  recoveries: Recoveries,
-  durability: Durability,
-  promises: Promises,
-  layout: Layout,
-  acks: Acks,
-  endpoints: Endpoints,
-  neighbours: NeighbourFacts,
-  times: Times,
-  points: Points,
-  scl: Scl,
-  readPoints: ReadPoints,
-  transactions: Transactions,
-  pages: Pages,
-  views: ReadViews,
-  replica: Replica,
-  readers: Readers,
-  seen: Seen,
-  changes: Changes,
-  failures: Failures,
-  availability: Availability,
-  catalog: Catalog,
-  physical: PhysicalPages,
-  past: Past,
-  backtracks: Backtracks,
+export type Subjects = {
+  readonly [N in keyof typeof PARTS]: typeof PARTS[N] extends { keyOf: unknown }
+    ? (name?: string) => InstanceType<typeof PARTS[N]>
+    : InstanceType<typeof PARTS[N]>;
 };
 
 /** The classes of parts are numbered, because an array is searched faster than a map. */
@@ -191,7 +161,7 @@ export class Facts {
       const value = function (this: Facts, key = ""): Part {
         return this.#parts[number]?.get(key) ?? this.#create(number, key);
       };
-      Object.defineProperty(this.prototype, name, PARTS[name].keyOf ? { value } : { get });
+      Object.defineProperty(this.prototype, name, "keyOf" in PARTS[name] ? { value } : { get });
     }
   }
 

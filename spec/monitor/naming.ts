@@ -7,7 +7,7 @@
 import { type Lsn, maxLsn } from "../../model/basics.ts";
 import type { Epochs, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { Recording } from "./recording.ts";
-import { countWhile } from "./sorted.ts";
+import { countWhile } from "./collections.ts";
 import { type Clock, type Moment, Timeline } from "./time.ts";
 import {
   Branch,
@@ -396,11 +396,8 @@ export class Naming {
       throw new Ambiguity("lsn", "`write` in `declares kinds=`", "the log needs all its records");
     }
     if (recording.hasTerms && term === undefined) {
-      throw new Ambiguity(
-        "lsn",
-        "`term=` on this line",
-        "with `terms`, a record is a term and an LSN; drop `terms` if no LSN is ever reused",
-      );
+      const hint = "with `terms`, a record is a term and an LSN; drop `terms` if no LSN is reused";
+      throw new Ambiguity("lsn", "`term=` on this line", hint);
     }
     if (recording.hasTerms && this.#inherited(event.lsn, term!)) {
       const hint = "the volume has inherited a record with this term and LSN";

@@ -71,6 +71,11 @@ export abstract class Part {
   }
 }
 
+/** The segment that an event is about; a fault names it as a node. */
+export function segmentOf(event: TraceEvent): string | undefined {
+  return (event as { seg?: string }).seg ?? (event as { node?: string }).node;
+}
+
 function unknownStartOf({ volume, volumes }: PartContext): Unknown<never> | undefined {
   const hasNoLog = volume.highest === 0n && volume.name === "";
   return volume.start !== undefined || hasNoLog && volumes.hasKnownStart
@@ -82,40 +87,37 @@ const UNSET: unique symbol = Symbol("unset");
 
 /** Values by name, each with its history. */
 export class Table<T> {
-  readonly #context: PartContext;
-  readonly #kinds: readonly EventKind[];
-  readonly #empty: T;
   /** Made on first use: most tables of most volumes stay empty. */
   #timelines: Map<string, Timeline<T | typeof UNSET>> | undefined;
 
-  constructor(context: PartContext, kinds: readonly EventKind[], empty: T) {
-    this.#context = context;
-    this.#kinds = kinds;
-    this.#empty = empty;
-  }
+  constructor(
+    private readonly context: PartContext,
+    private readonly kinds: readonly EventKind[],
+    private readonly empty: T,
+  ) {}
 
   /** Changes a value, as of the current line. */
   set(key: string, value: T): void {
     const timelines = this.#timelines ??= new Map();
     let timeline = timelines.get(key);
-    if (!timeline) timelines.set(key, timeline = new Timeline(this.#context.clock, UNSET));
+    if (!timeline) timelines.set(key, timeline = new Timeline(this.context.clock, UNSET));
     timeline.set(value);
   }
 
   /** The value. Unknown if a change may have no line, or may precede the trace. */
   get(key: string): Known<T> {
-    const { recording } = this.#context;
-    for (const kind of this.#kinds) if (!recording.isComplete(kind)) return recording.gap(kind)!;
+    const { recording } = this.context;
+    for (const kind of this.kinds) if (!recording.isComplete(kind)) return recording.gap(kind)!;
     const orStart = (value: T | typeof UNSET) =>
-      value === UNSET ? unknownStartOf(this.#context) ?? this.#empty : value;
+      value === UNSET ? unknownStartOf(this.context) ?? this.empty : value;
     return derive(this.#raw(key), orStart);
   }
 
   /** The value that the last line gave it, or `empty`, whatever else may have happened. */
   recorded(key: string): Known<T> {
     const raw = this.#raw(key);
-    if (!(raw instanceof Unknown)) return raw === UNSET ? this.#empty : raw;
-    return derive(raw, (value) => value === UNSET ? this.#empty : value);
+    if (!(raw instanceof Unknown)) return raw === UNSET ? this.empty : raw;
+    return derive(raw, (value) => value === UNSET ? this.empty : value);
   }
 
   #raw(key: string): Known<T | typeof UNSET> {
@@ -127,7 +129,7 @@ export class Table<T> {
   latest(key: string): T {
     const timeline = this.#timelines?.get(key);
     const value = timeline === undefined ? UNSET : timeline.latest;
-    return value === UNSET ? this.#empty : value;
+    return value === UNSET ? this.empty : value;
   }
 
   /** Has any processed line set this name? */
@@ -140,8 +142,8 @@ export class Table<T> {
     return this.#timelines?.keys() ?? [];
   }
 
-  /** Forgets a name and its history. */
-  delete(key: string): void {
-    this.#timelines?.delete(key);
+  /** Forgets the names whose latest value passes a test, with their history. */
+  deleteWhere(isOld: (latest: T, key: string) => boolean): void {
+    for (const key of this.keys()) if (isOld(this.latest(key), key)) this.#timelines!.delete(key);
   }
 }

@@ -4,73 +4,56 @@
  * @module
  */
 import type { Lsn, PgId } from "../../model/basics.ts";
+import { getOrAdd } from "./collections.ts";
 import type { PartContext } from "./part.ts";
 import { Timeline } from "./time.ts";
 import type { Branch, LogRecord, Position } from "./tree.ts";
 import type { Known, Truth, Unknown } from "./truth.ts";
 
 /** For each branch: the LSN up to which its log has passed a test. */
-class Cursor {
-  readonly #context: PartContext;
-  readonly #byBranch = new Map<Branch, Timeline<Lsn>>();
+type Cursor = Map<Branch, Timeline<Lsn>>;
 
-  constructor(context: PartContext) {
-    this.#context = context;
+/** The LSN up to which the ancestors of a position had certainly passed before the current line. */
+function passedBelow(cursor: Cursor, position: Position, floor: Lsn): Lsn {
+  for (let at: Position | undefined = position; at && at.lsn > floor; at = at.branch.fork) {
+    const passed = cursor.get(at.branch)?.least ?? 0n;
+    if (passed > floor) return passed < at.lsn ? passed : at.lsn;
   }
-
-  /** The LSN up to which the ancestors of a position had certainly passed before the current line. */
-  below(position: Position, floor: Lsn): Lsn {
-    for (let at: Position | undefined = position; at && at.lsn > floor; at = at.branch.fork) {
-      const passed = this.#byBranch.get(at.branch)?.least ?? 0n;
-      if (passed > floor) return passed < at.lsn ? passed : at.lsn;
-    }
-    return floor;
-  }
-
-  advance(branch: Branch, lsn: Lsn): void {
-    let timeline = this.#byBranch.get(branch);
-    if (!timeline) this.#byBranch.set(branch, timeline = new Timeline(this.#context.clock, 0n));
-    if (lsn > timeline.latest) timeline.set(lsn);
-  }
+  return floor;
 }
+
+const newCursors = () => ({ certain: new Map() as Cursor, possible: new Map() as Cursor });
 
 /**
  * A test of records whose answer can only change from false to unknown to true as time passes.
  * The records that the volume started with count as passed.
  */
 export class Prefix {
-  readonly #context: PartContext;
-  readonly #test: (record: LogRecord) => Truth;
-  readonly #cursors = new Map<PgId | undefined, { certain: Cursor; possible: Cursor }>();
+  readonly #cursors = new Map<PgId | undefined, ReturnType<typeof newCursors>>();
 
-  constructor(context: PartContext, test: (record: LogRecord) => Truth) {
-    this.#context = context;
-    this.#test = test;
-  }
+  constructor(readonly context: PartContext, readonly test: (record: LogRecord) => Truth) {}
 
   /** The first record up to a position, of one group or of all, that fails the test. */
   firstFailing(upto: Position, pg?: PgId): Known<LogRecord | undefined> {
-    const context = this.#context;
-    let cursors = this.#cursors.get(pg);
-    if (cursors === undefined) {
-      this.#cursors.set(
-        pg,
-        cursors = { certain: new Cursor(context), possible: new Cursor(context) },
-      );
-    }
+    const { certain, possible } = getOrAdd(this.#cursors, pg, newCursors);
     const { branch, lsn } = upto;
-    let after = cursors.certain.below(upto, context.volume.start?.lsn ?? 0n);
+    let after = passedBelow(certain, upto, this.context.volume.start?.lsn ?? 0n);
     if (after >= lsn) return undefined;
     let truth: Truth = branch.gap(after, lsn) ?? true;
     if (truth === true) {
-      const open = branch.find(after, lsn, (record) => (truth = this.#test(record)) !== true, pg);
-      cursors.certain.advance(branch, after = open === undefined ? lsn : open.lsn - 1n);
+      const open = branch.find(after, lsn, (record) => (truth = this.test(record)) !== true, pg);
+      this.#advance(certain, branch, after = open === undefined ? lsn : open.lsn - 1n);
       if (open === undefined || !truth) return open;
     }
     // The answer is unknown at best, but a later record may still fail.
-    after = cursors.possible.below(upto, after);
-    const failing = branch.find(after, lsn, (record) => this.#test(record) === false, pg);
-    cursors.possible.advance(branch, failing === undefined ? lsn : failing.lsn - 1n);
+    after = passedBelow(possible, upto, after);
+    const failing = branch.find(after, lsn, (record) => this.test(record) === false, pg);
+    this.#advance(possible, branch, failing === undefined ? lsn : failing.lsn - 1n);
     return failing ?? truth as Unknown<never>;
+  }
+
+  #advance(cursor: Cursor, branch: Branch, lsn: Lsn): void {
+    const timeline = getOrAdd(cursor, branch, () => new Timeline(this.context.clock, 0n));
+    if (lsn > timeline.latest) timeline.set(lsn);
   }
 }

@@ -37,9 +37,6 @@ interface Unchecked<T> {
 
 /** The lines of a trace with wall clocks, between the file and their checks. */
 export class Schedule<T> {
-  readonly #file: string;
-  readonly #clock: Clock;
-  readonly #stages: Stages<T>;
   /** The lines that an earlier one may still arrive after, by time. */
   readonly #buffered: Timed[] = [];
   /** For some nodes: a line that waits for its cause, and the later lines of that node. */
@@ -55,11 +52,11 @@ export class Schedule<T> {
   #index = 0;
   #nodes = 0;
 
-  constructor(file: string, clock: Clock, stages: Stages<T>) {
-    this.#file = file;
-    this.#clock = clock;
-    this.#stages = stages;
-  }
+  constructor(
+    private readonly file: string,
+    private readonly clock: Clock,
+    private readonly stages: Stages<T>,
+  ) {}
 
   /**
    * Takes the next line of the file.
@@ -76,7 +73,7 @@ export class Schedule<T> {
     if (t < this.#released) {
       const hint =
         `this line is more than ${SORTED_WITHIN} lines out of order: sort the file by \`t\``;
-      throw errorAt({ ...located, file: this.#file }, "t", "a later time", hint);
+      throw errorAt({ ...located, file: this.file }, "t", "a later time", hint);
     }
     const lines = this.#buffered;
     let i = lines.length;
@@ -98,20 +95,20 @@ export class Schedule<T> {
     for (const line of this.#buffered.splice(0, this.#buffered.length - kept)) {
       this.#advanceTo(this.#released = line.t);
       if (this.#waiting.find((lines) => lines[0]!.node === line.node)?.push(line)) continue;
-      if (Number.isFinite(line.t) && this.#stages.lacksCause(line.located)) {
+      if (Number.isFinite(line.t) && this.stages.lacksCause(line.located)) {
         this.#waiting.push([line]);
       } else {
         this.#process(line);
         if (TREE_KINDS.has(line.located.event.kind)) this.#resume();
       }
     }
-    const oldest = this.#released - this.#clock.error;
+    const oldest = this.#released - this.clock.error;
     for (const [node, { t }] of this.#lastOf) if (t < oldest) this.#lastOf.delete(node);
   }
 
   /** Processes the lines whose cause cannot come at time `t` or later, and runs the checks that are due. */
   #advanceTo(t: number): void {
-    const { error } = this.#clock;
+    const { error } = this.clock;
     let unprocessed = t;
     while (this.#waiting.length > 0) {
       const first = this.#waiting.reduce((a, b) => b[0]!.t < a[0]!.t ? b : a);
@@ -131,7 +128,7 @@ export class Schedule<T> {
 
   /** Processes the waiting lines whose causes have come. */
   #resume(): void {
-    const isReady = (lines: Timed[]) => !this.#stages.lacksCause(lines[0]!.located);
+    const isReady = (lines: Timed[]) => !this.stages.lacksCause(lines[0]!.located);
     for (let ready; (ready = this.#waiting.find(isReady));) this.#processNextOf(ready);
   }
 
@@ -143,7 +140,7 @@ export class Schedule<T> {
   #process({ located, node, t }: Timed): void {
     this.#reached = Math.max(this.#reached, t);
     const at = new Moment(located.line, node, t, ++this.#index, this.#reached);
-    this.#unchecked.push({ located, at, processed: this.#stages.process(located, at) });
+    this.#unchecked.push({ located, at, processed: this.stages.process(located, at) });
   }
 
   #checkNext(): void {
@@ -153,7 +150,7 @@ export class Schedule<T> {
       this.#checked = 0;
     }
     // A line that waited for its cause is at most one clock error behind `reached`.
-    this.#clock.horizon = at.reached - 2 * this.#clock.error;
-    this.#stages.check(located, processed);
+    this.clock.horizon = at.reached - 2 * this.clock.error;
+    this.stages.check(located, processed);
   }
 }

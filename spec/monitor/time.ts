@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { countWhile } from "./sorted.ts";
+import { countWhile } from "./collections.ts";
 import { type Known, type Truth, Unknown } from "./truth.ts";
 
 /**

@@ -7,7 +7,7 @@
  */
 import type { Lsn } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import { countWhile } from "./sorted.ts";
+import { countWhile } from "./collections.ts";
 import type { Moment } from "./time.ts";
 import { type Known, type Truth, Unknown } from "./truth.ts";
 

@@ -88,11 +88,7 @@ const MAX_LISTED = 16;
 export function listNames(names: readonly string[]): string {
   const last = names.length > MAX_LISTED ? `${names.length - MAX_LISTED + 1} more` : names.at(-1);
   const others = names.slice(0, Math.min(names.length, MAX_LISTED) - 1);
-  return last === undefined
-    ? "none"
-    : others.length === 0
-    ? last
-    : `${others.join(", ")} and ${last}`;
+  return others.length === 0 ? last ?? "none" : `${others.join(", ")} and ${last}`;
 }
 
 /** `only a1 and b1`, or `no segment`. */

@@ -19,6 +19,7 @@ import {
   must,
   not,
   onEach,
+  or,
   type Promised,
   text,
   type Truth,
@@ -46,9 +47,10 @@ export function staysInTheLog(
   return {
     recovery(facts) {
       const { promises, line: { writer } } = facts;
+      if (promises.certainLeader.rank > writer.rank) return undefined;
       return given(
         promises.leader(),
-        ({ rank }) => rank > writer.rank ? undefined : keepsEarlier(facts, writer),
+        ({ rank }) => keepsEarlier(facts, writer, () => rank <= writer.rank || CONCURRENT_TAKEOVER),
       );
     },
     // The order of two promises does not matter: the later writer must have both.
@@ -88,8 +90,9 @@ const WHICH_BRANCH = new Unknown(
 
 /** Besides the leader, the writers that may be in charge must have a new promise, too. */
 function checkOthers(facts: Facts, leader: Branch, promised: Promised): Finding {
-  const { promises, promises: { certainLeader }, instances, log } = facts;
-  if (certainLeader !== leader && isFalse(checkKept(facts, certainLeader, promised))) {
+  const { promises, instances, log } = facts;
+  const lacksIt = (other: Branch) => other !== leader && isFalse(checkKept(facts, other, promised));
+  if (promises.certainLeader !== leader && promises.possibleLeaders.some(lacksIt)) {
     return CONCURRENT_TAKEOVER;
   }
   const { position } = promised;
@@ -121,5 +124,5 @@ export function checkKept({ promises }: Facts, leader: Branch, promised: Promise
       given: ${fork && text`${writer} continues the log from ${fork}`}
       so: ${position} is not an ancestor of what that writer reads and writes
       so: the record is lost, although others rely on it`);
-  return unless(() => promises.isTakenBack(position), finding);
+  return unless(() => or(promises.isTakenBack(position), promises.mayBeCandidate(leader)), finding);
 }

@@ -7,9 +7,9 @@
 import type { PageId } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import type { Naming } from "../naming.ts";
-import { Part } from "../part.ts";
+import { Part, segmentOf } from "../part.ts";
 import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "../record_set.ts";
-import { countWhile } from "../sorted.ts";
+import { countWhile } from "../collections.ts";
 import type { Moment, Timeline } from "../time.ts";
 import { type Branch, contains, isRecord, type Position, UNKNOWN_START } from "../tree.ts";
 import { given, type Known, or, type Truth, Unknown } from "../truth.ts";
@@ -28,10 +28,7 @@ export class Blocks extends Part {
     ...["receive", "coalesce", "stage", "collect", "baseline", "truncate"] as const,
     ...["damage", "scrub", "crash", "disk-loss", "discard"] as const,
   ];
-
-  static keyOf(event: TraceEvent): string | undefined {
-    return "node" in event ? event.node : "seg" in event ? event.seg : undefined;
-  }
+  static readonly keyOf = segmentOf;
 
   readonly #inherited = this.context.volume.origin &&
     withPrefix(undefined, this.context.volume.origin);

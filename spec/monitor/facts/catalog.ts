@@ -6,7 +6,7 @@
 import type { EventOf } from "../../../traces/mod.ts";
 import type { Naming } from "../naming.ts";
 import { Part } from "../part.ts";
-import { countWhile } from "../sorted.ts";
+import { countWhile } from "../collections.ts";
 import type { Moment, Timeline } from "../time.ts";
 import type { Position } from "../tree.ts";
 import { and, derive, type Known, not, some, type Truth, Unknown } from "../truth.ts";

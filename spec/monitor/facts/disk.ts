@@ -7,7 +7,7 @@
  * @module
  */
 import type { TraceEvent } from "../../../traces/mod.ts";
-import { Part } from "../part.ts";
+import { Part, segmentOf } from "../part.ts";
 import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "../record_set.ts";
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
@@ -33,10 +33,7 @@ export class Disk extends Part {
     ...["initial", "store", "gossip", "baseline", "scl", "ack"] as const,
     ...["truncate", "disk-loss", "discard"] as const,
   ];
-
-  static keyOf(event: TraceEvent): string | undefined {
-    return event.kind === "disk-loss" ? event.node : (event as { seg?: string }).seg;
-  }
+  static readonly keyOf = segmentOf;
 
   readonly #inherited = this.context.volume.origin &&
     withPrefix(undefined, this.context.volume.origin);

@@ -149,10 +149,7 @@ export class Durability extends Part {
     const exists = isRecord(missing) || missing === upto && volume.groups.size === 1 ||
       missing.branch.gap(missing.lsn - 1n, missing.lsn)!;
     const isMissing = isThere === false ? exists : given(isThere, () => false);
-    return isMissing instanceof Unknown
-      ? isMissing as Unknown<never>
-      : isMissing
-      ? missing
-      : undefined;
+    if (isMissing instanceof Unknown) return isMissing as Unknown<never>;
+    return isMissing ? missing : undefined;
   }
 }

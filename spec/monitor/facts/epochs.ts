@@ -5,7 +5,7 @@
  * @module
  */
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
-import { Part } from "../part.ts";
+import { Part, segmentOf } from "../part.ts";
 import { given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Annulment } from "./recoveries.ts";
 
@@ -14,10 +14,7 @@ type Truncations = readonly EventOf<"truncate">[];
 /** The volume epoch of a segment; with the empty key, of the metadata service. */
 export class Epochs extends Part {
   static readonly kinds = ["volume-epoch", "truncate", "disk-loss", "discard"] as const;
-
-  static keyOf(event: TraceEvent): string {
-    return "node" in event ? event.node : "seg" in event ? event.seg ?? "" : "";
-  }
+  static readonly keyOf = (event: TraceEvent): string => segmentOf(event) ?? "";
 
   readonly #current = this.timeline(0);
   readonly #highest = this.timeline(0);

@@ -4,6 +4,7 @@
  * @module
  */
 import type { EventOf } from "../../../traces/mod.ts";
+import { getOrAdd } from "../collections.ts";
 import { Part } from "../part.ts";
 import type { Moment } from "../time.ts";
 import { type Branch, NO_LIMIT, type Position } from "../tree.ts";
@@ -24,7 +25,6 @@ export class Failures extends Part {
   /** For each branch, the failures that were the lowest on it when they came. */
   readonly #lowest = new Map<Branch, Failure[]>();
   #hasFailures = false;
-  #hasRecords = false;
 
   apply(event: EventOf<"commit-failed" | "write">, { at, written }: Line): void {
     const { txn } = event;
@@ -33,11 +33,9 @@ export class Failures extends Part {
     if (this.context.facts.transactions.get(txn)?.answer?.event.kind !== "commit-failed") return;
     const position = written?.record ?? this.#positionOf(txn);
     if (position === undefined) return;
-    const failures = this.#lowest.get(position.branch) ?? [];
+    const failures = getOrAdd(this.#lowest, position.branch, () => []);
     const lowest = failures.at(-1)?.position.lsn ?? NO_LIMIT;
     if (position.lsn < lowest) failures.push({ txn, position, at });
-    this.#lowest.set(position.branch, failures);
-    this.#hasRecords = true;
   }
 
   #positionOf(txn: string): Position | undefined {
@@ -55,7 +53,7 @@ export class Failures extends Part {
 
   /** Has any failed transaction a commit record? */
   get exist(): boolean {
-    return this.#hasRecords;
+    return this.#lowest.size > 0;
   }
 
   /**

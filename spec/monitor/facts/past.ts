@@ -29,13 +29,11 @@ export class Past extends Part {
   readonly #rewindable = this.timeline<Window | undefined>(undefined);
   readonly #restorable = this.timeline<Window | undefined>(undefined);
   readonly #everRestorable = this.timeline<Window | undefined>(undefined);
-  #hasWindows = false;
   /** For how many microseconds the volume keeps changes for backtracks, if the trace states it. */
   keeps: bigint | undefined;
 
   apply(event: EventOf<typeof Past.kinds[number]>, { position, writer: { end } }: Line): void {
     if (event.kind === "backtrack-window") return void (this.keeps = event.keeps);
-    this.#hasWindows = true;
     const { earliest, latest } = event;
     const { times } = this.context.facts;
     const from = position || earliest === undefined ? position : times.positionAt(earliest, end);
@@ -70,7 +68,7 @@ export class Past extends Part {
 
   /** For each window: its first state that can contain a version of the log that ends at `end`. */
   firstStatesWith(version: Position, end: Position): [WindowName, Known<Position | undefined>][] {
-    if (!this.#hasWindows) return [];
+    if (!this.#restorable.most && !this.#rewindable.most) return [];
     const restorable = derive(this.restorable(), (window) => {
       if (window?.from === undefined || contains(end, version) === false) return undefined;
       const next = this.context.facts.times.nextCommit(version.lsn - 1n, end);

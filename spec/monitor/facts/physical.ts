@@ -10,7 +10,7 @@ import { minLsn, type PageId, type PhysicalId } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
-import { countWhile } from "../sorted.ts";
+import { countWhile, getOrAdd } from "../collections.ts";
 import type { Moment, Timeline } from "../time.ts";
 import { contains, type Position } from "../tree.ts";
 import {
@@ -285,14 +285,4 @@ export class PhysicalPages extends Part {
         })) ??
       true;
   }
-}
-
-function getOrAdd<K, V>(
-  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
-  key: K,
-  create: () => NoInfer<V>,
-): V {
-  let value = map.get(key);
-  if (value === undefined) map.set(key, value = create());
-  return value;
 }

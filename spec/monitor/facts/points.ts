@@ -5,7 +5,8 @@
  */
 import type { Lsn, PgId } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
-import { Part, type Table } from "../part.ts";
+import { getOrAdd } from "../collections.ts";
+import { Part, segmentOf, type Table } from "../part.ts";
 import { type Branch, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { derive, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
@@ -23,12 +24,10 @@ export class Points extends Part {
   readonly #annulled = new Map<Branch, Lsn>();
 
   apply(event: EventOf<typeof Points.kinds[number]>, { writer }: Line): void {
-    if (event.kind === "recovery") {
-      if (event.to !== undefined) this.#annulled.set(writer, event.to);
-    } else {
-      if (!this.#byWriter.has(writer)) this.#byWriter.set(writer, this.table([], undefined));
-      this.#byWriter.get(writer)!.set(event.kind === "pgcl" ? event.pg : KEYS[event.kind], event);
-    }
+    if (event.kind !== "recovery") {
+      const table = getOrAdd(this.#byWriter, writer, () => this.table([], undefined));
+      table.set(event.kind === "pgcl" ? event.pg : KEYS[event.kind], event);
+    } else if (event.to !== undefined) this.#annulled.set(writer, event.to);
   }
 
   /** The last line on which the writer announced a point, whatever else may have happened. */
@@ -59,10 +58,7 @@ export class Points extends Part {
 /** The SCL that one segment has announced. */
 export class Scl extends Part {
   static readonly kinds = ["scl", "truncate", "crash", "restart", "disk-loss", "discard"] as const;
-
-  static keyOf(event: TraceEvent): string | undefined {
-    return "node" in event ? event.node : "seg" in event ? event.seg : undefined;
-  }
+  static readonly keyOf = segmentOf;
 
   readonly #scl = this.timeline<Position | undefined>(undefined);
 

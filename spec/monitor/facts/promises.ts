@@ -9,7 +9,7 @@ import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
 import type { Timeline } from "../time.ts";
 import { type Branch, contains, isRecord, type Position } from "../tree.ts";
-import { given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
+import { and, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import { text } from "../violation.ts";
 import type { Line } from "../volumes.ts";
 
@@ -203,6 +203,19 @@ export class Promises extends Part {
     return this.#leader.least;
   }
 
+  /** The branches that the clocks allow to be the leader before the current line. */
+  get possibleLeaders(): readonly Branch[] {
+    const leader = this.#leader.get();
+    return leader instanceof Unknown ? leader.candidates! : [leader];
+  }
+
+  /** May the writer that a trace starts with be a candidate that never took over? */
+  mayBeCandidate(leader: Branch): Truth {
+    const isUnconfirmed = !this.#acked.mostAfter && !this.#announced.mostAfter;
+    return leader === this.context.volume.first && leader.hasTerms && isUnconfirmed &&
+      and(this.hasUnrecordedTakeover, this.unknownStart ?? false);
+  }
+
   /** May a branch that is newer than the leader have taken over without a line? */
   get hasUnrecordedTakeover(): Truth {
     return this.gap("recovery") ?? false;
@@ -213,15 +226,17 @@ export class Promises extends Part {
     const isUndone = (backtrack: Branch | undefined) =>
       backtrack !== undefined && backtrack.rank > position.branch.rank &&
       not(contains(backtrack.fork!, position));
-    return or(given(this.#isRewinding.get(), Boolean), given(this.#lastBacktrack.get(), isUndone));
+    return or(this.hasStartedRewinding, given(this.#lastBacktrack.get(), isUndone));
+  }
+
+  /** Has a `start` line begun a backtrack that has not ended? */
+  get hasStartedRewinding(): Truth {
+    return given(this.#isRewinding.get(), Boolean);
   }
 
   /** Is a backtrack under way? Segments and instances may already have gone back. */
   isRewinding(): Truth {
     const mayBeUnrecorded = this.context.recording.declares("backtrack") && this.gap("start");
-    return given(
-      this.#isRewinding.get(),
-      (isRewinding) => isRewinding || (mayBeUnrecorded ?? false),
-    );
+    return or(this.hasStartedRewinding, mayBeUnrecorded ?? false);
   }
 }

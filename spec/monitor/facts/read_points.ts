@@ -44,6 +44,8 @@ export class ReadPoints extends Part {
   }
 
   #open(instance: string, isReplica: boolean): void {
+    // A replica that opens the volume again has restarted, with or without a `crash` line.
+    if (isReplica) this.#reset(instance);
     for (const pg of this.#groups) {
       const points = [...this.#instances].flatMap((one) =>
         this.#announced.latest(`${pg} ${one}`) ?? this.#atOpen.latest(`${pg} ${one}`) ?? []
@@ -82,7 +84,8 @@ export class ReadPoints extends Part {
     const own = this.#announced.recorded(`${pg} ${instance}`);
     const stated = derive(own, (lsn) => lsn ?? this.recorded(pg));
     const lowest = derive(stated, (lsn) => lsn ?? this.recorded(pg, instance));
-    return this.gap("pgmrpl") ?? derive(lowest, (lsn) => lsn ?? this.unknownStart ?? 0n);
+    const unrecorded = this.unknownStart ?? (this.#groups.has(pg) ? this.gap("open") : undefined);
+    return this.gap("pgmrpl") ?? derive(lowest, (lsn) => lsn ?? unrecorded ?? 0n);
   }
 
   /**

@@ -6,7 +6,7 @@
 import type { Lsn } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
-import { countWhile } from "../sorted.ts";
+import { countWhile } from "../collections.ts";
 import type { Moment } from "../time.ts";
 import type { Branch, Position } from "../tree.ts";
 import { each, type Finding, given, type Known, unless, when } from "../truth.ts";
@@ -42,9 +42,7 @@ export class ReadViews extends Part {
     const views = this.context.clock.error > 0
       ? this.#sorted.get(instance) ?? []
       : this.#withoutClosed(instance, Infinity);
-    for (const { name } of views) {
-      this.#byName.set(keyOf(instance, name), undefined);
-    }
+    for (const { name } of views) this.#byName.set(keyOf(instance, name), undefined);
   }
 
   #take({ instance, view: name, at: lsn, closed }: EventOf<"read-view">, line: Line): void {
@@ -91,9 +89,6 @@ export class ReadViews extends Part {
   }
 
   override prune(): void {
-    for (const key of this.#byName.keys()) {
-      const isClosed = !this.#byName.recorded(key) && !this.#byName.latest(key);
-      if (isClosed) this.#byName.delete(key);
-    }
+    this.#byName.deleteWhere((view, key) => !view && !this.#byName.recorded(key));
   }
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { TraceEvent } from "../../../traces/mod.ts";
+import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import type { Moment } from "../time.ts";
 import type { Branch, Position } from "../tree.ts";
@@ -25,18 +25,14 @@ const NO_BEGIN = new Unknown<never>("record the `begin` of each transaction that
 
 /** The readers of a volume. Its methods are about the `read` on the current line. */
 export class Readers extends Part {
-  static readonly kinds = ["begin", "start", "backtrack"] as const;
+  static readonly kinds = ["begin"] as const;
   readonly #beginnings = this.table<Beginning | undefined>([], undefined);
-  readonly #isRewinding = this.timeline(false);
 
-  apply(event: TraceEvent, { at }: Line): void {
+  apply({ txn }: EventOf<"begin">, { at }: Line): void {
     const { recording, facts } = this.context;
     if (!recording.declares("read") && !recording.declares("backtrack")) return;
-    if (event.kind === "begin") {
-      const { acked, certainLeader: leader } = facts.promises;
-      this.#beginnings.set(event.txn, { at, acked: acked.get(), leader });
-    } else if (event.kind === "backtrack") this.#isRewinding.set(false);
-    else if (event.kind === "start" && event.op === "backtrack") this.#isRewinding.set(true);
+    const { acked, certainLeader: leader } = facts.promises;
+    this.#beginnings.set(txn, { at, acked: acked.get(), leader });
   }
 
   /** The instance that reads, if the line names one: `by` may also name a segment or a client. */
@@ -124,14 +120,10 @@ export class Readers extends Part {
     const lags = instance !== undefined &&
       and(isKept, this.#hasRole(instance, "replica"), facts.replica(instance).mayFollow(rank));
     const isInView = given(this.viewOf(read), (view) => !!view && rank >= view.leader.rank);
-    return or(given(this.#isRewinding.get(), Boolean), wasCurrent, lags, isInView);
+    return or(facts.promises.hasStartedRewinding, wasCurrent, lags, isInView);
   }
 
   override prune(index: number): void {
-    for (const txn of this.#beginnings.keys()) {
-      if ((this.#beginnings.latest(txn)?.at.index ?? Infinity) <= index) {
-        this.#beginnings.delete(txn);
-      }
-    }
+    this.#beginnings.deleteWhere((last) => last !== undefined && last.at.index <= index);
   }
 }

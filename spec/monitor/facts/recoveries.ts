@@ -7,7 +7,7 @@
 import { type Lsn, maxLsn } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
-import { countWhile } from "../sorted.ts";
+import { countWhile } from "../collections.ts";
 import type { Moment } from "../time.ts";
 import { type Branch, contains, isRecord } from "../tree.ts";
 import { derive, type Known, type Unknown } from "../truth.ts";

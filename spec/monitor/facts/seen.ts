@@ -238,8 +238,6 @@ export class Seen extends Part {
   }
 
   override prune(index: number): void {
-    for (const key of this.#sessions.keys()) {
-      if ((this.#sessions.latest(key)?.at.index ?? Infinity) <= index) this.#sessions.delete(key);
-    }
+    this.#sessions.deleteWhere((last) => last !== undefined && last.at.index <= index);
   }
 }

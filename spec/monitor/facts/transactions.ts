@@ -128,7 +128,7 @@ export class Transactions extends Part {
   /** Unknown if the clocks allow that a request follows a higher commit of another branch. */
   mayFollowRival({ at }: ClientRequest, commit: Position): Truth {
     const rival = this.context.facts.promises.acked.preceding?.position;
-    if (!rival || rival.lsn < commit.lsn || contains(rival, commit) !== false) return false;
+    if (!rival || rival.lsn < commit.lsn || contains(rival, commit) === true) return false;
     const answer = this.#byScn.get(rival.lsn)?.[0];
     const isEarlier = answer !== undefined && this.context.clock.before(answer.at, at);
     return isEarlier !== true && isEarlier;

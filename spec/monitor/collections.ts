@@ -1,5 +1,5 @@
 /**
- * Binary search.
+ * Helpers for sorted lists and for maps.
  *
  * @module
  */
@@ -16,4 +16,15 @@ export function countWhile<T>(list: readonly T[], passes: (element: T) => boolea
     else high = middle;
   }
   return low;
+}
+
+/** The value of a key, which is created and added if the map has none. */
+export function getOrAdd<K, V>(
+  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
+  key: K,
+  create: () => NoInfer<V>,
+): V {
+  let value = map.get(key);
+  if (value === undefined) map.set(key, value = create());
+  return value;
 }
