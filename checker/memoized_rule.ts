@@ -85,12 +85,19 @@ export class MemoizedRule<T> {
 
   #learn(vector: ReadVariable): T {
     const readings: RecordedRead[] = [];
+    const byVariable: RecordedRead[][] = [];
     const answer = this.#compute((variable, part) => {
-      const value = vector(variable, part);
-      if (!readings.some((one) => covers(one, variable, part))) {
-        readings.push({ variable, part, value });
+      const earlier = byVariable[variable] ??= [];
+      let isCovered = false;
+      for (const one of earlier) {
+        if (one.part === part) return one.value;
+        // A value that was read whole includes its parts.
+        isCovered ||= one.part === undefined;
       }
-      return value;
+      const reading = { variable, part, value: vector(variable, part) };
+      earlier.push(reading);
+      if (!isCovered) readings.push(reading);
+      return reading.value;
     });
     this.#file(readings, { variable: -1, answer });
     return answer;
@@ -119,11 +126,6 @@ export function nextAnswerTree<T>(
   vector: Int32Array,
 ): AnswerTree<T> | undefined {
   return next[part === undefined ? vector[variable]! : part.of(vector[variable]!)];
-}
-
-/** Has a variable, or a part, been read? A value that was read whole includes its parts. */
-function covers(one: RecordedRead, variable: number, part: VariablePart | undefined): boolean {
-  return one.variable === variable && (one.part === undefined || one.part === part);
 }
 
 function branchAt<T>(

@@ -136,10 +136,11 @@ export class PropertyChecker {
   /** Checks made, property by property. */
   checks(): Record<string, number> {
     const sums = this.properties.always.map(() => 0);
-    for (const { met, times } of this.#counted) {
-      if (times === 0) continue;
-      for (let i = 0; i < met.length; i += 2) sums[met[i]!]! += met[i + 1]! * times;
+    const timesOf = new Map<readonly number[], number>();
+    for (const { checks, times } of this.#counted) {
+      timesOf.set(checks, (timesOf.get(checks) ?? 0) + times);
     }
+    for (const [checks, times] of timesOf) checks.forEach((count, i) => sums[i]! += count * times);
     return Object.fromEntries(
       this.properties.always.map((property, index) => [property, sums[index]!]),
     );
@@ -184,9 +185,7 @@ export class PropertyChecker {
       if (isNew) broken.push(property);
       if (isNew && this.all) continue;
       const counted = {
-        met: (outcome?.checks ?? []).flatMap((count, property) =>
-          count > 0 ? [property, count] : []
-        ),
+        checks: outcome?.checks ?? [],
         seen: [...seen],
         broken,
         times: 0,
@@ -216,8 +215,8 @@ export class PropertyChecker {
 
 /** One distinct result of the properties, and how often it occurred. */
 export interface CountedResults {
-  /** Pairs in one list: the index of a property, then its number of checks. */
-  readonly met: readonly number[];
+  /** How often each property was checked. */
+  readonly checks: readonly number[];
   /** Witnesses that were seen. */
   readonly seen: readonly number[];
   /** Properties that are broken. */

@@ -52,7 +52,8 @@ export function modelProperties(
   checked: readonly CheckedInvariant[],
   witnesses: readonly Witness[] = [],
 ): Properties {
-  const questionsAbout = stepChecksFor(system, checked, witnesses);
+  const none = tallyOf(checked.map(() => 0));
+  const questionsAbout = stepChecksFor(system, checked, witnesses, none);
   const questionsOf = memoizeTransitionRule((transition) =>
     questionsAbout(system.eventsOf(transition))
   );
@@ -66,11 +67,11 @@ export function modelProperties(
     const seen = questions.witnesses
       .filter(({ witness, ask }) => isSought(witness) && ask(before))
       .map(({ witness }) => witness);
-    const left = questions.checked.filter(({ invariant }) => isAsked(invariant));
-    const verdict = left.length === questions.checked.length
+    const isLeft = ({ invariant }: InvariantCheck) => isAsked(invariant);
+    const verdict = questions.checked.every(isLeft)
       ? questions.verdict(before)
-      : runInvariantChecks(left, checked.length, before);
-    return { ...verdict, witnessed: [...new Set(seen)] };
+      : runInvariantChecks(questions.checked.filter(isLeft), none, before);
+    return { ...verdict, witnessed: seen.length < 2 ? seen : [...new Set(seen)] };
   };
   return {
     always: checked.map(({ code }) => code),
@@ -81,19 +82,32 @@ export function modelProperties(
   };
 }
 
-/** What invariants say, up to the first that is broken. */
+/** The results of some checks, and those that follow when one more invariant is triggered. */
+interface Tally {
+  readonly results: InvariantResults;
+  readonly next: Map<number, Tally>;
+}
+
+const tallyOf = (checks: readonly number[]): Tally => ({ results: { checks }, next: new Map() });
+
+/** Runs checks up to the first violation. Equal results are one object, because each is memoized. */
 function runInvariantChecks(
   questions: readonly InvariantCheck[],
-  checked: number,
+  none: Tally,
   before: GlobalState,
 ): InvariantResults {
-  const checks = new Array<number>(checked).fill(0);
+  let tally = none;
   for (const { invariant: property, ask } of questions) {
     const finding = ask(before);
-    if (typeof finding === "string") return { checks, violation: { property, why: finding } };
-    if (finding) checks[property]!++;
+    if (finding === false) continue;
+    const { next, results: { checks } } = tally;
+    if (finding !== true) return { checks, violation: { property, why: finding } };
+    if (!next.has(property)) {
+      next.set(property, tallyOf(checks.with(property, checks[property]! + 1)));
+    }
+    tally = next.get(property)!;
   }
-  return { checks };
+  return tally.results;
 }
 
 /**
@@ -104,6 +118,7 @@ function stepChecksFor(
   system: ObservableSystem,
   checked: readonly CheckedInvariant[],
   witnesses: readonly Witness[],
+  none: Tally,
 ): (events: readonly TraceEvent[]) => StepChecks {
   const facts = new StateFacts(headerOf(system));
   const known = new Map<string, StepChecks>();
@@ -125,7 +140,7 @@ function stepChecksFor(
         if (on === event.kind) sought.push({ witness, ask: memoizeRule(isSeen) });
       });
     });
-    const verdict = memoizeRule((before) => runInvariantChecks(asked, checked.length, before));
+    const verdict = memoizeRule((before) => runInvariantChecks(asked, none, before));
     return { checked: asked, witnesses: sought, verdict };
   };
   return (events) => {
