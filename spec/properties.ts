@@ -40,8 +40,6 @@ interface WitnessCheck {
 interface StepChecks {
   readonly checked: readonly InvariantCheck[];
   readonly witnesses: readonly WitnessCheck[];
-  /** The results of all invariants together. */
-  readonly verdict: (before: GlobalState) => InvariantResults;
 }
 
 type InvariantResults = Pick<PropertyResults, "checks" | "violation">;
@@ -53,7 +51,7 @@ export function modelProperties(
   witnesses: readonly Witness[] = [],
 ): Properties {
   const none = tallyOf(checked.map(() => 0));
-  const questionsAbout = stepChecksFor(system, checked, witnesses, none);
+  const questionsAbout = stepChecksFor(system, checked, witnesses);
   const questionsOf = memoizeTransitionRule((transition) =>
     questionsAbout(system.eventsOf(transition))
   );
@@ -67,11 +65,8 @@ export function modelProperties(
     const seen = questions.witnesses
       .filter(({ witness, ask }) => isSought(witness) && ask(before))
       .map(({ witness }) => witness);
-    const isLeft = ({ invariant }: InvariantCheck) => isAsked(invariant);
-    const verdict = questions.checked.every(isLeft)
-      ? questions.verdict(before)
-      : runInvariantChecks(questions.checked.filter(isLeft), none, before);
-    return { ...verdict, witnessed: seen.length < 2 ? seen : [...new Set(seen)] };
+    const verdict = runInvariantChecks(questions.checked, isAsked, none, before);
+    return { ...verdict, witnessed: [...new Set(seen)] };
   };
   return {
     always: checked.map(({ code }) => code),
@@ -93,12 +88,13 @@ const tallyOf = (checks: readonly number[]): Tally => ({ results: { checks }, ne
 /** Runs checks up to the first violation. Equal results are one object, because each is memoized. */
 function runInvariantChecks(
   questions: readonly InvariantCheck[],
+  isAsked: IsPropertyChecked,
   none: Tally,
   before: GlobalState,
 ): InvariantResults {
   let tally = none;
   for (const { invariant: property, ask } of questions) {
-    const finding = ask(before);
+    const finding = isAsked(property) && ask(before);
     if (finding === false) continue;
     const { next, results: { checks } } = tally;
     if (finding !== true) return { checks, violation: { property, why: finding } };
@@ -118,7 +114,6 @@ function stepChecksFor(
   system: ObservableSystem,
   checked: readonly CheckedInvariant[],
   witnesses: readonly Witness[],
-  none: Tally,
 ): (events: readonly TraceEvent[]) => StepChecks {
   const facts = new StateFacts(headerOf(system));
   const known = new Map<string, StepChecks>();
@@ -140,8 +135,7 @@ function stepChecksFor(
         if (on === event.kind) sought.push({ witness, ask: memoizeRule(isSeen) });
       });
     });
-    const verdict = memoizeRule((before) => runInvariantChecks(asked, none, before));
-    return { checked: asked, witnesses: sought, verdict };
+    return { checked: asked, witnesses: sought };
   };
   return (events) => {
     const key = keyOf(events);

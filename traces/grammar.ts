@@ -259,12 +259,19 @@ const VALUES: ohm.ActionDict<Build> = {
   },
 };
 
-let lastToken = "";
-let lastLsn: bigint | undefined;
+const recentLsns = new Array<{ token: string; lsn: bigint | undefined } | undefined>(1024);
 
-/** Most lines repeat the LSN of the line before, and making a bigint is slow. */
+/** Most lines repeat a recent LSN, and making a bigint is slow. */
 function cachedLsnOf(token: string): bigint | undefined {
-  return token === lastToken ? lastLsn : lastLsn = lsnOf(lastToken = token);
+  const slot = hashOf(token) & (recentLsns.length - 1);
+  if (recentLsns[slot]?.token !== token) recentLsns[slot] = { token, lsn: lsnOf(token) };
+  return recentLsns[slot].lsn;
+}
+
+function hashOf(text: string): number {
+  let hash = 0;
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash, 31) + text.charCodeAt(at) | 0;
+  return hash;
 }
 
 function unquoted(token: string): string {
@@ -281,9 +288,7 @@ const recent = new Array<string>(4096).fill("");
  * gets the same copy again, which maps find faster because its hash is already computed.
  */
 function copyString(part: string): string {
-  let hash = 0;
-  for (let at = 0; at < part.length; at++) hash = Math.imul(hash, 31) + part.charCodeAt(at) | 0;
-  const slot = hash & (recent.length - 1);
+  const slot = hashOf(part) & (recent.length - 1);
   if (recent[slot] === part) return recent[slot];
   return recent[slot] = part.length < SHARED_FROM ? part : JSON.parse(JSON.stringify(part));
 }
