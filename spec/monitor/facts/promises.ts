@@ -148,17 +148,16 @@ export class Promises extends Part {
 
   /** Has VDL reached a position, by an announcement or as the result of a recovery? */
   vdlHasReached(position: Position): Truth {
-    return given(
-      this.#vdl.get(),
-      (vdl) =>
-        or(
-          position.lsn === 0n || vdl !== undefined && contains(vdl, position),
-          given(this.#strayVdl.get(), (stray) => stray !== undefined && contains(stray, position)),
-          this.#mayBeRecovered(position),
-          this.gap("vdl") ??
-            (vdl === undefined && !isRecord(position) && this.unknownStart || false),
-        ),
-    );
+    const { volume, facts: { line } } = this.context;
+    const reaches = (vdl?: Position) => vdl !== undefined && contains(vdl, position);
+    const isReached = position.lsn === 0n || given(this.#vdl.get(), reaches);
+    if (isReached === true) return true;
+    // Where a trace starts in the middle, a VDL of another node may be that of a replaced writer.
+    const mayBeStale = !this.#vdl.least || this.#leader.most === volume.first &&
+        this.#announced.most?.event?.by !== line.event.by;
+    const gap = this.gap("vdl") ?? (mayBeStale && !isRecord(position) && this.unknownStart);
+    const isStray = given(this.#strayVdl.get(), reaches);
+    return or(isReached, isStray, this.#mayBeRecovered(position), gap ?? false);
   }
 
   /** May a recovery without a line have raised VDL? Only if some line shows a new writer. */
