@@ -50,7 +50,8 @@ export class ReadPoints extends Part {
       const points = [...this.#instances].flatMap((one) =>
         this.#announced.latest(`${pg} ${one}`) ?? this.#atOpen.latest(`${pg} ${one}`) ?? []
       );
-      this.#atOpen.set(`${pg} ${instance}`, points.length > 0 ? minLsn(...points) : undefined);
+      const isKnown = points.length > 0 && this.unknownStart === undefined;
+      this.#atOpen.set(`${pg} ${instance}`, isKnown ? minLsn(...points) : undefined);
     }
     this.#instances.add(instance);
     this.#isOpen.set(instance, true);
