@@ -33,12 +33,13 @@ export type ActionLabel =
     readonly segment: SegmentId;
   }
   | { readonly action: "collect"; readonly segment: SegmentId; readonly pg: PgId }
-  | { readonly action: "fence" | "truncate"; readonly segment: SegmentId; readonly epoch: Epoch }
+  | { readonly action: "fence" | "truncate"; readonly segment: SegmentId; readonly epoch?: Epoch }
   | {
     readonly action: "recover";
     readonly step: "start" | "answer" | "compute" | "open" | "crash";
   }
   | { readonly action: "loseAz" | "regainAz"; readonly az: AzId }
+  | { readonly action: "destroy"; readonly segments: readonly SegmentId[] }
   | { readonly action: "view" | "announce" }
   | { readonly action: "ask" | "look" | "evict"; readonly page: PageId }
   | { readonly action: "serve"; readonly segment: SegmentId; readonly page: PageId }

@@ -20,6 +20,11 @@ export interface Bounds {
   readonly lal: Lsn;
   /** How much may be down at once. */
   readonly faults: FaultBudget;
+  /**
+   * Segments whose disks are destroyed for good, all at once and at any moment. A repair and a
+   * recovery begin only after that. Absent: no disk is lost.
+   */
+  readonly destroyed?: readonly SegmentId[];
   /** Copies that never respond, and so add no states; absent: there are none. */
   readonly silent?: readonly SegmentId[];
   /**
@@ -67,6 +72,8 @@ export interface ReadBounds {
 export interface MembershipBounds {
   /** The copies that may be suspected of failure, each with its replacement. */
   readonly replacements: readonly Replacement[];
+  /** The repairs that may be tried: each replaces all segments outside of one read quorum. */
+  readonly repairs?: readonly (readonly Replacement[])[];
   /** The AZ that may be given up when it is gone for long. */
   readonly az?: AzId;
   /** How many transitions there may be: each opens a membership epoch. */
@@ -122,10 +129,15 @@ export const ONE_COMMIT: Bounds["workload"] = [[{ pg: "p1", commits: "T1" }]];
 /** A recovery after the writer has died; nothing is written after it. */
 export const ONCE: RecoveryBounds = { attempts: 1, writer: "dead", workload: [] };
 
+/** Every replacement of a segment that the bounds allow, alone or in a repair. */
+export function replacementsIn({ membership }: Bounds): Replacement[] {
+  return [...membership?.replacements ?? [], ...membership?.repairs?.flat() ?? []];
+}
+
 /** The bounds in one line, as every result states them. */
 export function describeBounds(bounds: Bounds): string {
   const { volume, workload, lal, faults, steps, background, recovery, cluster } = bounds;
-  const { replicas, reads, damage, membership, silent } = bounds;
+  const { replicas, reads, damage, membership, silent, destroyed } = bounds;
   const groups = Object.entries(volume.groups).map(([pg, shape]) => `${pg} (${SHAPE_TEXT[shape]})`);
   const records = workload.flat().length;
   return [
@@ -135,6 +147,7 @@ export function describeBounds(bounds: Bounds): string {
     faults.azs + faults.copies === 0
       ? "no faults"
       : `down at once: ${faults.azs} AZ and ${faults.copies} copy besides`,
+    ...destroyed ? [`the disks of ${destroyed.join(", ")} are destroyed`] : [],
     ...silent ? [`nothing is heard of ${silent.join(" and ")}`] : [],
     steps === "merged"
       ? "receive, persist and sort in one step"
@@ -188,10 +201,11 @@ function describeReplicas({ count, pages, views, crash }: ReplicaBounds): string
 }
 
 function describeMembership(
-  { replacements, az, transitions, steps, reversals, discards }: MembershipBounds,
+  { replacements, repairs = [], az, transitions, steps, reversals, discards }: MembershipBounds,
 ): string {
   return [
     ...replacements.map(({ suspect, newcomer }) => `${newcomer} may replace ${suspect}`),
+    ...repairs.map((all) => `a repair may replace ${all.map((one) => one.suspect).join(" and ")}`),
     ...az ? [`AZ ${az} may be given up`] : [],
     `${transitions} transitions, each to ${steps === "merged" ? "all at once" : "one by one"}`,
     ...reversals ? ["each change may be taken back"] : [],

@@ -53,6 +53,7 @@ export {
 export * from "./clones/system.ts";
 export { cluster } from "./cluster/cluster.ts";
 export { clusterIn } from "./cluster/cluster_moves.ts";
+export { hasLostDisks } from "./faults/fault_moves.ts";
 export { faults } from "./faults/faults.ts";
 export { engine, groupName, lastLsnOfPage } from "./growth/engine.ts";
 export { geometry } from "./growth/geometry.ts";
@@ -63,6 +64,7 @@ export { store, type StoreContext } from "./lifecycle/store.ts";
 export * from "./lifecycle/system.ts";
 export { membership } from "./membership/membership.ts";
 export {
+  membershipEpochOf,
   membershipEpochOfNewWriter,
   membershipIn,
   placementOf,

@@ -22,6 +22,16 @@ const recoveryScopes: Scopes<Bounds> = {
       recovery: ONCE,
     },
   },
+  "recovery-apart": {
+    summary: "A record of the old writer waits in an incoming queue while the volume is recovered.",
+    bounds: {
+      ...tiny,
+      workload: ONE_COMMIT,
+      lal: 1n,
+      steps: "apart",
+      recovery: { ...ONCE, writer: "alive" },
+    },
+  },
   "recovery-of-six": {
     summary: "Six copies of an empty volume: four must enter the epoch, three must answer.",
     bounds: {
@@ -281,6 +291,11 @@ const MERGED: MembershipBounds = {
 
 const TWO_SUSPECTS = [{ suspect: "c1", newcomer: "c2" }, { suspect: "b1", newcomer: "b2" }];
 
+const replacedBy = (newcomers: Readonly<Record<string, string>>) =>
+  Object.entries(newcomers).map(([suspect, newcomer]) => ({ suspect, newcomer }));
+const WITHOUT_C = replacedBy({ b2: "b3", c1: "c3", c2: "c4" });
+const WITHOUT_A = replacedBy({ a1: "a3", a2: "a4", b1: "b4" });
+
 const one: Bounds = { ...tiny, workload: ONE_COMMIT };
 const replacing = { ...MERGED, replacements: [{ suspect: "c1", newcomer: "c2" }] };
 const fullTail: Bounds = { ...one, volume: { groups: { p1: "fullAndTail" } } };
@@ -402,6 +417,44 @@ const membershipScopes: Scopes<Bounds> = {
         workload: [[{ pg: "p1", commits: "T2" }]],
         absent: ["b1"],
       },
+    },
+  },
+  "recovery-joint-alive": {
+    summary: "A segment is replaced while the volume is recovered and its old writer lives.",
+    bounds: {
+      ...one,
+      lal: 1n,
+      membership: { ...replacing, reversals: false },
+      recovery: { attempts: 1, writer: "alive", workload: [] },
+    },
+  },
+  "recovery-joint-apart": {
+    summary: "A segment is replaced while a recovery runs, which may never learn of it.",
+    bounds: {
+      ...one,
+      lal: 1n,
+      membership: { ...replacing, steps: "apart", reversals: false },
+      recovery: { attempts: 1, writer: "alive", workload: [] },
+    },
+  },
+  "az-plus-one": {
+    summary:
+      "An AZ and one more disk are destroyed: repair, recovery, a read, and the next commit.",
+    bounds: {
+      ...six,
+      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
+      lal: 1n,
+      destroyed: ["b2", "c1", "c2"],
+      membership: { ...MERGED, repairs: [WITHOUT_C], reversals: false },
+      recovery: { ...ONCE, workload: [[{ pg: "p1", commits: "T2" }]], absent: ["a1", "a2"] },
+      reads: { pages: { x: "p1" } },
+    },
+  },
+  "repair-by-halves": {
+    summary: "A partition leaves two read quorums, and each tries to repair the group.",
+    bounds: {
+      ...six,
+      membership: { ...MERGED, repairs: [WITHOUT_C, WITHOUT_A], reversals: false },
     },
   },
   "az-given-up": {

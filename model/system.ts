@@ -5,10 +5,10 @@
  */
 import { type Machine, ModelError, type Renaming, type System } from "../checker/mod.ts";
 import type { StorageMove } from "./actions.ts";
-import type { Bounds } from "./bounds.ts";
+import { type Bounds, replacementsIn } from "./bounds.ts";
 import { cluster } from "./cluster/cluster.ts";
 import { withCluster } from "./cluster/cluster_moves.ts";
-import { faultMoves } from "./faults/fault_moves.ts";
+import { destroyDisks, faultMoves } from "./faults/fault_moves.ts";
 import { faults } from "./faults/faults.ts";
 import { hydrationMoves } from "./membership/member_messages.ts";
 import { membership, type MembershipConfig } from "./membership/membership.ts";
@@ -71,15 +71,20 @@ export interface StorageSystem extends System {
 export function writerConfig(bounds: Bounds): WriterConfig {
   const { volume, workload, lal } = bounds;
   const groups = mapGroups(volume, (shape, nth) => groupOf(layoutOf(shape, nth)));
-  return { groups, workload, lal, ...bounds.membership && membershipConfig(bounds) };
+  return {
+    groups,
+    workload,
+    lal,
+    ...bounds.membership && { placement: membershipConfig(bounds).placement },
+  };
 }
 
 /** The configuration of the membership, in bounds where members change. */
 export function membershipConfig(bounds: Bounds): MembershipConfig {
   const placement = placementOf(segmentLocations(bounds));
-  const newcomers = bounds.membership?.replacements.map(({ newcomer }) => newcomer);
-  const members = Object.keys(placement).filter((copy) => !newcomers?.includes(copy));
-  return { members, placement };
+  const newcomers = replacementsIn(bounds).map(({ newcomer }) => newcomer);
+  const members = Object.keys(placement).filter((copy) => !newcomers.includes(copy));
+  return { pg: Object.keys(bounds.volume.groups)[0]!, members, placement };
 }
 
 /** The configuration of the writer that comes after a recovery. */
@@ -149,6 +154,7 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...reachable.flatMap((location) => pipelineMoves(location, bounds)),
     ...background ? reachable.flatMap((location) => backgroundMoves(location, bounds)) : [],
     ...bounds.faults.azs + bounds.faults.copies > 0 ? faultMoves(reachable, bounds) : [],
+    ...bounds.destroyed ? [destroyDisks(bounds.destroyed)] : [],
     ...recovery ? recoveryMoves(reachable, bounds, recovery) : [],
     ...recovery ? newWriterMoves(reachable, bounds) : [],
     ...reads ? readMoves(reachable, bounds, reads) : [],

@@ -100,6 +100,7 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     "volume-epoch": recovery,
     "membership-epoch": membership,
     discard: membership,
+    "disk-loss": bounds.destroyed,
     truncate: recovery,
     recovery: true,
     open: recovery ?? replicas,
@@ -150,6 +151,10 @@ function storageEvents(
       return [{ kind: "az-up", az: label.az }];
     case "crash":
       return [...epochsLostInCrash(step), { kind: "crash", node: label.segment }];
+    case "destroy":
+      return label.segments.flatMap((
+        node,
+      ) => [{ kind: "crash", node }, { kind: "disk-loss", node }]);
     case "restart":
       return [{ kind: "restart", node: label.segment }];
     case "propose":

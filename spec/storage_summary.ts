@@ -18,7 +18,13 @@ import {
   type SegmentContext,
   type WriterContext,
 } from "../model/basics.ts";
-import { groupOf, placementOf, type StorageSystem, type VolumeContext } from "../model/mod.ts";
+import {
+  groupOf,
+  hasLostDisks,
+  placementOf,
+  type StorageSystem,
+  type VolumeContext,
+} from "../model/mod.ts";
 import type { EventOf, TraceEvent } from "../traces/mod.ts";
 import {
   clusterInstanceEvents,
@@ -189,6 +195,7 @@ function faultEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
     state.part("writer", isDeposed);
   const nodes = [
     ...Object.keys(copies),
+    ...hasLostDisks(state, bounds) ? bounds.destroyed ?? [] : [],
     ...crashed,
     ...isWriterDead ? ["writer"] : [],
     ...crashedReplicas(system, state),

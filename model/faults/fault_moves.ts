@@ -4,11 +4,12 @@
  *
  * @module
  */
-import type { GlobalState } from "../../checker/mod.ts";
+import type { GlobalState, LocalState } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
 import { fault, move, to } from "../bounded_system.ts";
 import type { Bounds } from "../bounds.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
+import type { SegmentId } from "../terms.ts";
 import type { FaultsContext } from "./faults.ts";
 
 /** What is down in a state of the system. */
@@ -53,4 +54,22 @@ export function faultMoves(
       ];
     }),
   ];
+}
+
+const isDestroyed = (segment: LocalState): boolean => segment.matches("destroyed");
+const isAvailable = (volume: LocalState): boolean => volume.matches("available");
+
+/** Have the disks been destroyed that the bounds name? True if they name none. */
+export function hasLostDisks(state: GlobalState, { destroyed = [] }: Bounds): boolean {
+  return destroyed.every((segment) => state.part(segment, isDestroyed));
+}
+
+/** Some disks are lost for good. */
+export function destroyDisks(segments: readonly SegmentId[]): StorageMove {
+  return fault(
+    "disks.are.destroyed",
+    { action: "destroy", segments },
+    (state) =>
+      state.part("volume", isAvailable) ? segments.map((one) => to(one, "destroy")) : undefined,
+  );
 }

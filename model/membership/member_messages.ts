@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
 import { to } from "../bounded_system.ts";
 import type { Bounds, MembershipBounds } from "../bounds.ts";
@@ -11,6 +12,7 @@ import { ackEvent, deliverAck, deliverGossip, deliverRecord, sentOn } from "../n
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, membershipStamp, type SegmentId } from "../terms.ts";
 import { isMemberAt, membershipEpochOf } from "./membership_moves.ts";
+import { allMembers, type KnownMembers } from "./membership_state.ts";
 
 /** A record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
 export function memberPipeline(
@@ -21,7 +23,7 @@ export function memberPipeline(
   const { segment, peers } = location;
   const epochs = Array.from({ length: transitions }, (_, nth) => FIRST_EPOCH + nth);
   return [
-    onlyToMember(deliverRecord(location, lsn, "store"), segment, "writer"),
+    onlyToKnownMember(deliverRecord(location, lsn, "store"), location, "writer"),
     ...peers.map((peer) => onlyToMember(deliverGossip(location, peer, lsn), segment, peer)),
     deliverAck(location, lsn),
     ...steps === "apart" ? epochs.map((epoch) => ackFromPastEpoch(epoch, location, lsn)) : [],
@@ -32,12 +34,28 @@ export function memberPipeline(
 export function newWriterMemberPipeline(location: SegmentLocation, lsn: Lsn): StorageMove[] {
   const { segment, peers } = location;
   return [
-    onlyToMember(deliverRecord(location, lsn, "store", "newWriter"), segment, "newWriter"),
+    onlyToKnownMember(deliverRecord(location, lsn, "store", "newWriter"), location, "newWriter"),
     ...peers.map((peer) => onlyToMember(deliverGossip(location, peer, lsn), segment, peer)),
   ];
 }
 
-/** A move of the sender `from` that needs the segment to be a member in the sender's epoch. */
+/** A move of a writer or a recovery, which sends only to the members that it has learned. */
+export function onlyToKnownMember(
+  move: StorageMove,
+  { segment, isNewcomer }: SegmentLocation,
+  from: string,
+): StorageMove {
+  const isMember = (state: GlobalState) => state.part(from, knowsAsMember(segment)) ?? !isNewcomer;
+  return { ...move, plan: (state) => isMember(state) ? move.plan(state) : undefined };
+}
+
+/** Is a segment among the members that an instance has learned? Undefined before the first change. */
+const knowsAsMember = memoizeByName((segment) => ({ context }: LocalState): boolean | undefined => {
+  const [known] = Object.values(context.members as KnownMembers);
+  return known && allMembers(known.configuration)[segment] === true;
+});
+
+/** A move of a segment, which sends only to the members of the membership epoch that it has entered. */
 function onlyToMember(move: StorageMove, segment: SegmentId, from: string): StorageMove {
   return {
     ...move,

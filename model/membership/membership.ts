@@ -1,20 +1,20 @@
 /**
  * The membership of a protection group: how one segment takes the place of another, and how a group
- * goes on without an AZ, while it is written to. Source: S18 §4.1, Figure 5; what must be hydrated
- * before is derived.
+ * goes on without an AZ, while it is written to; and how a read quorum rebuilds a write quorum after
+ * AZ+1. Source: S18 §4.1, Figure 5; what must be hydrated before, and all rules of the repair, are
+ * derived.
  *
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
 import { ignoring } from "../bounded_system.ts";
-import { meets } from "../quorum/quorum.ts";
-import { FIRST_EPOCH, NO_LSN, type SegmentId } from "../terms.ts";
+import { FIRST_EPOCH, NO_LSN, type PgId, type SegmentId } from "../terms.ts";
 import {
   areHydrated,
-  currentQuorumConfig,
-  groupFor,
   isFencedAmong,
   isSpreadOver,
+  isWritten,
+  lacksOnlyFence,
   type MembershipContext,
   type MembershipEvent,
   type MembershipStage,
@@ -30,6 +30,7 @@ import {
 
 /** The configuration of the membership of a group. */
 export interface MembershipConfig {
+  readonly pg: PgId;
   /** The members that a new group has. */
   readonly members: readonly SegmentId[];
   /** Where each segment is placed that is a member or may become one. */
@@ -49,9 +50,9 @@ const ENTER = { entered: { guard: "isAwaited", actions: "noteEntered" } } as con
 const ADOPT = ["noteRequiredRecords", "raiseEpoch", "adopt", "writeToEvery"] as const;
 
 /** The membership machine of a group. */
-export const membership = ({ members, placement }: MembershipConfig) => {
+export const membership = ({ pg, members, placement }: MembershipConfig) => {
   const isLeadingTo = ({ proposal }: MembershipContext, shape: MembershipStage) =>
-    proposal !== null && stageOf(proposal.to, members.length) === shape;
+    proposal !== null && stageOf(proposal, members.length) === shape;
   return setup({
     types: {
       context: {} as MembershipContext,
@@ -70,11 +71,9 @@ export const membership = ({ members, placement }: MembershipConfig) => {
         event.type === "complete" && areHydrated(event.to, context),
       isAwaited: ({ context: { proposal, entered }, event }) =>
         event.type === "entered" && event.membership === proposal?.epoch && !entered[event.from],
-      isWritten: ({ context: { configuration, entered, proposal } }) => {
-        const { write, members } = groupFor(configuration, placement);
-        return meets(write, Object.keys(entered), members) &&
-          Object.keys(proposal?.awaited ?? {}).every((segment) => entered[segment]);
-      },
+      isWritten: ({ context }) => isWritten(context, placement),
+      lacksOnlyFence: ({ context, event }) =>
+        event.type === "tellFence" && lacksOnlyFence(event.segment, context),
       isRepaired: ({ context: { configuration: { memberships }, proposal }, event }) =>
         event.type === "discard" && proposal === null &&
         memberships.length === 1 && !memberships[0]![event.segment],
@@ -83,6 +82,7 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       toStable: ({ context }) => isLeadingTo(context, "stable"),
       toJoint: ({ context }) => isLeadingTo(context, "joint"),
       toJointTwice: ({ context }) => isLeadingTo(context, "jointTwice"),
+      toRepairing: ({ context }) => isLeadingTo(context, "repairing"),
       toLeaving: ({ context }) => isLeadingTo(context, "leaving"),
       toDegraded: ({ context }) => isLeadingTo(context, "degraded"),
       toReturning: ({ context }) => isLeadingTo(context, "returning"),
@@ -97,8 +97,12 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       ),
       noteRequiredRecords: assign(({ context }) => withRequiredRecords(context)),
       raiseEpoch: assign(({ context: { proposal } }) => ({ epoch: proposal!.epoch })),
-      adopt: assign(({ context: { configuration, proposal } }) => ({
-        configuration: { ...configuration, memberships: proposal!.to },
+      adopt: assign(({ context: { configuration: { writes }, proposal } }) => ({
+        configuration: {
+          memberships: proposal!.to,
+          writes,
+          ...proposal!.isRepair && { isUnderRepair: true },
+        },
         proposal: null,
         entered: {},
         recordsAtEntry: [],
@@ -107,15 +111,20 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       })),
       sendEpoch: emit(({ event }) => ({ ...event, type: "enter" })),
       requestReport: emit({ type: "describe" }),
-      sendNewcomers: emit(({ context }) => ({
-        type: "compute",
-        newMembers: newMembersOf(context),
+      sendFence: emit(({ context: { lastKnownRecovery: { epoch }, epoch: membership } }) => ({
+        type: "fence",
+        epoch,
+        membership,
       })),
       sendDiscard: emit({ type: "discard" }),
       // To a writer that was refused for its membership epoch, and to a recovery. Source: S18 §4.1.
-      sendMembers: emit(({ context }) =>
-        ({ type: "learn", quorumConfig: currentQuorumConfig(context) }) as const
-      ),
+      sendMembers: emit(({ context }) => ({
+        type: "learn",
+        pg,
+        membership: context.epoch,
+        configuration: context.configuration,
+        newMembers: newMembersOf(context),
+      })),
       writeToEvery: assign(({ context: { configuration } }) => ({
         configuration: { ...configuration, writes: "every" as const },
       })),
@@ -136,13 +145,16 @@ export const membership = ({ members, placement }: MembershipConfig) => {
           "Copies that were away count again once they have caught up (derived from S18 §4.1).",
         isAwaited: "Each copy counts once, for the epoch that is proposed (a choice of the model).",
         isWritten:
-          "A change holds once a write quorum has its epoch, and so stops older writes (S18 §4.1).",
+          "A change holds once its epoch stops older writes: on a write quorum (S18 §4.1), in a repair on a read quorum (derived).",
+        lacksOnlyFence:
+          "A repair passes the volume epoch on to a segment only once that is hydrated (derived from S18 §2.4).",
         isRepaired:
           "No copy is discarded before the change ends: it may still be needed (S18 §4.1).",
         isLatest: "Only the current or the proposed epoch is sent (a choice of the model).",
         toStable: "The proposal leaves one full membership (a choice of the model).",
         toJoint: "The proposal leaves one replacement under way (a choice of the model).",
         toJointTwice: "The proposal leaves two replacements under way (a choice of the model).",
+        toRepairing: "The proposal begins a repair (a choice of the model).",
         toLeaving: "The proposal begins to give up an AZ (a choice of the model).",
         toDegraded: "The proposal leaves the group without an AZ (a choice of the model).",
         toReturning: "The proposal begins to take an AZ back (a choice of the model).",
@@ -164,17 +176,17 @@ export const membership = ({ members, placement }: MembershipConfig) => {
       lastKnownRecovery: NO_RECOVERY,
     },
     on: {
-      ...ignoring("suspect complete reverse giveUp takeBack entered discard"),
+      ...ignoring("suspect complete reverse giveUp takeBack repair entered discard tellFence"),
       tellEpoch: { guard: "isLatest", actions: "sendEpoch" },
       askForReport: { actions: "requestReport" },
-      tellNewcomers: { actions: "sendNewcomers" },
       tellMembers: { actions: "sendMembers" },
       reported: { actions: "noteReport" },
     },
     states: {
       stable: {
-        on: { ...ENTER, ...DISCARD, suspect: PROPOSE, giveUp: PROPOSE },
+        on: { ...ENTER, ...DISCARD, suspect: PROPOSE, giveUp: PROPOSE, repair: PROPOSE },
         always: [
+          { guard: and(["isWritten", "toRepairing"]), target: "repairing", actions: ADOPT },
           { guard: and(["isWritten", "toJoint"]), target: "joint", actions: ADOPT },
           { guard: and(["isWritten", "toLeaving"]), target: "leaving", actions: ADOPT },
         ],
@@ -186,8 +198,10 @@ export const membership = ({ members, placement }: MembershipConfig) => {
           suspect: PROPOSE,
           complete: { ...PROPOSE, guard: and(["isCurrentEpoch", "isHydrated", "isFenced"]) },
           reverse: PROPOSE,
+          repair: PROPOSE,
         },
         always: [
+          { guard: and(["isWritten", "toRepairing"]), target: "repairing", actions: ADOPT },
           { guard: and(["isWritten", "toStable"]), target: "stable", actions: ADOPT },
           {
             guard: and(["isWritten", "toJointTwice"]),
@@ -204,6 +218,15 @@ export const membership = ({ members, placement }: MembershipConfig) => {
           reverse: PROPOSE,
         },
         always: { guard: and(["isWritten", "toJoint"]), target: "joint", actions: ADOPT },
+      },
+      // No write quorum is left. Newcomers take the place of all segments that do not answer.
+      repairing: {
+        on: {
+          ...ENTER,
+          tellFence: { guard: "lacksOnlyFence", actions: "sendFence" },
+          complete: { ...PROPOSE, guard: and(["isCurrentEpoch", "isHydrated", "isFenced"]) },
+        },
+        always: { guard: and(["isWritten", "toStable"]), target: "stable", actions: ADOPT },
       },
       // An AZ is lost for long, and the group is about to go on without it.
       leaving: {

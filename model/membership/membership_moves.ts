@@ -12,8 +12,9 @@ import {
 } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
 import { lossy, move, to } from "../bounded_system.ts";
-import type { Bounds, MembershipBounds } from "../bounds.ts";
-import { meets } from "../quorum/quorum.ts";
+import { type Bounds, type MembershipBounds, replacementsIn } from "../bounds.ts";
+import { hasLostDisks } from "../faults/fault_moves.ts";
+import { meets, type Replacement } from "../quorum/quorum.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import {
   type AzId,
@@ -26,11 +27,13 @@ import {
 import {
   allMembers,
   groupFor,
+  type KnownMembers,
   type MembershipContext,
   type Placement,
   type QuorumConfig,
   segmentSet,
   withoutAz,
+  withRepair,
   withReplacement,
 } from "./membership_state.ts";
 
@@ -78,7 +81,8 @@ export function membershipMoves(
     ...membership.steps === "apart"
       ? own.flatMap(({ segment }) => epochs.map((epoch) => all.entering(segment, epoch + 1)))
       : [],
-    ...membership.steps === "apart" ? [learnAfterRefusal(own)] : [],
+    ...membership.steps === "apart" ? learnersIn(bounds).map(learnMembers) : [],
+    ...membership.repairs && bounds.recovery ? own.map(({ segment }) => passOnFence(segment)) : [],
     ...membership.discards ? [...new Set(named)].map(discardSegment) : [],
   ];
 }
@@ -99,9 +103,10 @@ class TransitionMoves {
 
   /** The requests of monitors that have last seen the configuration of an epoch. */
   askedFor(seenEpoch: Epoch): StorageMove[] {
-    const { replacements, az, reversals } = this.#limits;
+    const { replacements, repairs = [], az, reversals } = this.#limits;
     const requests = [
       ...replacements.flatMap(({ suspect, newcomer }) => replacementRequests(suspect, newcomer)),
+      ...repairs.flatMap(repairRequests),
       ...az === undefined ? [] : azRequests(az, this.#placement),
     ];
     return requests.filter(({ type }) => reversals || type !== "reverse").map((
@@ -131,7 +136,7 @@ class TransitionMoves {
     { type, to }: MonitorRequest,
   ): Delivery[] | undefined {
     const group = membershipIn(state);
-    if (!state.part("volume", isAvailable)) return undefined;
+    if (!state.part("volume", isAvailable) || !hasLostDisks(state, this.#bounds)) return undefined;
     if (group.epoch > this.#limits.transitions || group.proposal !== null) return undefined;
     const seen = seenEpoch > group.epoch ? undefined : quorumConfigAt(group, seenEpoch);
     const next = seen && to(seen.memberships);
@@ -139,25 +144,30 @@ class TransitionMoves {
     const reports = type === "complete" ? [reportsOf(state, next)] : [];
     const asked = { type, seenEpoch, to: next };
     if (this.#limits.steps === "apart") return [...reports, { to: "membership", event: asked }];
-    const voters = this.#voters(state, next);
+    const voters = this.#voters(state, next, type === "repair");
     return voters && [
       ...reports,
       { to: "membership", event: { ...asked, awaited: segmentSet(voters) } },
       enterEpoch(voters, seenEpoch + 1),
-      // The transition has taken effect by then, since these segments are a write quorum.
-      tellMembers("writer", ...this.#bounds.recovery ? ["newWriter", "recovery"] : []),
+      // The transition has taken effect by then, since these segments are a quorum.
+      tellMembers(...learnersIn(this.#bounds)),
     ];
   }
 
-  /** All segments that are up enter an epoch in the step that proposes it, if they are enough. */
-  #voters(state: GlobalState, to: readonly SegmentSet[]): SegmentId[] | undefined {
+  /**
+   * All segments that are up enter an epoch in the step that proposes it, if they are enough. A repair
+   * does not reach the segments that it replaces.
+   */
+  #voters(state: GlobalState, to: readonly SegmentSet[], isRepair: boolean) {
     const { configuration } = membershipIn(state);
+    const isShort = isRepair || configuration.isUnderRepair;
+    const memberships = isShort ? to.slice(-1) : [...configuration.memberships, ...to];
     const voters = this.#locations.map(({ segment }) => segment).filter((segment) =>
       state.part(segment, isOnline) && !this.#bounds.silent?.includes(segment) &&
-      (allMembers(configuration)[segment] || allMembers({ memberships: to })[segment])
+      allMembers({ memberships })[segment]
     );
-    const { write, members } = groupFor(configuration, this.#placement);
-    return meets(write, voters, members) ? voters : undefined;
+    const { read, write, members } = groupFor(configuration, this.#placement);
+    return meets(isShort ? read : write, voters, members) ? voters : undefined;
   }
 
   #areThere(state: GlobalState, memberships: readonly SegmentSet[]): boolean {
@@ -177,20 +187,23 @@ function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Deli
   return to("membership", "askForReport", {}, { describe: up, reported: "membership" });
 }
 
-/** A writer whose request was refused learns the current membership. Source: S18 §4.1. */
-function learnAfterRefusal(locations: readonly SegmentLocation[]): StorageMove {
-  return {
-    name: "writer.learns.the.membership",
-    label: { action: "learn" },
-    plan(state) {
-      const known = state.part("writer", membershipEpochOf);
-      const isRefused = locations.some(({ segment }) =>
-        state.part(segment, membershipEpochOf) > known
-      );
-      const isBehind = state.part("membership", groupEpoch) > known;
-      return isRefused && isBehind ? [tellMembers("writer")] : undefined;
-    },
-  };
+/** The actors that stamp their requests with a membership epoch. */
+const learnersIn = ({ recovery }: Bounds) =>
+  recovery ? ["writer", "newWriter", "recovery"] : ["writer"];
+
+/** A writer or a recovery whose request was refused asks for the members. Source: S18 §4.1. */
+function learnMembers(learner: string): StorageMove {
+  const ask = to("membership", "tellMembers", {}, { learn: learner });
+  return move(`${learner}.learns.the.membership`, { action: "learn" }, () => [ask]);
+}
+
+/** A repair asks a segment what it has, and tells it the volume epoch if it lacks nothing else. */
+function passOnFence(segment: SegmentId): StorageMove {
+  const steps = [
+    to("membership", "askForReport", {}, { describe: segment, reported: "membership" }),
+    to("membership", "tellFence", { segment }, { fence: segment }),
+  ];
+  return move(`${segment}.is.fenced.by.the.repair`, { action: "fence", segment }, () => steps);
 }
 
 function discardSegment(segment: SegmentId): StorageMove {
@@ -215,8 +228,6 @@ export function tellMembers(...learn: readonly string[]): Delivery {
   return lossy(to("membership", "tellMembers", {}, { learn }));
 }
 
-const groupEpoch = ({ context }: LocalState): Epoch => context.epoch;
-
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
 const isOnline = (copy: LocalState): boolean => copy.matches("online");
 const isRetired = (copy: LocalState): boolean => copy.matches("retired");
@@ -227,13 +238,14 @@ const isRetired = (copy: LocalState): boolean => copy.matches("retired");
  */
 export function interchangeableSegments(
   locations: readonly SegmentLocation[],
-  { membership, recovery, silent = [] }: Bounds,
+  bounds: Bounds,
 ): SegmentLocation[][] {
-  const unheard = [silent, recovery?.absent, recovery?.missedBy].flat(2);
+  const { membership, recovery, silent = [], destroyed } = bounds;
+  const unheard = [silent, destroyed, recovery?.absent, recovery?.missedBy].flat(2);
   const reachable = locations.filter(({ segment }) => !unheard.includes(segment));
   if (membership === undefined) return [reachable];
-  const { replacements, az } = membership;
-  const named = [...replacements.map(({ suspect }) => suspect), ...silent].map((copy) =>
+  const { az } = membership;
+  const named = [...replacementsIn(bounds).map(({ suspect }) => suspect), ...silent].map((copy) =>
     locations.find(({ segment }) => segment === copy)?.az
   );
   return [
@@ -248,7 +260,7 @@ interface MonitorRequest {
   /** The request in words. */
   readonly name: string;
   /** What kind of transition it is. */
-  readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack";
+  readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack" | "repair";
   /** The memberships that it asks for; undefined where it makes no sense. */
   readonly to: (seen: readonly SegmentSet[]) => readonly SegmentSet[] | undefined;
 }
@@ -270,6 +282,25 @@ function replacementRequests(suspect: SegmentId, newcomer: SegmentId): MonitorRe
     },
     { name: `replaces.${suspect}`, type: "complete", to: choosing(newcomer) },
     { name: `takes.back.${suspect}`, type: "reverse", to: choosing(suspect) },
+  ];
+}
+
+/** The requests that replace all segments outside of one read quorum. */
+function repairRequests(replacements: readonly Replacement[]): MonitorRequest[] {
+  const lost = replacements.map(({ suspect }) => suspect).join(".");
+  const { suspect, newcomer } = replacements[0]!;
+  return [
+    {
+      name: `repairs.without.${lost}`,
+      type: "repair",
+      to: (seen) =>
+        seen.length === 1 && seen[0]![suspect] ? withRepair(seen, replacements) : undefined,
+    },
+    {
+      name: `goes.on.without.${lost}`,
+      type: "complete",
+      to: (seen) => seen[1]?.[newcomer] ? seen.slice(1) : undefined,
+    },
   ];
 }
 
@@ -316,30 +347,12 @@ function azRequests(az: AzId, placement: Placement): MonitorRequest[] {
   ];
 }
 
-/** The membership epoch of a segment, or of a writer. */
-export const membershipEpochOf = ({ context }: LocalState): Epoch => context.membership;
-
-// A recovery while members change: which segments it asks, and what it learns of the members.
-
-/** A recovery asks members only. */
-export function onlyToMembers(segment: SegmentId, { membership }: Bounds) {
-  return (move: StorageMove): StorageMove =>
-    membership === undefined ? move : {
-      ...move,
-      plan: (state) =>
-        state.part("membership", isMemberNow(segment)) ? move.plan(state) : undefined,
-    };
-}
+/** The membership epoch that a segment has entered, or that a writer or a recovery has learned. */
+export const membershipEpochOf = ({ context }: LocalState): Epoch =>
+  context.membership ?? Object.values(context.members as KnownMembers)[0]?.membership ??
+    FIRST_EPOCH;
 
 /** The membership epoch that a recovery was told, or the writer after it. */
 export function membershipEpochOfNewWriter(state: GlobalState): Epoch {
-  const told = state.part("recovery", membershipEpochOfRecovery);
-  const writer = state.part("newWriter", membershipEpochOf);
-  return told > writer ? told : writer;
+  return Math.max(...["recovery", "newWriter"].map((one) => state.part(one, membershipEpochOf)));
 }
-
-const isMemberNow = memoizeByName((segment) => ({ context }: LocalState): boolean =>
-  allMembers(context.configuration)[segment] === true
-);
-const membershipEpochOfRecovery = ({ context }: LocalState): Epoch =>
-  context.quorumConfig?.membership ?? FIRST_EPOCH;

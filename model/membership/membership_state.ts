@@ -38,6 +38,8 @@ export interface QuorumConfig {
   readonly memberships: readonly SegmentSet[];
   /** Whether a write must meet the rule of every membership in effect, or of any. */
   readonly writes: "every" | "any";
+  /** True while the group has lost its write quorum, and is rebuilt from a read quorum. */
+  readonly isUnderRepair?: true;
 }
 
 /** Where each segment is placed that is, was or may become a member. */
@@ -122,6 +124,15 @@ export function withReplacement(
   ]);
 }
 
+/** The last settled membership, and the same with newcomers in place of the segments that are lost. */
+export function withRepair(
+  [settled]: readonly SegmentSet[],
+  replacements: readonly Replacement[],
+): SegmentSet[] {
+  const replace = (members: SegmentSet, one: Replacement) => withReplacement([members], one)[1]!;
+  return [settled!, replacements.reduce(replace, settled!)];
+}
+
 /** A membership without the segments of one AZ. */
 export function withoutAz(membership: SegmentSet, az: AzId, placement: Placement): SegmentSet {
   return segmentSet(Object.keys(membership).filter((copy) => placement[copy]!.az !== az));
@@ -137,6 +148,8 @@ export interface Proposal {
   readonly to: readonly SegmentSet[];
   /** Segments that must enter it, besides a write quorum. */
   readonly awaited?: SegmentSet;
+  /** True if it begins a repair. */
+  readonly isRepair?: true;
 }
 
 /** The state of the membership of a group. */
@@ -208,29 +221,50 @@ interface OwnLog extends Pick<SegmentReport, "scl" | "annulled"> {
 /** What happens to the membership of a group. `seenEpoch` is the epoch that the monitor has seen. */
 export type MembershipEvent =
   | {
-    readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack";
+    readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack" | "repair";
     readonly seenEpoch: Epoch;
     readonly to: readonly SegmentSet[];
     /** The monitor waits for these segments, and not only for a write quorum. */
     readonly awaited?: SegmentSet;
   }
   | SegmentReportReply & { readonly from: SegmentId }
-  | { readonly type: "discard"; readonly segment: SegmentId }
+  | { readonly type: "discard" | "tellFence"; readonly segment: SegmentId }
   | { readonly type: "tellEpoch"; readonly membership: Epoch }
-  | { readonly type: "tellMembers" | "tellNewcomers" | "askForReport" };
+  | { readonly type: "tellMembers" | "askForReport" };
 
 /** Proposes the epoch after the one that the monitor has seen. */
 export function proposalOf(
-  { seenEpoch, to, awaited }: Omit<Proposal, "epoch"> & { readonly seenEpoch: Epoch },
+  { type, seenEpoch, to, awaited }: Extract<MembershipEvent, { readonly seenEpoch: Epoch }>,
 ): Partial<MembershipContext> {
+  const options = {
+    ...awaited && { awaited },
+    ...type === "repair" && { isRepair: true as const },
+  };
   return {
-    proposal: { epoch: seenEpoch + 1, to, ...awaited && { awaited } },
+    proposal: { epoch: seenEpoch + 1, to, ...options },
     entered: {},
     recordsAtEntry: [],
     collectedAtEntry: NO_LSN,
     knownRecovery: NO_RECOVERY,
     reports: {},
   };
+}
+
+/**
+ * Have enough segments entered the proposed epoch to stop every older write? Usually that takes a
+ * write quorum. A repair has only a read quorum, which overlaps every write quorum, too. Two read
+ * quorums need not overlap, so only the single metadata service keeps two repairs apart. Derived
+ * from S17 §2.1 and S18 §2.4.
+ */
+export function isWritten(
+  { configuration, entered, proposal }: MembershipContext,
+  placement: Placement,
+): boolean {
+  const isRepair = proposal?.isRepair ?? configuration.isUnderRepair;
+  const memberships = configuration.memberships.slice(0, isRepair && 1);
+  const { read, write, members } = groupFor({ ...configuration, memberships }, placement);
+  return meets(isRepair ? read : write, Object.keys(entered), members) &&
+    Object.keys(proposal?.awaited ?? {}).every((segment) => entered[segment]);
 }
 
 /** Counts a segment that has entered the epoch of the proposal. */
@@ -268,12 +302,14 @@ export type MembershipStage =
   | "stable"
   | "joint"
   | "jointTwice"
+  | "repairing"
   | "leaving"
   | "degraded"
   | "returning";
 
-/** The stage to which these memberships lead, in a group of `size` segments. */
-export function stageOf(to: readonly SegmentSet[], size: number): MembershipStage {
+/** The stage to which a proposal leads, in a group of `size` segments. */
+export function stageOf({ to, isRepair }: Proposal, size: number): MembershipStage {
+  if (isRepair) return "repairing";
   const sizes = to.map((membership) => Object.keys(membership).length);
   if (sizes.every((each) => each === size)) {
     return ({ 1: "stable", 2: "joint" } as const)[sizes.length] ?? "jointTwice";
@@ -328,6 +364,18 @@ export function isFencedAmong(
   });
 }
 
+/**
+ * Does a segment lack only the latest volume epoch? A segment that is fenced takes no records from
+ * its peers, so a newcomer is fenced only after it is hydrated.
+ */
+export function lacksOnlyFence(segment: SegmentId, context: MembershipContext): boolean {
+  const { reports: { [segment]: report }, lastKnownRecovery: { epoch } } = context;
+  if (report === undefined || report.epoch >= epoch) return false;
+  const required = newMembersOf(context);
+  return report.truncationEpoch >= required.truncationEpoch &&
+    (required.settled[segment] ?? isHydrated(report, required));
+}
+
 /** Is each required record on a write quorum of the segments that are to remain? */
 export function isSpreadOver(
   to: readonly SegmentSet[],
@@ -342,7 +390,8 @@ export function isSpreadOver(
     requiredLsns.every((lsn) => having((log) => hasRecord(log, lsn)));
 }
 
-// A recovery is told the members of a group as it starts, and whenever they change.
+// Writers and recoveries learn the members of a group from a message, and stamp every request with
+// the membership epoch that they know.
 
 /** A configuration with its membership epoch. */
 export interface EpochQuorumConfig {
@@ -352,9 +401,18 @@ export interface EpochQuorumConfig {
 }
 
 /** The reply to a writer or a recovery that asks for the members. */
-export interface MembersReply {
+export interface MembersReply extends EpochQuorumConfig {
   readonly type: "learn";
-  readonly quorumConfig: EpochQuorumConfig;
+  readonly pg: PgId;
+  readonly newMembers: NewMembers;
+}
+
+/** What an instance has learned about each group whose members have changed. */
+export type KnownMembers<Known = EpochQuorumConfig> = Readonly<Record<PgId, Known>>;
+
+/** The membership epoch of a group, as far as an instance knows. */
+export function knownEpoch(members: KnownMembers, pg: PgId): Epoch {
+  return members[pg]?.membership ?? FIRST_EPOCH;
 }
 
 /** Which members are new, and what they must have before a recovery may count them. */
@@ -372,16 +430,11 @@ export interface NewMembers {
 export interface VolumeGroups {
   /** The groups as they were created. */
   readonly groups: Readonly<Record<PgId, Group>>;
-  /** Where the segments of the first group are placed, if its members change. */
+  /** Where the segments are placed, if members change. */
   readonly placement?: Placement;
 }
 
-export function currentQuorumConfig(
-  { epoch, configuration }: MembershipContext,
-): EpochQuorumConfig {
-  return { membership: epoch, configuration };
-}
-
+/** What the newcomers of a group must have. */
 export function newMembersOf(
   { configuration, past, requiredLsns, requiredScl, lastKnownRecovery }: MembershipContext,
 ): NewMembers {
@@ -392,14 +445,20 @@ export function newMembersOf(
   return { settled: memberships[0]!, requiredLsns, requiredScl, truncationEpoch };
 }
 
-/** The groups of a volume with their present members. */
-export function currentGroups(
+/** A group with the members that an instance knows. */
+export function knownGroup(
   { groups, placement }: VolumeGroups,
-  counted: EpochQuorumConfig | null,
-): Readonly<Record<PgId, Group>> {
-  if (counted === null) return groups;
-  const [changing] = Object.keys(groups);
-  return { ...groups, [changing!]: groupFor(counted.configuration, placement!) };
+  members: KnownMembers,
+  pg: PgId,
+): Group {
+  return members[pg] ? groupFor(members[pg].configuration, placement!) : groups[pg]!;
+}
+
+type Holdings = OwnLog & Pick<SegmentReport, "truncationEpoch">;
+
+function isHydrated(log: Holdings, required: NewMembers): boolean {
+  return log.truncationEpoch >= required.truncationEpoch &&
+    hasRequiredRecords(log, required.requiredLsns, required.requiredScl);
 }
 
 /**
@@ -408,17 +467,12 @@ export function currentGroups(
  * Source: S18 §4.1; that they do not count is derived.
  */
 export function isReadable(
-  answers: Readonly<Record<SegmentId, OwnLog & Pick<SegmentReport, "truncationEpoch">>>,
-  { configuration }: EpochQuorumConfig,
-  { settled, requiredLsns, requiredScl, truncationEpoch }: NewMembers,
+  answers: Readonly<Record<SegmentId, Holdings>>,
+  { configuration, newMembers }: Omit<MembersReply, "type" | "pg">,
   placement: Placement,
 ): boolean {
-  const isHydrated = (copy: SegmentId) =>
-    answers[copy]!.truncationEpoch >= truncationEpoch &&
-    hasRequiredRecords(answers[copy], requiredLsns, requiredScl);
-  const ready = Object.keys(answers).filter((copy) => settled[copy] || isHydrated(copy));
-  return configuration.memberships.some((membership) => {
-    const members = membersOf(membership, placement);
-    return meets(rulesFor(members).read, ready, members);
-  });
+  const ready = Object.keys(answers)
+    .filter((segment) => newMembers.settled[segment] || isHydrated(answers[segment]!, newMembers));
+  const { read, members } = groupFor(configuration, placement);
+  return meets(read, ready, members);
 }

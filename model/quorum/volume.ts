@@ -3,11 +3,13 @@
  *
  * @module
  */
-import { assign, emit, setup } from "xstate";
+import { and, assign, emit, setup } from "xstate";
+import { ignoring } from "../bounded_system.ts";
 import {
   type AzId,
   type Epoch,
   FIRST_EPOCH,
+  type Lsn,
   type PgId,
   type SegmentId,
   type SegmentKind,
@@ -46,12 +48,30 @@ export interface VolumeContext {
   readonly groups: Readonly<Record<PgId, GroupLayout>>;
   /** The volume epoch, as the metadata service keeps it. Source: S18 §2.4. */
   readonly epoch: Epoch;
+  /** The earliest point that a backtrack may go to; absent: the volume has no backtrack window. */
+  readonly keepFrom?: Lsn;
+  /** The last backtrack. It is kept, so that any later recovery can finish it after a crash. */
+  readonly rewind?: Rewind;
+}
+
+/** A backtrack: a recovery to a chosen point. Source: User Guide (Backtracking); how, is derived. */
+export interface Rewind {
+  /** The volume epoch that it opened. */
+  readonly epoch: Epoch;
+  /** The last record that stays. */
+  readonly target: Lsn;
 }
 
 /** What happens to a volume. */
 export type VolumeEvent =
+  /** A clone starts in the epoch of its source, and cannot go back below its fork. */
   | { readonly type: "create"; readonly plan: VolumeLayout }
-  | { readonly type: "raiseEpoch" };
+    & Partial<
+      Pick<VolumeContext, "epoch" | "keepFrom">
+    >
+  | { readonly type: "raiseEpoch" }
+  | { readonly type: "backtrack"; readonly target: Lsn }
+  | { readonly type: "narrowWindow"; readonly point: Lsn; readonly epoch: Epoch };
 
 /** The AZs of each shape, and the number of copies in each of them. */
 const COPIES_PER_AZ: Readonly<
@@ -100,25 +120,54 @@ export const volume = setup({
     context: {} as VolumeContext,
     events: {} as VolumeEvent,
   },
+  guards: {
+    isInWindow: ({ context: { keepFrom }, event }) =>
+      event.type === "backtrack" && keepFrom !== undefined && event.target >= keepFrom,
+    isCurrentWriter: ({ context: { epoch }, event }) => "epoch" in event && event.epoch === epoch,
+    isLater: ({ context: { keepFrom }, event }) =>
+      event.type === "narrowWindow" && keepFrom !== undefined && event.point > keepFrom,
+  },
   actions: {
-    placeGroups: assign(({ event }) =>
-      event.type === "create" ? { groups: mapGroups(event.plan, layoutOf) } : {}
-    ),
+    placeGroups: assign(({ event }) => {
+      if (event.type !== "create") return {};
+      const { type: _, plan, ...origin } = event;
+      return { groups: mapGroups(plan, layoutOf), ...origin };
+    }),
     raiseEpoch: assign(({ context }) => ({ epoch: context.epoch + 1 })),
-    sendEpoch: emit(({ context: { epoch } }) => ({ type: "start", epoch })),
+    noteRewind: assign(({ context: { epoch }, event }) =>
+      event.type === "backtrack" ? { rewind: { epoch, target: event.target } } : {}
+    ),
+    moveWindow: assign(({ event }) =>
+      event.type === "narrowWindow" ? { keepFrom: event.point } : {}
+    ),
+    sendEpoch: emit(({ context: { groups: _, ...order } }) => ({ type: "start", ...order })),
+    sendWindow: emit(({ context: { keepFrom } }) => ({ type: "keep", point: keepFrom })),
   },
 }).createMachine({
   id: "volume",
+  meta: {
+    guards: {
+      isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
+      isCurrentWriter:
+        "A replaced writer must not move the window past the target of a backtrack (derived from S18 §3.4).",
+      isLater: "The window never grows back: segments may have collected (derived from S18 §3.4).",
+    },
+  },
   initial: "absent",
   context: { groups: {}, epoch: FIRST_EPOCH },
+  on: ignoring("create raiseEpoch backtrack narrowWindow"),
   states: {
-    absent: {
+    absent: { on: { create: { target: "available", actions: "placeGroups" } } },
+    available: {
       on: {
-        create: { target: "available", actions: "placeGroups" },
-        raiseEpoch: {},
+        raiseEpoch: { actions: ["raiseEpoch", "sendEpoch"] },
+        backtrack: { guard: "isInWindow", actions: ["raiseEpoch", "noteRewind", "sendEpoch"] },
+        narrowWindow: {
+          guard: and(["isCurrentWriter", "isLater"]),
+          actions: ["moveWindow", "sendWindow"],
+        },
       },
     },
-    available: { on: { create: {}, raiseEpoch: { actions: ["raiseEpoch", "sendEpoch"] } } },
   },
 });
 

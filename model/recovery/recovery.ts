@@ -1,15 +1,20 @@
 /**
- * Crash recovery of a volume: what an instance does before it may write. Source: S17 §4.3, S18
- * §2.4; the order of its steps is derived, each from what goes wrong without it.
+ * Crash recovery of a volume: what an instance does before it may write. A backtrack is a recovery to
+ * a chosen point. Source: S17 §4.3, S18 §2.4; the order of its steps is derived, each from what goes wrong without it.
  *
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
 import { ignoring } from "../bounded_system.ts";
-import { currentGroups, isReadable, type VolumeGroups } from "../membership/membership_state.ts";
+import {
+  isReadable,
+  knownEpoch,
+  knownGroup,
+  type VolumeGroups,
+} from "../membership/membership_state.ts";
 import { meets } from "../quorum/quorum.ts";
 import { sortedByLsn } from "../segment/segment_state.ts";
-import { FIRST_EPOCH, membershipStamp, type SegmentId, withNames } from "../terms.ts";
+import { FIRST_EPOCH, membershipStamp, type PgId, type SegmentId, withNames } from "../terms.ts";
 import { inFlightTransactions, withoutChange, type WriterConfig } from "../writer/writer_state.ts";
 import {
   AFTER_CRASH,
@@ -22,6 +27,7 @@ import {
   type RecoveryContext,
   type RecoveryEvent,
   restarted,
+  rewound,
   withLsn,
 } from "./recovery_state.ts";
 
@@ -48,12 +54,22 @@ const truncationOf = ({ sentTruncations }: RecoveryContext, event: RecoveryEvent
   sentTruncations.find(({ epoch }) => "epoch" in event && epoch === event.epoch);
 
 /** The members have changed: the recovery asks the new ones as well, from the start. */
-const RESTART_ON_NEW_MEMBERS = { learn: { target: "fencing", actions: "learnMembers" } } as const;
+const RESTART_ON_NEW_MEMBERS = {
+  learn: { guard: "isNewMembership", target: "fencing", actions: "learnMembers" },
+} as const;
+
+/** The membership epoch that a request to a group carries. Source: S18 §4.1. */
+const stampFor = ({ members }: RecoveryContext, { pg }: { readonly pg: PgId }) =>
+  membershipStamp(knownEpoch(members, pg));
+
+type GroupRequest = Extract<RecoveryEvent, { readonly pg: PgId; readonly epoch: number }>;
 
 /** The recovery machine of a volume. */
 export const recovery = (config: RecoveryConfig) => {
-  const areQuorum = (rule: "read" | "write", copies: object, { quorumConfig }: RecoveryContext) =>
-    meetEveryQuorum(rule, Object.keys(copies), { groups: currentGroups(config, quorumConfig) });
+  const areQuorum = (rule: "read" | "write", copies: object, { members }: RecoveryContext) => {
+    const groups = Object.keys(config.groups).map((pg) => [pg, knownGroup(config, members, pg)]);
+    return meetEveryQuorum(rule, Object.keys(copies), { groups: Object.fromEntries(groups) });
+  };
   return setup({
     types: {
       context: {} as RecoveryContext,
@@ -65,12 +81,18 @@ export const recovery = (config: RecoveryConfig) => {
       isUnanswered: ({ context, event }) =>
         event.type === "answer" && context.answers[event.from] === undefined,
       hasReadQuorum: ({ context }) => areQuorum("read", context.answers, context),
-      isHydrated: ({ context: { answers, quorumConfig }, event }) =>
-        event.type === "compute" && (event.newMembers === undefined || quorumConfig === null ||
-          isReadable(answers, quorumConfig, event.newMembers, config.placement!)),
-      isWrittenBack: ({ context: { recovered, recordsBySegment, quorumConfig } }) =>
+      isNewMembership: ({ context, event }) =>
+        event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
+      isOfThisMembership: ({ context, event }) =>
+        event.type === "answer" &&
+        (event.membership ?? FIRST_EPOCH) === knownEpoch(context.members, event.answer.pg),
+      isNotUnderRepair: ({ context, event }) =>
+        "pg" in event && !context.members[event.pg]?.configuration.isUnderRepair,
+      isHydrated: ({ context: { answers, members } }) =>
+        Object.values(members).every((known) => isReadable(answers, known, config.placement!)),
+      isWrittenBack: ({ context: { recovered, recordsBySegment, members: known } }) =>
         recovered.records.every(({ lsn, pg }) => {
-          const { write, members } = currentGroups(config, quorumConfig)[pg]!;
+          const { write, members } = knownGroup(config, known, pg);
           return meets(
             write,
             Object.keys(recordsBySegment).filter((id) => recordsBySegment[id]!.includes(lsn)),
@@ -84,12 +106,18 @@ export const recovery = (config: RecoveryConfig) => {
       isTruncated: ({ context }) => areQuorum("write", context.truncatedSegments, context),
     },
     actions: {
-      enterEpoch: assign(({ event }) =>
-        event.type === "start" ? { epoch: event.epoch, lastEpochAsked: event.epoch } : {}
-      ),
-      learnMembers: assign(({ context, event }) =>
-        event.type === "learn" ? { ...restarted(context), quorumConfig: event.quorumConfig } : {}
-      ),
+      enterEpoch: assign(({ event }) => {
+        if (event.type !== "start") return {};
+        const { epoch, rewind, keepFrom } = event;
+        const order = { ...rewind && { rewind }, ...keepFrom !== undefined && { keepFrom } };
+        return { epoch, lastEpochAsked: epoch, order };
+      }),
+      learnMembers: assign(({ context, event }) => {
+        if (event.type !== "learn") return {};
+        const { pg, membership, configuration, newMembers } = event;
+        const members = { ...context.members, [pg]: { membership, configuration, newMembers } };
+        return { ...restarted(context), members };
+      }),
       noteFenced: assign(({ context, event }) =>
         event.type === "fenced" ? { fenced: withNames(context.fenced, event.from) } : {}
       ),
@@ -103,6 +131,7 @@ export const recovery = (config: RecoveryConfig) => {
           ? recoveredBefore(context)
           : recoverFrom(context.answers),
       })),
+      cutAtTarget: assign(({ context }) => ({ recovered: rewound(context) })),
       listInFlight: assign(({ context: { recovered } }) => ({
         inFlight: inFlightTransactions(sortedByLsn([...recovered.inBlocks, ...recovered.records])),
       })),
@@ -141,17 +170,25 @@ export const recovery = (config: RecoveryConfig) => {
       noteFinished: assign(({ context: { finished, sentTruncations, recovered: { vdl } } }) => ({
         finished: [...finished, { ...sentTruncations.at(-1)!, vdl }],
       })),
-      sendFence: emit(({ event }) => ({ ...event, type: "fence" })),
-      requestLog: emit(({ context: { epoch }, event }) => ({ ...event, type: "report", epoch })),
-      sendRecord: emit(({ context, event }) => ({
-        type: "writeBack",
-        record: lackingRecord(context, event),
-        epoch: context.epoch,
-        ...membershipStamp(context.quorumConfig?.membership ?? FIRST_EPOCH),
+      sendFence: emit(({ context, event }) => ({
+        type: "fence",
+        epoch: (event as GroupRequest).epoch,
+        ...stampFor(context, event as GroupRequest),
       })),
+      requestLog: emit(({ context, event }) => ({
+        ...event,
+        type: "report",
+        epoch: context.epoch,
+        ...stampFor(context, event as GroupRequest),
+      })),
+      sendRecord: emit(({ context, event }) => {
+        const record = lackingRecord(context, event)!;
+        return { type: "writeBack", record, epoch: context.epoch, ...stampFor(context, record) };
+      }),
       sendTruncation: emit(({ context, event }) => ({
         type: "truncate",
         ...truncationOf(context, event),
+        ...stampFor(context, event as GroupRequest),
       })),
       openWriter: emit(({ context }) => ({ type: "open", start: newWriterStart(context) })),
       promote: emit(({ context: { epoch, recovered: { records } } }) => ({
@@ -169,6 +206,11 @@ export const recovery = (config: RecoveryConfig) => {
           "First a write quorum is fenced, so that no older writer can complete a write (derived from S18 §2.4).",
         isOfThisEpoch:
           "An answer to a recovery that crashed does not count (a choice of the model).",
+        isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
+        isOfThisMembership:
+          "A newcomer may have answered an earlier request before it was hydrated (derived from S18 §4.1).",
+        isNotUnderRepair:
+          "A group without a write quorum is repaired before it is recovered (S18 §2.4).",
         isUnanswered: "Each copy answers once (a choice of the model).",
         hasReadQuorum: "A read quorum of every group must have answered (S18 §2.4).",
         isHydrated:
@@ -188,7 +230,7 @@ export const recovery = (config: RecoveryConfig) => {
     initial: "closed",
     context: {
       ...AFTER_CRASH,
-      quorumConfig: null,
+      members: {},
       lastEpochAsked: FIRST_EPOCH,
       sentTruncations: [],
       finished: [],
@@ -197,7 +239,7 @@ export const recovery = (config: RecoveryConfig) => {
       ...ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
       ...ignoring("askForLog tellRecord"),
       // These may arrive long after the recovery that sent them has ended, or crashed.
-      tellFence: { guard: "hasBegun", actions: "sendFence" },
+      tellFence: { guard: and(["hasBegun", "isNotUnderRepair"]), actions: "sendFence" },
       tellTruncation: { guard: "isDecided", actions: "sendTruncation" },
     },
     states: {
@@ -214,11 +256,14 @@ export const recovery = (config: RecoveryConfig) => {
         on: {
           ...RESTART_ON_NEW_MEMBERS,
           askForLog: { actions: "requestLog" },
-          answer: { guard: and(["isOfThisEpoch", "isUnanswered"]), actions: "noteAnswer" },
+          answer: {
+            guard: and(["isOfThisEpoch", "isOfThisMembership", "isUnanswered"]),
+            actions: "noteAnswer",
+          },
           compute: {
             guard: and(["hasReadQuorum", "isHydrated"]),
             target: "repairing",
-            actions: ["computePoints", "listInFlight", "noteHolders"],
+            actions: ["computePoints", "cutAtTarget", "listInFlight", "noteHolders"],
           },
           crash: { target: "closed", actions: "forget" },
         },

@@ -13,7 +13,9 @@ import {
 import type { StorageMove } from "../actions.ts";
 import { fault, lossy, move, to } from "../bounded_system.ts";
 import type { Bounds, RecoveryBounds } from "../bounds.ts";
-import { onlyToMembers, tellMembers } from "../membership/membership_moves.ts";
+import { hasLostDisks } from "../faults/fault_moves.ts";
+import { onlyToKnownMember } from "../membership/member_messages.ts";
+import { tellMembers } from "../membership/membership_moves.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, type PgId } from "../terms.ts";
 import { newWriterLsns } from "../writer/writer_moves.ts";
@@ -40,6 +42,7 @@ export function recoveryMoves(
   return [
     move("recovery.starts", { action: "recover", step: "start" }, (state) => {
       if (!epochs.includes(state.part("volume", epochOf) + 1)) return undefined;
+      if (!hasLostDisks(state, bounds)) return undefined;
       return [
         to("volume", "raiseEpoch", {}, { start: "recovery" }),
         ...bounds.membership ? [tellMembers("recovery")] : [],
@@ -52,12 +55,10 @@ export function recoveryMoves(
         answer(location),
         ...lsns(location.pg).map((lsn) => writeBack(location, lsn)),
         ...epochsReaching(location).map((epoch) => truncate(location, epoch)),
-      ].map(onlyToMembers(location.segment, bounds))
+      ].map((one) => bounds.membership ? onlyToKnownMember(one, location, "recovery") : one)
     ),
     move("recovery.computes", { action: "recover", step: "compute" }, () => [
-      bounds.membership
-        ? to("membership", "tellNewcomers", {}, { compute: "recovery" })
-        : to("recovery", "compute"),
+      to("recovery", "compute"),
     ]),
     move("recovery.opens", { action: "recover", step: "open" }, (state) => [
       to("recovery", "open", {}, { open: "newWriter" }),
@@ -78,8 +79,11 @@ function deposeWriter(state: GlobalState): Delivery[] {
 }
 
 /** A segment enters an epoch, and refuses older writers from then on. */
-function fence({ segment }: SegmentLocation, epoch: Epoch): StorageMove {
-  const request = to("recovery", "tellFence", { epoch }, { fence: segment, fenced: "recovery" });
+function fence({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
+  const request = to("recovery", "tellFence", { epoch, pg }, {
+    fence: segment,
+    fenced: "recovery",
+  });
   return move(
     `${segment}.enters.epoch.${epoch}`,
     { action: "fence", segment, epoch },
@@ -108,7 +112,7 @@ function writeBack({ segment }: SegmentLocation, lsn: Lsn): StorageMove {
 }
 
 /** A segment learns what is annulled. */
-function truncate({ segment }: SegmentLocation, epoch: Epoch): StorageMove {
+function truncate({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
   const routes = { truncate: segment, truncated: "recovery" };
   return move(
     `${segment}.truncates.at.epoch.${epoch}`,
@@ -116,7 +120,7 @@ function truncate({ segment }: SegmentLocation, epoch: Epoch): StorageMove {
     (state) =>
       state.part("recovery", epochIn("truncating")) === epoch ||
         state.part(segment, truncationEpochOf) < epoch
-        ? [lossy(to("recovery", "tellTruncation", { epoch }, routes))]
+        ? [lossy(to("recovery", "tellTruncation", { epoch, pg }, routes))]
         : undefined,
   );
 }

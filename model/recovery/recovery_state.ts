@@ -6,11 +6,11 @@
  */
 import { completeUpto, vclOf, vdlOf } from "../log_points.ts";
 import {
-  type EpochQuorumConfig,
+  type KnownMembers,
   type MembersReply,
-  type NewMembers,
   segmentSet,
 } from "../membership/membership_state.ts";
+import type { Rewind } from "../quorum/volume.ts";
 import { sortedByLsn } from "../segment/segment_state.ts";
 import {
   type Annulment,
@@ -19,6 +19,7 @@ import {
   isAnnulled,
   type Lsn,
   maxLsn,
+  type MembershipStamp,
   NO_LSN,
   type PgId,
   type RedoRecord,
@@ -32,6 +33,8 @@ import type { InFlightTransaction, WriterStart } from "../writer/writer_state.ts
 export interface RecoveryContext {
   /** The volume epoch that it opens. */
   readonly epoch: Epoch;
+  /** What else the metadata service has told it. */
+  readonly order: RecoveryOrder;
   /** The segments that entered that epoch. */
   readonly fenced: SegmentSet;
   /** The answers, by segment. */
@@ -44,16 +47,20 @@ export interface RecoveryContext {
   readonly recordsBySegment: Readonly<Record<SegmentId, readonly Lsn[]>>;
   /** The segments that know what is annulled. */
   readonly truncatedSegments: SegmentSet;
-  /**
-   * The last configuration that it learned; null in a volume whose members never change.
-   */
-  readonly quorumConfig: EpochQuorumConfig | null;
+  /** The members that it has learned. */
+  readonly members: KnownMembers<Omit<MembersReply, "type" | "pg">>;
   /** The last epoch that segments were asked to enter: the request may arrive late. */
   readonly lastEpochAsked: Epoch;
   /** Every truncation that was sent: it may arrive late. */
   readonly sentTruncations: readonly Truncation[];
   /** The recoveries that ended: a write quorum knows what each of them annulled. */
   readonly finished: readonly FinishedRecovery[];
+}
+
+/** The last backtrack of a volume, and the start of its backtrack window. */
+export interface RecoveryOrder {
+  readonly rewind?: Rewind;
+  readonly keepFrom?: Lsn;
 }
 
 /** A recovery that ended. */
@@ -67,19 +74,19 @@ export type RecoveryReply =
   & { readonly epoch: Epoch }
   & (
     | { readonly type: "fenced" | "truncated" }
-    | { readonly type: "answer"; readonly answer: RecoveryAnswer }
+    | { readonly type: "answer"; readonly answer: RecoveryAnswer } & MembershipStamp
     | { readonly type: "writtenBack"; readonly lsn: Lsn }
   );
 
 export type RecoveryEvent =
-  | { readonly type: "start" | "tellFence" | "tellTruncation"; readonly epoch: Epoch }
+  | { readonly type: "start"; readonly epoch: Epoch } & RecoveryOrder
+  | { readonly type: "tellFence" | "tellTruncation"; readonly epoch: Epoch; readonly pg: PgId }
   | { readonly type: "askForLog"; readonly pg: PgId }
   | { readonly type: "tellRecord"; readonly lsn: Lsn; readonly segment: SegmentId }
   | MembersReply
   | (RecoveryReply & { readonly from: SegmentId })
   | { readonly type: "undone"; readonly lsn: Lsn }
-  | { readonly type: "compute"; readonly newMembers?: NewMembers }
-  | { readonly type: "open" | "crash" };
+  | { readonly type: "compute" | "open" | "crash" };
 
 const NOTHING_RECOVERED: RecoveredVolume = {
   responders: {},
@@ -94,9 +101,10 @@ const NOTHING_RECOVERED: RecoveredVolume = {
 /** The state after a crash. */
 export const AFTER_CRASH: Omit<
   RecoveryContext,
-  "quorumConfig" | "lastEpochAsked" | "sentTruncations" | "finished"
+  "members" | "lastEpochAsked" | "sentTruncations" | "finished"
 > = {
   epoch: FIRST_EPOCH,
+  order: {},
   fenced: {},
   answers: {},
   recovered: NOTHING_RECOVERED,
@@ -126,8 +134,8 @@ export function hasSentTruncation({ sentTruncations, epoch }: RecoveryContext): 
 
 /** The recovery asks again from the start, in its own epoch. */
 export function restarted(context: RecoveryContext): Partial<RecoveryContext> {
-  const { epoch, recovered } = context;
-  return { ...AFTER_CRASH, epoch, ...hasSentTruncation(context) && { recovered } };
+  const { epoch, order, recovered } = context;
+  return { ...AFTER_CRASH, epoch, order, ...hasSentTruncation(context) && { recovered } };
 }
 
 /** What the recovery found before it had to ask again: its truncation is sent, so that stands. */
@@ -175,6 +183,8 @@ export interface RecoveredVolume {
   readonly inBlocks: readonly RedoRecord[];
   /** What earlier recoveries annulled. */
   readonly annulled: readonly Annulment[];
+  /** After a backtrack: the VDL that the volume had before. */
+  readonly rewoundFrom?: Lsn;
 }
 
 /**
@@ -261,25 +271,42 @@ export function recoverFrom(
 }
 
 /**
+ * The volume as of the target of a backtrack, unless an earlier recovery has carried that out: every
+ * truncation since the epoch of the backtrack annuls what lies above the target.
+ */
+export function rewound(
+  { recovered, answers, order: { rewind } }: RecoveryContext,
+): RecoveredVolume {
+  const isDone = ({ truncationEpoch }: RecoveryAnswer) => truncationEpoch >= rewind!.epoch;
+  if (rewind === undefined || Object.values(answers).some(isDone)) return recovered;
+  const { target } = rewind;
+  const { vdl, rewoundFrom = vdl } = recovered;
+  const records = recovered.records.filter(({ lsn }) => lsn <= target);
+  return { ...recovered, vcl: target, vdl: target, records, rewoundFrom };
+}
+
+/**
  * The ranges that are annulled once a recovery ends. The last one reaches as far as the dead writer
  * can have allocated LSNs: LAL beyond its VDL.
  */
-export function annulmentsAfter({ vdl, annulled }: RecoveredVolume, lal: Lsn): Annulment[] {
+export function annulmentsAfter(
+  { vdl, annulled, rewoundFrom = vdl }: RecoveredVolume,
+  lal: Lsn,
+): Annulment[] {
   const used = annulled.at(-1)?.to ?? NO_LSN;
-  return [...annulled, { from: vdl, to: maxLsn(used, vdl) + lal }];
+  return [...annulled, { from: vdl, to: maxLsn(used, rewoundFrom) + lal }];
 }
 
 /** Where the next writer starts. */
-export function newWriterStart(
-  { epoch, recovered, sentTruncations, inFlight, quorumConfig }: Pick<
-    RecoveryContext,
-    "epoch" | "recovered" | "sentTruncations" | "inFlight" | "quorumConfig"
-  >,
-): WriterStart {
+export function newWriterStart(context: RecoveryContext): WriterStart {
+  const { epoch, recovered, sentTruncations, inFlight, order: { keepFrom } } = context;
   const { vdl, records, collected, inBlocks } = recovered;
-  const annulledUpto = sentTruncations.at(-1)!.ranges.at(-1)!.to;
+  const annulled = sentTruncations.at(-1)!.ranges;
+  const members = Object.entries(context.members)
+    .map(([pg, { membership, configuration }]) => [pg, { membership, configuration }]);
   return {
-    ...{ epoch, vdl, annulledUpto, records, collected, inBlocks, inFlight },
-    ...quorumConfig && { quorumConfig },
+    ...{ epoch, vdl, annulledUpto: annulled.at(-1)!.to, records, collected, inBlocks, inFlight },
+    ...{ annulled, members: Object.fromEntries(members) },
+    ...keepFrom !== undefined && { keepFrom },
   };
 }

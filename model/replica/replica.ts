@@ -8,6 +8,7 @@ import { assign, emit, setup } from "xstate";
 import { ignoring } from "../bounded_system.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
 import {
+  type Epoch,
   FIRST_EPOCH,
   type Lsn,
   NO_LSN,
@@ -22,7 +23,7 @@ import {
 type GroupEnds = Readonly<Record<PgId, Lsn>>;
 
 /** Where each group ends in these records, which are in the order of the log. */
-export function groupEndsOf(records: readonly RedoRecord[]): GroupEnds {
+function groupEndsOf(records: readonly RedoRecord[]): GroupEnds {
   return Object.fromEntries(records.map(({ pg, lsn }) => [pg, lsn]));
 }
 
@@ -38,6 +39,8 @@ export interface PageFetch {
 
 /** What a replica knows, all of it in memory. */
 export interface ReplicaContext {
+  /** The volume epoch of the writer that it follows. */
+  readonly epoch: Epoch;
   /** VDL, as the writer told it last. */
   readonly vdl: Lsn;
   /** The last record that it received: whole mini-transactions come, in the order of the log. */
@@ -62,6 +65,7 @@ export interface ReplicaContext {
 
 /** The context of a replica that has not opened the volume yet, or has crashed. */
 export const NEW_REPLICA: ReplicaContext = {
+  epoch: FIRST_EPOCH,
   vdl: NO_LSN,
   received: NO_LSN,
   groupEnds: {},
@@ -141,7 +145,12 @@ export interface ReadPointReport {
 
 export type ReplicaEvent =
   /** The writer lets it open the volume, and tells it VDL. */
-  | { readonly type: "attach"; readonly vdl: Lsn; readonly groupEnds: GroupEnds }
+  | {
+    readonly type: "attach";
+    readonly vdl: Lsn;
+    readonly groupEnds: GroupEnds;
+    readonly epoch: Epoch;
+  }
   /** The records of one mini-transaction come. */
   | { readonly type: "stream"; readonly records: readonly RedoRecord[] }
   /** A control record comes: VDL has moved. */
@@ -192,11 +201,11 @@ export const replica = setup({
       context.views[event.view] !== undefined,
   },
   actions: {
-    startAtVdl: assign(({ event }) =>
-      event.type === "attach"
-        ? { vdl: event.vdl, received: event.vdl, noted: event.vdl, groupEnds: event.groupEnds }
-        : {}
-    ),
+    startAtVdl: assign(({ event }) => {
+      if (event.type !== "attach") return {};
+      const { vdl, groupEnds, epoch } = event;
+      return { vdl, received: vdl, noted: vdl, groupEnds, epoch };
+    }),
     takeChunk: assign(({ context, event }) =>
       event.type === "stream"
         ? {
@@ -224,10 +233,9 @@ export const replica = setup({
       return { fetching: { ...fetching, [event.page]: { at: vdl, needs, held: [] } } };
     }),
     sendJoin: emit({ type: "join" }),
-    // A replica follows the first writer only.
-    sendRequest: emit(({ context: { fetching }, event }) => {
+    sendRequest: emit(({ context: { fetching, epoch }, event }) => {
       const { at, needs } = Object.values(fetching)[0]!;
-      return { ...event, type: "serve", at, needs, epoch: FIRST_EPOCH } as const;
+      return { ...event, type: "serve", at, needs, epoch } as const;
     }),
     keepPage: assign(({ context: { pages }, event }) =>
       event.type === "answer" ? { pages: { ...pages, [event.page]: event.at } } : {}

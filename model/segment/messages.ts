@@ -6,7 +6,14 @@
  */
 import type { SegmentReport, SegmentReportReply } from "../membership/membership_state.ts";
 import type { RecoveryReply } from "../recovery/recovery_state.ts";
-import { type Lsn, membershipStamp, type PageId, type RedoRecord } from "../terms.ts";
+import {
+  FIRST_EPOCH,
+  type Lsn,
+  membershipStamp,
+  NO_LSN,
+  type PageId,
+  type RedoRecord,
+} from "../terms.ts";
 import {
   type Block,
   blockAt,
@@ -21,13 +28,15 @@ import {
 } from "./segment_state.ts";
 
 /**
- * Acknowledges each record that the segment has in its log or in its blocks, with its present SCL.
+ * Acknowledges each record in the log of the segment, and the last one that it has collected, with its
+ * present SCL. The acknowledgements go to the writer that sent the last write. Records from a peer are
+ * acknowledged as if the writer of the segment's own epoch had sent them again.
  */
 function acksOf(copy: SegmentContext): SentAck[] {
-  const { epoch, scl, applied, membership } = copy;
-  const held = new Set([...applied, ...durableRecords(copy).map(({ lsn }) => lsn)]);
-  return [...held].sort((a, b) => Number(a - b))
-    .map((lsn) => ({ epoch, lsn, scl, ...membershipStamp(membership) }));
+  const { sender, scl, collected, membership } = copy;
+  const held = durableRecords(copy).map(({ lsn }) => lsn);
+  const stamps = { epoch: sender ?? copy.epoch, ...membershipStamp(membership) };
+  return (collected > NO_LSN ? [collected, ...held] : held).map((lsn) => ({ lsn, scl, ...stamps }));
 }
 
 /**
@@ -35,10 +44,21 @@ function acksOf(copy: SegmentContext): SentAck[] {
  * replaces an earlier one of the same record and epochs: whatever the earlier one can cause when it
  * arrives late, it could have caused when it was sent.
  */
-export function withLatestAcks(copy: SegmentContext): Pick<SegmentContext, "sentAcks"> {
-  const isOlder = ({ epoch, membership }: SentAck) =>
-    epoch !== copy.epoch || membership !== membershipStamp(copy.membership).membership;
-  return { sentAcks: [...copy.sentAcks.filter(isOlder), ...acksOf(copy)] };
+export function withLatestAcks(copy: SegmentContext): Pick<SegmentContext, "sentAcks" | "sender"> {
+  const sentAcks = [...copy.sentAcks.filter((ack) => !isCurrentAck(copy, ack)), ...acksOf(copy)];
+  return { sentAcks, sender: copy.incoming.length > 0 ? copy.sender : null };
+}
+
+function isCurrentAck(copy: SegmentContext, { epoch, membership = FIRST_EPOCH }: SentAck): boolean {
+  return epoch === (copy.sender ?? copy.epoch) && membership === copy.membership;
+}
+
+/** The messages in flight, without those about older epochs or collected records. */
+export function withoutOldMessages(copy: SegmentContext): Partial<SegmentContext> {
+  return {
+    sentAcks: copy.sentAcks.filter((ack) => isCurrentAck(copy, ack)),
+    sentRecords: copy.sentRecords.filter(({ record }) => record.lsn > copy.collected),
+  };
 }
 
 /**
@@ -98,10 +118,13 @@ export function repairReply(copy: SegmentContext, event: SegmentEvent): RepairRe
 /** Answers a recovery: all that the segment has. */
 export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryReply {
   const { scl, collected, truncationEpoch, annulled, inBlocks } = copy;
-  const { pg, epoch } = event as Extract<SegmentEvent, { readonly type: "report" }>;
+  const { pg, epoch, membership = FIRST_EPOCH } = event as Extract<
+    SegmentEvent,
+    { type: "report" }
+  >;
   const records = durableRecords(copy);
   const answer = { pg, records, scl, collected, truncationEpoch, annulled, inBlocks };
-  return { type: "answer", epoch, answer };
+  return { type: "answer", epoch, answer, ...membershipStamp(membership) };
 }
 
 /** Tells the membership of its group what the segment has. */
@@ -128,8 +151,11 @@ export type BaselineReply = Omit<HydrateEvent, "from">;
 
 /** Answers a peer that lacks collected records: a baseline. */
 export function baselineReply(copy: SegmentContext, event: SegmentEvent): BaselineReply {
-  const { upto, pgmrpl } = event as Extract<SegmentEvent, { readonly type: "fetchBaseline" }>;
   const { scl, collected, truncationEpoch, membership, hotLog, inBlocks } = copy;
+  // PGMRPL has reached the GC point, so a baseline as of that point needs no word from a writer.
+  const { upto, pgmrpl } = event.type === "fetchBaseline"
+    ? event
+    : { upto: collected, pgmrpl: collected };
   return {
     type: "hydrate",
     upto,

@@ -6,7 +6,7 @@
  */
 import { and, assign, emit, setup } from "xstate";
 import { completeUpto } from "../log_points.ts";
-import { FIRST_EPOCH, isAnnulled, minLsn } from "../terms.ts";
+import { FIRST_EPOCH, isAnnulled, membershipStamp, minLsn } from "../terms.ts";
 import {
   baselineReply,
   blockReply,
@@ -17,6 +17,7 @@ import {
   type SegmentReply,
   withLatestAcks,
   withLatestOffers,
+  withoutOldMessages,
   writtenBackReply,
 } from "./messages.ts";
 import {
@@ -28,6 +29,7 @@ import {
   nextToApply,
   type SegmentContext,
   type SegmentEvent,
+  sharedUpTo,
   sortedByLsn,
   withBaseline,
   withGcPoint,
@@ -39,12 +41,20 @@ import {
   withRecordInBlock,
 } from "./segment_state.ts";
 
+function isOfNoOlderMembership(args: { context: SegmentContext; event: SegmentEvent }): boolean {
+  const { context, event } = args;
+  return ("membership" in event ? event.membership : FIRST_EPOCH) >= context.membership;
+}
+
 /** The segment machine. `store` is `receive`, `persist` and `sort` in one step. */
 export const segment = setup({
   types: {
     context: {} as SegmentContext,
     events: {} as SegmentEvent,
-    emitted: {} as SegmentReply | { readonly type: "fetchPgmrpl" | "fetchBaseline" | "fetchBlock" },
+    emitted: {} as
+      | SegmentReply
+      | Extract<SegmentEvent, { readonly type: "truncate" | "inherit" }>
+      | { readonly type: "fetchPgmrpl" | "fetchBaseline" | "fetchBlock" },
   },
   guards: {
     isCurrent: ({ context, event }) =>
@@ -59,8 +69,11 @@ export const segment = setup({
     knowsItsEpoch: ({ context }) => context.truncationEpoch === context.epoch,
     knowsPeerTruncation: ({ context, event }) =>
       "truncationEpoch" in event && event.truncationEpoch <= context.truncationEpoch,
-    isOfThisMembership: ({ context, event }) =>
-      ("membership" in event ? event.membership : FIRST_EPOCH) >= context.membership,
+    isOfThisMembership: isOfNoOlderMembership,
+    recoveryKnowsMembers: isOfNoOlderMembership,
+    hasForkPoint: ({ context: { collected, truncationEpoch, annulled }, event }) =>
+      event.type === "fork" && collected <= event.at &&
+      (truncationEpoch <= event.epoch || !isAnnulled(annulled, event.at)),
     isNewMembership: ({ context, event }) =>
       event.type === "enter" && event.membership > context.membership,
     // By LSN, not by epoch: what was written before a crash may still be needed.
@@ -74,7 +87,7 @@ export const segment = setup({
     isMissing: ({ context, event }) => "record" in event && !holds(context, event.record.lsn),
     isPeerComplete: ({ event }) => event.type === "hydrate" && canServeBaseline(event),
     isBelowReadPoints: ({ event }) => event.type === "hydrate" && event.upto <= event.pgmrpl,
-    isBehind: ({ context, event }) => event.type === "askForBaseline" && context.scl < event.upto,
+    isBehind: ({ context, event }) => "upto" in event && context.scl < event.upto,
     hasIncoming: ({ context }) => context.incoming.length > 0,
     hasUnsorted: ({ context }) => context.updateQueue.length > 0,
     hasUnapplied: ({ context }) => nextToApply(context) !== undefined,
@@ -100,7 +113,9 @@ export const segment = setup({
   },
   actions: {
     enqueue: assign(({ context, event }) =>
-      "record" in event ? { incoming: sortedByLsn([...context.incoming, event.record]) } : {}
+      event.type === "receive" || event.type === "store"
+        ? { incoming: sortedByLsn([...context.incoming, event.record]), sender: event.epoch }
+        : {}
     ),
     persistIncoming: assign(({ context }) => ({
       incoming: [],
@@ -167,7 +182,20 @@ export const segment = setup({
       return withGcPoint(context, minLsn(lastApplied(context), context.staged, event.pgmrpl));
     }),
     dropCollected: assign(({ context }) => withoutCollected(context)),
-    loseIncoming: assign({ incoming: [] }),
+    loseIncoming: assign({ incoming: [], sender: null }),
+    // A record that is persisted after the answer to a recovery would be acknowledged unseen.
+    dropOlderWrites: assign(({ context: { sender, epoch } }) =>
+      sender !== null && sender < epoch ? { incoming: [], sender: null } : {}
+    ),
+    sendTruncation: emit(({ context: { truncationEpoch: epoch, annulled: ranges, membership } }) =>
+      ({ type: "truncate", epoch, ranges, ...membershipStamp(membership) }) as const
+    ),
+    sendShared: emit(({ context, event }) => {
+      const contents = sharedUpTo(context, event as Extract<SegmentEvent, { type: "fork" }>);
+      return { type: "inherit", contents } as const;
+    }),
+    takeShared: assign(({ event }) => event.type === "inherit" ? event.contents : {}),
+    loseOldMessages: assign(({ context }) => withoutOldMessages(context)),
     keepWrittenBack: assign(({ context, event }) =>
       event.type === "writeBack" ? withGossiped(context, event.record) : {}
     ),
@@ -199,6 +227,10 @@ export const segment = setup({
         "A peer must know no later truncation: its records could link across it (a choice of the model).",
       isOfThisMembership:
         "A request may bring a newer membership epoch, but no older one (derived from S18 §4.1).",
+      recoveryKnowsMembers:
+        "A recovery that counts quorums of older members is refused, like a writer (S18 §4.1).",
+      hasForkPoint:
+        "A segment is cloned only if it has neither collected nor rewound the fork (derived from S18 §3.4).",
       isNewMembership: "A copy enters each membership epoch once (a choice of the model).",
       isNotAnnulled: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
       isNew: "A record that comes twice is taken once (a choice of the model).",
@@ -209,7 +241,7 @@ export const segment = setup({
         "The peer must have all records up to the baseline, and blocks as of it (a choice of the model).",
       isBelowReadPoints:
         "A baseline has no older versions of blocks, so nobody may read below it (derived from S18 §3.4).",
-      isBehind: "A copy asks only for a baseline above its SCL (a choice of the model).",
+      isBehind: "A copy takes only a baseline above its SCL (a choice of the model).",
       hasIncoming: "A record is received before it is written to disk (S17 §3.3).",
       hasUnsorted: "A record is on disk before it is sorted into the log (S17 §3.3).",
       hasUnapplied: "Records are applied in order, once each, up to SCL (a choice of the model).",
@@ -276,6 +308,7 @@ export const segment = setup({
             "knowsItsEpoch",
             "knowsPeerTruncation",
             "isOfThisMembership",
+            "isBehind",
             "isPeerComplete",
             "isBelowReadPoints",
           ]),
@@ -289,23 +322,32 @@ export const segment = setup({
         },
         writeBack: [
           {
-            guard: and(["isOfThisRecovery", "isMissing"]),
+            guard: and(["isOfThisRecovery", "recoveryKnowsMembers", "isMissing"]),
             actions: ["keepWrittenBack", "advanceScl", "sendWrittenBack"],
           },
-          { guard: "isOfThisRecovery", actions: "sendWrittenBack" },
+          { guard: and(["isOfThisRecovery", "recoveryKnowsMembers"]), actions: "sendWrittenBack" },
         ],
-        report: { guard: "isOfThisEpoch", actions: "sendLog" },
-        fence: { guard: "isNoOlderEpoch", actions: ["enterEpoch", "sendFenced"] },
+        report: { guard: and(["isOfThisEpoch", "recoveryKnowsMembers"]), actions: "sendLog" },
+        fence: {
+          guard: and(["isNoOlderEpoch", "recoveryKnowsMembers"]),
+          actions: ["enterEpoch", "dropOlderWrites", "sendFenced"],
+        },
         truncate: {
-          guard: "isNoOlderTruncation",
+          guard: and(["isNoOlderTruncation", "recoveryKnowsMembers"]),
           actions: [
             "enterEpoch",
+            "dropOlderWrites",
             "learnTruncation",
             "dropAnnulled",
             "sendTruncated",
             "offerToPeers",
           ],
         },
+        tellTruncation: { actions: "sendTruncation" },
+        tellBaseline: { actions: "sendBaseline" },
+        fork: { guard: "hasForkPoint", actions: "sendShared" },
+        inherit: { actions: ["takeShared", "offerToPeers"] },
+        expire: { actions: "loseOldMessages" },
         coalesce: {
           guard: and(["knowsItsEpoch", "hasUnapplied"]),
           actions: ["applyNext", "writeBlock"],
@@ -332,11 +374,20 @@ export const segment = setup({
         ],
         describe: { actions: "sendReport" },
         discard: { target: "retired", actions: "dropAll" },
+        destroy: { target: "destroyed", actions: "dropAll" },
         crash: { target: "crashed", actions: "loseIncoming" },
         restart: {},
       },
     },
-    crashed: { on: { ...IGNORED_EVENTS, restart: "online" } },
+    crashed: {
+      on: {
+        ...IGNORED_EVENTS,
+        restart: "online",
+        destroy: { target: "destroyed", actions: "dropAll" },
+      },
+    },
+    // Its disk is lost for good.
+    destroyed: { on: { ...IGNORED_EVENTS, restart: {} } },
     // Another segment has taken its place.
     retired: { on: { ...IGNORED_EVENTS, restart: {} } },
   },

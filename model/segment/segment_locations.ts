@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Bounds } from "../bounds.ts";
+import { type Bounds, replacementsIn } from "../bounds.ts";
 import { layoutOf } from "../quorum/volume.ts";
 import type { AzId, PgId, SegmentId, SegmentKind } from "../terms.ts";
 
@@ -18,20 +18,23 @@ export interface SegmentLocation {
   readonly az: AzId;
   /** What it keeps. */
   readonly kind: SegmentKind;
+  /** True if it is not a member when the volume is created. */
+  readonly isNewcomer: boolean;
 }
 
 /** Every segment of a volume of these bounds. */
-export function segmentLocations({ volume, membership }: Bounds): SegmentLocation[] {
+export function segmentLocations(bounds: Bounds): SegmentLocation[] {
   const locations: SegmentLocation[] = [];
-  for (const [nth, [pg, shape]] of Object.entries(volume.groups).entries()) {
-    const members = { ...layoutOf(shape, nth).members };
+  for (const [nth, [pg, shape]] of Object.entries(bounds.volume.groups).entries()) {
+    const first = layoutOf(shape, nth).members;
+    const members = { ...first };
     // A newcomer is placed where the segment is that it replaces, and is of the same kind.
-    for (const { suspect, newcomer } of nth === 0 && membership?.replacements || []) {
+    for (const { suspect, newcomer } of nth === 0 ? replacementsIn(bounds) : []) {
       members[newcomer] = members[suspect]!;
     }
     for (const [segment, { az, kind }] of Object.entries(members)) {
       const peers = Object.keys(members).filter((peer) => peer !== segment);
-      locations.push({ segment, az, kind, pg, peers });
+      locations.push({ segment, az, kind, pg, peers, isNewcomer: !(segment in first) });
     }
   }
   return locations;

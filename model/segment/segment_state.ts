@@ -11,6 +11,7 @@ import {
   FIRST_EPOCH,
   isAnnulled,
   type Lsn,
+  maxLsn,
   type MembershipStamp,
   minLsn,
   NO_LSN,
@@ -66,9 +67,17 @@ export type SegmentEvent =
   | { readonly type: "enter"; readonly membership: Epoch }
   /** The membership of its group asks what it has. */
   | { readonly type: "describe" }
-  | { readonly type: "report"; readonly epoch: Epoch; readonly pg: PgId }
-  | { readonly type: "fence"; readonly epoch: Epoch }
-  | ({ readonly type: "truncate" } & Truncation)
+  | ({ readonly type: "report"; readonly epoch: Epoch; readonly pg: PgId } & MembershipStamp)
+  | ({ readonly type: "fence"; readonly epoch: Epoch } & MembershipStamp)
+  | ({ readonly type: "truncate" } & Truncation & MembershipStamp)
+  /** It passes its truncation, or its blocks as of its GC point, on to a peer. */
+  | { readonly type: "tellTruncation" | "tellBaseline" }
+  /** A writer clones the volume at a durable point, and tells what is annulled below it. */
+  | ({ readonly type: "fork"; readonly at: Lsn } & Truncation)
+  /** The first event of a segment of a clone. */
+  | { readonly type: "inherit"; readonly contents: Partial<SegmentContext> }
+  /** The network loses the messages that are about collected records or older epochs. */
+  | { readonly type: "expire" }
   | {
     readonly type: "collect";
     readonly pgmrpl: Lsn;
@@ -93,13 +102,15 @@ export type SegmentEvent =
     /** Whether its checksum is right. */
     readonly isGood: boolean;
   }
-  | { readonly type: "persist" | "sort" | "coalesce" | "stage" | "crash" | "restart" | "discard" };
+  | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
+  | { readonly type: "crash" | "restart" | "discard" | "destroy" };
 
 /** Events that a crashed segment ignores. */
 export const IGNORED_EVENTS = ignoring(
   "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
   "pgmrpl coalesce stage collect serve damage scrub repair",
-  "writeBack report fence truncate enter describe discard crash",
+  "writeBack report fence truncate enter describe discard crash destroy",
+  "tellTruncation tellBaseline fork inherit expire",
 );
 
 /** Could the peer make its blocks as of that point? */
@@ -206,6 +217,8 @@ export interface SentRecord extends MembershipStamp {
 export interface SegmentContext extends Blocks {
   /** Step 1: received, not durable. */
   readonly incoming: readonly RedoRecord[];
+  /** The volume epoch of the writer that sent those records, until they are acknowledged. */
+  readonly sender: Epoch | null;
   /** Step 2: durable, not sorted. */
   readonly updateQueue: readonly RedoRecord[];
   /** Step 3: durable, sorted by LSN, open to gossip. */
@@ -241,6 +254,7 @@ export interface SegmentContext extends Blocks {
 /** A new segment. */
 export const NEW_SEGMENT: SegmentContext = {
   incoming: [],
+  sender: null,
   updateQueue: [],
   hotLog: [],
   scl: NO_LSN,
@@ -372,6 +386,25 @@ export function withoutAnnulled(
   };
 }
 
+/**
+ * What the segment of a clone shares with the segment of its source on the same node: the records and
+ * blocks up to the fork. Neither changes them in place. Source: User Guide (Cloning a volume).
+ */
+export function sharedUpTo(
+  copy: SegmentContext,
+  { at, epoch, ranges }: Extract<SegmentEvent, { readonly type: "fork" }>,
+): Partial<SegmentContext> {
+  const last = maxLsn(at, ...durableRecords(copy).map(({ lsn }) => lsn));
+  const { updateQueue, hotLog, scl, applied, blocks, staged, collected, inBlocks } = {
+    ...copy,
+    ...withoutAnnulled(copy, { ranges: [...ranges, { from: at, to: last }] }),
+  };
+  return {
+    ...{ updateQueue, hotLog, scl, applied, blocks, staged, collected, inBlocks },
+    ...{ epoch, truncationEpoch: epoch, annulled: ranges },
+  };
+}
+
 /** What a segment holds in the membership epoch that it is about to leave. */
 function lastStateOf(copy: SegmentContext): LastStateInEpoch {
   return { held: durableRecords(copy).map(({ lsn }) => lsn), scl: copy.scl };
@@ -394,6 +427,7 @@ export function withMembership(
 export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
   return {
     incoming: [],
+    sender: null,
     updateQueue: [],
     hotLog: [],
     applied: [],
@@ -401,6 +435,7 @@ export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
     collected: NO_LSN,
     inBlocks: [],
     ...NO_BLOCKS,
+    sentRecords: [],
     annulledRecords: [
       ...copy.applied.filter((lsn) => lsn <= copy.collected),
       ...lastStateOf(copy).held,

@@ -7,8 +7,9 @@
 import { and, assign, emit, setup } from "xstate";
 import { ignoring } from "../bounded_system.ts";
 import { vclOf, vdlOf } from "../log_points.ts";
-import type { MembersReply } from "../membership/membership_state.ts";
-import { groupEndsOf, type ReadPointReport, type ReplicaEvent } from "../replica/replica.ts";
+import { knownEpoch, type MembersReply } from "../membership/membership_state.ts";
+import type { VolumeEvent } from "../quorum/volume.ts";
+import type { ReadPointReport, ReplicaEvent } from "../replica/replica.ts";
 import type { SegmentEvent } from "../segment/segment_state.ts";
 import {
   FIRST_EPOCH,
@@ -18,12 +19,14 @@ import {
   type MembershipStamp,
   NO_LSN,
   omit,
+  type PageId,
   type PgId,
 } from "../terms.ts";
 import {
   acknowledgeCommitsWhere,
   type Acknowledgement,
   allocationLimit,
+  groupEndsAt,
   hasQuorum,
   knownAfterAck,
   mtrAfter,
@@ -36,6 +39,10 @@ import {
   pgmrplOf,
   type RecordRequest,
   recordRequest,
+  trimmed,
+  withLsns,
+  withoutAcksOf,
+  type WorkloadRecord,
   type WriterConfig,
   type WriterContext,
   type WriterStart,
@@ -44,7 +51,11 @@ import {
 /** What happens to a writer. */
 export type WriterEvent =
   | { readonly type: "open"; readonly start?: WriterStart }
-  | { readonly type: "allocate" | "undo" | "depose" }
+  | { readonly type: "allocate" | "undo" | "depose" | "trim" }
+  /** A client has a mini-transaction that is not in the workload of the writer. */
+  | { readonly type: "submit"; readonly mtr: readonly WorkloadRecord[] }
+  /** The metadata service has moved the start of the backtrack window. */
+  | { readonly type: "keep"; readonly point: Lsn }
   | MembersReply
   | ({ readonly type: "ack" } & Acknowledgement & MembershipStamp)
   /** A replica opens the volume, reports its read point, or is gone. */
@@ -72,6 +83,12 @@ type SendEvent =
     /** The lowest read point of this instance; absent: VDL. */
     readonly readPoint?: Lsn;
   }
+  /** Asks a segment for a page as of VDL. */
+  | { readonly type: "tellRead"; readonly page: PageId; readonly pg: PgId }
+  /** Asks the metadata service to let the backtrack window start at a durable point. */
+  | { readonly type: "tellWindow"; readonly vdl: Lsn }
+  /** Asks segments to start those of a clone at a durable point. */
+  | { readonly type: "tellFork"; readonly vdl: Lsn }
   /** Sends a replica the next MTR after the last LSN that it has. */
   | { readonly type: "tellMtr"; readonly after: Lsn }
   | { readonly type: "tellVdl"; readonly vdl: Lsn }
@@ -82,14 +99,17 @@ type SendEvent =
 type WriterMessage =
   | { readonly type: "undone"; readonly lsn: Lsn }
   | RecordRequest & { readonly type: "receive" | "store" }
-  | Extract<SegmentEvent, { readonly type: "collect" | "pgmrpl" }>
+  | Extract<SegmentEvent, { readonly type: "collect" | "pgmrpl" | "serve" | "fork" }>
+  | Extract<VolumeEvent, { readonly type: "narrowWindow" }>
   | Extract<ReplicaEvent, { readonly type: "attach" | "stream" | "learn" | "note" }>;
 
 /** The data of an event that has the writer send something. */
 type Asked<Type extends SendEvent["type"]> = Extract<SendEvent, { readonly type: Type }>;
 
 /** Events that a writer ignores unless it is open. */
-const IGNORED_EVENTS = ignoring("open allocate undo ack learn depose join hear miss");
+const IGNORED_EVENTS = ignoring(
+  "open allocate undo ack learn depose join hear miss submit keep trim",
+);
 
 /** Recomputes the points and acknowledges commits, after news of the segments. */
 const ADVANCE_POINTS = ["advancePgcl", "advanceVcl", "advanceVdl", "acknowledgeCommits"] as const;
@@ -104,9 +124,10 @@ export const writer = (config: WriterConfig) =>
     },
     guards: {
       isOfThisMembership: ({ context, event }) =>
-        event.type === "ack" && (event.membership ?? FIRST_EPOCH) === context.membership,
+        event.type === "ack" &&
+        (event.membership ?? FIRST_EPOCH) === knownEpoch(context.members, event.pg),
       isNewMembership: ({ context, event }) =>
-        event.type === "learn" && event.quorumConfig.membership > context.membership,
+        event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
       isRecovered: ({ event }) => event.type === "open" && event.start !== undefined,
       hasBatch: ({ context }) => context.batch.length > 0,
       // A mini-transaction is allocated as a whole: half of one could never reach its CPL.
@@ -122,7 +143,7 @@ export const writer = (config: WriterConfig) =>
         event.type === "tellRecord" && recordRequest(context, event) !== undefined,
       hasMtr: ({ context, event }) =>
         event.type === "tellMtr" && mtrAfter(context, event.after).length > 0,
-      hasReached: ({ context, event }) => event.type === "tellVdl" && event.vdl <= context.vdl,
+      hasReached: ({ context, event }) => "vdl" in event && event.vdl <= context.vdl,
       hasCommit: ({ context, event }) =>
         event.type === "tellCommit" && nextAcknowledged(context, event.after) !== undefined,
     },
@@ -139,7 +160,22 @@ export const writer = (config: WriterConfig) =>
       startFrom: assign(({ context, event }) =>
         event.type === "open" && event.start !== undefined ? openedFrom(context, event.start) : {}
       ),
-      learnMembership: assign(({ event }) => event.type === "learn" ? event.quorumConfig : {}),
+      learnMembership: assign(({ context: { members }, event }) => {
+        const { pg, membership, configuration } = event as MembersReply;
+        return { members: { ...members, [pg]: { membership, configuration } } };
+      }),
+      // A quorum of the new members may have acknowledged a record that a recovery has since annulled.
+      forgetAcks: assign(({ context, event }) => ({
+        acks: withoutAcksOf(context, config, (event as MembersReply).pg),
+      })),
+      takeBatch: assign(({ context, event }) =>
+        event.type === "submit" ? { batch: withLsns(context, event.mtr) } : {}
+      ),
+      moveWindow: assign(({ context: { start }, event }) =>
+        event.type === "keep" ? { start: { ...start, keepFrom: event.point } } : {}
+      ),
+      trimLog: assign(({ context }) => trimmed(context)),
+      loseAcks: assign({ acks: {} }),
       cutBatch: assign(({ context }) => ({ batch: nextMtr(context, config) })),
       allocateCompensation: assign(({ context }) => ({
         log: [...context.log, ...nextCompensation(context)],
@@ -169,10 +205,20 @@ export const writer = (config: WriterConfig) =>
         const readPoint = event.type === "hear" ? event.readPoint : vdl;
         return { replicaReadPoints: { ...replicaReadPoints, [event.from]: readPoint } };
       }),
-      sendStart: emit(({ context: { vdl, log } }) => {
-        const groupEnds = groupEndsOf(log.filter(({ lsn }) => lsn <= vdl));
-        return { type: "attach", vdl, groupEnds } as const;
+      sendStart: emit(({ context, context: { vdl, start: { epoch } } }) =>
+        ({ type: "attach", vdl, groupEnds: groupEndsAt(context, vdl), epoch }) as const
+      ),
+      sendRead: emit(({ context, context: { vdl: at, start: { epoch } }, event }) => {
+        const { page, pg } = event as Asked<"tellRead">;
+        const needs = groupEndsAt(context, at)[pg] ?? NO_LSN;
+        return { type: "serve", page, at, needs, epoch } as const;
       }),
+      sendWindow: emit(({ context: { start: { epoch } }, event }) =>
+        ({ type: "narrowWindow", point: (event as Asked<"tellWindow">).vdl, epoch }) as const
+      ),
+      sendFork: emit(({ context: { start: { epoch, annulled: ranges } }, event }) =>
+        ({ type: "fork", at: (event as Asked<"tellFork">).vdl, epoch, ranges }) as const
+      ),
       forgetReader: assign(({ context: { replicaReadPoints }, event }) =>
         event.type === "miss" ? { replicaReadPoints: omit(replicaReadPoints, event.replica) } : {}
       ),
@@ -219,7 +265,7 @@ export const writer = (config: WriterConfig) =>
         isNewReadPoint: "A read point is noted only if it has changed (a choice of the model).",
         hasRecord: "Only a record that was written can arrive (a choice of the model).",
         hasMtr: "Only an MTR that was written reaches a replica (a choice of the model).",
-        hasReached: "A replica hears only of a VDL that the writer has reached (S18 §3.4).",
+        hasReached: "The writer tells others only of a VDL that it has reached (S18 §3.4).",
         hasCommit:
           "A replica hears of acknowledged commits, in their order (a choice of the model).",
       },
@@ -236,8 +282,7 @@ export const writer = (config: WriterConfig) =>
       commitQueue: [],
       acknowledged: [],
       replicaReadPoints: {},
-      membership: FIRST_EPOCH,
-      configuration: null,
+      members: {},
       previousIncarnations: [],
     },
     // Messages may arrive long after they were sent, even when another writer is open.
@@ -247,6 +292,9 @@ export const writer = (config: WriterConfig) =>
       fetchPgmrpl: { actions: "answerPgmrpl" },
       tellMtr: { guard: "hasMtr", actions: "sendMtr" },
       tellVdl: { guard: "hasReached", actions: "sendVdl" },
+      tellRead: { actions: "sendRead" },
+      tellWindow: { guard: "hasReached", actions: "sendWindow" },
+      tellFork: { guard: "hasReached", actions: "sendFork" },
       tellCommit: { guard: "hasCommit", actions: "sendCommit" },
     },
     states: {
@@ -272,14 +320,14 @@ export const writer = (config: WriterConfig) =>
             guard: "isOfThisMembership",
             actions: ["countAck", ...ADVANCE_POINTS],
           },
-          learn: {
-            guard: "isNewMembership",
-            actions: ["learnMembership", ...ADVANCE_POINTS],
-          },
+          learn: { guard: "isNewMembership", actions: ["learnMembership", "forgetAcks"] },
+          submit: { actions: "takeBatch" },
+          keep: { actions: "moveWindow" },
+          trim: { actions: "trimLog" },
           join: { guard: "hasRoom", actions: ["gatherReadPoint", "sendStart"] },
           hear: { guard: "isNewReadPoint", actions: "gatherReadPoint" },
           miss: { actions: "forgetReader" },
-          depose: "deposed",
+          depose: { target: "deposed", actions: "loseAcks" },
         },
       },
       // Another writer is open.

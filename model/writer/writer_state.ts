@@ -5,13 +5,15 @@
  */
 import { pgclByRecord } from "../log_points.ts";
 import {
-  type EpochQuorumConfig,
-  groupFor,
+  knownEpoch,
+  knownGroup,
+  type KnownMembers,
   type Placement,
-  type QuorumConfig,
 } from "../membership/membership_state.ts";
 import { type Group, meets } from "../quorum/quorum.ts";
+import { transactionRecords } from "../segment/segment_state.ts";
 import {
+  type Annulment,
   type Epoch,
   FIRST_EPOCH,
   type InstanceId,
@@ -21,6 +23,7 @@ import {
   membershipStamp,
   minLsn,
   NO_LSN,
+  omit,
   type PageId,
   type PgId,
   type RedoRecord,
@@ -75,8 +78,12 @@ export interface WriterStart {
   readonly inBlocks: readonly RedoRecord[];
   /** The transactions to undo. */
   readonly inFlight: readonly InFlightTransaction[];
-  /** The last configuration that the recovery learned, in a volume whose members change. */
-  readonly quorumConfig?: EpochQuorumConfig;
+  /** The members that the recovery learned. */
+  readonly members: KnownMembers;
+  /** The ranges that all recoveries so far have annulled. */
+  readonly annulled: readonly Annulment[];
+  /** The earliest point that a backtrack may go to; absent: the volume has no backtrack window. */
+  readonly keepFrom?: Lsn;
 }
 
 /** Where the writer of a new volume starts. */
@@ -88,6 +95,8 @@ export const NEW_VOLUME: WriterStart = {
   collected: {},
   inBlocks: [],
   inFlight: [],
+  members: {},
+  annulled: [],
 };
 
 /** The state of a writer: all of it in memory, none of it agreed on with other nodes. */
@@ -112,10 +121,8 @@ export interface WriterContext {
   readonly acknowledged: readonly TxnId[];
   /** The lowest read point of each replica, as last reported. Source: S17 §4.2.3. */
   readonly replicaReadPoints: Readonly<Record<InstanceId, Lsn>>;
-  /** The latest membership epoch of its group that it knows. */
-  readonly membership: Epoch;
-  /** Quorum members in that membership epoch; null before the first change. */
-  readonly configuration: QuorumConfig | null;
+  /** The members that it has learned. */
+  readonly members: KnownMembers;
   /** Its earlier incarnations that wrote anything: their messages may still arrive. */
   readonly previousIncarnations: readonly PreviousIncarnation[];
 }
@@ -174,13 +181,15 @@ export function holders({ acks }: WriterContext, lsn: Lsn): SegmentId[] {
   return Object.keys(acks).filter((segment) => acks[segment]!.includes(lsn));
 }
 
+/** The acknowledgements without those of the members of one group. */
+export function withoutAcksOf(context: WriterContext, config: WriterConfig, pg: PgId) {
+  const { members } = knownGroup(config, context.members, pg);
+  return members.reduce((acks, { segment }) => omit(acks, segment), context.acks);
+}
+
 /** Is a record known to be on a write quorum of its group? */
 export function hasQuorum(context: WriterContext, config: WriterConfig, record: RedoRecord) {
-  const { configuration } = context;
-  // The members as far as the writer knows them.
-  const { write, members } = configuration === null
-    ? config.groups[record.pg]!
-    : groupFor(configuration, config.placement!);
+  const { write, members } = knownGroup(config, context.members, record.pg);
   return meets(write, holders(context, record.lsn), members);
 }
 
@@ -225,7 +234,7 @@ export function openedFrom(before: WriterContext, start: WriterStart): Partial<W
     vcl: vdl,
     vdl,
     previousIncarnations: previousIncarnations(before),
-    ...start.quorumConfig,
+    members: start.members,
   };
 }
 
@@ -242,13 +251,31 @@ export function allocationLimit({ vdl, start }: WriterContext, { lal }: WriterCo
  *
  * @param readPoint The lowest read point of the writer itself.
  */
-export function pgmrplOf(
-  { log, vdl, replicaReadPoints, start }: WriterContext,
-  pg: PgId,
-  readPoint: Lsn = vdl,
-): Lsn {
-  const least = minLsn(readPoint, ...Object.values(replicaReadPoints));
-  return lastLsnOf(log, pg, start.collected, least);
+export function pgmrplOf(context: WriterContext, pg: PgId, readPoint: Lsn = context.vdl): Lsn {
+  return lastLsnOf(context.log, pg, context.start.collected, lowestNeeded(context, readPoint));
+}
+
+/** The lowest point that a replica may read at, or that a backtrack may go to. */
+function lowestNeeded({ replicaReadPoints, start }: WriterContext, readPoint: Lsn): Lsn {
+  return minLsn(readPoint, start.keepFrom ?? readPoint, ...Object.values(replicaReadPoints));
+}
+
+/** The last record of each group that has one, up to a point. */
+export function groupEndsAt({ log, start }: WriterContext, upto: Lsn): Record<PgId, Lsn> {
+  const ends = Object.entries(start.collected).filter(([, lsn]) => lsn > NO_LSN);
+  for (const { pg, lsn } of log) if (lsn <= upto) ends.push([pg, lsn]);
+  return Object.fromEntries(ends);
+}
+
+/** The writer without the records that it will never send again: segments get those from peers. */
+export function trimmed(context: WriterContext): Pick<WriterContext, "log" | "start"> {
+  const { log, start, vdl } = context;
+  const upto = lowestNeeded(context, vdl);
+  const isKept = ({ lsn }: RedoRecord) => lsn > upto;
+  const changes = transactionRecords(log.filter((record) => !isKept(record)));
+  const [records, collected] = [start.records.filter(isKept), groupEndsAt(context, upto)];
+  const inBlocks = [...start.inBlocks, ...changes];
+  return { log: log.filter(isKept), start: { ...start, records, collected, inBlocks } };
 }
 
 // The stream to replicas: whole mini-transactions, VDL, and acknowledged commits. Source: S18
@@ -288,15 +315,22 @@ export function nextMtr(
       written -= mtr.length;
       continue;
     }
-    const records = [...log];
-    for (let at = written; at < mtr.length; at++) {
-      const draft = mtr[at]!;
-      const link = nextLsnAndLink(records, draft.pg, start);
-      records.push({ ...link, ...draft, cpl: at === mtr.length - 1 });
-    }
-    return records.slice(log.length);
+    return withLsns({ log, start }, mtr.slice(written));
   }
   return [];
+}
+
+/** The records of a mini-transaction, as they would be allocated behind a log. */
+export function withLsns(
+  { log, start }: Pick<WriterContext, "log" | "start">,
+  mtr: readonly WorkloadRecord[],
+): RedoRecord[] {
+  const records = [...log];
+  for (const [at, draft] of mtr.entries()) {
+    const link = nextLsnAndLink(records, draft.pg, start);
+    records.push({ ...link, ...draft, cpl: at === mtr.length - 1 });
+  }
+  return records.slice(log.length);
 }
 
 /** The next compensation record, as it would be allocated behind a log. */
@@ -407,13 +441,13 @@ export interface RecordRequest extends MembershipStamp {
 
 /** A record as the writer sends it, or as an earlier incarnation did. */
 export function recordRequest(
-  { log, start, membership, previousIncarnations }: WriterContext,
+  { log, start, members, previousIncarnations }: WriterContext,
   { lsn, pg }: Pick<RedoRecord, "lsn" | "pg">,
 ): RecordRequest | undefined {
   const isMeant = (record: RedoRecord) => record.lsn === lsn && record.pg === pg;
   const record = log.find(isMeant);
   if (record !== undefined) {
-    return { record, epoch: start.epoch, ...membershipStamp(membership) };
+    return { record, epoch: start.epoch, ...membershipStamp(knownEpoch(members, pg)) };
   }
   for (const { epoch, records } of previousIncarnations) {
     const late = records.find(isMeant);

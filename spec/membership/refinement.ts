@@ -17,6 +17,7 @@ import {
   type WriterContext,
 } from "../../model/basics.ts";
 import {
+  membershipEpochOf,
   membershipEpochOfNewWriter,
   membershipIn,
   placementOf,
@@ -116,7 +117,7 @@ const epochsPart = ({ context: { past, epoch, configuration } }: MembershipState
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
 /** The epoch of a discarded segment went with its disk. */
 const memberEpochPart = (state: LocalState): Epoch =>
-  state.matches("retired") ? FIRST_EPOCH : state.context.membership;
+  state.matches("retired") || state.matches("destroyed") ? FIRST_EPOCH : membershipEpochOf(state);
 
 // The events of a step of a membership change.
 
