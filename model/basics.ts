@@ -55,6 +55,8 @@ export {
 export {
   annulmentsAfter,
   type FinishedRecovery,
+  hasSentTruncation,
+  recoveredBefore,
   recoveredPgcls,
   type RecoveredVolume,
   recoverFrom,

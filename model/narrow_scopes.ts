@@ -66,6 +66,24 @@ export const narrowScopes: Scopes<Bounds> = {
       recovery: { ...ONCE, attempts: 3, workload: [[{ pg: "p1", commits: "T2" }]] },
     },
   },
+  "recovery-four-times": {
+    summary: "Four recoveries: the last one still needs the range that the first one annulled.",
+    bounds: {
+      ...oneGroup,
+      workload: [],
+      lal: 1n,
+      recovery: { ...ONCE, attempts: 4, workload: [[{ pg: "p1", commits: "T2" }]] },
+    },
+  },
+  "recovery-overruled": {
+    summary: "A recovery annuls a record on one segment and crashes; the next one keeps the record.",
+    bounds: {
+      ...tiny,
+      workload: ONE_COMMIT,
+      lal: 1n,
+      recovery: { ...ONCE, attempts: 3, workload: [[{ pg: "p1", commits: "T2" }]], missedBy: [["b1"], ["c1"], ["b1"]] },
+    },
+  },
   "recovery-queues": {
     summary: "A record is still in a queue of a copy when it crashes, or a recovery fences it.",
     bounds: {
@@ -236,6 +254,23 @@ export const narrowScopes: Scopes<Bounds> = {
       background: "paired",
       reads: { pages: { x: "p1" } },
       replicas: { count: 1, pages: [], views: 1, crash: false },
+    },
+  },
+  "replacement-of-six": {
+    summary: "One of only four segments that know of a recovery is replaced.",
+    bounds: {
+      ...tiny,
+      volume: { groups: { p1: "sixCopies" } },
+      workload: [],
+      lal: 1n,
+      recovery: { ...ONCE, absent: ["b2", "c2"] },
+      membership: {
+        replacements: [{ suspect: "c1", newcomer: "c3" }],
+        transitions: 2,
+        steps: "merged",
+        reversals: false,
+        discards: false,
+      },
     },
   },
   "replacement-outage": {

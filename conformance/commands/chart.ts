@@ -83,7 +83,7 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   recovery: recovery({ groups: {}, lal: 0n }),
   cluster: cluster({ instances: {}, writer: "" }),
   replica,
-  membership: membership({ members: [], placement: {} }),
+  membership: membership({ pg: "p1", members: [], placement: {} }),
   faults: faults({ azs: 1, copies: 1 }),
   branch,
   pages: pages(15),

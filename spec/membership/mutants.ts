@@ -4,7 +4,7 @@
  * @module
  */
 import { assign } from "xstate";
-import { hasRecord, newcomersIn } from "../../model/basics.ts";
+import { FIRST_EPOCH, hasRecord, newcomersIn } from "../../model/basics.ts";
 import type { StorageMutant } from "../mutant.ts";
 
 export const membershipMutants: readonly StorageMutant[] = [
@@ -94,6 +94,23 @@ export const membershipMutants: readonly StorageMutant[] = [
     caughtBy: "R9",
     rule: "membership.isFenced",
     replacement: () => true,
+  },
+  {
+    name: "new-members-fenced-on-read-quorum",
+    summary: "A change completes once a read quorum of the new members knows the last recovery.",
+    scope: "replacement-of-six",
+    caughtBy: "R9",
+    rule: "membership.isFenced",
+    replacement: ({ context: { lastKnownRecovery: last, reports }, event }) =>
+      event.type === "complete" && event.to.every((membership) => {
+        const members = Object.keys(membership);
+        const aware = members.filter((segment) => {
+          const { epoch = FIRST_EPOCH, truncationEpoch = FIRST_EPOCH } = reports[segment] ?? {};
+          return epoch >= last.epoch && truncationEpoch >= last.truncationEpoch;
+        });
+        // Half of the members, rounded up, are a read quorum: 3 of 6, 2 of 4, 2 of 3.
+        return 2 * aware.length >= members.length;
+      }),
   },
   {
     name: "az-given-up-without-spreading",

@@ -5,14 +5,17 @@
  */
 import { assign, emit } from "xstate";
 import {
+  type Annulment,
   annulmentsAfter,
   changesToUndo,
   FIRST_EPOCH,
+  hasSentTruncation,
   inFlightTransactions,
   type Lsn,
   meets,
   newMembersOf,
   NO_LSN,
+  recoveredBefore,
   recoveredPgcls,
   recoverFrom,
   type RecoveryAnswer,
@@ -22,7 +25,7 @@ import {
   vclOf,
   vdlOf,
 } from "../../model/basics.ts";
-import { meetEveryQuorum, segmentLocations, writerConfig } from "../../model/mod.ts";
+import { meetEveryQuorum, membershipConfig, segmentLocations, writerConfig } from "../../model/mod.ts";
 import type { StorageMutant } from "../mutant.ts";
 
 /** The answers of all segments, with some fields changed. */
@@ -30,6 +33,17 @@ const answersWith = (answers: RecoveryContext["answers"], change: Partial<Recove
   Object.fromEntries(
     Object.entries(answers).map(([segment, answer]) => [segment, { ...answer, ...change }]),
   );
+
+/** What a correct recovery finds, given these answers. */
+const recoveredFrom = (context: RecoveryContext, answers: RecoveryContext["answers"]) =>
+  hasSentTruncation(context) ? recoveredBefore(context) : recoverFrom(answers);
+
+/** Every range that some answer annuls, once, in the order of their ends. */
+function unitedRanges(answers: readonly RecoveryAnswer[]): Annulment[] {
+  const ranges = answers.flatMap(({ annulled }) => annulled);
+  return [...new Map(ranges.map((range) => [`${range.from} ${range.to}`, range])).values()]
+    .sort((a, b) => Number(a.to - b.to || a.from - b.from));
+}
 
 /** The transactions that a correct recovery undoes. */
 const unfinished = ({ recovered: { inBlocks, records } }: RecoveryContext) =>
@@ -77,11 +91,15 @@ export const recoveryMutants: readonly StorageMutant[] = [
     summary: "A recovery counts a newcomer that does not know what an earlier one annulled.",
     scope: "recovery-joint-twice",
     caughtBy: "R5",
-    rule: "membership.sendNewcomers",
-    replacement: emit(({ context }) => ({
-      type: "compute",
-      newMembers: { ...newMembersOf(context), truncationEpoch: FIRST_EPOCH },
-    })),
+    rule: "membership.sendMembers",
+    replacementFor: (bounds) =>
+      emit(({ context }) => ({
+        type: "learn",
+        pg: membershipConfig(bounds).pg,
+        membership: context.epoch,
+        configuration: context.configuration,
+        newMembers: { ...newMembersOf(context), truncationEpoch: FIRST_EPOCH },
+      })),
   },
   {
     name: "recovery-from-one-copy",
@@ -173,6 +191,28 @@ export const recoveryMutants: readonly StorageMutant[] = [
       if (event.type !== "answer") return {};
       const answer = { ...event.answer, annulled: event.answer.annulled.slice(-1) };
       return { answers: { ...answers, [event.from]: answer } };
+    }),
+  },
+  {
+    name: "only-last-range-kept",
+    summary: "A recovery passes on only the last of the ranges that earlier recoveries annulled.",
+    scope: "recovery-four-times",
+    caughtBy: "D1a",
+    rule: "recovery.computePoints",
+    replacement: assign(({ context }) => {
+      const found = recoveredFrom(context, context.answers);
+      return { recovered: { ...found, annulled: found.annulled.slice(-1) } };
+    }),
+  },
+  {
+    name: "ranges-of-all-answers-united",
+    summary: "A recovery heeds the ranges of every answer, even those of a recovery that crashed.",
+    scope: "recovery-overruled",
+    caughtBy: "D1a",
+    rule: "recovery.computePoints",
+    replacement: assign(({ context }) => {
+      const annulled = unitedRanges(Object.values(context.answers));
+      return { recovered: recoveredFrom(context, answersWith(context.answers, { annulled })) };
     }),
   },
   {

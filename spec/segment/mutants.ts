@@ -35,13 +35,11 @@ export const segmentMutants: readonly StorageMutant[] = [
     caughtBy: "L3",
     rule: "segment.enqueue",
     replacement: assign(({ context, event }) => {
-      if (!("record" in event)) return {};
+      if (event.type !== "receive" && event.type !== "store") return {};
       const incoming = sortedByLsn([...context.incoming, event.record]);
-      const { sentAcks } = withLatestAcks({
-        ...context,
-        updateQueue: [...context.updateQueue, ...incoming],
-      });
-      return { incoming, sentAcks };
+      const queued = { incoming, sender: event.epoch };
+      const updateQueue = [...context.updateQueue, ...incoming];
+      return { ...queued, ...withLatestAcks({ ...context, ...queued, updateQueue }) };
     }),
   },
   {
@@ -51,9 +49,9 @@ export const segmentMutants: readonly StorageMutant[] = [
     caughtBy: "L11",
     rule: "segment.enqueue",
     replacement: assign(({ context, event }) => {
-      if (!("record" in event)) return {};
+      if (event.type !== "receive" && event.type !== "store") return {};
       const record = { ...event.record, lsn: event.record.lsn + 1n };
-      return { incoming: sortedByLsn([...context.incoming, record]) };
+      return { incoming: sortedByLsn([...context.incoming, record]), sender: event.epoch };
     }),
   },
   {
@@ -63,12 +61,13 @@ export const segmentMutants: readonly StorageMutant[] = [
     caughtBy: "L9",
     rule: "segment.sendAcks",
     replacement: assign(({ context }) => {
-      const { sentAcks } = withLatestAcks(context);
+      const { sentAcks, sender } = withLatestAcks(context);
       const before = durableRecords(context).filter(({ prev }) =>
         prev > NO_LSN && !sentAcks.some(({ lsn }) => lsn === prev)
       );
       return {
         sentAcks: [...before.map(({ prev: lsn }) => ({ ...sentAcks[0]!, lsn })), ...sentAcks],
+        sender,
       };
     }),
   },
@@ -131,6 +130,22 @@ export const segmentMutants: readonly StorageMutant[] = [
     replacement: () => true,
   },
   {
+    name: "fence-keeps-queued-writes",
+    summary: "A fenced segment still persists and acknowledges what an older writer has queued.",
+    scope: "recovery-apart",
+    caughtBy: "D1a",
+    rule: "segment.dropOlderWrites",
+    replacement: () => {},
+  },
+  {
+    name: "recovery-ignores-membership",
+    summary: "A segment serves a recovery that counts the quorums of an older membership.",
+    scope: "recovery-joint-apart",
+    caughtBy: "D1a",
+    rule: "segment.recoveryKnowsMembers",
+    replacement: () => true,
+  },
+  {
     name: "older-fence-lowers-the-epoch",
     summary: "A segment enters the epoch of any fence, even a late one of an older recovery.",
     scope: "recovery-twice",
@@ -152,7 +167,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     scope: "recovery-outage",
     caughtBy: "L8",
     rule: "segment.loseIncoming",
-    replacement: assign({ incoming: [], epoch: FIRST_EPOCH }),
+    replacement: assign({ incoming: [], sender: null, epoch: FIRST_EPOCH }),
   },
   {
     name: "membership-epoch-in-memory-only",
@@ -160,7 +175,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     scope: "replacement-outage",
     caughtBy: "L8",
     rule: "segment.loseIncoming",
-    replacement: assign({ incoming: [], membership: FIRST_EPOCH }),
+    replacement: assign({ incoming: [], sender: null, membership: FIRST_EPOCH }),
   },
   {
     name: "unsorted-records-not-reported",
@@ -327,8 +342,10 @@ export const segmentMutants: readonly StorageMutant[] = [
     rule: "segment.dropCollected",
     replacement: assign(({ context }) => {
       const upto = Array.from({ length: Number(context.collected) }, (_, n) => BigInt(n + 1));
-      const { sentAcks } = withLatestAcks({ ...context, applied: upto });
-      return { ...withoutCollected(context), sentAcks };
+      const all = upto.flatMap((collected) => withLatestAcks({ ...context, collected }).sentAcks);
+ const acks = [...context.sentAcks, ...all];
+      const distinct = new Map(acks.map((ack) => [`${ack.epoch} ${ack.lsn}`, ack]));
+      return { ...withoutCollected(context), sentAcks: [...distinct.values()] };
     }),
   },
   {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { assign, emit } from "xstate";
+import { assign, emit, enqueueActions } from "xstate";
 import {
   acknowledgeCommitsWhere,
   hasQuorum,
@@ -184,6 +184,19 @@ export const writerMutants: readonly StorageMutant[] = [
     replacement: () => {},
   },
   {
+    name: "acks-outlive-membership",
+    summary: "A writer that learns new members counts its earlier acknowledgements against them.",
+    scope: "recovery-joint-alive",
+    caughtBy: "D1a",
+    rule: "writer.forgetAcks",
+    replacement: enqueueActions(({ enqueue }) => {
+      enqueue("advancePgcl");
+      enqueue("advanceVcl");
+      enqueue("advanceVdl");
+      enqueue("acknowledgeCommits");
+    }),
+  },
+  {
     name: "ack-at-three",
     number: 1,
     summary: "Three acknowledgements of six are taken for a write quorum.",
@@ -211,7 +224,7 @@ export const writerMutants: readonly StorageMutant[] = [
           context,
           config,
           (record) =>
-            context.configuration?.memberships.length === 1
+            context.members[record.pg]?.configuration.memberships.length === 1
               ? holders(context, record.lsn).length >= 2
               : hasQuorum(context, config, record),
         ),
