@@ -24,6 +24,7 @@ export {
 export { faultsIn } from "./faults/fault_moves.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./log_points.ts";
 export {
+  areHydrated,
   groupFor,
   hasRecord,
   type MembershipContext,
@@ -63,6 +64,7 @@ export {
   type RecoveryAnswer,
   type RecoveryContext,
   type RecoveryEvent,
+  rewound,
   unionOfRecords,
 } from "./recovery/recovery_state.ts";
 export { storageScopes } from "./scopes.ts";

@@ -28,6 +28,11 @@ export interface Bounds {
   /** Copies that never respond, and so add no states; absent: there are none. */
   readonly silent?: readonly SegmentId[];
   /**
+   * Moves that never happen, each given by the first words of its name: `b1.stores` stands for
+   * `b1.stores.1` and `b1.stores.2`. A result says nothing about behaviours with such a move.
+   */
+  readonly leftOut?: readonly string[];
+  /**
    * `merged`: a copy receives, persists and sorts a record in one step. `apart`: three steps, with
    * crashes between them.
    */
@@ -101,6 +106,8 @@ export interface RecoveryBounds {
   readonly absent?: readonly SegmentId[];
   /** For each recovery in turn, the copies that its requests do not reach. */
   readonly missedBy?: readonly (readonly SegmentId[])[];
+  /** The first recovery may be a backtrack to this LSN, once VDL has reached it; absent: it may not. */
+  readonly backtrackTo?: Lsn;
 }
 
 /** The instances of a cluster, and what may become of them. */
@@ -137,7 +144,7 @@ export function replacementsIn({ membership }: Bounds): Replacement[] {
 /** The bounds in one line, as every result states them. */
 export function describeBounds(bounds: Bounds): string {
   const { volume, workload, lal, faults, steps, background, recovery, cluster } = bounds;
-  const { replicas, reads, damage, membership, silent, destroyed } = bounds;
+  const { replicas, reads, damage, membership, silent, destroyed, leftOut } = bounds;
   const groups = Object.entries(volume.groups).map(([pg, shape]) => `${pg} (${SHAPE_TEXT[shape]})`);
   const records = workload.flat().length;
   return [
@@ -159,17 +166,19 @@ export function describeBounds(bounds: Bounds): string {
     ...reads ? [`reads of ${Object.keys(reads.pages).join(", ") || "no page"}`] : [],
     ...damage ? [`${damage} damaged block${damage === 1 ? "" : "s"} at once`] : [],
     ...membership ? [describeMembership(membership)] : [],
+    ...leftOut ? [`without the moves ${leftOut.join(", ")}`] : [],
   ].join("; ");
 }
 
 function describeRecovery(
-  { attempts, writer, workload, absent, missedBy }: RecoveryBounds,
+  { attempts, writer, workload, absent, missedBy, backtrackTo }: RecoveryBounds,
 ): string {
   const recoveries = attempts === 1 ? "a recovery" : `${attempts} recoveries`;
   const records = workload.flat().length || "nothing";
   const away = (absent ? `, ${absent.join(" and ")} away` : "") +
     (missedBy ? `, missed by ${missedBy.map((each) => each.join(" and ")).join(", then ")}` : "");
-  return `${recoveries}${away}, the old writer ${writer}, ${records} written after it`;
+  const back = backtrackTo === undefined ? "" : `, the first may go back to LSN ${backtrackTo}`;
+  return `${recoveries}${back}${away}, the old writer ${writer}, ${records} written after it`;
 }
 
 function describeCluster(bounds: ClusterBounds): string {

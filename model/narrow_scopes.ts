@@ -76,12 +76,32 @@ export const narrowScopes: Scopes<Bounds> = {
     },
   },
   "recovery-overruled": {
-    summary: "A recovery annuls a record on one segment and crashes; the next one keeps the record.",
+    summary:
+      "A recovery annuls a record on one segment and crashes; the next one keeps the record.",
     bounds: {
       ...tiny,
       workload: ONE_COMMIT,
       lal: 1n,
-      recovery: { ...ONCE, attempts: 3, workload: [[{ pg: "p1", commits: "T2" }]], missedBy: [["b1"], ["c1"], ["b1"]] },
+      recovery: {
+        ...ONCE,
+        attempts: 3,
+        workload: [[{ pg: "p1", commits: "T2" }]],
+        missedBy: [["b1"], ["c1"], ["b1"]],
+      },
+    },
+  },
+  "backtrack-recovery": {
+    summary: "A backtrack crashes at any moment, and a recovery with another quorum finishes it.",
+    bounds: {
+      ...tiny,
+      lal: 2n,
+      recovery: {
+        ...ONCE,
+        attempts: 2,
+        backtrackTo: 1n,
+        missedBy: [["c1"], ["b1"]],
+        workload: [[{ pg: "p1", commits: "T3" }]],
+      },
     },
   },
   "recovery-queues": {
@@ -263,7 +283,8 @@ export const narrowScopes: Scopes<Bounds> = {
       volume: { groups: { p1: "sixCopies" } },
       workload: [],
       lal: 1n,
-      recovery: { ...ONCE, absent: ["b2", "c2"] },
+      silent: ["b2", "c2"],
+      recovery: ONCE,
       membership: {
         replacements: [{ suspect: "c1", newcomer: "c3" }],
         transitions: 2,

@@ -7,6 +7,7 @@
 import type { Scopes } from "./bounded_system.ts";
 import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "./bounds.ts";
 import { clusterScopes } from "./cluster/cluster_scopes.ts";
+import { lossScopes } from "./membership/loss_scopes.ts";
 import { narrowScopes } from "./narrow_scopes.ts";
 
 // Scopes in which a volume is recovered, each made for one thing that a crash can leave.
@@ -291,11 +292,6 @@ const MERGED: MembershipBounds = {
 
 const TWO_SUSPECTS = [{ suspect: "c1", newcomer: "c2" }, { suspect: "b1", newcomer: "b2" }];
 
-const replacedBy = (newcomers: Readonly<Record<string, string>>) =>
-  Object.entries(newcomers).map(([suspect, newcomer]) => ({ suspect, newcomer }));
-const WITHOUT_C = replacedBy({ b2: "b3", c1: "c3", c2: "c4" });
-const WITHOUT_A = replacedBy({ a1: "a3", a2: "a4", b1: "b4" });
-
 const one: Bounds = { ...tiny, workload: ONE_COMMIT };
 const replacing = { ...MERGED, replacements: [{ suspect: "c1", newcomer: "c2" }] };
 const fullTail: Bounds = { ...one, volume: { groups: { p1: "fullAndTail" } } };
@@ -417,44 +413,6 @@ const membershipScopes: Scopes<Bounds> = {
         workload: [[{ pg: "p1", commits: "T2" }]],
         absent: ["b1"],
       },
-    },
-  },
-  "recovery-joint-alive": {
-    summary: "A segment is replaced while the volume is recovered and its old writer lives.",
-    bounds: {
-      ...one,
-      lal: 1n,
-      membership: { ...replacing, reversals: false },
-      recovery: { attempts: 1, writer: "alive", workload: [] },
-    },
-  },
-  "recovery-joint-apart": {
-    summary: "A segment is replaced while a recovery runs, which may never learn of it.",
-    bounds: {
-      ...one,
-      lal: 1n,
-      membership: { ...replacing, steps: "apart", reversals: false },
-      recovery: { attempts: 1, writer: "alive", workload: [] },
-    },
-  },
-  "az-plus-one": {
-    summary:
-      "An AZ and one more disk are destroyed: repair, recovery, a read, and the next commit.",
-    bounds: {
-      ...six,
-      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
-      lal: 1n,
-      destroyed: ["b2", "c1", "c2"],
-      membership: { ...MERGED, repairs: [WITHOUT_C], reversals: false },
-      recovery: { ...ONCE, workload: [[{ pg: "p1", commits: "T2" }]], absent: ["a1", "a2"] },
-      reads: { pages: { x: "p1" } },
-    },
-  },
-  "repair-by-halves": {
-    summary: "A partition leaves two read quorums, and each tries to repair the group.",
-    bounds: {
-      ...six,
-      membership: { ...MERGED, repairs: [WITHOUT_C, WITHOUT_A], reversals: false },
     },
   },
   "az-given-up": {
@@ -601,6 +559,7 @@ export const storageScopes: Scopes<Bounds> = {
   ...readScopes,
   ...membershipScopes,
   ...narrowScopes,
+  ...lossScopes,
   pipeline: {
     summary: "Every step of a storage node on its own, with crashes between them.",
     bounds: { ...tiny, steps: "apart", background: true, faults: { azs: 0, copies: 1 } },

@@ -162,7 +162,7 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...replicas ? replicaMoves(reachable, bounds, replicas) : [],
     ...membership ? membershipMoves(locations, bounds, membership) : [],
     ...membership && background ? hydrationMoves(reachable, bounds) : [],
-  ];
+  ].filter(({ name }) => !bounds.leftOut?.some((words) => `${name}.`.startsWith(`${words}.`)));
   const all = reads ? moves.map((move) => withReader(move, bounds, reads)) : moves;
   return cluster ? withCluster(all, bounds, cluster) : all;
 }

@@ -30,6 +30,7 @@ import {
   readViewEvents,
   storageReadEvents,
 } from "./reads/refinement.ts";
+import { withBacktrack } from "./recovery/backtracks.ts";
 import { recoveryEvents, rollbackEvents } from "./recovery/events.ts";
 import { replicaEvents } from "./replica/refinement.ts";
 import {
@@ -67,7 +68,7 @@ export function observableStorage(system: StorageSystem): ObservableStorage {
     eventKinds,
     eventsOf: ({ move, before, after }) =>
       storageEvents(system, { move: move as StorageMove, before, after }),
-    summary: (state) => storageSummary(system, state),
+    summary: (state) => withBacktrack(storageSummary(system, state), system, state),
   };
 }
 
@@ -103,6 +104,8 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     "disk-loss": bounds.destroyed,
     truncate: recovery,
     recovery: true,
+    start: recovery?.backtrackTo !== undefined,
+    backtrack: recovery?.backtrackTo !== undefined,
     open: recovery ?? replicas,
     promote: cluster ?? replicas,
     endpoint: cluster,

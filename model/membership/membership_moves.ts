@@ -240,8 +240,9 @@ export function interchangeableSegments(
   locations: readonly SegmentLocation[],
   bounds: Bounds,
 ): SegmentLocation[][] {
-  const { membership, recovery, silent = [], destroyed } = bounds;
-  const unheard = [silent, destroyed, recovery?.absent, recovery?.missedBy].flat(2);
+  const { membership, recovery, silent = [], destroyed, leftOut = [] } = bounds;
+  const narrowed = leftOut.flatMap((name) => name.split("."));
+  const unheard = [silent, destroyed, narrowed, recovery?.absent, recovery?.missedBy].flat(2);
   const reachable = locations.filter(({ segment }) => !unheard.includes(segment));
   if (membership === undefined) return [reachable];
   const { az } = membership;

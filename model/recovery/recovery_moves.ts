@@ -40,15 +40,7 @@ export function recoveryMoves(
   const epochsReaching = ({ segment }: SegmentLocation) =>
     epochs.filter((_, nth) => !recovery.missedBy?.[nth]?.includes(segment));
   return [
-    move("recovery.starts", { action: "recover", step: "start" }, (state) => {
-      if (!epochs.includes(state.part("volume", epochOf) + 1)) return undefined;
-      if (!hasLostDisks(state, bounds)) return undefined;
-      return [
-        to("volume", "raiseEpoch", {}, { start: "recovery" }),
-        ...bounds.membership ? [tellMembers("recovery")] : [],
-        ...recovery.writer === "dead" ? deposeWriter(state) : [],
-      ];
-    }),
+    ...startMoves(bounds, recovery),
     ...locations.filter(({ segment }) => !recovery.absent?.includes(segment)).flatMap((location) =>
       [
         ...epochsReaching(location).map((epoch) => fence(location, epoch)),
@@ -70,6 +62,35 @@ export function recoveryMoves(
       { action: "recover", step: "crash" },
       (state) => recoveryIn(state).epoch === epochs.at(-1) ? undefined : [to("recovery", "crash")],
     ),
+  ];
+}
+
+/** The metadata service starts a recovery, or a backtrack in place of the first one. */
+function startMoves(
+  bounds: Bounds,
+  { attempts, writer, backtrackTo }: RecoveryBounds,
+): StorageMove[] {
+  const label = { action: "recover", step: "start" } as const;
+  const start = (state: GlobalState, type: string, data = {}) =>
+    state.part("volume", epochOf) < FIRST_EPOCH + attempts && hasLostDisks(state, bounds)
+      ? [
+        to("volume", type, data, { start: "recovery" }),
+        ...bounds.membership ? [tellMembers("recovery")] : [],
+        ...writer === "dead" ? deposeWriter(state) : [],
+      ]
+      : undefined;
+  const backtrack = (target: Lsn) =>
+    move(
+      `volume.backtracks.to.${target}`,
+      label,
+      (state) =>
+        state.part("volume", epochOf) === FIRST_EPOCH && state.part("writer", vdlOf) >= target
+          ? start(state, "backtrack", { target })
+          : undefined,
+    );
+  return [
+    move("recovery.starts", label, (state) => start(state, "raiseEpoch")),
+    ...backtrackTo === undefined ? [] : [backtrack(backtrackTo)],
   ];
 }
 
@@ -126,6 +147,7 @@ function truncate({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
 }
 
 const epochOf = ({ context }: LocalState): Epoch => context.epoch;
+const vdlOf = ({ context }: LocalState): Lsn => context.vdl;
 const truncationEpochOf = ({ context }: LocalState): Epoch => context.truncationEpoch;
 
 const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");

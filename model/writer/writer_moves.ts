@@ -11,22 +11,21 @@ import type { Bounds } from "../bounds.ts";
 import { newWriterMemberPipeline } from "../membership/member_messages.ts";
 import { deliverAck, deliverGossip, deliverRecord } from "../network/network.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
-import type { Lsn, PgId } from "../terms.ts";
-import type { WorkloadRecord } from "./writer_state.ts";
+import { type Lsn, NO_LSN, type PgId } from "../terms.ts";
+import { NEW_VOLUME, type WorkloadRecord } from "./writer_state.ts";
 
 /** The volume is created, and its first writer allocates LSNs for mini-transactions. */
-export function writerMoves({ volume, lal }: Bounds): StorageMove[] {
+export function writerMoves({ volume, lal, recovery }: Bounds): StorageMove[] {
+  const window = recovery?.backtrackTo === undefined ? undefined : { keepFrom: NO_LSN };
+  const create = [
+    to("volume", "create", { plan: volume, ...window }),
+    to("writer", "open", window && { start: { ...NEW_VOLUME, ...window } }),
+  ];
   return [
     {
       name: "volume.creates",
       label: { action: "create", lal },
-      plan: (state) =>
-        state.local("volume").matches("absent")
-          ? [{ to: "volume", event: { type: "create", plan: volume } }, {
-            to: "writer",
-            event: { type: "open" },
-          }]
-          : undefined,
+      plan: (state) => state.local("volume").matches("absent") ? create : undefined,
     },
     {
       name: "writer.allocates",

@@ -4,7 +4,7 @@
  * @module
  */
 import { assign } from "xstate";
-import { FIRST_EPOCH, hasRecord, newcomersIn } from "../../model/basics.ts";
+import { areHydrated, FIRST_EPOCH, hasRecord, newcomersIn } from "../../model/basics.ts";
 import type { StorageMutant } from "../mutant.ts";
 
 export const membershipMutants: readonly StorageMutant[] = [
@@ -59,6 +59,16 @@ export const membershipMutants: readonly StorageMutant[] = [
     caughtBy: "M3",
     rule: "membership.isHydrated",
     replacement: () => true,
+  },
+  {
+    name: "repair-without-hydration",
+    summary: "A repair ends while its newcomers are still empty.",
+    scope: "repair-by-halves",
+    caughtBy: "M3",
+    rule: "membership.isHydrated",
+    replacement: ({ context, event }) =>
+      context.configuration.isUnderRepair ??
+        (event.type === "complete" && areHydrated(event.to, context)),
   },
   {
     name: "hydrated-without-a-baseline",

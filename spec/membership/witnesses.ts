@@ -316,6 +316,32 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
         facts.layout.firstStoredIn(segment) === FIRST_EPOCH
       ),
   },
+  {
+    id: "az-plus-one-survived",
+    summary: "Three of the four segments with T1 are destroyed; after a repair and a recovery, a " +
+      "newcomer serves the page with T1, and T2 is acknowledged.",
+    scopes: ["az-plus-one"],
+    on: "read",
+    seen(facts, { seg, lsn }) {
+      const commit = facts.transactions.commitRecordOf("T1");
+      const isAcked = (txn: string) => facts.transactions.answerTo(txn) !== undefined;
+      const hasLostIt = (segment: SegmentId) =>
+        facts.disk(segment).held(commit!) === true && facts.disk(segment).holds(commit!) === false;
+      return commit !== undefined && lsn === commit.lsn && ["T1", "T2"].every(isAcked) &&
+        seg !== undefined && !firstMembers(facts).includes(seg) &&
+        replacedMembers(facts).filter(hasLostIt).length === 3;
+    },
+  },
+  ...["A", "C"].map((az): WitnessDefinition => ({
+    id: `repaired-without-az-${az.toLowerCase()}`,
+    summary:
+      `The half without AZ ${az} completes a repair, and its newcomers have a durable record.`,
+    scopes: ["repair-by-halves"],
+    on: "group",
+    seen: (facts, event) =>
+      durableRecords(facts).length > 0 &&
+      newcomersWhoStay(facts, event).includes(`${az.toLowerCase()}3`),
+  })),
 ];
 
 /** The group in a state of the model, where every fact is known. */

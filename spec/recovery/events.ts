@@ -4,13 +4,14 @@
  * @module
  */
 import { type ActionLabel, FIRST_EPOCH } from "../../model/basics.ts";
-import { recoveryIn } from "../../model/mod.ts";
+import { membershipEpochOf, membershipIn, recoveryIn } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf, takeoverEvents } from "../cluster/refinement.ts";
 import { writerNoticeEvents } from "../membership/refinement.ts";
 import type { StorageStep } from "../observable_system.ts";
 import { cacheAfterRecoveryEvents } from "../reads/refinement.ts";
 import { pointEvents, withPoints } from "../writer/refinement.ts";
+import { backtrackEvents } from "./backtracks.ts";
 
 type RecoveryStep = Extract<ActionLabel, { readonly action: "recover" }>["step"];
 
@@ -35,6 +36,7 @@ export function recoveryEvents(step: StorageStep, did: RecoveryStep): TraceEvent
     return [
       ...dies ? [{ kind: "crash", node: "writer" } as const] : [],
       ...isBack ? [{ kind: "restart", node: instance } as const] : [],
+      ...backtrackEvents(step),
       raised,
       ...withPoints(step, writerNoticeEvents(step)),
     ];
@@ -42,11 +44,24 @@ export function recoveryEvents(step: StorageStep, did: RecoveryStep): TraceEvent
   if (did === "crash") return [{ kind: "crash", node: instance }];
   const range = sentTruncations.at(-1)?.ranges.at(-1);
   if (did !== "open" || range === undefined) return [];
-  const { responders, vcl, vdl } = recovered;
+  const { vcl, vdl } = recovered;
   return [
-    { kind: "recovery", vepoch, responders: Object.keys(responders).sort(), vcl, vdl, ...range },
+    { kind: "recovery", vepoch, ...respondersOf(step), vcl, vdl, ...range },
+    ...backtrackEvents(step),
     ...cacheAfterRecoveryEvents(step, instance),
     ...takeoverEvents(step, vepoch),
     ...pointEvents(step).filter(({ kind }) => kind === "pgmrpl"),
   ];
+}
+
+/**
+ * The segments that answered a recovery. The monitor compares responders with the current members,
+ * so they are not recorded if the members changed after the last request of the recovery.
+ */
+function respondersOf({ system, after }: StorageStep): { readonly responders?: string[] } {
+  const isOutdated = system.bounds.membership !== undefined &&
+    after.part("recovery", membershipEpochOf) < membershipIn(after).epoch;
+  return isOutdated
+    ? {}
+    : { responders: Object.keys(recoveryIn(after).recovered.responders).sort() };
 }

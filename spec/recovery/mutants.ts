@@ -20,12 +20,18 @@ import {
   recoverFrom,
   type RecoveryAnswer,
   type RecoveryContext,
+  rewound,
   sortedByLsn,
   unionOfRecords,
   vclOf,
   vdlOf,
 } from "../../model/basics.ts";
-import { meetEveryQuorum, membershipConfig, segmentLocations, writerConfig } from "../../model/mod.ts";
+import {
+  meetEveryQuorum,
+  membershipConfig,
+  segmentLocations,
+  writerConfig,
+} from "../../model/mod.ts";
 import type { StorageMutant } from "../mutant.ts";
 
 /** The answers of all segments, with some fields changed. */
@@ -241,6 +247,22 @@ export const recoveryMutants: readonly StorageMutant[] = [
     replacement: assign(({ context: { answers } }) => ({
       recovered: recoverFrom(answersWith(answers, { collected: NO_LSN })),
     })),
+  },
+  {
+    name: "backtrack-cuts-nothing",
+    summary: "A backtrack recovers the whole log, as an ordinary recovery does.",
+    scope: "backtrack-recovery",
+    caughtBy: "B1",
+    rule: "recovery.cutAtTarget",
+    replacement: () => {},
+  },
+  {
+    name: "backtrack-repeated",
+    summary: "Every recovery after a backtrack goes back to its target again.",
+    scope: "backtrack-recovery",
+    caughtBy: "D1a",
+    rule: "recovery.cutAtTarget",
+    replacement: assign(({ context }) => ({ recovered: rewound({ ...context, answers: {} }) })),
   },
   {
     name: "annulled-up-to-what-was-seen",

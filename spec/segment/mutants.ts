@@ -343,7 +343,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     replacement: assign(({ context }) => {
       const upto = Array.from({ length: Number(context.collected) }, (_, n) => BigInt(n + 1));
       const all = upto.flatMap((collected) => withLatestAcks({ ...context, collected }).sentAcks);
- const acks = [...context.sentAcks, ...all];
+      const acks = [...context.sentAcks, ...all];
       const distinct = new Map(acks.map((ack) => [`${ack.epoch} ${ack.lsn}`, ack]));
       return { ...withoutCollected(context), sentAcks: [...distinct.values()] };
     }),

@@ -106,11 +106,11 @@ export const uncommittedChangesAreUndone = defineInvariant({
 }, {
   end({ changes, availability, line, log }) {
     if (line.writer.fork === log.origin) return undefined;
-    const canWrite = and(availability.isWriterUp(), availability.areWriteQuorumsUp());
+    const canWrite = () => and(availability.isWriterUp(), availability.areWriteQuorumsUp());
     return given(
       changes.orphans(),
       ([change]) =>
-        change === undefined || when(canWrite, () =>
+        change === undefined || when(canWrite(), () =>
           violation()`
           ${change.write.txn} was left unfinished by a recovery or a backtrack, and was never rolled back
           given: ${change} is one of its changes, and the log has no commit record of it

@@ -1,0 +1,81 @@
+/**
+ * Scopes in which a change of members meets a recovery, or repairs a group after the loss of its
+ * write quorum. Each leaves out moves, because its whole state space is too large to search.
+ *
+ * @module
+ */
+import type { Scopes } from "../bounded_system.ts";
+import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "../bounds.ts";
+import type { SegmentId } from "../terms.ts";
+
+const replacedBy = (newcomers: Readonly<Record<SegmentId, SegmentId>>) =>
+  Object.entries(newcomers).map(([suspect, newcomer]) => ({ suspect, newcomer }));
+
+const WITHOUT_C = replacedBy({ b2: "b3", c1: "c3", c2: "c4" });
+const WITHOUT_A = replacedBy({ a1: "a3", a2: "a4", b1: "b4" });
+
+/** The moves by which segments get the record with LSN 1, from its writer or from a peer. */
+const firstRecordTo = (...segments: readonly SegmentId[]) =>
+  segments.flatMap((segment) => [`${segment}.stores.1`, `${segment}.learns.1`]);
+
+/** A change begins and completes. */
+const ONE_CHANGE: MembershipBounds = {
+  replacements: [],
+  transitions: 2,
+  steps: "merged",
+  reversals: false,
+  discards: false,
+};
+
+const one: Bounds = { ...tiny, workload: ONE_COMMIT, lal: 1n };
+const six: Bounds = { ...one, volume: { groups: { p1: "sixCopies" } } };
+const replacing = { ...ONE_CHANGE, replacements: replacedBy({ c1: "c2" }) };
+
+export const lossScopes: Scopes<Bounds> = {
+  "recovery-joint-alive": {
+    summary: "A segment is replaced while the volume is recovered and its old writer lives.",
+    bounds: {
+      ...one,
+      membership: replacing,
+      recovery: { ...ONCE, writer: "alive", absent: ["a1"] },
+      leftOut: firstRecordTo("b1", "c1"),
+    },
+  },
+  "recovery-joint-apart": {
+    summary: "A segment is replaced while a recovery runs, which may never learn of it.",
+    bounds: {
+      ...one,
+      membership: { ...replacing, steps: "apart" },
+      recovery: { ...ONCE, writer: "alive", absent: ["c2"] },
+      leftOut: [
+        ...firstRecordTo("b1", "c1"),
+        ...["c1.takes", "c1.truncates", "c1.enters.membership.3"],
+        ...["c2.enters.membership", "b1.enters.membership.2"],
+      ],
+    },
+  },
+  "repair-by-halves": {
+    summary: "A partition leaves two read quorums, and each tries to repair the group.",
+    bounds: {
+      ...six,
+      membership: { ...ONE_CHANGE, repairs: [WITHOUT_C, WITHOUT_A] },
+      leftOut: [
+        ...firstRecordTo("c1", "c2"),
+        ...["a3", "a4", "b3", "b4", "c3", "c4"].map((newcomer) => `${newcomer}.stores`),
+      ],
+    },
+  },
+  "az-plus-one": {
+    summary:
+      "An AZ and one more disk are destroyed: repair, recovery, a read, and the next commit.",
+    bounds: {
+      ...six,
+      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
+      destroyed: ["b2", "c1", "c2"],
+      membership: { ...ONE_CHANGE, repairs: [WITHOUT_C] },
+      recovery: { ...ONCE, workload: [[{ pg: "p1", commits: "T2" }]], absent: ["a1", "a2"] },
+      reads: { pages: { x: "p1" } },
+      leftOut: [...firstRecordTo("a1", "a2"), "b1.answers", "reader.opens", "reader.announces"],
+    },
+  },
+};
