@@ -159,3 +159,5 @@ export {
 export { memoizeRule, memoizeTransitionRule } from "./transition_system.ts";
 export { displayed } from "./actors/value_text.ts";
 export { type MachineWalk, MachineWalker, type Snapshots } from "./actors/machine_walker.ts";
+export { minimized, Random } from "./simulate.ts";
+export { ActorNetwork, type ActorStep } from "./actor_network.ts";

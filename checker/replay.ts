@@ -275,7 +275,8 @@ function tryMove(
   }
 }
 
-function emittedIn(actions: Actions): Event[] {
+/** The events that some actions emit. */
+export function emittedIn(actions: Actions): Event[] {
   const events: Event[] = [];
   for (const { type, params } of actions) {
     if (type === "xstate.emit") events.push((params as Pick<Message, "event">).event);

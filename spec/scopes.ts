@@ -41,7 +41,8 @@ const storageKind: SystemKind<Bounds, StorageMachines, ObservableStorage> = {
   system: (name, bounds, machines) => observableStorage(storageSystem(name, bounds, machines)),
 };
 
-const cloneKind: SystemKind<CloneBounds, CloneMachines, ObservableSystem> = {
+/** The page accounting of clones. */
+export const cloneKind: SystemKind<CloneBounds, CloneMachines, ObservableSystem> = {
   kind: "clones",
   machinesFor: cloneMachines,
   system: (name, bounds, machines) => observableClones(cloneSystem(name, bounds, machines)),

@@ -270,7 +270,8 @@ export function groupEndsAt({ log, start }: WriterContext, upto: Lsn): Record<Pg
 /** The writer without the records that it will never send again: segments get those from peers. */
 export function trimmed(context: WriterContext): Pick<WriterContext, "log" | "start"> {
   const { log, start, vdl } = context;
-  const upto = lowestNeeded(context, vdl);
+  // The record at VDL stays: the next LSN and the points follow from it.
+  const upto = lowestNeeded(context, vdl) - 1n;
   const isKept = ({ lsn }: RedoRecord) => lsn > upto;
   const changes = transactionRecords(log.filter((record) => !isKept(record)));
   const [records, collected] = [start.records.filter(isKept), groupEndsAt(context, upto)];

@@ -54,10 +54,13 @@ export class Groups extends Part {
     return [...new Set([...this.#inherited?.names() ?? [], ...this.#history.keys()])];
   }
 
-  /** Checks the current members and rules of every group. */
+  /** Checks every group: as the instance of the line has learned it, or else as it is now. */
   each(check: (group: GroupConfig) => Finding): Finding {
+    const { layout, line: { event } } = this.context.facts;
+    const instance = "instance" in event ? event.instance : event.by;
+    const known = (pg: PgId) => layout.groupKnownTo(pg, instance) ?? this.get(pg);
     const names = this.names();
-    return names.length === 0 ? NO_GROUP : each(names, (pg) => given(this.get(pg), check));
+    return names.length === 0 ? NO_GROUP : each(names, (pg) => given(known(pg), check));
   }
 
   /** Whether any group has had a tail segment. */

@@ -82,6 +82,11 @@ export class Layout extends Part {
     return this.#configs.get(`${pg} ${epoch}`);
   }
 
+  /** A group in the membership epoch that an instance has stated last, if it has stated one. */
+  groupKnownTo(pg: PgId, instance?: string): GroupConfig | undefined {
+    return instance ? this.groupIn(pg, this.#epochs.latest(`${pg} ${instance}`)) : undefined;
+  }
+
   /** Has the epoch of a group risen since its last `group` line, or the geometry's since it grew? */
   hasNewEpoch(pg: PgId = ""): Truth {
     const epoch = pg === "" ? this.geometryEpoch() : this.membershipEpoch(pg);

@@ -1,0 +1,354 @@
+/**
+ * A simulated cluster: volumes on shared nodes, stepped from outside. Nothing in it happens by itself
+ * or at random, so the same calls give the same run.
+ *
+ * Every operation returns false, and does nothing, where it cannot happen.
+ *
+ * @module
+ */
+import type { ActorStep, Event, Machine } from "../../checker/mod.ts";
+import { to } from "../bounded_system.ts";
+import {
+  groupFor,
+  type MembershipContext,
+  segmentSet,
+  withRepair,
+  withReplacement,
+} from "../membership/membership_state.ts";
+import type { Group } from "../quorum/quorum.ts";
+import {
+  groupOf,
+  layoutOf,
+  mapGroups,
+  type VolumeContext,
+  type VolumeLayout,
+} from "../quorum/volume.ts";
+import type { ReplicaContext } from "../replica/replica.ts";
+import {
+  type AzId,
+  FIRST_EPOCH,
+  type Lsn,
+  NO_LSN,
+  type PageId,
+  type PgId,
+  type SegmentId,
+  type VolumeId,
+} from "../terms.ts";
+import type { WriterContext } from "../writer/writer_state.ts";
+import { sendRecords } from "./retries.ts";
+import { type Envelope, instanceOf, NODES_PER_AZ, placement, SimulatedVolume } from "./volume.ts";
+
+/** What happens in a cluster besides the steps of its actors. */
+export type ClusterEvent =
+  | { readonly type: "crash" | "restart" | "destroy"; readonly node: SegmentId }
+  | { readonly type: "loseAz" | "regainAz"; readonly az: AzId }
+  | { readonly type: "create" | "delete"; readonly volume: SimulatedVolume }
+  | { readonly type: "kill"; readonly volume: SimulatedVolume; readonly instance: string };
+
+/** Hears of everything that happens in a cluster. */
+export interface ClusterObserver {
+  onStep(volume: SimulatedVolume, step: ActorStep): void;
+  onEvent(event: ClusterEvent): void;
+}
+
+/** How a cluster is made. */
+export interface ClusterOptions {
+  /** The groups of its first volume, `v1`: at most two, of three or six copies. */
+  readonly volume: VolumeLayout;
+  /** LSN Allocation Limit. Unit: records. */
+  readonly lal: Lsn;
+  /** Whether its volumes have a backtrack window. */
+  readonly hasWindow: boolean;
+  /** Gives the machine to run in place of a correct one, such as a mutant. */
+  readonly mutate?: (machine: Machine) => Machine;
+}
+
+/** The group of a page: the pages of group `p1` are `p1.0`, `p1.1` and so on. */
+export const groupOfPage = (page: PageId): PgId => page.split(".")[0]!;
+
+/** The first nodes of each AZ hold the segments of the first volume. */
+const FIRST_SPARE = 5;
+
+/** Volumes on shared nodes. A segment has the name of its node, in every volume. */
+export class SimulatedCluster {
+  readonly volumes = new Map<VolumeId, SimulatedVolume>();
+  /** The nodes that have crashed on their own, and the AZs that are down. */
+  readonly down = new Set<SegmentId | AzId>();
+  /** The nodes whose disks are lost for good. */
+  readonly destroyed = new Set<SegmentId>();
+  /** Messages wait while their sender or receiver is cut off, or the link `SENDER>RECEIVER`. */
+  readonly cuts = new Set<string>();
+  /** How many records writers have allocated. */
+  records = 0;
+  /** How many commits were acknowledged. */
+  commits = 0;
+  readonly #options: ClusterOptions;
+  readonly #observer: ClusterObserver;
+  readonly #counts = new Map<string, number>();
+
+  constructor(options: ClusterOptions, observer: ClusterObserver) {
+    this.#options = options;
+    this.#observer = observer;
+    const groups = mapGroups(options.volume, (shape, nth) => groupOf(layoutOf(shape, nth)));
+    const volume = this.#addVolume(groups, options.hasWindow ? { keepFrom: NO_LSN } : {});
+    for (const pg of volume.groups) {
+      for (const one of volume.membersOf(pg)) volume.addSegment(one, pg);
+    }
+    observer.onEvent({ type: "create", volume });
+    volume.addInstance(FIRST_EPOCH);
+    volume.give(to("w1", "open"));
+    if (options.hasWindow) volume.give(to("w1", "keep", { point: NO_LSN }));
+  }
+
+  /** The next name with a prefix: `T1`, then `T2`. */
+  #next(prefix: string, first = 1): string {
+    const count = this.#counts.get(prefix) ?? first;
+    this.#counts.set(prefix, count + 1);
+    return `${prefix}${count}`;
+  }
+
+  #addVolume(groups: Record<PgId, Group>, origin: object): SimulatedVolume {
+    const { lal, mutate = (machine) => machine, volume: plan } = this.#options;
+    const onStep = (step: ActorStep) => {
+      if (step.machine === "writer" && step.event.type === "ack") this.#noteCommits(volume, step);
+      this.#observer.onStep(volume, step);
+    };
+    const volume = new SimulatedVolume(this.#next("v"), { groups, lal, mutate, onStep });
+    this.volumes.set(volume.name, volume);
+    volume.give(to("volume", "create", { plan, ...origin }));
+    return volume;
+  }
+
+  /** A commit of a writer that a backtrack has replaced may be undone, so it is no target. */
+  #noteCommits(volume: SimulatedVolume, { before, after }: ActorStep): void {
+    const { commitQueue, start }: WriterContext = before.context;
+    const done = commitQueue.slice(0, commitQueue.length - after.context.commitQueue.length);
+    const { keepFrom } = volume.context<VolumeContext>("volume");
+    this.commits += done.length;
+    if (keepFrom === undefined || volume.isRewoundSince(start.epoch)) return;
+    for (const { scn } of done) if (scn > (volume.marks.at(-1) ?? keepFrom)) volume.marks.push(scn);
+  }
+
+  // Clients.
+
+  /** A writer gets a transaction: one mini-transaction with a record for each page. */
+  commit(volume: SimulatedVolume, writer: string, pages: readonly PageId[]): boolean {
+    const context = volume.writer(writer);
+    if (context === undefined) return false;
+    const mtr = pages.map((page) => ({ pg: groupOfPage(page), page }));
+    const commits = `T${this.records + pages.length}`;
+    volume.give(to(writer, "submit", { mtr: [...mtr.slice(0, -1), { ...mtr.at(-1), commits }] }));
+    if (!volume.give(to(writer, "allocate"))) return false;
+    this.records += pages.length;
+    return sendRecords(volume, writer, context.log.at(-1)?.lsn ?? NO_LSN);
+  }
+
+  /** A writer asks a segment for a page, or a replica answers from its cache or asks a segment. */
+  read(volume: SimulatedVolume, instance: string, page: PageId, segment: SegmentId): boolean {
+    const pg = groupOfPage(page);
+    if (volume.writer(instance)) {
+      return volume.give(to(instance, "tellRead", { page, pg }, { serve: segment }));
+    }
+    if (!volume.is(instance, "attached")) return false;
+    if (page in volume.context<ReplicaContext>(instance).pages) {
+      const view = this.#next("q");
+      return ["openView", "read", "closeView"].every((type) =>
+        volume.give(to(instance, type, { view, page }))
+      );
+    }
+    volume.give(to(instance, "fetch", { page, pg }));
+    return page in volume.context<ReplicaContext>(instance).fetching &&
+      volume.give(to(instance, "tellRequest", { page }, { serve: segment, answer: instance }));
+  }
+
+  // Operators.
+
+  /** A new instance recovers the volume. Older instances go on until they are killed. */
+  failOver(volume: SimulatedVolume): boolean {
+    return this.#startInstance(volume, "raiseEpoch", {});
+  }
+
+  /** The replicas are stopped, and a new instance recovers the volume as of one of its `marks`. */
+  backtrack(volume: SimulatedVolume, target: Lsn): boolean {
+    if (!volume.marks.includes(target)) return false;
+    if (!volume.actors.local("volume")!.can({ type: "backtrack", target })) return false;
+    volume.marks = volume.marks.filter((mark) => mark <= target);
+    for (const replica of volume.replicas) this.kill(volume, replica);
+    return this.#startInstance(volume, "backtrack", { target });
+  }
+
+  #startInstance(volume: SimulatedVolume, type: string, data: object): boolean {
+    const epoch = volume.context<VolumeContext>("volume").epoch + 1;
+    volume.addInstance(epoch);
+    return volume.call(to("volume", type, data, { start: `recovery${epoch}` }));
+  }
+
+  /** The backtrack window gives up all but the last so many marks. */
+  narrowWindow(volume: SimulatedVolume, writer: string, kept: number): boolean {
+    if (volume.marks.length <= kept) return false;
+    const routes = { narrowWindow: "volume", keep: writer };
+    const vdl = volume.marks.at(-kept);
+    if (!volume.give(to(writer, "tellWindow", { vdl }, routes))) return false;
+    volume.marks = volume.marks.slice(-kept);
+    return true;
+  }
+
+  /** A replica opens the volume, and follows a writer. */
+  addReplica(volume: SimulatedVolume, writer: string): boolean {
+    const context = volume.writer(writer);
+    if (context === undefined || volume.isRewoundSince(context.start.epoch)) return false;
+    const name = this.#next("r");
+    volume.addReplica(name);
+    return volume.call(to(name, "open", {}, { join: writer, attach: name }));
+  }
+
+  /** A new volume is to start at the VDL of a writer, on the nodes of the members that it knows. */
+  clone(source: SimulatedVolume, writer: string): boolean {
+    const context = source.writer(writer);
+    if (context === undefined) return false;
+    const [fork] = source.actors.give(to(writer, "tellFork", { vdl: context.vdl }, { fork: "" }))!;
+    const request: Event = fork!.event;
+    const groups = Object.fromEntries(source.groups.map((pg) => {
+      const memberships = context.members[pg]?.configuration.memberships.slice(0, 1);
+      return [
+        pg,
+        memberships
+          ? groupFor({ memberships, writes: "every" }, placement)
+          : source.options.groups[pg]!,
+      ];
+    }));
+    const window = this.#options.hasWindow && { keepFrom: context.vdl };
+    const volume = this.#addVolume(groups, { epoch: request["epoch"], ...window });
+    const waiting = new Set(volume.groups.flatMap((pg) => volume.membersOf(pg)));
+    volume.origin = { source, request, waiting };
+    this.#observer.onEvent({ type: "create", volume });
+    return true;
+  }
+
+  /** The request for a clone reaches a node. A segment that cannot be cloned counts as lost. */
+  fork(volume: SimulatedVolume, segment: SegmentId): boolean {
+    const { source, request, waiting } = volume.origin ?? {};
+    if (!waiting?.has(segment) || source!.is(segment, "crashed")) return false;
+    waiting.delete(segment);
+    const [inherit] =
+      source!.actors.give({ to: segment, event: request!, routes: { inherit: segment } }) ?? [];
+    if (inherit === undefined) return true;
+    volume.addSegment(segment, source!.segments.get(segment)!);
+    return volume.give(inherit);
+  }
+
+  /** A volume is deleted. Its clones keep what they share with it. */
+  delete(volume: SimulatedVolume): boolean {
+    if (this.volumes.size === 1) return false;
+    for (const segment of volume.segments.keys()) volume.actors.remove(segment);
+    this.volumes.delete(volume.name);
+    this.#observer.onEvent({ type: "delete", volume });
+    return true;
+  }
+
+  /** Newcomers are to replace members: one by a joint change, several by a repair. */
+  replace(volume: SimulatedVolume, pg: PgId, suspects: readonly SegmentId[]): boolean {
+    const { epoch: seenEpoch, configuration: { memberships }, proposal } = volume.context<
+      MembershipContext
+    >(pg);
+    const isSettled = proposal === null && memberships.length === 1;
+    if (!isSettled || !this.hasSpares || !suspects.every((one) => memberships[0]![one])) {
+      return false;
+    }
+    const replacements = suspects.map((suspect) => ({
+      suspect,
+      newcomer: this.#next(suspect[0]!, FIRST_SPARE),
+    }));
+    for (const { newcomer } of replacements) {
+      volume.addSegment(newcomer, pg);
+      if (this.#isDown(newcomer)) volume.give(to(newcomer, "crash"));
+    }
+    return volume.give(
+      suspects.length === 1
+        ? to(pg, "suspect", { seenEpoch, to: withReplacement(memberships, replacements[0]!) })
+        : to(pg, "repair", { seenEpoch, to: withRepair(memberships, replacements) }),
+    );
+  }
+
+  /** Are there unused nodes in every AZ, with room for the repairs that may be due? */
+  get hasSpares(): boolean {
+    return ["a", "b", "c"].every((az) => (this.#counts.get(az) ?? 0) < NODES_PER_AZ - 10);
+  }
+
+  /** A replacement is taken back. */
+  reverse(volume: SimulatedVolume, pg: PgId): boolean {
+    const { epoch: seenEpoch, configuration, proposal } = volume.context<MembershipContext>(pg);
+    const old = segmentSet(Object.keys(configuration.memberships[0]!));
+    return proposal === null && volume.give(to(pg, "reverse", { seenEpoch, to: [old] }));
+  }
+
+  /** A segment that is no member any more is thrown away. */
+  discard(volume: SimulatedVolume, segment: SegmentId): boolean {
+    const pg = volume.segments.get(segment);
+    if (pg === undefined || !volume.call(to(pg, "discard", { segment }, { discard: segment }))) {
+      return false;
+    }
+    volume.segments.delete(segment);
+    volume.actors.remove(segment);
+    return true;
+  }
+
+  // Faults.
+
+  /** An instance or a replica dies, with the messages that it has not got out yet. */
+  kill(volume: SimulatedVolume, instance: string): boolean {
+    if (!/^[wr]\d/.test(instance) || volume.actors.local(instance) === undefined) return false;
+    if (volume.replicas.includes(instance)) {
+      const { epoch } = volume.context<ReplicaContext>(instance);
+      volume.give(to(`w${epoch}`, "miss", { replica: instance }));
+    }
+    for (const actor of [instance, instance.replace("w", "recovery")]) volume.actors.remove(actor);
+    volume.instances = volume.instances.filter((epoch) => `w${epoch}` !== instance);
+    volume.replicas = volume.replicas.filter((name) => name !== instance);
+    const others = volume.inFlight.filter(({ from }) => instanceOf(from) !== instance);
+    volume.inFlight.splice(0, Infinity, ...others);
+    this.#observer.onEvent({ type: "kill", volume, instance });
+    return true;
+  }
+
+  #isDown(node: SegmentId): boolean {
+    return this.down.has(node) || this.down.has(placement[node]!.az!);
+  }
+
+  /** A node or an AZ goes down, or comes back. */
+  setDown(name: SegmentId | AzId, isDown: boolean): boolean {
+    if (this.down.has(name) === isDown || this.destroyed.has(name)) return false;
+    this.down[isDown ? "add" : "delete"](name);
+    this.#observer.onEvent(
+      name in placement
+        ? { type: isDown ? "crash" : "restart", node: name }
+        : { type: isDown ? "loseAz" : "regainAz", az: name },
+    );
+    for (const volume of this.volumes.values()) {
+      for (const node of volume.segments.keys()) {
+        const isConcerned = node === name || placement[node]!.az === name;
+        if (isConcerned) volume.give(to(node, this.#isDown(node) ? "crash" : "restart"));
+      }
+    }
+    return true;
+  }
+
+  /** The disks of some nodes are lost for good. */
+  destroy(nodes: readonly SegmentId[]): boolean {
+    const fresh = nodes.filter((node) => !this.destroyed.has(node));
+    for (const node of fresh) {
+      this.destroyed.add(node);
+      this.down.delete(node);
+      for (const volume of this.volumes.values()) volume.give(to(node, "destroy"));
+      this.#observer.onEvent({ type: "destroy", node });
+    }
+    return fresh.length > 0;
+  }
+
+  /** Can a message arrive now? */
+  isOpen({ from, to }: Envelope): boolean {
+    if (this.cuts.size === 0) return true;
+    const [one, other] = [instanceOf(from), instanceOf(to)];
+    return ![one, other, `${one}>${other}`].some((name) => this.cuts.has(name));
+  }
+}

@@ -1,0 +1,15 @@
+/**
+ * The storage machines as a running cluster of any size, with real messages.
+ *
+ * @module
+ */
+export {
+  type ClusterEvent,
+  type ClusterObserver,
+  type ClusterOptions,
+  SimulatedCluster,
+} from "./cluster.ts";
+export { clusterOptionsOf, describePlan, type Fault, FAULTS, FULL, type Plan } from "./plan.ts";
+export { lostMembers, Scheduler } from "./scheduler.ts";
+export { takeStep } from "./steps.ts";
+export { instanceOf, placement, type SimulatedVolume } from "./volume.ts";

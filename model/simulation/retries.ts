@@ -1,0 +1,158 @@
+/**
+ * The timers of the simulated cluster. Messages get lost, so every actor sends again what it still
+ * waits for. A timer only chooses the event and the receivers; what is sent, and whether, is on the
+ * chart of the actor. A timer looks at the receiver only to skip a message that would change nothing.
+ *
+ * Each function returns false if there was nothing to do.
+ *
+ * @module
+ */
+import { to } from "../bounded_system.ts";
+import {
+  allMembers,
+  knownEpoch,
+  knownGroup,
+  type KnownMembers,
+  type MembershipContext,
+} from "../membership/membership_state.ts";
+import type { RecoveryContext } from "../recovery/recovery_state.ts";
+import type { ReplicaContext } from "../replica/replica.ts";
+import { holds, nextToApply, type SegmentContext } from "../segment/segment_state.ts";
+import { minLsn, type PgId, type SegmentId } from "../terms.ts";
+import { holders } from "../writer/writer_state.ts";
+import { placement, type SimulatedVolume } from "./volume.ts";
+
+/** The members of a group, as far as a writer or a recovery has learned them. */
+export function knownMembers(volume: SimulatedVolume, actor: string, pg: PgId): SegmentId[] {
+  const { members } = volume.context<{ members: KnownMembers }>(actor);
+  const group = knownGroup({ groups: volume.options.groups, placement }, members, pg);
+  return group.members.map(({ segment }) => segment);
+}
+
+/** Runs all attempts. Did any of them do something? */
+const any = <T>(items: readonly T[], attempt: (item: T) => boolean) =>
+  items.map(attempt).includes(true);
+
+/** A writer sends its records above an LSN to the members that have not acknowledged them. */
+export function sendRecords(volume: SimulatedVolume, writer: string, after?: bigint): boolean {
+  const context = volume.writer(writer);
+  const waiting = context?.log.filter(({ lsn, pg }) => lsn > (after ?? context.pgcl[pg]!)) ?? [];
+  return any(waiting, ({ lsn, pg }) => {
+    const known = holders(context!, lsn);
+    const store = knownMembers(volume, writer, pg).filter((segment) => !known.includes(segment));
+    return volume.give(to(writer, "tellRecord", { lsn, pg, as: "store" }, { store }));
+  });
+}
+
+/** A writer or a recovery whose requests are refused asks the metadata service for the members. */
+export function askForMembers(volume: SimulatedVolume, actor: string, pg: PgId): boolean {
+  const known = volume.actors.local(actor)?.context.members;
+  return known !== undefined &&
+    knownEpoch(known, pg) < volume.context<MembershipContext>(pg).epoch &&
+    volume.give(to(pg, "tellMembers", {}, { learn: actor }));
+}
+
+/** A recovery takes its next step, or asks the segments that have not answered. */
+export function pursueRecovery(volume: SimulatedVolume, actor: string): boolean {
+  const state = volume.actors.local(actor);
+  if (state === undefined || state.matches("open")) return false;
+  const context: RecoveryContext = state.context;
+  const { epoch } = context;
+  const ask = (type: string, request: string, reply: string, answered: object) =>
+    any(volume.groups, (pg) => {
+      const silent = knownMembers(volume, actor, pg).filter((segment) => !(segment in answered));
+      return volume.give(to(actor, type, { epoch, pg }, { [request]: silent, [reply]: actor }));
+    });
+  if (state.matches("fencing")) return ask("tellFence", "fence", "fenced", context.fenced);
+  if (state.matches("repairing")) return writeBack(volume, actor, context);
+  if (state.matches("collecting")) {
+    return volume.give(to(actor, "compute")) ||
+      ask("askForLog", "report", "answer", context.answers);
+  }
+  return volume.call(to(actor, "open", {}, { open: `w${epoch}` })) ||
+    ask("tellTruncation", "truncate", "truncated", context.truncatedSegments);
+}
+
+function writeBack(volume: SimulatedVolume, actor: string, context: RecoveryContext): boolean {
+  return any(context.recovered.records, ({ lsn, pg }) => {
+    const members = knownMembers(volume, actor, pg);
+    const lacking = members.filter((one) => !context.recordsBySegment[one]?.includes(lsn));
+    const routes = { writeBack: lacking, writtenBack: actor };
+    return lacking.length > 0 &&
+      volume.give(to(actor, "tellRecord", { lsn, segment: lacking[0] }, routes));
+  });
+}
+
+/** A segment sends a peer what that lacks: a truncation, a baseline, or records. */
+export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId): boolean {
+  if (from === peer || !volume.is(from, "online") || !volume.is(peer, "online")) return false;
+  const [own, other] = [from, peer].map((one) => volume.context<SegmentContext>(one));
+  if (own!.truncationEpoch > other!.truncationEpoch) {
+    return volume.give(to(from, "tellTruncation", {}, { truncate: peer }));
+  }
+  if (own!.collected > other!.scl) {
+    return volume.give(to(from, "tellBaseline", {}, { hydrate: peer }));
+  }
+  const offers = own!.sentRecords.filter(({ record: { lsn } }) =>
+    lsn > other!.scl && !holds(other!, lsn)
+  );
+  for (const offer of offers) volume.post(from, to(peer, "gossip", { from, ...offer }));
+  return offers.length > 0;
+}
+
+/** A segment applies its records to blocks and stages them, and its old messages are lost. */
+export function coalesce(volume: SimulatedVolume, segment: SegmentId): boolean {
+  const isDue = () =>
+    volume.is(segment, "online") && nextToApply(volume.context(segment)) !== undefined;
+  let count = 0;
+  while (isDue() && volume.give(to(segment, "coalesce"))) count++;
+  return count > 0 && any(["stage", "expire"], (type) => volume.give(to(segment, type)));
+}
+
+/** A writer tells the segments how far they may collect, and forgets that much of its own log. */
+export function collect(volume: SimulatedVolume, writer: string): boolean {
+  if (volume.writer(writer) === undefined) return false;
+  for (const pg of volume.groups) {
+    volume.give(to(writer, "tellPgmrpl", { pg }, { collect: knownMembers(volume, writer, pg) }));
+  }
+  return volume.give(to(writer, "trim"));
+}
+
+/** The membership of a group drives its transition on, or tells a member of the last one. */
+export function pursueChange(volume: SimulatedVolume, pg: PgId): boolean {
+  const { proposal, entered, configuration, epoch } = volume.context<MembershipContext>(pg);
+  const tell = (membership: number, enter: readonly SegmentId[]) =>
+    enter.length > 0 && volume.give(to(pg, "tellEpoch", { membership }, { enter, entered: pg }));
+  if (proposal !== null) {
+    const asked = proposal.isRepair
+      ? proposal.to.slice(-1)
+      : [...configuration.memberships, ...proposal.to];
+    const members = Object.keys(allMembers({ memberships: asked }));
+    return tell(proposal.epoch, members.filter((one) => !entered[one]));
+  }
+  const isBehind = (one: SegmentId) =>
+    volume.is(one, "online") && volume.context<SegmentContext>(one).membership < epoch;
+  const hasTold = tell(epoch, volume.membersOf(pg).filter(isBehind));
+  if (configuration.memberships.length === 1) return hasTold;
+  const last = configuration.memberships.slice(-1);
+  if (volume.give(to(pg, "complete", { seenEpoch: epoch, to: last }))) return true;
+  const describe = Object.keys(last[0]!);
+  for (const segment of configuration.isUnderRepair ? describe : []) {
+    volume.give(to(pg, "tellFence", { segment }, { fence: segment }));
+  }
+  return volume.give(to(pg, "askForReport", {}, { describe, reported: pg }));
+}
+
+/** The writer that a replica follows streams to it, and hears its read point. */
+export function stream(volume: SimulatedVolume, replica: string): boolean {
+  if (!volume.is(replica, "attached")) return false;
+  const { epoch, received, vdl: known } = volume.context<ReplicaContext>(replica);
+  const writer = `w${epoch}`;
+  // A control record comes behind the records that it covers.
+  const vdl = minLsn(volume.writer(writer)?.vdl ?? known, received);
+  const hasSent = volume.give(to(writer, "tellMtr", { after: received }, { stream: replica }));
+  return vdl <= known ? hasSent : any([
+    to(writer, "tellVdl", { vdl }, { learn: replica }),
+    to(replica, "report", {}, { hear: writer }),
+  ], (delivery) => volume.give(delivery));
+}

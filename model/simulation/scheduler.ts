@@ -1,0 +1,293 @@
+/**
+ * Chooses the steps of a simulated cluster from a seed: deliveries, timers, clients and faults.
+ *
+ * @module
+ */
+import { Random } from "../../checker/mod.ts";
+import type { MembershipContext } from "../membership/membership_state.ts";
+import { meets } from "../quorum/quorum.ts";
+import type { VolumeContext } from "../quorum/volume.ts";
+import type { ReplicaContext } from "../replica/replica.ts";
+import type { PgId, SegmentId } from "../terms.ts";
+import type { SimulatedCluster } from "./cluster.ts";
+import { type Fault, FAULTS, type Plan } from "./plan.ts";
+import { takeStep } from "./steps.ts";
+import { placement, type SimulatedVolume } from "./volume.ts";
+
+/** How often a step is a delivery, while a message can arrive. */
+const DELIVERY_SHARE = 0.8;
+
+/** With more messages in flight than this, the network loses one. */
+const MAX_IN_FLIGHT = 300;
+
+/** The marks that a backtrack window keeps, and the most volumes, instances and views at once. */
+const [WINDOW, MAX_VOLUMES, MAX_INSTANCES, MAX_VIEWS] = [6, 3, 3, 32];
+
+/** A step, or nothing where there is none to propose. */
+type Proposal = string | false | undefined;
+
+/** The members of a group that will never answer again. */
+export function lostMembers(volume: SimulatedVolume, pg: PgId): SegmentId[] {
+  const isLost = (one: SegmentId) =>
+    volume.segments.has(one) ? volume.is(one, "destroyed") : !volume.origin?.waiting.has(one);
+  return volume.membersOf(pg).filter(isLost);
+}
+
+/** Is no member lost or still to be cloned, and no change of members under way? */
+function isHealthy(volume: SimulatedVolume): boolean {
+  return !volume.origin?.waiting.size &&
+    volume.groups.every((pg) =>
+      volume.is(pg, "stable") && volume.context<MembershipContext>(pg).proposal === null &&
+      lostMembers(volume, pg).length === 0
+    );
+}
+
+/** Drives a cluster at random. The same seed and plan give the same steps. */
+export class Scheduler {
+  /** While true, no fault begins, and those that last come to an end. */
+  isCalm = false;
+  readonly #cluster: SimulatedCluster;
+  readonly #plan: Plan;
+  readonly #random: Random;
+  readonly #faultShare: number;
+  #recoveries = 0;
+
+  constructor(cluster: SimulatedCluster, plan: Plan, seed: number) {
+    this.#cluster = cluster;
+    this.#plan = plan;
+    this.#random = new Random(seed);
+    this.#faultShare = FAULTS.reduce((sum, fault) => sum + (plan.rates[fault] ?? 0), 0) / 10_000;
+  }
+
+  /** Takes one step, and returns it; `undefined` if none was found in many tries. */
+  step(): string | undefined {
+    for (let tries = 0; tries < 2000; tries++) {
+      const step = this.#propose(this.#pick([...this.#cluster.volumes.values()])!);
+      if (!step || !takeStep(this.#cluster, step)) continue;
+      if (/^(fail-over|backtrack)/.test(step)) this.#recoveries++;
+      return step;
+    }
+    return undefined;
+  }
+
+  #chance(probability: number): boolean {
+    return this.#random.fraction() < probability;
+  }
+
+  #pick<T>(items: readonly T[]): T | undefined {
+    return items[Math.floor(this.#random.fraction() * items.length)];
+  }
+
+  #propose(volume: SimulatedVolume): Proposal {
+    const { down, cuts } = this.#cluster;
+    if (!this.isCalm && this.#chance(this.#faultShare)) {
+      return this.#fault(volume, this.#drawFault());
+    }
+    if (
+      down.size + cuts.size > 0 &&
+      this.#chance(this.isCalm ? 1 : (down.size + cuts.size) / this.#plan.outage)
+    ) {
+      const name = this.#pick([...down, ...cuts])!;
+      return `${cuts.has(name) ? "heal" : "restart"} ${name}`;
+    }
+    const { inFlight, name } = volume;
+    if (inFlight.length > MAX_IN_FLIGHT) return `drop ${name} ${this.#pick(inFlight)!.name}`;
+    if (this.#chance(DELIVERY_SHARE)) {
+      const open = cuts.size === 0 ? inFlight : inFlight.filter((one) => this.#cluster.isOpen(one));
+      if (open.length > 0) return `deliver ${name} ${this.#pick(open)!.name}`;
+    }
+    return this.#pick(this.#routines)!(volume);
+  }
+
+  #drawFault(): Fault {
+    let left = this.#random.fraction() * this.#faultShare * 10_000;
+    return FAULTS.find((fault) => (left -= this.#plan.rates[fault] ?? 0) < 0) ?? "loss";
+  }
+
+  /** What clients, timers and the control plane do. An entry that stands twice is twice as likely. */
+  readonly #routines: readonly ((volume: SimulatedVolume) => Proposal)[] = [
+    (volume) => this.#commit(volume),
+    (volume) => this.#commit(volume),
+    (volume) => this.#chance(0.5) && this.#read(volume),
+    (volume) => this.#chance(0.3) && this.#onWriter(volume, "resend"),
+    (volume) => this.#recover(volume),
+    (volume) => this.#askMembers(volume),
+    (volume) => this.#gossip(volume),
+    (volume) => this.#gossip(volume),
+    (volume) => this.#background(volume),
+    (volume) => this.#background(volume),
+    (volume) => this.#mendGroup(volume, this.#pick(volume.groups)!),
+    (volume) => this.#follow(volume),
+    (volume) => this.#finishClone(volume),
+  ];
+
+  #onWriter(volume: SimulatedVolume, verb: string, rest = ""): Proposal {
+    const writer = this.#pick(volume.writers);
+    return writer && `${verb} ${volume.name} ${writer}${rest && ` ${rest}`}`;
+  }
+
+  #page(volume: SimulatedVolume): string {
+    return `${this.#pick(volume.groups)}.${Math.floor(this.#random.fraction() * 4)}`;
+  }
+
+  #commit(volume: SimulatedVolume): Proposal {
+    const { records = Infinity, lal, pace } = this.#plan;
+    const left = this.isCalm ? 1 : Math.min(records - this.#cluster.records, lal, 3);
+    if (left <= 0 || !this.isCalm && !this.#chance(pace / 100)) return false;
+    const length = 1 + Math.floor(this.#random.fraction() ** 2 * left);
+    return this.#onWriter(
+      volume,
+      "commit",
+      Array.from({ length }, () => this.#page(volume)).join(),
+    );
+  }
+
+  #read(volume: SimulatedVolume): Proposal {
+    const instance = this.#plan.reads && this.#pick([...volume.writers, ...volume.replicas]);
+    if (!instance) return false;
+    const [awaited] = Object.keys(volume.context<Partial<ReplicaContext>>(instance).fetching ?? {});
+    const page = awaited ?? this.#page(volume);
+    const segment = this.#pick(volume.membersOf(page.split(".")[0]!));
+    return `read ${volume.name} ${instance} ${page} ${segment}`;
+  }
+
+  /** A recovery goes on; one starts if no instance has the latest epoch; an old instance is stopped. */
+  #recover(volume: SimulatedVolume): Proposal {
+    const { name, instances } = volume;
+    const { epoch } = volume.context<VolumeContext>("volume");
+    if (!instances.includes(epoch)) return `fail-over ${name}`;
+    const chosen = this.#pick(instances)!;
+    const isOver = this.isCalm || instances.length > MAX_INSTANCES ||
+      this.#chance(10 / this.#plan.outage);
+    if (chosen < epoch && isOver) return `kill ${name} w${chosen}`;
+    return (volume.inFlight.length < 12 || this.#chance(0.3)) &&
+      `recover ${name} recovery${chosen}`;
+  }
+
+  #askMembers(volume: SimulatedVolume): Proposal {
+    const epoch = this.#pick(volume.instances);
+    const actor = volume.is(`w${epoch}`, "open") ? `w${epoch}` : `recovery${epoch}`;
+    const isHeard = this.isCalm || this.#chance(this.#plan.pace / 100);
+    return isHeard && `ask-members ${volume.name} ${actor} ${this.#pick(volume.groups)}`;
+  }
+
+  #gossip(volume: SimulatedVolume): Proposal {
+    const members = volume.membersOf(this.#pick(volume.groups)!);
+    const isDue = this.isCalm ||
+      volume.inFlight.length < 24 && this.#chance(this.#plan.gossip / 100);
+    return isDue && `gossip ${volume.name} ${this.#pick(members)} ${this.#pick(members)}`;
+  }
+
+  #background(volume: SimulatedVolume): Proposal {
+    if (!this.#plan.gc) return false;
+    if (this.#chance(0.05)) return this.#onWriter(volume, "collect");
+    if (this.#chance(0.1)) return this.#onWriter(volume, "narrow-window", `${WINDOW}`);
+    return `coalesce ${volume.name} ${this.#pick([...volume.segments.keys()])}`;
+  }
+
+  /** The control plane replaces lost members, finishes changes, and discards what they leave. */
+  #mendGroup(volume: SimulatedVolume, pg: PgId): Proposal {
+    const { name } = volume;
+    const { proposal, configuration } = volume.context<MembershipContext>(pg);
+    if (proposal !== null || configuration.memberships.length > 1 || this.#chance(0.5)) {
+      return this.#chance(0.5) && `reconfigure ${name} ${pg}`;
+    }
+    const [members, lost] = [volume.membersOf(pg), lostMembers(volume, pg)];
+    if (lost.length === 0) {
+      const left = [...volume.segments].find(([one, of]) => of === pg && !members.includes(one));
+      return left && this.#chance(0.1) && `discard ${name} ${left[0]}`;
+    }
+    if (volume.origin?.waiting.size) return false;
+    const alive = members.filter((one) => !lost.includes(one));
+    const hasQuorum = (rule: "read" | "write") =>
+      meets(volume.options.groups[pg]![rule], alive, members.map((one) => placement[one]!));
+    // Only a clone can be without a read quorum here: too few of its source's segments had the fork.
+    if (!hasQuorum("read")) return `delete ${name}`;
+    return `replace ${name} ${pg} ${hasQuorum("write") ? lost[0] : lost}`;
+  }
+
+  /** A replica follows its writer, or starts again once that is replaced. */
+  #follow(volume: SimulatedVolume): Proposal {
+    const [replica, writer] = [this.#pick(volume.replicas), volume.writers.at(-1)];
+    if (volume.replicas.length < this.#plan.replicas) {
+      return writer && `add-replica ${volume.name} ${writer}`;
+    }
+    if (replica === undefined) return false;
+    const { epoch, closed } = volume.context<ReplicaContext>(replica);
+    const isOld = `w${epoch}` !== writer && this.#chance(0.2) || closed.length > MAX_VIEWS;
+    return `${isOld ? "kill" : "stream"} ${volume.name} ${replica}`;
+  }
+
+  #finishClone(volume: SimulatedVolume): Proposal {
+    const segment = this.#pick([...volume.origin?.waiting ?? []]);
+    return segment && `fork ${volume.name} ${segment}`;
+  }
+
+  // deno-lint-ignore redoubt/short-functions -- a table: a few lines for each fault
+  #fault(volume: SimulatedVolume, fault: Fault): Proposal {
+    const { name, inFlight, instances } = volume;
+    const pg = this.#pick(volume.groups)!;
+    const members = volume.membersOf(pg);
+    const [segment, instance] = [this.#pick(members)!, `w${this.#pick(instances)}`];
+    const mayRecover = this.#recoveries < (this.#plan.recoveries ?? Infinity);
+    const { down, volumes } = this.#cluster;
+    switch (fault) {
+      case "loss":
+        return inFlight.length > 0 && `drop ${name} ${this.#pick(inFlight)!.name}`;
+      case "duplicate":
+        return inFlight.length > 0 && `duplicate ${name} ${this.#pick(inFlight)!.name}`;
+      case "crash":
+        return ![...down].some((one) => one in placement) && `crash ${segment}`;
+      case "az":
+        return [...down].every((one) => one in placement) && `crash ${placement[segment]!.az}`;
+      case "partition": {
+        const [one, other] = [this.#pick([instance, instance, pg, this.#pick(members)]), segment];
+        return `cut ${
+          this.#pick([`${one}>${other}`, `${one}>${other}`, `${other}>${one}`, other, one])
+        }`;
+      }
+      case "disk":
+        return this.#destruction(segment);
+      case "failover":
+        return mayRecover && `fail-over ${name}`;
+      case "kill":
+        return mayRecover && `kill ${name} ${instance}`;
+      case "replacement":
+        if (lostMembers(volume, pg).length > 0 || volume.origin?.waiting.size) return false;
+        if (volume.is(pg, "joint")) return this.#chance(0.2) && `reverse ${name} ${pg}`;
+        return `replace ${name} ${pg} ${
+          members.length === 6 && this.#chance(0.2) ? this.#azPlusOne(members) : segment
+        }`;
+      case "backtrack":
+        return mayRecover && volume.marks.length > 0 &&
+          `backtrack ${name} ${this.#pick(volume.marks.slice(-WINDOW))}`;
+      case "clone":
+        return volumes.size < MAX_VOLUMES
+          ? this.#onWriter(volume, "clone")
+          : this.#deletion(volume);
+    }
+  }
+
+  /** The last volume that can still be read must stay. */
+  #deletion(volume: SimulatedVolume): Proposal {
+    const others = [...this.#cluster.volumes.values()].filter((other) => other !== volume);
+    return others.some(isHealthy) && `delete ${volume.name}`;
+  }
+
+  /** The nodes of a random AZ, and one more. */
+  #azPlusOne(nodes: readonly SegmentId[]): SegmentId[] {
+    const az = placement[this.#pick(nodes)!]!.az;
+    const others = nodes.filter((one) => placement[one]!.az !== az);
+    return [...nodes.filter((one) => !others.includes(one)), this.#pick(others)!];
+  }
+
+  /** Disks are lost only while every group has all its members: no design survives more. */
+  #destruction(segment: SegmentId): Proposal {
+    const volumes = [...this.#cluster.volumes.values()];
+    if (!this.#cluster.hasSpares || !volumes.every(isHealthy)) return false;
+    const nodes = [...new Set(volumes.flatMap(({ segments }) => [...segments.keys()]))];
+    return `destroy ${
+      this.#plan.copies === 6 && this.#chance(0.6) ? this.#azPlusOne(nodes) : segment
+    }`;
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * One volume of the simulated cluster: its actors, and the messages between them.
+ *
+ * The actors are `volume` (the metadata service), one membership for each group (`p1`), the segments
+ * (`a1`), the replicas (`r1`), and for each volume epoch an instance: its writer (`w2`) and, after
+ * the first, the recovery that opens it (`recovery2`).
+ *
+ * @module
+ */
+import {
+  ActorNetwork,
+  type ActorStep,
+  type Delivery,
+  type Event,
+  type Machine,
+} from "../../checker/mod.ts";
+import { membership } from "../membership/membership.ts";
+import {
+  allMembers,
+  type MembershipContext,
+  type Placement,
+} from "../membership/membership_state.ts";
+import { ackEvent } from "../network/network.ts";
+import type { Group } from "../quorum/quorum.ts";
+import { recovery } from "../recovery/recovery.ts";
+import { replica } from "../replica/replica.ts";
+import { segment } from "../segment/segment.ts";
+import type { SegmentContext } from "../segment/segment_state.ts";
+import type { Epoch, Lsn, PgId, RedoRecord, SegmentId, VolumeId } from "../terms.ts";
+import { volume, type VolumeContext } from "../quorum/volume.ts";
+import { writer } from "../writer/writer.ts";
+import type { WriterContext } from "../writer/writer_state.ts";
+
+/** How many nodes each AZ has. A node that is lost or replaced is not used again. */
+export const NODES_PER_AZ = 2000;
+
+/** Every node: its name is the letter of its AZ and a number, as in the scopes. */
+export const placement: Placement = Object.fromEntries(
+  ["A", "B", "C"].flatMap((az) =>
+    Array.from({ length: NODES_PER_AZ }, (_, nth) => {
+      const name = `${az.toLowerCase()}${nth + 1}`;
+      return [name, { segment: name, az, kind: "full" }];
+    })
+  ),
+);
+
+/** A message in flight. */
+export interface Envelope extends Delivery {
+  readonly from: string;
+  /** Names the message in a step. Copies of one message have the same name. */
+  readonly name: string;
+}
+
+/** How a volume is made. */
+export interface VolumeOptions {
+  readonly groups: Readonly<Record<PgId, Group>>;
+  /** LSN Allocation Limit. Unit: records. */
+  readonly lal: Lsn;
+  /** Gives the machine to run in place of a correct one, such as a mutant. */
+  readonly mutate: (machine: Machine) => Machine;
+  readonly onStep: (step: ActorStep) => void;
+}
+
+/** Where a clone comes from. */
+export interface Origin {
+  readonly source: SimulatedVolume;
+  /** The `fork` request of the source's writer. */
+  readonly request: Event;
+  /** The segments of the source that have not answered it. */
+  readonly waiting: Set<SegmentId>;
+}
+
+/** The instance that an actor runs on: a recovery shares one with the writer that it opens. */
+export const instanceOf = (actor: string): string => actor.replace("recovery", "w");
+
+/** The actors of one volume, and the messages in flight between them. */
+export class SimulatedVolume {
+  readonly name: VolumeId;
+  readonly actors: ActorNetwork;
+  readonly options: VolumeOptions;
+  readonly inFlight: Envelope[] = [];
+  /** The volume epochs of the instances that run, oldest first. */
+  instances: Epoch[] = [];
+  /** The replicas that run. */
+  replicas: string[] = [];
+  /** The segments that exist, each with its group. */
+  readonly segments = new Map<SegmentId, PgId>();
+  /** The SCNs of the acknowledged commits that a backtrack may go to, oldest first. */
+  marks: Lsn[] = [];
+  origin: Origin | undefined;
+  readonly #machines: Readonly<Record<"segment" | "writer" | "recovery" | "replica", Machine>>;
+
+  constructor(name: VolumeId, options: VolumeOptions) {
+    const { groups, lal, mutate, onStep } = options;
+    const config = { groups, lal, placement, workload: [] };
+    this.name = name;
+    this.options = options;
+    this.actors = new ActorNetwork(onStep);
+    this.#machines = {
+      segment: mutate(segment),
+      writer: mutate(writer(config)),
+      recovery: mutate(recovery(config)),
+      replica: mutate(replica),
+    };
+    this.actors.spawn("volume", mutate(volume));
+    for (const [pg, group] of Object.entries(groups)) {
+      const members = group.members.map((member) => member.segment);
+      this.actors.spawn(pg, mutate(membership({ pg, members, placement })));
+    }
+  }
+
+  get groups(): PgId[] {
+    return Object.keys(this.options.groups);
+  }
+
+  /** The context of an actor that exists. */
+  context<Context>(actor: string): Context {
+    return this.actors.local(actor)!.context;
+  }
+
+  /** Does an actor exist, and is it in this state? */
+  is(actor: string, state: string): boolean {
+    return this.actors.local(actor)?.matches(state) ?? false;
+  }
+
+  /** The segments that count in the quorums of a group. */
+  membersOf(pg: PgId): SegmentId[] {
+    return Object.keys(allMembers(this.context<MembershipContext>(pg).configuration));
+  }
+
+  /** The writers that are open, oldest first. All but the last are replaced, and may not know. */
+  get writers(): string[] {
+    return this.instances.map((epoch) => `w${epoch}`).filter((name) => this.is(name, "open"));
+  }
+
+  /** The state of a writer, if it is open. */
+  writer(name: string): WriterContext | undefined {
+    return this.is(name, "open") ? this.context(name) : undefined;
+  }
+
+  /** Has a backtrack begun in a later volume epoch than this one? */
+  isRewoundSince(epoch: Epoch): boolean {
+    return epoch < (this.context<VolumeContext>("volume").rewind?.epoch ?? epoch);
+  }
+
+  addSegment(name: SegmentId, pg: PgId): void {
+    this.segments.set(name, pg);
+    this.actors.spawn(name, this.#machines.segment);
+  }
+
+  addInstance(epoch: Epoch): void {
+    this.instances.push(epoch);
+    this.actors.spawn(`w${epoch}`, this.#machines.writer);
+    this.actors.spawn(`recovery${epoch}`, this.#machines.recovery);
+  }
+
+  addReplica(name: string): void {
+    this.replicas.push(name);
+    this.actors.spawn(name, this.#machines.replica);
+  }
+
+  /** An actor takes an event, and what it sends is put in flight. False if it refuses the event. */
+  give(delivery: Delivery): boolean {
+    const messages = this.actors.give(delivery);
+    for (const message of messages ?? []) this.post(message.event["from"] as string, message);
+    return messages !== undefined;
+  }
+
+  /** As {@link give}, but the messages arrive at once: within one instance, or on one connection. */
+  call(delivery: Delivery): boolean {
+    const messages = this.actors.give(delivery);
+    for (const message of messages ?? []) this.call(message);
+    return messages !== undefined;
+  }
+
+  /** Puts a message in flight. */
+  post(from: string, delivery: Delivery): void {
+    const { type, record, lsn, epoch = "", membership = "" } = delivery.event;
+    const detail = (record as RedoRecord | undefined)?.lsn ?? lsn ?? (epoch || membership);
+    this.inFlight.push({ ...delivery, from, name: `${from}>${delivery.to}:${type}${detail}` });
+  }
+
+  /** A message arrives. A write is answered by the acknowledgement that the segment has sent for it. */
+  deliver(message: Envelope): void {
+    const { to, from, event } = message;
+    this.give(message);
+    if (event.type !== "store" || !this.is(to, "online")) return;
+    const { lsn, pg } = event["record"] as RedoRecord;
+    const ack = this.context<SegmentContext>(to).sentAcks
+      .findLast((sent) => sent.lsn === lsn && sent.epoch === event["epoch"]);
+    if (ack !== undefined) this.post(to, { to: from, event: ackEvent(to, pg, ack) });
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * One run of the simulated cluster, with every invariant checked on every step.
+ *
+ * @module
+ */
+import type { Machine } from "../../checker/mod.ts";
+import { type Bounds, tiny } from "../../model/bounds.ts";
+import {
+  clusterOptionsOf,
+  type Plan,
+  Scheduler,
+  SimulatedCluster,
+  takeStep,
+} from "../../model/simulation/mod.ts";
+import { print, type TraceEvent } from "../../traces/mod.ts";
+import { invariants as allOfStorage } from "../invariants.ts";
+import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
+import { type Mutant, withMutant } from "../mutant.ts";
+import { Recorder } from "./recorder.ts";
+
+/** How a run is checked. */
+export interface RunOptions {
+  /** Default: the correct machines. */
+  readonly mutant?: Mutant | undefined;
+  /** Default: all invariants of a store. */
+  readonly invariants?: readonly Invariant[] | undefined;
+  /** Gets each line of the trace. */
+  readonly onLine?: (event: TraceEvent) => void;
+}
+
+/** What went wrong in a run. */
+export interface Failure {
+  /** The code of the violated invariant, or {@link STALLED}. */
+  readonly property: string;
+  /** What is wrong, in one sentence. */
+  readonly why: string;
+}
+
+/** The property that fails if a volume takes no more commits although all faults have ended. */
+export const STALLED = "progress";
+
+/** How many steps a cluster gets to commit again once the faults have ended. */
+const SETTLING_STEPS = 20_000;
+
+/** The machines that the simulated cluster runs. A mutant of another one changes nothing. */
+export const SIMULATED_MACHINES =
+  /^(volume|writer|newWriter|recovery|segment|membership|replica)\./;
+
+/** The machine to run for a mutant. Every writer is the same machine here, the first and the later. */
+function mutating(mutant: Mutant, bounds: Bounds): (machine: Machine) => Machine {
+  const rule = mutant.rule.replace("newWriter.", "writer.");
+  const { also, ...own } = mutant;
+  return (correct) => {
+    const machine = also ? mutating(also, bounds)(correct) : correct;
+    if (!rule.startsWith(`${machine.id}.`)) return machine;
+    return withMutant({ [machine.id]: machine }, bounds, { ...own, rule })[machine.id]!;
+  };
+}
+
+/** A cluster under a monitor. It can be stepped by name, by its own methods, or by a scheduler. */
+export class CheckedRun {
+  /** The cluster. Its methods commit, read, crash, backtrack and clone. */
+  readonly cluster: SimulatedCluster;
+  /** The steps that {@link take} and {@link walk} have taken. */
+  readonly path: string[] = [];
+  readonly #plan: Plan;
+  readonly #monitor: Monitor;
+  /** The volumes that have acknowledged a commit since the faults ended. */
+  readonly #committing = new Set<string>();
+  #scheduler: Scheduler | undefined;
+  #stall: Failure | undefined;
+
+  constructor(plan: Plan, { mutant, invariants = allOfStorage, onLine }: RunOptions = {}) {
+    const monitor = this.#monitor = new Monitor(invariants);
+    let line = 0;
+    const recorder = new Recorder((event) => {
+      onLine?.(event);
+      if (event.kind === "commit-acked") this.#committing.add(event.volume!);
+      monitor.take(new PrintedOnDemand(event, ++line));
+    });
+    const options = clusterOptionsOf(plan);
+    const mutate = mutant &&
+      mutating(mutant, { ...tiny, volume: options.volume, lal: options.lal });
+    this.#plan = plan;
+    this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, recorder);
+  }
+
+  /** The first violation, if there is one. */
+  get failure(): Failure | undefined {
+    const [first] = this.#monitor.violations;
+    return first ? { property: first.invariant.code, why: first.violation.why } : this.#stall;
+  }
+
+  /** The verdicts so far. */
+  verdicts(): Verdict[] {
+    return this.#monitor.finish();
+  }
+
+  /** Takes a step by its name. False if it cannot happen now. */
+  take(step: string): boolean {
+    return takeStep(this.cluster, step) && this.path.push(step) > 0;
+  }
+
+  /** Takes random steps, until one fails or `keepGoing` returns false. The first call sets the seed. */
+  walk(seed: number, keepGoing: () => boolean): void {
+    const scheduler = this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed);
+    while (this.#monitor.violations.length === 0 && keepGoing()) {
+      const step = scheduler.step();
+      if (step === undefined) return;
+      this.path.push(step);
+    }
+  }
+
+  /** Ends all faults, and goes on until every volume has acknowledged a commit. */
+  settle(): void {
+    const limit = this.path.length + SETTLING_STEPS;
+    const stalled = () => this.cluster.volumes.keys().find((name) => !this.#committing.has(name));
+    (this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0)).isCalm = true;
+    this.#committing.clear();
+    this.walk(0, () => this.path.length < limit && stalled() !== undefined);
+    if (stalled() === undefined) return;
+    const why = `${stalled()} acknowledges no commit in ${SETTLING_STEPS} steps without a fault`;
+    this.#stall = { property: STALLED, why };
+  }
+}
+
+/** A line of the trace. Only the text of a line that violates an invariant is ever read. */
+class PrintedOnDemand {
+  constructor(readonly event: TraceEvent, readonly line: number) {}
+
+  get text(): string {
+    return print(this.event);
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * Swarm testing: many short runs, each of a system that is drawn from its seed. A run that fails is
+ * shrunk, first its system and then its path, and can be replayed.
+ *
+ * @module
+ */
+import { minimized, simulate, walkPath } from "../../checker/mod.ts";
+import { type CloneBounds, cloneMachines, describeCloneBounds } from "../../model/mod.ts";
+import { describePlan, type Plan } from "../../model/simulation/mod.ts";
+import type { TraceEvent } from "../../traces/mod.ts";
+import { invariants as allOfStorage } from "../invariants.ts";
+import type { Mutant } from "../mutant.ts";
+import { buildSystem, headerOf } from "../observable_system.ts";
+import { modelProperties } from "../properties.ts";
+import { cloneKind } from "../scopes.ts";
+import { type Draw, drawOf, shrunkDraw } from "./draws.ts";
+import { CheckedRun, type Failure, type RunOptions, SIMULATED_MACHINES, STALLED } from "./run.ts";
+
+/** What one run did. */
+export interface Outcome {
+  readonly draw: Draw;
+  readonly steps: number;
+  /** How often each invariant was triggered, by its code. */
+  readonly checks: Readonly<Record<string, number>>;
+  readonly failure?: Failure & { readonly path: readonly string[] };
+}
+
+/** The steps of a run of the swarm, before its faults end. */
+const STEPS = 1500;
+
+/** Limits on shrinking: systems that are tried, seeds for each of them, and steps that are replayed. */
+const [MAX_DRAWS, SEEDS_PER_DRAW, MAX_REPLAYED] = [16, 4, 150_000];
+
+/** A system in one line. */
+export function describeDraw(draw: Draw): string {
+  return "plan" in draw
+    ? describePlan(draw.plan)
+    : `pages of clones: ${describeCloneBounds(draw.family)}`;
+}
+
+/** Does a system have the machine that a mutant changes? */
+export function hasMachineOf(draw: Draw, { rule }: Mutant): boolean {
+  if ("plan" in draw) return SIMULATED_MACHINES.test(rule);
+  return rule.split(".")[0]! in cloneMachines(draw.family);
+}
+
+/** Walks through the cluster of a plan, and then checks that it commits again once the faults end. */
+export function runPlan(
+  plan: Plan,
+  seed: number,
+  keepGoing: (run: CheckedRun) => boolean,
+  options: RunOptions = {},
+): Outcome {
+  const run = new CheckedRun(plan, options);
+  run.walk(seed, () => keepGoing(run));
+  const walked = run.path.length;
+  if (run.failure === undefined) run.settle();
+  const { failure, path } = run;
+  const checks = Object.fromEntries(
+    run.verdicts().map(({ invariant, checks }) => [invariant.code, checks]),
+  );
+  const kept = failure?.property === STALLED ? path.slice(0, walked) : path;
+  return {
+    draw: { plan },
+    steps: path.length,
+    checks,
+    ...failure && { failure: { ...failure, path: kept } },
+  };
+}
+
+function runFamily(
+  family: CloneBounds,
+  seed: number,
+  { mutant, invariants = allOfStorage }: RunOptions,
+): Outcome {
+  const system = buildSystem(cloneKind, "swarm", family, mutant);
+  const properties = modelProperties(system, invariants);
+  const { steps, checks, violation } = simulate(system, {
+    seed,
+    steps: STEPS,
+    depth: 60,
+    properties,
+  });
+  const failure = violation &&
+    { property: violation.property, why: violation.why, path: violation.path };
+  return { draw: { family }, steps, checks, ...failure && { failure } };
+}
+
+function runDraw(draw: Draw, seed: number, options: RunOptions): Outcome {
+  if ("family" in draw) return runFamily(draw.family, seed, options);
+  return runPlan(draw.plan, seed, ({ path }) => path.length < STEPS, options);
+}
+
+/** Runs the system of a seed; `undefined` if that lacks the machine of the mutant. */
+export function runSeed(seed: number, options: RunOptions = {}): Outcome | undefined {
+  const draw = drawOf(seed);
+  return options.mutant && !hasMachineOf(draw, options.mutant)
+    ? undefined
+    : runDraw(draw, seed, options);
+}
+
+/** The failure of a seed again, in a system with fewer features and faults, and by a shorter path. */
+export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions = {}): Outcome {
+  let smallest = outcome;
+  shrunkDraw(seed, (draw) => {
+    if (options.mutant && !hasMachineOf(draw, options.mutant)) return false;
+    for (let nth = 0; nth < SEEDS_PER_DRAW; nth++) {
+      const again = runDraw(draw, seed + nth, options);
+      if (again.failure?.property === outcome.failure!.property) return Boolean(smallest = again);
+    }
+    return false;
+  }, MAX_DRAWS);
+  return shrinkPath(smallest, options);
+}
+
+/** The same failure by a shorter path. The model checker has already shortened the path of a family. */
+export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome {
+  const { draw } = outcome;
+  let failure = outcome.failure!;
+  if ("family" in draw || failure.property === STALLED) return outcome;
+  let replayed = 0;
+  minimized(failure.path, (path) => {
+    if ((replayed += path.length) > MAX_REPLAYED) return undefined;
+    const run = new CheckedRun(draw.plan, options);
+    for (const step of path) if (run.failure === undefined) run.take(step);
+    if (run.failure?.property !== failure.property) return undefined;
+    failure = { ...run.failure, path: run.path };
+    return run.path;
+  });
+  return { ...outcome, failure };
+}
+
+/**
+ * Takes the steps of a path, and gives the lines of its trace. `failure` is set only if the cluster
+ * then stalls: violations are for a monitor to find in the lines.
+ *
+ * @throws {Error} If a step is malformed or cannot happen.
+ */
+export function replayDraw(
+  draw: Draw,
+  path: readonly string[],
+  mutant?: Mutant,
+): { lines: TraceEvent[]; failure?: Failure } {
+  if ("family" in draw) {
+    const system = buildSystem(cloneKind, "swarm", draw.family, mutant);
+    return {
+      lines: [
+        ...headerOf(system),
+        ...walkPath(system, path).flatMap((step) => system.eventsOf(step)),
+      ],
+    };
+  }
+  const lines: TraceEvent[] = [];
+  const run = new CheckedRun(draw.plan, { mutant, onLine: (line) => lines.push(line) });
+  for (const [nth, step] of path.entries()) {
+    if (!run.take(step)) throw new RangeError(`step ${nth + 1}, "${step}", cannot happen there`);
+  }
+  if (run.failure === undefined) run.settle();
+  return { lines, ...run.failure?.property === STALLED && { failure: run.failure } };
+}
