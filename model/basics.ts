@@ -111,7 +111,7 @@ export {
   type VolumeId,
   withoutNames,
 } from "./terms.ts";
-export { unexercised } from "./unexercised.ts";
+export { ONLY_SIMULATED, unexercised } from "./unexercised.ts";
 export {
   acknowledgeCommitsWhere,
   changesToUndo,

@@ -38,16 +38,20 @@ const lsns = [1n, 2n];
 const workload = [[{ pg: "1", commits: "T1" }], [{ pg: "1" }, { pg: "2", commits: "T2" }]];
 
 describe("the machines of a volume", () => {
-  const quorum = {
-    membership: 2,
-    configuration: { memberships: [{ a1: true, b1: true }], writes: "every" },
+  const members = {
+    pg: ["1"],
+    membership: [2],
+    configuration: [{ memberships: [{ a1: true, b1: true }], writes: "every" }],
+    newMembers: [{ settled: { a1: true }, requiredLsns: [], requiredScl: 0n, truncationEpoch: 1 }],
   };
 
   machineLaws(
     "writer",
     writer({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
-    eventsOf("open allocate undo depose"),
-    eventsOf("learn", { quorumConfig: [quorum] }),
+    eventsOf("open allocate undo depose trim"),
+    eventsOf("submit keep", { mtr: workload, point: lsns }),
+    eventsOf("tellRead tellWindow tellFork", { page: ["x"], pg: ["1"], vdl: [0n, 1n] }),
+    eventsOf("learn", members),
     eventsOf("join miss hear", { replica: ["r1"], from: ["r1"], readPoint: [1n] }),
     eventsOf("tellRecord tellPgmrpl fetchPgmrpl", {
       lsn: lsns,
@@ -64,8 +68,8 @@ describe("the machines of a volume", () => {
     "recovery",
     recovery({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
     eventsOf("compute open crash"),
-    eventsOf("start tellFence tellTruncation", { epoch: [2] }),
-    eventsOf("learn", { quorumConfig: [quorum] }),
+    eventsOf("start tellFence tellTruncation", { epoch: [2], pg: ["1"] }),
+    eventsOf("learn", members),
     eventsOf("fenced truncated", { from: ["a1", "b1"], epoch: [2] }),
     eventsOf("answer", {
       from: ["a1", "b1"],
@@ -79,8 +83,11 @@ describe("the machines of a volume", () => {
   machineLaws(
     "volume",
     volume,
-    eventsOf("create", { plan: [{ groups: { "1": "sixCopies" } }, { groups: {} }] }),
-    eventsOf("raiseEpoch"),
+    eventsOf("create", {
+      plan: [{ groups: { "1": "sixCopies" } }, { groups: {} }],
+      keepFrom: [0n],
+    }),
+    eventsOf("raiseEpoch backtrack narrowWindow", { target: lsns, point: lsns, epoch: [1, 2] }),
   );
 
   const baseline = { applied: [[1n]], blocks: [{ x: [1n] }], inBlocks: [[]], pgmrpl: [1n] };
@@ -101,8 +108,9 @@ describe("the machines of a volume", () => {
       upto: lsns,
     }),
     eventsOf("fence report enter discard", { epoch: [1, 2], pg: ["1"], membership: [2] }),
-    eventsOf("truncate", { epoch: [2], ranges: [[{ from: 1n, to: 3n }]] }),
+    eventsOf("truncate fork", { at: lsns, epoch: [2], ranges: [[{ from: 1n, to: 3n }]] }),
     eventsOf("persist sort coalesce stage crash restart describe"),
+    eventsOf("destroy expire tellTruncation tellBaseline inherit", { contents: [{ epoch: 2 }] }),
     eventsOf("collect pgmrpl fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
     eventsOf("serve fetchBlock", { page: ["x"], at: [1n], needs: [1n], epoch: [1] }),
     eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
@@ -110,8 +118,8 @@ describe("the machines of a volume", () => {
 
   machineLaws(
     "membership",
-    membership({ members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS }),
-    eventsOf("suspect complete reverse giveUp takeBack", {
+    membership({ pg: "1", members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS }),
+    eventsOf("suspect complete reverse giveUp takeBack repair", {
       seenEpoch: [1, 2, 3],
       to: [
         [{ a1: true, b1: true, c1: true }],
@@ -133,8 +141,8 @@ describe("the machines of a volume", () => {
         truncationEpoch: 1,
       }],
     }),
-    eventsOf("discard tellEpoch", { segment: ["c1", "c2"], membership: [2] }),
-    eventsOf("tellMembers tellNewcomers askForReport"),
+    eventsOf("discard tellEpoch tellFence", { segment: ["c1", "c2"], membership: [2] }),
+    eventsOf("tellMembers askForReport"),
   );
 
   machineLaws(
@@ -175,7 +183,7 @@ describe("the machines of instances", () => {
   machineLaws(
     "replica",
     replica,
-    eventsOf("attach", { vdl: [0n, 1n], groupEnds: [{}] }),
+    eventsOf("attach", { vdl: [0n, 1n], groupEnds: [{}], epoch: [1] }),
     eventsOf("stream promote", { records: lists }),
     eventsOf("learn", { vdl: lsns }),
     eventsOf("note", { scn: lsns }),

@@ -13,8 +13,30 @@ export interface Unexercised {
   readonly why: string;
 }
 
+/** The reason for a transition that is tested by `deno task simulate`, and by no search. */
+export const ONLY_SIMULATED = "only the simulated cluster takes it";
+
+/** The transitions of the storage machines that no scope has a move or a situation for. */
+const SIMULATED_PARTS: Readonly<Record<string, readonly string[]>> = {
+  volume: ["available --narrowWindow--> available"],
+  writer: [
+    ...["tellRead", "tellWindow [hasReached]", "tellFork [hasReached]"]
+      .map((event) => `writer --${event}--> writer`),
+    ...["submit", "keep", "trim"].map((event) => `open --${event}--> open`),
+  ],
+  segment: [
+    ...["tellBaseline", "fork [hasForkPoint]", "inherit", "expire"]
+      .map((event) => `online --${event}--> online`),
+    "crashed --destroy--> destroyed",
+  ],
+  membership: ["joint --repair [isCurrentEpoch]--> joint", "joint --always--> repairing"],
+};
+
 /** Every part of the charts that no scope exercises. */
 export const unexercised: readonly Unexercised[] = [
+  ...Object.entries(SIMULATED_PARTS).flatMap(([machine, parts]) =>
+    parts.map((part) => ({ machine, part, why: ONLY_SIMULATED }))
+  ),
   {
     machine: "membership",
     part: "joint --discard [isRepaired]--> joint",

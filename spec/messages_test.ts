@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
 import type { AnyStateMachine } from "xstate";
 import { type Delivery, keyOf, type Move, randomWalk, type System } from "../checker/mod.ts";
-import { CLUSTER_TASKS } from "../model/mod.ts";
+import { ONLY_SIMULATED, storageScopes, unexercised } from "../model/basics.ts";
+import { CLUSTER_TASKS, storageSystem } from "../model/mod.ts";
 import { messagesOf } from "./observable_system.ts";
 import { systemOfScope } from "./scopes.ts";
 
@@ -10,12 +11,12 @@ import { systemOfScope } from "./scopes.ts";
  * that only have it send something are named `tell…` or `askFor…`, and are not listed.
  */
 const ENVIRONMENT: Readonly<Record<string, string>> = {
-  volume: "create raiseEpoch",
+  volume: "create raiseEpoch backtrack",
   // `ack` and `gossip` wait in the state of the segment whose chart sent them: see `network.ts`.
   writer: "open allocate undo depose miss ack",
-  segment: "persist sort coalesce stage damage scrub crash restart gossip",
+  segment: "persist sort coalesce stage damage scrub crash restart destroy gossip",
   recovery: "compute open crash",
-  membership: "suspect complete reverse giveUp takeBack discard",
+  membership: "suspect complete reverse giveUp takeBack repair discard",
   faults: "crash restart loseAz regainAz",
   reader: "open reopen close apply openView closeView ask look evict announce",
   replica: "open fetch evict openView read closeView report crash",
@@ -43,7 +44,11 @@ const SCOPES =
   "undo-alone failover-replica replica-commits reads scrub hydration repair pipeline " +
   "recovery-joint backup-retention clone-rewound backtrack-replica backtrack-absent " +
   "backtrack-window life-stops life-deletion life-instances life-statuses growth backup " +
-  "failover-endpoints small reads-after-recovery az-given-up";
+  "failover-endpoints small reads-after-recovery az-given-up az-plus-one";
+
+/** The events that no scope has: only the simulated cluster sends them. */
+const SIMULATED_ONLY = unexercised.filter(({ why }) => why === ONLY_SIMULATED)
+  .map(({ machine, part }) => `${machine}.${part.match(/--(\w+)/)![1]}`);
 
 /** The fields of these events that a move may read from the state. All others are constants. */
 const READ_FROM_STATE = [
@@ -111,14 +116,23 @@ function isMessage(event: string): boolean {
   return !/^(tell|askFor)[A-Z]/.test(type) && !ENVIRONMENT[id]?.split(" ").includes(type);
 }
 
+/** A volume that may go back to its start: a short walk seldom reaches a later target. */
+function earlyBacktrack(): System {
+  const { bounds } = storageScopes["backtrack-recovery"]!;
+  return storageSystem("early", { ...bounds, recovery: { ...bounds.recovery!, backtrackTo: 0n } });
+}
+
 Deno.test("every event has a sender, every message a receiver, and no move carries data across", () => {
   const traffic = new Traffic();
   for (const scope of SCOPES.split(" ")) traffic.walk(systemOfScope(scope));
+  traffic.walk(earlyBacktrack());
   const { charted, given, routed, sentTypes, varying } = traffic;
   const routedTypes = new Set([...routed].map((event) => event.split(".")[1]));
   assertEquals({
     madeUpByAMove: [...given].filter(isMessage),
-    sentByNobody: [...charted.difference(given).difference(routed)],
+    sentByNobody: [
+      ...charted.difference(given).difference(routed).difference(new Set(SIMULATED_ONLY)),
+    ],
     receivedByNobody: [...sentTypes.difference(routedTypes)],
     carriedByAMove: [...varying].filter((field) => !READ_FROM_STATE.some((is) => is.test(field))),
   }, { madeUpByAMove: [], sentByNobody: [], receivedByNobody: [], carriedByAMove: [] });

@@ -28,7 +28,7 @@ export interface Mutant {
   readonly replacement?: unknown;
   /** The same, where it depends on the bounds of the scope. */
   replacementFor?(bounds: never): unknown;
-  /** The same bug in a second machine, where two have the rule. */
+  /** A second mutant that is applied as well, where another rule would hide the bug. */
   readonly also?: Mutant;
   /** True if the bug names a segment or an AZ: symmetry reduction would be unsound. */
   readonly namesCopies?: true;
@@ -80,11 +80,9 @@ export function withMutant<Machines extends object>(
   { rule, replacement, replacementFor, also }: Mutant,
 ): Machines {
   const [machineName, ruleName] = rule.split(".") as [keyof Machines, string];
-  const machine = machines[machineName] as AnyStateMachine;
+  const others = also ? withMutant(machines, bounds, also) : machines;
+  const machine = others[machineName] as AnyStateMachine;
   const kind = ruleName in machine.implementations.guards ? "guards" : "actions";
   const mutated = replacementFor ? replacementFor(bounds as never) : replacement;
-  return {
-    ...also ? withMutant(machines, bounds, also) : machines,
-    [machineName]: machine.provide({ [kind]: { [ruleName]: mutated } }),
-  };
+  return { ...others, [machineName]: machine.provide({ [kind]: { [ruleName]: mutated } }) };
 }

@@ -173,6 +173,13 @@ describe("mutants", () => {
     });
   }
 
+  it("old-writer-not-fenced loses a commit, because an ack goes to the sender of the write", () => {
+    const mutant = mutants.find(({ name }) => name === "old-writer-not-fenced")!;
+    const invariants = allInvariants.filter(({ code }) => code === "D1a");
+    const { violation } = verify(mutant.scope, { mutant, invariants }).exploration;
+    assertEquals(violation?.path.length, 15);
+  });
+
   it("cover every invariant but some, which only traces violate", () => {
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(

@@ -6,7 +6,7 @@
  */
 import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
 import type { StorageMove } from "../actions.ts";
-import { to } from "../bounded_system.ts";
+import { move, to } from "../bounded_system.ts";
 import type { Bounds, MembershipBounds } from "../bounds.ts";
 import { ackEvent, deliverAck, deliverGossip, deliverRecord, sentOn } from "../network/network.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
@@ -38,6 +38,28 @@ export function newWriterMemberPipeline(location: SegmentLocation, lsn: Lsn): St
     ...peers.map((peer) => onlyToMember(deliverGossip(location, peer, lsn), segment, peer)),
   ];
 }
+
+/**
+ * A segment learns what is annulled from a peer. After a change of members, segments reject the
+ * requests of a recovery that has ended, so a segment that missed the truncation has no other source.
+ */
+export function truncationFromPeers({ segment, peers }: SegmentLocation): StorageMove[] {
+  return peers.map((peer) => {
+    const pass = [to(peer, "tellTruncation", {}, { truncate: segment })];
+    const isBehind = (state: GlobalState) =>
+      state.part(segment, truncationEpochOf) < state.part(peer, truncationEpochOf);
+    const name = `${segment}.truncates.like.${peer}`;
+    const one = move(
+      name,
+      { action: "truncate", segment },
+      (state) => isBehind(state) ? pass : undefined,
+    );
+    return onlyToMember(one, segment, peer);
+  });
+}
+
+/** The volume epoch whose truncation a segment knows. */
+export const truncationEpochOf = ({ context }: LocalState): Epoch => context.truncationEpoch;
 
 /** A move of a writer or a recovery, which sends only to the members that it has learned. */
 export function onlyToKnownMember(

@@ -20,7 +20,7 @@ const ABCDEF = segmentSet(SIX);
 const ABCDEG = of("a1 a2 b1 b2 c1 c3");
 const ABCD = of("a1 a2 b1 b2");
 
-type Change = "suspect" | "complete" | "reverse" | "giveUp" | "takeBack";
+type Change = "suspect" | "complete" | "reverse" | "giveUp" | "takeBack" | "repair";
 type Memberships = MembershipContext["configuration"]["memberships"];
 
 const asks = (type: Change, seenEpoch: number, ...to: Memberships): MembershipEvent[] => [
@@ -57,7 +57,7 @@ const entering = (membership: number, names: string, report: SegmentReport) =>
     ({ type: "entered", from, membership, report }) as const
   );
 
-const machine = membership({ members: SIX, placement: EIGHT_SEGMENTS });
+const machine = membership({ pg: "p1", members: SIX, placement: EIGHT_SEGMENTS });
 const after = (...events: readonly MembershipEvent[]) => {
   const { value, context } = play(machine, ...events);
   const { epoch, configuration, requiredLsns } = context as MembershipContext;
@@ -218,6 +218,41 @@ describe("an AZ that is gone for long", () => {
   });
 });
 
+describe("a repair after the loss of an AZ and one more segment (facts 3.2)", () => {
+  const REPAIRED = of("a1 a2 b1 b3 c3 c4");
+  const placement = { ...EIGHT_SEGMENTS, c4: { segment: "c4", az: "C", kind: "full" } } as const;
+  const group = membership({ pg: "p1", members: SIX, placement });
+  const stateAfter = (...events: readonly MembershipEvent[]) => play(group, ...events).value;
+  const asked = asks("repair", 1, ABCDEF, REPAIRED);
+  const repairing = [...asked, ...enter(2, "b1", "a1 a2")];
+
+  it("begins on a read quorum of the old members, in which no newcomer counts", () => {
+    assertEquals(stateAfter(...asked, ...enter(2, "b1", "a1 b3 c3 c4")), "stable");
+    assertEquals(stateAfter(...repairing), "repairing");
+  });
+
+  it("ends only when every newcomer has what one survivor had", () => {
+    const ends = (c4: SegmentReport) =>
+      stateAfter(
+        ...repairing,
+        ...completes(2, REPAIRED, { b3: FIRST, c3: FIRST, c4 }),
+        ...enter(3, "a1 a2 b1"),
+      );
+    assertEquals([ends(NOTHING), ends(FIRST)], ["repairing", "stable"]);
+  });
+
+  it("is not begun a second time by the other half of a partition", () => {
+    const [rival] = asks("repair", 1, ABCDEF, of("a3 a4 b2 b4 c1 c2"));
+    const ends = [
+      ...completes(2, REPAIRED, { b3: FIRST, c3: FIRST, c4: FIRST }),
+      ...enter(3, "a1 a2 b1"),
+    ];
+    for (const events of [repairing, [...repairing, ...ends]]) {
+      assertEquals(play(group, ...events, rival!).context.proposal, null);
+    }
+  });
+});
+
 const jointConfig = {
   membership: 2,
   configuration: { memberships: [ABCDEF, ABCDEG], writes: "every" },
@@ -243,8 +278,10 @@ describe("the answers that a recovery may read from", () => {
     const answers = Object.fromEntries(copies.map((copy) => [copy, answer([])]));
     return isReadable(
       { ...answers, [copies.at(-1)!]: last },
-      jointConfig,
-      { settled: ABCDEF, requiredLsns: [1n], requiredScl: 0n, truncationEpoch },
+      {
+        ...jointConfig,
+        newMembers: { settled: ABCDEF, requiredLsns: [1n], requiredScl: 0n, truncationEpoch },
+      },
       EIGHT_SEGMENTS,
     );
   };
@@ -275,10 +312,6 @@ describe("a recovery that is told of other members", () => {
     p1: groupOf(layoutOf("threeCopies", 0)),
   };
   const machine = recovery({ groups, lal: 1n, placement: EIGHT_SEGMENTS });
-  const before = {
-    membership: 1,
-    configuration: { memberships: [of("a1 b1 c1")], writes: "every" },
-  } as const;
   const after = {
     membership: 2,
     configuration: {
@@ -294,20 +327,20 @@ describe("a recovery that is told of other members", () => {
   };
   const each = <T extends string>(type: T, names: string) =>
     names.split(" ").map((from) => ({ type, from, epoch: 2 }));
-  const answers = (names: string) =>
+  const answers = (names: string, membership = 1) =>
     names.split(" ").map((from) =>
-      ({ type: "answer", from, epoch: 2, answer: answer([]) }) as const
+      ({ type: "answer", from, epoch: 2, membership, answer: answer([]) }) as const
     );
-  const told: RecoveryEvent = { type: "learn", quorumConfig: after };
-  const asked = (names: string): RecoveryEvent[] => [
+  const told: RecoveryEvent = { type: "learn", pg: "p1", ...after, newMembers };
+  const asked = (names: string, membership = 1): RecoveryEvent[] => [
     ...each("fenced", names),
-    ...answers(names),
-    { type: "compute", newMembers },
+    ...answers(names, membership),
+    { type: "compute" },
   ];
   const run = (...events: readonly RecoveryEvent[]) => {
     const { value, context } = play(
       machine,
-      { type: "start", epoch: 2, quorumConfig: before },
+      { type: "start", epoch: 2 },
       ...events,
     );
     return { state: value, context: context as RecoveryContext };
@@ -317,14 +350,24 @@ describe("a recovery that is told of other members", () => {
     assertEquals(run(...asked("a1 c1")).state, "truncating");
     const again = run(...asked("a1 c1"), told);
     assertEquals([again.state, again.context.epoch], ["fencing", 2]);
-    assertEquals(run(...asked("a1 c1"), told, ...asked("a1 c1")).state, "fencing");
-    assertEquals(run(...asked("a1 c1"), told, ...asked("a1 c1 c2")).state, "truncating");
+    assertEquals(run(...asked("a1 c1"), told, ...asked("a1 c1", 2)).state, "fencing");
+    assertEquals(run(...asked("a1 c1"), told, ...asked("a1 c1 c2", 2)).state, "truncating");
+  });
+
+  it("counts no answer to a request of the older membership epoch", () => {
+    assertEquals(run(told, ...asked("a1 c1 c2", 1)).state, "collecting");
   });
 
   it("finds no more than what it has annulled already leaves", () => {
     const events = [...asked("a1 c1"), told, ...each("fenced", "a1 c1 c2")];
-    const late = { type: "answer", from: "c2", epoch: 2, answer: answer([RECORD]) } as const;
-    const { context } = run(...events, ...answers("a1"), late, { type: "compute", newMembers });
+    const late = {
+      type: "answer",
+      from: "c2",
+      epoch: 2,
+      membership: 2,
+      answer: answer([RECORD]),
+    } as const;
+    const { context } = run(...events, ...answers("a1", 2), late, { type: "compute" });
     assertEquals([context.recovered.vdl, context.sentTruncations.length], [0n, 1]);
     assertEquals(Object.keys(context.recovered.responders), ["a1", "c2"]);
   });

@@ -14,7 +14,11 @@ import type { StorageMove } from "../actions.ts";
 import { fault, lossy, move, to } from "../bounded_system.ts";
 import type { Bounds, RecoveryBounds } from "../bounds.ts";
 import { hasLostDisks } from "../faults/fault_moves.ts";
-import { onlyToKnownMember } from "../membership/member_messages.ts";
+import {
+  onlyToKnownMember,
+  truncationEpochOf,
+  truncationFromPeers,
+} from "../membership/member_messages.ts";
 import { tellMembers } from "../membership/membership_moves.ts";
 import type { SegmentLocation } from "../segment/segment_locations.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, type PgId } from "../terms.ts";
@@ -39,9 +43,10 @@ export function recoveryMoves(
   const epochs = Array.from({ length: recovery.attempts }, (_, nth) => FIRST_EPOCH + 1 + nth);
   const epochsReaching = ({ segment }: SegmentLocation) =>
     epochs.filter((_, nth) => !recovery.missedBy?.[nth]?.includes(segment));
+  const present = locations.filter(({ segment }) => !recovery.absent?.includes(segment));
   return [
     ...startMoves(bounds, recovery),
-    ...locations.filter(({ segment }) => !recovery.absent?.includes(segment)).flatMap((location) =>
+    ...present.flatMap((location) =>
       [
         ...epochsReaching(location).map((epoch) => fence(location, epoch)),
         answer(location),
@@ -49,6 +54,7 @@ export function recoveryMoves(
         ...epochsReaching(location).map((epoch) => truncate(location, epoch)),
       ].map((one) => bounds.membership ? onlyToKnownMember(one, location, "recovery") : one)
     ),
+    ...bounds.membership ? present.flatMap(truncationFromPeers) : [],
     move("recovery.computes", { action: "recover", step: "compute" }, () => [
       to("recovery", "compute"),
     ]),
@@ -148,7 +154,6 @@ function truncate({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
 
 const epochOf = ({ context }: LocalState): Epoch => context.epoch;
 const vdlOf = ({ context }: LocalState): Lsn => context.vdl;
-const truncationEpochOf = ({ context }: LocalState): Epoch => context.truncationEpoch;
 
 const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");
 

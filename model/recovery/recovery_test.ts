@@ -12,6 +12,7 @@ import { acks, commit, configOf } from "../testing/small_volumes.ts";
 import { writer } from "../writer/writer.ts";
 import { NEW_VOLUME, type WriterContext, type WriterStart } from "../writer/writer_state.ts";
 import {
+  AFTER_CRASH,
   annulmentsAfter,
   newWriterStart,
   recordsBeforeGap,
@@ -100,13 +101,17 @@ describe("a recovery", () => {
     const next = { vdl: 12n, annulledUpto: 22n, records, collected: { "1": 0n }, inBlocks: [] };
     const sentTruncations = [{ epoch: 3, ranges }];
     const start = newWriterStart({
-      epoch: 3,
-      recovered: found,
-      sentTruncations,
-      inFlight: [],
-      quorumConfig: null,
+      ...AFTER_CRASH,
+      ...{
+        epoch: 3,
+        lastEpochAsked: 3,
+        recovered: found,
+        sentTruncations,
+        members: {},
+        finished: [],
+      },
     });
-    assertEquals(start, { epoch: 3, inFlight: [], ...next });
+    assertEquals(start, { epoch: 3, inFlight: [], members: {}, annulled: ranges, ...next });
   });
 
   it("takes what was collected for durable", () => {

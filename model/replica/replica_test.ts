@@ -11,7 +11,12 @@ const record = (lsn: Lsn, page: string, cpl = true): RedoRecord => ({
   cpl,
   page,
 });
-const attach = (vdl = 0n, groupEnds = {}): ReplicaEvent => ({ type: "attach", vdl, groupEnds });
+const attach = (vdl = 0n, groupEnds = {}): ReplicaEvent => ({
+  type: "attach",
+  vdl,
+  groupEnds,
+  epoch: 1,
+});
 const stream = (...records: readonly RedoRecord[]): ReplicaEvent => ({ type: "stream", records });
 const learn = (vdl: Lsn): ReplicaEvent => ({ type: "learn", vdl });
 const note = (scn: Lsn): ReplicaEvent => ({ type: "note", scn });

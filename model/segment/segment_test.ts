@@ -90,7 +90,7 @@ describe("a segment: receive, persist, acknowledge (facts 1.1, steps 1 and 2)", 
 
   it("loses its incoming queue in a crash, and only that", () => {
     always((before, { type }, after) => {
-      if (type === "crash") assertEquals(after, { ...before, incoming: [] });
+      if (type === "crash") assertEquals(after, { ...before, incoming: [], sender: null });
     });
     assertEquals(durable(after(receive(one), persist, receive(four), crash, restart)), [1n]);
   });

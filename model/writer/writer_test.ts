@@ -210,6 +210,7 @@ describe("a writer and its replicas (facts 7.1)", () => {
       type: "attach",
       vdl: 2n,
       groupEnds: { "1": 2n },
+      epoch: 1,
     }]);
     assert(play(machine, open, ...fifteen.slice(1)).can(join(0)));
     assertFalse(play(machine, open, ...fifteen).can(join(15)));

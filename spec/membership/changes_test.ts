@@ -239,7 +239,7 @@ describe("the trace of a membership change that overlaps a recovery raises no al
       ...recovering("a1", "c1"),
       "b1.stores.1",
       "membership.suspects.c1.at.epoch.1",
-      "b1.truncates.at.epoch.2",
+      "b1.truncates.like.a1",
       "newWriter.allocates",
       "b1.stores.2",
     ],

@@ -33,6 +33,7 @@ import {
   writerConfig,
 } from "../../model/mod.ts";
 import type { StorageMutant } from "../mutant.ts";
+import { servesOutdatedRecovery } from "../segment/mutants.ts";
 
 /** The answers of all segments, with some fields changed. */
 const answersWith = (answers: RecoveryContext["answers"], change: Partial<RecoveryAnswer>) =>
@@ -77,11 +78,12 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "recovery-not-told-of-members",
-    summary: "A recovery asks the members of an older membership epoch.",
+    summary: "A recovery asks the members of an older membership epoch, and they answer.",
     scope: "recovery-replacement",
     caughtBy: "R4",
     rule: "recovery.learnMembers",
     replacement: () => {},
+    also: servesOutdatedRecovery,
   },
   {
     name: "newcomer-read-before-hydration",

@@ -26,7 +26,7 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
       "recovery-twice",
       "recovery-of-two",
       "recovery-quorums",
-      "recovery-queues",
+      "recovery-apart",
     ],
     on: "truncate",
     seen: (facts, { seg, from, to }) =>

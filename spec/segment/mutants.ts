@@ -25,6 +25,25 @@ import {
 } from "../../model/basics.ts";
 import type { StorageMutant } from "../mutant.ts";
 
+const keepsQueuedWrites: StorageMutant = {
+  name: "fence-keeps-queued-writes",
+  summary: "A fenced segment still persists and acknowledges what an older writer has queued.",
+  scope: "recovery-apart",
+  caughtBy: "D1a",
+  rule: "segment.dropOlderWrites",
+  replacement: () => {},
+};
+
+/** Mutants of a recovery that keep older members need this one, too: otherwise they only stall. */
+export const servesOutdatedRecovery: StorageMutant = {
+  name: "recovery-ignores-membership",
+  summary: "A segment serves a recovery that counts the quorums of an older membership.",
+  scope: "recovery-joint-apart",
+  caughtBy: "D1a",
+  rule: "segment.recoveryKnowsMembers",
+  replacement: () => true,
+};
+
 export const segmentMutants: readonly StorageMutant[] = [
   // Records, acknowledgements and SCL.
   {
@@ -129,22 +148,8 @@ export const segmentMutants: readonly StorageMutant[] = [
     rule: "segment.isCurrent",
     replacement: () => true,
   },
-  {
-    name: "fence-keeps-queued-writes",
-    summary: "A fenced segment still persists and acknowledges what an older writer has queued.",
-    scope: "recovery-apart",
-    caughtBy: "D1a",
-    rule: "segment.dropOlderWrites",
-    replacement: () => {},
-  },
-  {
-    name: "recovery-ignores-membership",
-    summary: "A segment serves a recovery that counts the quorums of an older membership.",
-    scope: "recovery-joint-apart",
-    caughtBy: "D1a",
-    rule: "segment.recoveryKnowsMembers",
-    replacement: () => true,
-  },
+  keepsQueuedWrites,
+  servesOutdatedRecovery,
   {
     name: "older-fence-lowers-the-epoch",
     summary: "A segment enters the epoch of any fence, even a late one of an older recovery.",
@@ -196,11 +201,12 @@ export const segmentMutants: readonly StorageMutant[] = [
         ? { ...withoutAnnulled(context, event), incoming: context.incoming }
         : {}
     ),
+    also: keepsQueuedWrites,
   },
   {
     name: "annulled-record-left-unsorted",
     summary: "A segment drops annulled records from its log, and not from its update queue.",
-    scope: "recovery-queues",
+    scope: "recovery-apart",
     caughtBy: "R1",
     rule: "segment.dropAnnulled",
     replacement: assign(({ context, event }) =>

@@ -1,0 +1,114 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { groupOf, layoutOf, volume } from "../quorum/volume.ts";
+import { segment } from "../segment/segment.ts";
+import type { SegmentContext, SegmentEvent } from "../segment/segment_state.ts";
+import type { Lsn, RedoRecord } from "../terms.ts";
+import { answers, play } from "../testing/machines.ts";
+import { acks, commit, configOf } from "../testing/small_volumes.ts";
+import { writer } from "../writer/writer.ts";
+import { NEW_VOLUME, type WriterContext } from "../writer/writer_state.ts";
+import { recovery } from "./recovery.ts";
+import type { RecoveryAnswer, RecoveryContext } from "./recovery_state.ts";
+
+const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
+  lsn,
+  prev,
+  pg: "1",
+  cpl: true,
+  page: "x",
+});
+
+describe("the metadata service of a volume with a backtrack window", () => {
+  const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
+  const backtrack = (target: Lsn) => ({ type: "backtrack", target });
+
+  it("starts a backtrack only within the window", () => {
+    assertEquals(answers(volume, [create], backtrack(0n)), []);
+    assertEquals(answers(volume, [create], backtrack(1n)).length, 1);
+  });
+
+  it("tells every later recovery of the last backtrack", () => {
+    assertEquals(answers(volume, [create, backtrack(1n)], { type: "raiseEpoch" }), [
+      { type: "start", epoch: 3, keepFrom: 1n, rewind: { epoch: 2, target: 1n } },
+    ]);
+  });
+
+  it("lets only the current writer move the window", () => {
+    const windowAfter = (epoch: number) =>
+      play(volume, create, backtrack(1n), { type: "narrowWindow", point: 2n, epoch }).context
+        .keepFrom;
+    assertEquals([windowAfter(1), windowAfter(2)], [1n, 2n]);
+  });
+});
+
+describe("a recovery in epoch 3, after a backtrack to LSN 1 in epoch 2", () => {
+  const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
+  const recover = (log: Pick<RecoveryAnswer, "records" | "truncationEpoch" | "annulled">) => {
+    const answer = { pg: "1", scl: 0n, collected: 0n, inBlocks: [], ...log };
+    const { recovered, sentTruncations }: RecoveryContext = play(
+      machine,
+      { type: "start", epoch: 3, rewind: { epoch: 2, target: 1n } },
+      ...["fenced", "answer"].flatMap((type) =>
+        ["a1", "b1"].map((from) => ({ type, from, epoch: 3, answer }))
+      ),
+      { type: "compute" },
+    ).context;
+    return [recovered.vdl, sentTruncations[0]!.ranges.at(-1)];
+  };
+
+  it("finishes the backtrack, and annuls up to LAL above the VDL from before", () => {
+    const found = recover({ records: [record(1n), record(2n)], truncationEpoch: 1, annulled: [] });
+    assertEquals(found, [1n, { from: 1n, to: 4n }]);
+  });
+
+  it("keeps what was written after the backtrack had finished", () => {
+    const annulled = [{ from: 1n, to: 4n }];
+    const found = recover({ records: [record(1n), record(5n, 1n)], truncationEpoch: 2, annulled });
+    assertEquals(found, [5n, { from: 5n, to: 7n }]);
+  });
+});
+
+describe("a segment that is cloned at LSN 1", () => {
+  const written = [1n, 2n].flatMap((lsn): SegmentEvent[] => [
+    { type: "store", record: record(lsn), epoch: 1 },
+    { type: "coalesce" },
+  ]);
+  const fork = { type: "fork", at: 1n, epoch: 1, ranges: [] };
+
+  it("shares its records and blocks up to the fork, and no acknowledgement", () => {
+    const [inherit] = answers(segment, written, fork) as SegmentEvent[];
+    const { hotLog, scl, blocks, sentAcks }: SegmentContext = play(segment, inherit!).context;
+    assertEquals([hotLog, scl, blocks, sentAcks], [[record(1n)], 1n, { x: [1n] }, []]);
+  });
+
+  it("rejects the fork once it has collected past it, or a backtrack has annulled it", () => {
+    const collects = [{ type: "stage" }, { type: "collect", pgmrpl: 2n }];
+    const rewinds = { type: "truncate", epoch: 2, ranges: [{ from: 0n, to: 4n }] };
+    assertEquals(answers(segment, [...written, ...collects], fork), []);
+    assertEquals(answers(segment, [...written, rewinds], fork), []);
+  });
+});
+
+describe("a writer that trims its log", () => {
+  const trimmedWith = (window: { readonly keepFrom?: Lsn }): WriterContext =>
+    play(
+      writer(configOf([])),
+      { type: "open", start: { ...NEW_VOLUME, ...window } },
+      ...["T1", "T2"].flatMap((
+        txn,
+      ) => [{ type: "submit", mtr: commit("1", txn) }, { type: "allocate" }]),
+      ...acks("1", 2n, 2n, "a1 a2 b1 b2"),
+      { type: "trim" },
+      { type: "submit", mtr: commit("1", "T3") },
+    ).context;
+
+  it("drops the records below VDL, and links the next record to the one at VDL", () => {
+    const { log, batch } = trimmedWith({});
+    assertEquals([...log, ...batch].map(({ lsn, prev }) => [lsn, prev]), [[2n, 1n], [3n, 2n]]);
+  });
+
+  it("keeps the records of the backtrack window", () => {
+    assertEquals(trimmedWith({ keepFrom: 1n }).log.map(({ lsn }) => lsn), [1n, 2n]);
+  });
+});
