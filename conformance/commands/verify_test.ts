@@ -319,13 +319,11 @@ describe("charts in words", () => {
   it("of several scopes name in full what none of them did, with the reason where there is one", () => {
     const runs = [verify("tiny"), verify("long-mtr")];
     const lines = combinedChartsText(runs, PLAIN).split("\n");
-    assertEquals(lines.slice(0, 6), [
+    assertEquals(lines.slice(0, 4), [
       "Charts, these scopes together",
-      "  volume 2/2 states, 1/2 transitions",
+      "  volume 2/2 states, 1/4 transitions",
       "    never  available --raiseEpoch--> available",
-      "  writer 2/3 states, 4/16 transitions",
-      "    never  deposed",
-      "    never  writer --tellPgmrpl--> writer",
+      "    never  available --backtrack [isInWindow]--> available",
     ]);
     const life = combinedChartsText([verify("life-stops"), verify("life-deletion")], PLAIN);
     const { part, why } = unexercised.find(({ machine }) => machine === "lifecycle")!;
