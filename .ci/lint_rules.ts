@@ -12,14 +12,15 @@ const PACKAGES: readonly string[] = ["checker", "model", "traces", "spec", "conf
 const PURE_PACKAGES: readonly string[] = PACKAGES.slice(0, 4);
 
 /** The files by which a package is entered from others. */
-const DOORS = /^([a-z]+\/mod|checker\/tables|model\/basics|spec\/(verification|trial))\.ts$/;
+const DOORS =
+  /^([a-z]+(\/simulation)?\/mod|checker\/tables|model\/basics|spec\/(verification|trial))\.ts$/;
 
 /** The npm packages and Node modules that a pure package may import. */
 const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {
   checker: /^xstate$/,
   model: /^xstate$/,
   traces: /^(ohm-js(\/.*)?|node:(stream|zlib))$/,
-  spec: /^xstate$/,
+  spec: /^(xstate|fast-check)$/,
 };
 
 /** What tests may import besides. */
@@ -272,6 +273,7 @@ const MACHINE_MAKERS: ReadonlySet<string> = new Set([
 const TAKES_STEPS: Readonly<Record<string, string>> = {
   "checker/machine_transitions.ts": "asks, for whoever explores",
   "checker/actors/actor_system.ts": "runs the actors of a user's machine",
+  "checker/actor_network.ts": "runs the actors of a simulation",
   "checker/replay.ts": "plays what was found again, so it must not lean on the one above",
 };
 

@@ -4,13 +4,7 @@
  *
  * @module
  */
-import {
-  type AnyMachineSnapshot,
-  type AnyStateMachine,
-  initialTransition,
-  transition,
-} from "xstate";
-import { emittedIn } from "./replay.ts";
+import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
 import { type Delivery, type Event, type LocalState, type Machine, routed } from "./system.ts";
 
 /** An event that an actor has taken. */
@@ -29,12 +23,11 @@ export interface ActorStep {
   readonly sent: readonly Event[];
 }
 
-const initialSnapshots = new WeakMap<Machine, AnyMachineSnapshot>();
-
-/** Actors by name. XState's `transition` is the only definition of their steps. */
+/** Running XState actors by name. They send by emitting, and never wait for anything. */
 export class ActorNetwork {
-  readonly #snapshots = new Map<string, AnyMachineSnapshot>();
+  readonly #actors = new Map<string, AnyActorRef>();
   readonly #onStep: (step: ActorStep) => void;
+  #sent: Event[] = [];
 
   /** `onStep` is called for every event that changes an actor or makes it send. */
   constructor(onStep: (step: ActorStep) => void) {
@@ -43,20 +36,21 @@ export class ActorNetwork {
 
   /** Starts an actor. */
   spawn(name: string, machine: Machine): void {
-    const initial = initialSnapshots.get(machine) ??
-      initialTransition(machine as AnyStateMachine)[0] as AnyMachineSnapshot;
-    initialSnapshots.set(machine, initial);
-    this.#snapshots.set(name, initial);
+    const actor = createActor(machine as AnyStateMachine);
+    actor.on("*", (event) => this.#sent.push(event));
+    // Without a subscriber XState would report an error later, outside of the step.
+    actor.subscribe({ error() {} });
+    this.#actors.set(name, actor.start());
   }
 
   /** Ends an actor, which loses its state. */
   remove(name: string): void {
-    this.#snapshots.delete(name);
+    this.#actors.delete(name);
   }
 
   /** The state of an actor; `undefined` if there is none with this name. */
   local(name: string): LocalState | undefined {
-    return this.#snapshots.get(name) as LocalState | undefined;
+    return this.#actors.get(name)?.getSnapshot();
   }
 
   /**
@@ -64,17 +58,19 @@ export class ActorNetwork {
    *
    * @returns The messages that it sends along the routes of the delivery, which are the caller's to
    * deliver; `undefined` if the actor does not exist, or refuses or ignores the event.
+   * @throws What a guard or an action of the actor throws.
    */
   give(delivery: Delivery): Delivery[] | undefined {
     const { to: actor, event } = delivery;
-    const before = this.#snapshots.get(actor);
-    if (before === undefined) return undefined;
-    const [after, actions] = transition(before.machine, before, event);
+    const running = this.#actors.get(actor);
+    if (running === undefined) return undefined;
+    const before = running.getSnapshot();
+    const sent: Event[] = this.#sent = [];
+    running.send(event);
+    const after = running.getSnapshot();
     if (after.status === "error") throw after.error;
-    const sent = emittedIn(actions);
     if (after === before && sent.length === 0) return undefined;
-    this.#snapshots.set(actor, after);
-    this.#onStep({ actor, machine: before.machine.id, event, before, after, sent } as ActorStep);
+    this.#onStep({ actor, machine: before.machine.id, event, before, after, sent });
     return sent.flatMap((message) => routed(delivery, message));
   }
 }

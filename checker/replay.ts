@@ -275,8 +275,7 @@ function tryMove(
   }
 }
 
-/** The events that some actions emit. */
-export function emittedIn(actions: Actions): Event[] {
+function emittedIn(actions: Actions): Event[] {
   const events: Event[] = [];
   for (const { type, params } of actions) {
     if (type === "xstate.emit") events.push((params as Pick<Message, "event">).event);

@@ -38,9 +38,11 @@ export const commands: readonly Command[] = [
   },
   {
     name: "simulate",
-    summary: "Walks through the model at random, and checks every invariant on every step.",
-    usage: "[SCOPE...] [options]",
-    example: "simulate small --seconds 5",
+    summary:
+      "Runs the model at random, and checks every invariant on every step: in a scope, as the " +
+      "full system, or as a swarm of systems.",
+    usage: "[SCOPE...|full|--swarm] [options]",
+    example: "simulate full --seconds 5",
     load: () => import("./commands/simulate.ts"),
   },
   {
@@ -53,7 +55,7 @@ export const commands: readonly Command[] = [
   {
     name: "merge",
     summary:
-      "Makes one report of what check, verify or mutants wrote with --shard, or says which " +
+      "Makes one report of what check, verify, simulate or mutants wrote with --shard, or says which " +
       "shards are missing.",
     usage: "[DIR|FILE...] [options]",
     example: "merge shards",

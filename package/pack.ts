@@ -34,7 +34,7 @@ const npmManifest = {
       default: `./dist/${bundleOf(entry)}.js`,
     }]),
   ),
-  dependencies: versionsOf("elkjs", "esbuild", "jiti", "ohm-js", "pg", "xstate"),
+  dependencies: versionsOf("elkjs", "esbuild", "fast-check", "jiti", "ohm-js", "pg", "xstate"),
   // Any version, so that a project with a DuckDB of its own can still install the package.
   peerDependencies: { "@duckdb/node-api": "*" },
   peerDependenciesMeta: { "@duckdb/node-api": { optional: true } },

@@ -35,6 +35,7 @@ export const options = {
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values: { all, json, ledger }, positionals } = readArguments(args, options);
   const io = reportingBeside([ledger], terminal);
+  if (positionals.join() === "full" && ledger === undefined) return await reportFull(json, io);
   const chosen = scopesNamed(positionals, undefined);
   if (ledger !== undefined) await tryOutput(ledger, "ledger of coverage");
   const coverage: Record<string, ScopeCoverage> = {};
@@ -50,6 +51,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const lines = all
     ? listLines(report)
     : [...summaryLines(report, page), `${page.style.strong("Next")}  ${next}`];
+  if (positionals.length === 0 && ledger === undefined && !json && !all) await reportFull(json, io);
   io.out(json ? resultsAsJson(report) : `${lines.join("\n")}\n`);
   if (ledger !== undefined) {
     const text = coverageLedgerText({ ...recordedCoverage, ...coverage });
@@ -57,6 +59,43 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     reportWritten([ledger], io);
   }
   return EXIT.holds;
+}
+
+/** Runs the simulated cluster, and shows which mechanisms were at work together. */
+async function reportFull(json: boolean | undefined, io: Io): Promise<ExitCode> {
+  const { describeDraw, overlapsInFullSystem } = await import("../../spec/simulation/mod.ts");
+  const overlaps = overlapsInFullSystem();
+  const { plan, steps, mechanisms, pairs, violated } = overlaps;
+  const page = pageFor(io);
+  const met = pairs.filter((pair) => pair.steps > 0);
+  const width = Math.max(...mechanisms.map(({ length }) => length));
+  const row = (name: string, nth: number) => {
+    const cells = pairs.filter(({ mechanisms: [, other] }) => other === name).map((pair) =>
+      pair.steps || "-"
+    );
+    return `${name.padStart(width)} ${page.style.strong(`${nth + 1}`)}${
+      cells.map((cell) => `${cell}`.padStart(7)).join("")
+    }`;
+  };
+  io.out(
+    json ? resultsAsJson(overlaps) : [
+      page.style.strong(`The full system, ${countOf(steps, "step")}`),
+      ...labelled("Bounds", describeDraw({ plan }), page),
+      ...labelled(
+        "Pairs",
+        `${met.length} of ${pairs.length} are at work on one volume at once`,
+        page,
+      ),
+      "",
+      "Steps with both mechanisms (-: none):",
+      ...mechanisms.map(row),
+      " ".repeat(width + 2) +
+      page.style.strong(mechanisms.slice(1).map((_, nth) => `${nth + 1}`.padStart(7)).join("")),
+      "\n",
+    ].join("\n"),
+  );
+  if (violated) io.err(`error: that run violates ${violated}; see ${redoubt("simulate full")}\n`);
+  return violated ? EXIT.violated : EXIT.holds;
 }
 
 /** Undefined if a violation ends the search early. */

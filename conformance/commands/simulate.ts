@@ -18,6 +18,8 @@ import {
   type OptionValues,
   readArguments,
   resultsAsJson,
+  SHARD_OPTIONS,
+  SHARDING,
   UsageError,
 } from "../command.ts";
 import { tryExports } from "../export_formats.ts";
@@ -68,17 +70,36 @@ export const options = {
     type: "boolean",
     summary: "Only estimates how many states `verify` would find",
   },
+  swarm: {
+    type: "boolean",
+    summary:
+      "Runs the simulated cluster many times, each seed with other bounds, features and faults",
+    besides: ["seed", "runs", "seconds", "mutant", "only", "all", "json", ...SHARDING],
+  },
+  runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
+  replay: {
+    type: "string",
+    value: "FILE",
+    summary: "Plays again what a failed run of `full` or of a swarm has written",
+    besides: ["json"],
+  },
+  ...SHARD_OPTIONS,
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
 /** What the help lists. */
 export const names = scopeNames;
 
-type SimulateValues = OptionValues<typeof options>;
+/** The options that were given. */
+export type SimulateValues = OptionValues<typeof options>;
 
 /** Walks through the scopes that `args` name, or all, and gives the exit code. */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
+  if (values.swarm || values.replay !== undefined || positionals.includes("full")) {
+    return await runCluster(positionals, values, terminal);
+  }
+  if (values.runs || terminal.distribute) throw new UsageError("--runs and --shard need --swarm");
   const io = reportingBeside(values.out ?? [], terminal);
   await tryExports(values.out);
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
@@ -107,6 +128,26 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   if (values.json) io.out(resultsAsJson(runs.map(simulationToJson)));
   reportWritten(written, io);
   return simulateExitCode(runs);
+}
+
+/** The simulated cluster is loaded only when it is asked for. */
+async function runCluster(
+  scopes: readonly string[],
+  values: SimulateValues,
+  io: Io,
+): Promise<ExitCode> {
+  const { replayRun, simulateFull, simulateSwarm } = await import("./simulate_cluster.ts");
+  const isFull = !values.swarm && values.replay === undefined;
+  if (scopes.length > (isFull ? 1 : 0)) {
+    throw new UsageError("`full`, --swarm and --replay each run alone, without a scope");
+  }
+  if (!isFull) {
+    return await (values.swarm ? simulateSwarm(values, io) : replayRun(values.replay!, values, io));
+  }
+  const other = ["depth", "out", "size", "runs", ...SHARDING].find((name) => name in values) ??
+    (io.distribute && "shard");
+  if (other) throw new UsageError(`--${other} does not apply to \`full\``);
+  return await simulateFull(values, io);
 }
 
 /** Violated: 1. A mutant that was not caught: 2. Walks on which nothing was checked are a wrong use. */

@@ -61,6 +61,17 @@ export const cloneScopes: Scopes<CloneBounds> = {
       sharing: 2,
     },
   },
+  "clone-of-clone-rewound": {
+    summary: "A volume is rewound while only a clone of its deleted clone shares its page.",
+    bounds: {
+      volumes: {
+        v1: { workload: [["p1"]], rewinds: true },
+        v2: { of: "v1", workload: [] },
+        v3: { of: "v2", workload: [] },
+      },
+      sharing: 2,
+    },
+  },
   "clone-rewound": {
     summary: "A volume or its clone is rewound, also to a point before the clone was made.",
     bounds: {

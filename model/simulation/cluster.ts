@@ -35,7 +35,7 @@ import {
   type VolumeId,
 } from "../terms.ts";
 import type { WriterContext } from "../writer/writer_state.ts";
-import { sendRecords } from "./retries.ts";
+import { pursueRecovery, sendRecords } from "./retries.ts";
 import { type Envelope, instanceOf, NODES_PER_AZ, placement, SimulatedVolume } from "./volume.ts";
 
 /** What happens in a cluster besides the steps of its actors. */
@@ -180,7 +180,12 @@ export class SimulatedCluster {
   #startInstance(volume: SimulatedVolume, type: string, data: object): boolean {
     const epoch = volume.context<VolumeContext>("volume").epoch + 1;
     volume.addInstance(epoch);
-    return volume.call(to("volume", type, data, { start: `recovery${epoch}` }));
+    volume.call(to("volume", type, data, { start: `recovery${epoch}` }));
+    for (const pg of volume.groups) {
+      volume.call(to(pg, "tellMembers", {}, { learn: `recovery${epoch}` }));
+    }
+    pursueRecovery(volume, `recovery${epoch}`);
+    return true;
   }
 
   /** The backtrack window gives up all but the last so many marks. */

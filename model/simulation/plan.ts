@@ -29,7 +29,7 @@ export interface Plan {
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: number;
   /** The most records that clients write; absent: no limit. */
-  readonly records?: number;
+  readonly records?: number | undefined;
   /** The most recoveries that faults cause; absent: no limit. */
   readonly recoveries?: number;
   /** Whether segments coalesce, stage and collect. */
@@ -38,14 +38,18 @@ export interface Plan {
   readonly reads: boolean;
   /** The replicas of each volume. */
   readonly replicas: number;
-  /** How eager clients are to write, and instances to ask for the members. Unit: percent. */
-  readonly pace: number;
-  /** How eager segments are to gossip. Unit: percent. */
-  readonly gossip: number;
+  /** How long faults come before each short lull; absent: there are no lulls. Unit: steps. */
+  readonly storm?: number | undefined;
+  /** The verbs of steps that are taken ten times less often, such as `gossip`. */
+  readonly slow?: readonly string[];
   /** How long a crash or a partition lasts, on average. Unit: steps. */
   readonly outage: number;
   /** How often each fault is tried; absent: never. Unit: times in 10,000 steps. */
   readonly rates: Readonly<Partial<Record<Fault, number>>>;
+  /** For some types of messages, such as `truncate`: how many are lost besides. Unit: percent. */
+  readonly lossy?: Readonly<Record<string, number>>;
+  /** A type of message whose arrival is often followed by a fault, in the middle of an operation. */
+  readonly trigger?: string | undefined;
 }
 
 /** The full system: every mechanism and every fault, on two groups of six. */
@@ -56,8 +60,6 @@ export const FULL: Plan = {
   gc: true,
   reads: true,
   replicas: 1,
-  pace: 80,
-  gossip: 100,
   outage: 150,
   rates: {
     ...{ loss: 100, duplicate: 50, crash: 10, az: 4, partition: 10, disk: 3 },
@@ -74,7 +76,19 @@ export function clusterOptionsOf({ groups, copies, lal, rates }: Plan): ClusterO
 
 /** A plan in one line, as every result states it. */
 export function describePlan(plan: Plan): string {
-  const { groups, copies, lal, records, gc, reads, replicas, rates } = plan;
+  const {
+    groups,
+    copies,
+    lal,
+    records,
+    gc,
+    reads,
+    replicas,
+    rates,
+    lossy = {},
+    trigger,
+    slow = [],
+  } = plan;
   const faults = FAULTS.filter((fault) => rates[fault]).map((fault) => `${fault} ${rates[fault]}`);
   return [
     `${plural(groups, "group")} of ${copies}`,
@@ -84,5 +98,8 @@ export function describePlan(plan: Plan): string {
     ...reads ? ["reads"] : [],
     ...replicas > 0 ? [plural(replicas, "replica")] : [],
     faults.length === 0 ? "no faults" : `faults in 10,000 steps: ${faults.join(", ")}`,
+    ...Object.entries(lossy).map(([type, percent]) => `${percent}% of ${type} lost`),
+    ...slow.length > 0 ? [`rarely ${slow.join(", ")}`] : [],
+    ...trigger ? [`faults after ${trigger}`] : [],
   ].join("; ");
 }

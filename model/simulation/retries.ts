@@ -20,7 +20,7 @@ import type { ReplicaContext } from "../replica/replica.ts";
 import { holds, nextToApply, type SegmentContext } from "../segment/segment_state.ts";
 import { minLsn, type PgId, type SegmentId } from "../terms.ts";
 import { holders } from "../writer/writer_state.ts";
-import { placement, type SimulatedVolume } from "./volume.ts";
+import { type Envelope, instanceOf, placement, type SimulatedVolume } from "./volume.ts";
 
 /** The members of a group, as far as a writer or a recovery has learned them. */
 export function knownMembers(volume: SimulatedVolume, actor: string, pg: PgId): SegmentId[] {
@@ -52,7 +52,30 @@ export function askForMembers(volume: SimulatedVolume, actor: string, pg: PgId):
     volume.give(to(pg, "tellMembers", {}, { learn: actor }));
 }
 
-/** A recovery takes its next step, or asks the segments that have not answered. */
+/**
+ * A message arrives. A membership whose transition is complete then announces it, and a recovery that
+ * has its quorum goes on at once, and waits for no others.
+ */
+export function arrive(volume: SimulatedVolume, message: Envelope): void {
+  const { to: actor } = message;
+  const stage = volume.actors.local(actor)?.value;
+  volume.deliver(message);
+  if (message.event.type === "entered" && volume.actors.local(actor)?.value !== stage) {
+    volume.give(
+      to(actor, "tellMembers", {}, {
+        learn: volume.instances.map((one) => volume.activeActor(one)),
+      }),
+    );
+  }
+  if (!actor.startsWith("recovery")) return;
+  if (message.event.type === "answer") volume.give(to(actor, "compute"));
+  if (message.event.type === "truncated") {
+    volume.call(to(actor, "open", {}, { open: instanceOf(actor) }));
+  }
+  if (volume.actors.local(actor)?.value !== stage) pursueRecovery(volume, actor);
+}
+
+/** A recovery asks the segments that have not answered. */
 export function pursueRecovery(volume: SimulatedVolume, actor: string): boolean {
   const state = volume.actors.local(actor);
   if (state === undefined || state.matches("open")) return false;
@@ -65,12 +88,8 @@ export function pursueRecovery(volume: SimulatedVolume, actor: string): boolean 
     });
   if (state.matches("fencing")) return ask("tellFence", "fence", "fenced", context.fenced);
   if (state.matches("repairing")) return writeBack(volume, actor, context);
-  if (state.matches("collecting")) {
-    return volume.give(to(actor, "compute")) ||
-      ask("askForLog", "report", "answer", context.answers);
-  }
-  return volume.call(to(actor, "open", {}, { open: `w${epoch}` })) ||
-    ask("tellTruncation", "truncate", "truncated", context.truncatedSegments);
+  if (state.matches("collecting")) return ask("askForLog", "report", "answer", context.answers);
+  return ask("tellTruncation", "truncate", "truncated", context.truncatedSegments);
 }
 
 function writeBack(volume: SimulatedVolume, actor: string, context: RecoveryContext): boolean {

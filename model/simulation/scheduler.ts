@@ -8,20 +8,24 @@ import type { MembershipContext } from "../membership/membership_state.ts";
 import { meets } from "../quorum/quorum.ts";
 import type { VolumeContext } from "../quorum/volume.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
+import type { SegmentContext } from "../segment/segment_state.ts";
 import type { PgId, SegmentId } from "../terms.ts";
 import type { SimulatedCluster } from "./cluster.ts";
 import { type Fault, FAULTS, type Plan } from "./plan.ts";
 import { takeStep } from "./steps.ts";
-import { placement, type SimulatedVolume } from "./volume.ts";
+import { type Envelope, placement, type SimulatedVolume } from "./volume.ts";
 
 /** How often a step is a delivery, while a message can arrive. */
 const DELIVERY_SHARE = 0.8;
+
+/** The steps between two storms. */
+const LULL = 80;
 
 /** With more messages in flight than this, the network loses one. */
 const MAX_IN_FLIGHT = 300;
 
 /** The marks that a backtrack window keeps, and the most volumes, instances and views at once. */
-const [WINDOW, MAX_VOLUMES, MAX_INSTANCES, MAX_VIEWS] = [6, 3, 3, 32];
+const [WINDOW, MAX_VOLUMES, MAX_INSTANCES, MAX_VIEWS] = [6, 3, 5, 32];
 
 /** A step, or nothing where there is none to propose. */
 type Proposal = string | false | undefined;
@@ -44,13 +48,15 @@ function isHealthy(volume: SimulatedVolume): boolean {
 
 /** Drives a cluster at random. The same seed and plan give the same steps. */
 export class Scheduler {
-  /** While true, no fault begins, and those that last come to an end. */
-  isCalm = false;
+  /** Once true, no fault begins any more, and those that last come to an end. */
+  isSettling = false;
   readonly #cluster: SimulatedCluster;
   readonly #plan: Plan;
   readonly #random: Random;
   readonly #faultShare: number;
+  #steps = 0;
   #recoveries = 0;
+  #isTriggered = false;
 
   constructor(cluster: SimulatedCluster, plan: Plan, seed: number) {
     this.#cluster = cluster;
@@ -65,9 +71,16 @@ export class Scheduler {
       const step = this.#propose(this.#pick([...this.#cluster.volumes.values()])!);
       if (!step || !takeStep(this.#cluster, step)) continue;
       if (/^(fail-over|backtrack)/.test(step)) this.#recoveries++;
+      this.#steps++;
       return step;
     }
     return undefined;
+  }
+
+  /** In a lull, the cluster finishes what the faults before it have interrupted. */
+  get #isCalm(): boolean {
+    const { storm = Infinity } = this.#plan;
+    return this.isSettling || this.#steps % (storm + LULL) >= storm;
   }
 
   #chance(probability: number): boolean {
@@ -80,12 +93,12 @@ export class Scheduler {
 
   #propose(volume: SimulatedVolume): Proposal {
     const { down, cuts } = this.#cluster;
-    if (!this.isCalm && this.#chance(this.#faultShare)) {
-      return this.#fault(volume, this.#drawFault());
-    }
+    const faultShare = this.#isTriggered && this.#faultShare > 0 ? 0.5 : this.#faultShare;
+    this.#isTriggered = false;
+    if (!this.#isCalm && this.#chance(faultShare)) return this.#fault(volume, this.#drawFault());
     if (
       down.size + cuts.size > 0 &&
-      this.#chance(this.isCalm ? 1 : (down.size + cuts.size) / this.#plan.outage)
+      this.#chance(this.#isCalm ? 1 : (down.size + cuts.size) / this.#plan.outage)
     ) {
       const name = this.#pick([...down, ...cuts])!;
       return `${cuts.has(name) ? "heal" : "restart"} ${name}`;
@@ -94,9 +107,18 @@ export class Scheduler {
     if (inFlight.length > MAX_IN_FLIGHT) return `drop ${name} ${this.#pick(inFlight)!.name}`;
     if (this.#chance(DELIVERY_SHARE)) {
       const open = cuts.size === 0 ? inFlight : inFlight.filter((one) => this.#cluster.isOpen(one));
-      if (open.length > 0) return `deliver ${name} ${this.#pick(open)!.name}`;
+      if (open.length > 0) return this.#arrival(volume, this.#pick(open)!);
     }
-    return this.#pick(this.#routines)!(volume);
+    const routine = this.#pick(this.#routines)!(volume);
+    const isSlow = routine && !this.#isCalm && this.#plan.slow?.includes(routine.split(" ")[0]!);
+    return (!isSlow || this.#chance(0.1)) && routine;
+  }
+
+  #arrival(volume: SimulatedVolume, { name, event: { type } }: Envelope): Proposal {
+    const { lossy, trigger } = this.#plan;
+    const isLost = !this.#isCalm && this.#chance((lossy?.[type] ?? 0) / 100);
+    this.#isTriggered = !isLost && type === trigger;
+    return `${isLost ? "drop" : "deliver"} ${volume.name} ${name}`;
   }
 
   #drawFault(): Fault {
@@ -109,7 +131,7 @@ export class Scheduler {
     (volume) => this.#commit(volume),
     (volume) => this.#commit(volume),
     (volume) => this.#chance(0.5) && this.#read(volume),
-    (volume) => this.#chance(0.3) && this.#onWriter(volume, "resend"),
+    (volume) => this.#isQuiet(volume) && this.#onWriter(volume, "resend"),
     (volume) => this.#recover(volume),
     (volume) => this.#askMembers(volume),
     (volume) => this.#gossip(volume),
@@ -121,8 +143,13 @@ export class Scheduler {
     (volume) => this.#finishClone(volume),
   ];
 
+  /** A timeout usually comes only after the messages in flight had the time to arrive. */
+  #isQuiet({ inFlight }: SimulatedVolume): boolean {
+    return this.#chance(inFlight.length < 8 ? 0.7 : 0.15);
+  }
+
   #onWriter(volume: SimulatedVolume, verb: string, rest = ""): Proposal {
-    const writer = this.#pick(volume.writers);
+    const writer = this.#chance(0.75) ? volume.writers.at(-1) : this.#pick(volume.writers);
     return writer && `${verb} ${volume.name} ${writer}${rest && ` ${rest}`}`;
   }
 
@@ -131,9 +158,9 @@ export class Scheduler {
   }
 
   #commit(volume: SimulatedVolume): Proposal {
-    const { records = Infinity, lal, pace } = this.#plan;
-    const left = this.isCalm ? 1 : Math.min(records - this.#cluster.records, lal, 3);
-    if (left <= 0 || !this.isCalm && !this.#chance(pace / 100)) return false;
+    const { records = Infinity, lal } = this.#plan;
+    const left = this.isSettling ? 1 : Math.min(records - this.#cluster.records, lal, 3);
+    if (left <= 0) return false;
     const length = 1 + Math.floor(this.#random.fraction() ** 2 * left);
     return this.#onWriter(
       volume,
@@ -156,26 +183,28 @@ export class Scheduler {
     const { name, instances } = volume;
     const { epoch } = volume.context<VolumeContext>("volume");
     if (!instances.includes(epoch)) return `fail-over ${name}`;
-    const chosen = this.#pick(instances)!;
-    const isOver = this.isCalm || instances.length > MAX_INSTANCES ||
-      this.#chance(10 / this.#plan.outage);
+    const chosen = this.#chance(0.5) ? epoch : this.#pick(instances)!;
+    const isOver = instances.length > MAX_INSTANCES ||
+      this.#chance(4 / this.#plan.outage);
     if (chosen < epoch && isOver) return `kill ${name} w${chosen}`;
-    return (volume.inFlight.length < 12 || this.#chance(0.3)) &&
-      `recover ${name} recovery${chosen}`;
+    return this.#isQuiet(volume) && `recover ${name} recovery${chosen}`;
   }
 
   #askMembers(volume: SimulatedVolume): Proposal {
-    const epoch = this.#pick(volume.instances);
-    const actor = volume.is(`w${epoch}`, "open") ? `w${epoch}` : `recovery${epoch}`;
-    const isHeard = this.isCalm || this.#chance(this.#plan.pace / 100);
-    return isHeard && `ask-members ${volume.name} ${actor} ${this.#pick(volume.groups)}`;
+    const actor = volume.activeActor(this.#pick(volume.instances) ?? 0);
+    return `ask-members ${volume.name} ${actor} ${this.#pick(volume.groups)}`;
   }
 
+  /** Half of the gossip goes to the member that lags most, so that a newcomer catches up. */
   #gossip(volume: SimulatedVolume): Proposal {
-    const members = volume.membersOf(this.#pick(volume.groups)!);
-    const isDue = this.isCalm ||
-      volume.inFlight.length < 24 && this.#chance(this.#plan.gossip / 100);
-    return isDue && `gossip ${volume.name} ${this.#pick(members)} ${this.#pick(members)}`;
+    const members = volume.membersOf(this.#pick(volume.groups)!).filter((one) =>
+      volume.is(one, "online")
+    );
+    const sclOf = (one: SegmentId) => volume.context<SegmentContext>(one).scl;
+    const [from, other] = [this.#pick(members), this.#pick(members)];
+    if (other === undefined) return false;
+    const last = members.reduce((a, b) => sclOf(b) < sclOf(a) ? b : a, other);
+    return `gossip ${volume.name} ${from} ${this.#chance(0.5) ? last : other}`;
   }
 
   #background(volume: SimulatedVolume): Proposal {
@@ -190,7 +219,8 @@ export class Scheduler {
     const { name } = volume;
     const { proposal, configuration } = volume.context<MembershipContext>(pg);
     if (proposal !== null || configuration.memberships.length > 1 || this.#chance(0.5)) {
-      return this.#chance(0.5) && `reconfigure ${name} ${pg}`;
+      return (proposal !== null || this.#chance(0.3)) && this.#isQuiet(volume) &&
+        `reconfigure ${name} ${pg}`;
     }
     const [members, lost] = [volume.membersOf(pg), lostMembers(volume, pg)];
     if (lost.length === 0) {
@@ -223,7 +253,6 @@ export class Scheduler {
     return segment && `fork ${volume.name} ${segment}`;
   }
 
-  // deno-lint-ignore redoubt/short-functions -- a table: a few lines for each fault
   #fault(volume: SimulatedVolume, fault: Fault): Proposal {
     const { name, inFlight, instances } = volume;
     const pg = this.#pick(volume.groups)!;
@@ -254,7 +283,7 @@ export class Scheduler {
         return mayRecover && `kill ${name} ${instance}`;
       case "replacement":
         if (lostMembers(volume, pg).length > 0 || volume.origin?.waiting.size) return false;
-        if (volume.is(pg, "joint")) return this.#chance(0.2) && `reverse ${name} ${pg}`;
+        if (volume.is(pg, "joint")) return this.#chance(0.02) && `reverse ${name} ${pg}`;
         return `replace ${name} ${pg} ${
           members.length === 6 && this.#chance(0.2) ? this.#azPlusOne(members) : segment
         }`;

@@ -6,6 +6,7 @@
  */
 import type { SimulatedCluster } from "./cluster.ts";
 import {
+  arrive,
   askForMembers,
   coalesce,
   collect,
@@ -44,7 +45,7 @@ function taken({ inFlight }: SimulatedVolume, name: string): Envelope | undefine
 const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   deliver({ volume }, name) {
     const message = taken(volume, name);
-    if (message !== undefined) volume.deliver(message);
+    if (message !== undefined) arrive(volume, message);
     return message !== undefined;
   },
   drop: ({ volume }, name) => taken(volume, name) !== undefined,

@@ -133,6 +133,11 @@ export class SimulatedVolume {
     return this.instances.map((epoch) => `w${epoch}`).filter((name) => this.is(name, "open"));
   }
 
+  /** The actor at work on the instance of an epoch: its recovery, until that opens its writer. */
+  activeActor(epoch: Epoch): string {
+    return this.is(`w${epoch}`, "open") ? `w${epoch}` : `recovery${epoch}`;
+  }
+
   /** The state of a writer, if it is open. */
   writer(name: string): WriterContext | undefined {
     return this.is(name, "open") ? this.context(name) : undefined;

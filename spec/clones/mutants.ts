@@ -171,6 +171,22 @@ export const cloneMutants: readonly CloneMutant[] = [
     ),
   },
   {
+    name: "rewind-overlooks-clones-of-clones",
+    summary:
+      "A volume that is rewound asks only its source and its own clones whether they share a page.",
+    scope: "clone-of-clone-rewound",
+    caughtBy: "K1b",
+    rule: "pages.rewindPages",
+    replacement: assign(({ context, event }) => {
+      if (event.type !== "rewind") return {};
+      const { sources } = context;
+      const isNear = (other: string) =>
+        sources[other] === event.from || sources[event.from] === other;
+      const isOwn = (physical: string) => !volumesPointingAt(context, physical).some(isNear);
+      return rewoundPages(context, event.from, event.to, isOwn);
+    }),
+  },
+  {
     name: "clone-rewound-to-before-its-birth",
     summary: "A clone is rewound to what its source was before it was cloned.",
     scope: "clone-rewound",

@@ -7,7 +7,7 @@
  */
 import fc from "fast-check";
 import type { CloneBounds, ClonePlan } from "../../model/mod.ts";
-import { FAULTS, type Plan } from "../../model/simulation/mod.ts";
+import { type Fault, FAULTS, type Plan } from "../../model/simulation/mod.ts";
 
 /** The system of one run: the simulated cluster, or the page accounting of a family of clones. */
 export type Draw = { readonly plan: Plan } | { readonly family: CloneBounds };
@@ -15,24 +15,55 @@ export type Draw = { readonly plan: Plan } | { readonly family: CloneBounds };
 /** Each list begins with the value that a failing run is shrunk towards. */
 const oneOf = fc.constantFrom;
 
-/** Messages outnumber all other steps, so their faults get higher rates. */
-const rates = fc.tuple(...FAULTS.map((fault) => {
-  const scale = fault === "loss" || fault === "duplicate" ? 8 : fault === "partition" ? 3 : 1;
-  return oneOf(0, 0, 0, 3, 15, 60, 250).map((rate) => [fault, rate * scale] as const);
-})).map((all) => Object.fromEntries(all.filter(([, rate]) => rate > 0)));
+/** The rates of each fault. Recoveries and changes of members are what the protocol is about. */
+function ratesOf(fault: Fault): number[] {
+  if (fault === "loss" || fault === "duplicate") return [0, 0, 100, 600];
+  const isCentral = fault === "failover" || fault === "kill" || fault === "replacement";
+  return isCentral ? [0, 15, 100, 300] : [0, 0, 0, 0, 5, 25, 100];
+}
+
+const rates = fc
+  .tuple(...FAULTS.map((fault) => oneOf(...ratesOf(fault)).map((rate) => [fault, rate] as const)))
+  .map((all) => Object.fromEntries(all.filter(([, rate]) => rate > 0)));
+
+const MESSAGES = ["store", "ack", "gossip", "fence", "report", "truncate", "enter", "reported"];
+
+/** Records are lost most often: most bugs need one that only some segments have. */
+const lossy = fc.tuple(
+  ...MESSAGES.map((type) =>
+    (type === "store" ? oneOf(0, 30, 50, 60) : oneOf(0, 0, 0, 50, 80)).map((percent) =>
+      [type, percent] as const
+    )
+  ),
+).map((all) => Object.fromEntries(all.filter(([, percent]) => percent > 0)));
+
+/** The steps that end an unusual state. Where they are slow, faults meet such states more often. */
+const REPAIRS = ["resend", "gossip", "reconfigure", "kill"];
 
 const plans: fc.Arbitrary<Plan> = fc.record({
   groups: oneOf(1, 1, 2),
   copies: oneOf(3, 6),
   lal: oneOf(1, 2, 5, 12),
+  records: oneOf(undefined, undefined, undefined, undefined, undefined, undefined, 0, 0, 2),
   gc: fc.boolean(),
   reads: fc.boolean(),
   replicas: oneOf(0, 0, 1, 2),
-  pace: oneOf(100, 30, 8),
-  gossip: oneOf(100, 20, 2),
+  slow: fc.oneof(fc.subarray(REPAIRS), fc.constant(REPAIRS)),
+  storm: oneOf(undefined, 120, 120, 300),
   outage: oneOf(30, 120, 500),
   rates,
+  lossy,
+  trigger: oneOf(undefined, "store", "ack", "fence", "truncate", "truncate", "enter", "learn"),
 }, { noNullPrototype: true });
+
+/** The same plan on one group, with only the faults that recoveries and changes of members need. */
+function lean(plan: Plan): Plan {
+  const { failover = 100, kill, replacement = 300 } = plan.rates;
+  const rates = { failover, replacement, ...plan.trigger === "truncate" && { kill: kill ?? 100 } };
+  const lossy = { store: 60, truncate: plan.copies === 6 ? 50 : 30 };
+  const small = { groups: 1, gc: false, reads: false, replicas: 0 } as const;
+  return { ...plan, ...small, rates, lossy, slow: REPAIRS, storm: plan.storm ?? 120 };
+}
 
 const members = fc.record({
   source: fc.nat(),
@@ -52,7 +83,8 @@ const families: fc.Arbitrary<CloneBounds> = fc
 
 /** The systems of a swarm. */
 export const draws: fc.Arbitrary<Draw> = fc.noBias(fc.oneof(
-  { weight: 11, arbitrary: plans.map((plan): Draw => ({ plan })) },
+  { weight: 5, arbitrary: plans.map((plan): Draw => ({ plan: lean(plan) })) },
+  { weight: 6, arbitrary: plans.map((plan): Draw => ({ plan })) },
   { weight: 1, arbitrary: families.map((family): Draw => ({ family })) },
 ));
 

@@ -245,7 +245,10 @@ function* segmentLines(step: Step<SegmentContext>, volume: SimulatedVolume): Ite
   }
   if (type === "truncate") yield* truncationLines(step);
   else if (now.hotLog !== old.hotLog || now.collected !== old.collected) yield* logLines(step);
-  if (now.scl !== old.scl) yield { kind: "scl", seg, lsn: now.scl };
+  // A segment tells nobody its SCL until it knows what its epoch has annulled.
+  if (now.scl !== old.scl && now.epoch === now.truncationEpoch) {
+    yield { kind: "scl", seg, lsn: now.scl };
+  }
   if (type === "coalesce") yield { kind: "coalesce", seg, lsn: now.applied.at(-1)! };
   if (type === "stage") yield { kind: "stage", seg, upto: now.staged };
 }

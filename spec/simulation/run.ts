@@ -4,7 +4,7 @@
  * @module
  */
 import type { Machine } from "../../checker/mod.ts";
-import { type Bounds, tiny } from "../../model/bounds.ts";
+import { type Bounds, storageScopes } from "../../model/basics.ts";
 import {
   clusterOptionsOf,
   type Plan,
@@ -80,7 +80,11 @@ export class CheckedRun {
     });
     const options = clusterOptionsOf(plan);
     const mutate = mutant &&
-      mutating(mutant, { ...tiny, volume: options.volume, lal: options.lal });
+      mutating(mutant, {
+        ...storageScopes["tiny"]!.bounds,
+        volume: options.volume,
+        lal: options.lal,
+      });
     this.#plan = plan;
     this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, recorder);
   }
@@ -115,7 +119,7 @@ export class CheckedRun {
   settle(): void {
     const limit = this.path.length + SETTLING_STEPS;
     const stalled = () => this.cluster.volumes.keys().find((name) => !this.#committing.has(name));
-    (this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0)).isCalm = true;
+    (this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0)).isSettling = true;
     this.#committing.clear();
     this.walk(0, () => this.path.length < limit && stalled() !== undefined);
     if (stalled() === undefined) return;

@@ -1,0 +1,266 @@
+/**
+ * `simulate full`, `simulate --swarm` and `simulate --replay`: runs of the simulated cluster.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { FULL } from "../../model/simulation/mod.ts";
+import type { Mutant } from "../../spec/mod.ts";
+import {
+  describeDraw,
+  type Draw,
+  hasMachineOf,
+  type Outcome,
+  replayDraw,
+  type RunOptions,
+  runPlan,
+  runSeed,
+  shrinkPath,
+  shrinkSeed,
+  STALLED,
+} from "../../spec/simulation/mod.ts";
+import { print } from "../../traces/mod.ts";
+import { checkTrace } from "../check/check_trace.ts";
+import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../command.ts";
+import { readable, reportWritten, writeOutput } from "../files.ts";
+import { redoubt } from "../installation.ts";
+import { verdictLines, violationsText } from "../reports/text.ts";
+import {
+  countOf,
+  formatCount,
+  type Io,
+  labelled,
+  type Page,
+  pageFor,
+  statusLine,
+  wrap,
+} from "../terminal.ts";
+import { invariantsAsked, mutantNamed, titleOfCode } from "./scopes.ts";
+import { checkRows } from "./search.ts";
+import type { SimulateValues } from "./simulate.ts";
+
+const [DEFAULT_STEPS, DEFAULT_RUNS] = [100_000, 600];
+
+/** A failure prints its path up to this many steps. */
+const MAX_STEPS_SHOWN = 40;
+
+/** What some runs found. */
+interface Findings {
+  /** `full` or `swarm`. */
+  readonly name: string;
+  /** Rows for the report: each a label and a text. */
+  readonly rows: readonly (readonly [string, string])[];
+  readonly outcomes: readonly Outcome[];
+  /** The first run that failed, after shrinking. */
+  readonly failed?: Outcome & { readonly seed: number };
+}
+
+/** The file from which a failure is replayed. */
+interface SavedRun {
+  readonly simulation: Draw;
+  readonly mutant?: string;
+  readonly path: readonly string[];
+}
+
+function optionsOf(values: SimulateValues): RunOptions {
+  const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
+  const families = { family: { volumes: {}, sharing: 1 } };
+  const systems: Draw[] = values.swarm ? [{ plan: FULL }, families] : [{ plan: FULL }];
+  if (mutant && !systems.some((draw) => hasMachineOf(draw, mutant))) {
+    const instead = redoubt(`simulate --mutant ${mutant.name}`);
+    throw new UsageError(
+      `${mutant.name} changes a machine that is not simulated here; try ${instead}`,
+    );
+  }
+  return { mutant, invariants: invariantsAsked(values) };
+}
+
+function stopwatch(): () => number {
+  const start = performance.now();
+  return () => (performance.now() - start) / 1000;
+}
+
+const stepsOf = (outcomes: readonly Outcome[]) =>
+  outcomes.reduce((sum, { steps }) => sum + steps, 0);
+
+const speedText = (steps: number, seconds: number) =>
+  `${seconds.toFixed(2)} s, ${formatCount(Math.round(steps / Math.max(seconds, 1e-3)))} steps/s`;
+
+/** One run of the full system. */
+export async function simulateFull(values: SimulateValues, io: Io): Promise<ExitCode> {
+  const { seed = 1, seconds = Infinity, steps = seconds < Infinity ? Infinity : DEFAULT_STEPS } =
+    values;
+  const [options, progress, passed] = [optionsOf(values), statusLine(io), stopwatch()];
+  let commits = 0;
+  const outcome = runPlan(FULL, seed, ({ path, cluster }) => {
+    commits = cluster.commits;
+    progress.show(() => `full  ${formatCount(path.length)} steps  ${countOf(commits, "commit")}`);
+    return path.length < steps && passed() < seconds;
+  }, options);
+  progress.done();
+  const done = `${countOf(outcome.steps, "step")} and ${countOf(commits, "commit")}`;
+  const rows = [
+    ["Bounds", describeDraw(outcome.draw)],
+    ["Run", `seed ${seed}, ${done}; ${speedText(outcome.steps, passed())}`],
+  ] as const;
+  const failed = outcome.failure && { ...shrinkPath(outcome, options), seed };
+  return await report(
+    { name: "full", rows, outcomes: [outcome], ...failed && { failed } },
+    options.mutant,
+    values,
+    io,
+  );
+}
+
+/** Many short runs, up to the first that fails. */
+export async function simulateSwarm(values: SimulateValues, io: Io): Promise<ExitCode> {
+  const {
+    seed: first = 1,
+    seconds = Infinity,
+    runs = seconds < Infinity ? Infinity : DEFAULT_RUNS,
+  } = values;
+  if (io.distribute && seconds < Infinity) {
+    throw new UsageError("--shard needs --runs, not --seconds");
+  }
+  const [options, progress, passed] = [optionsOf(values), statusLine(io), stopwatch()];
+  const run = (seed: number) => {
+    progress.show(() => `swarm  seed ${formatCount(seed)}  ${passed().toFixed(0)} s`);
+    return runSeed(seed, options) ?? null;
+  };
+  const all = io.distribute ? Array.from({ length: runs }, (_, nth) => first + nth) : [];
+  const results = await io.distribute?.({ all, name: String, run: (seeds) => seeds.map(run) }) ??
+    [];
+  while (results.length < runs && passed() < seconds && !results.at(-1)?.failure) {
+    results.push(run(first + results.length));
+  }
+  const outcomes = results.filter((outcome) => outcome !== null);
+  const steps = stepsOf(outcomes);
+  const seeds = `${countOf(outcomes.length, "run")} of seeds ${first} to ${
+    first + results.length - 1
+  }`;
+  const rows = [[
+    "Runs",
+    `${seeds}, ${countOf(steps, "step")}${io.distribute ? "" : `; ${speedText(steps, passed())}`}`,
+  ]] as const;
+  const nth = results.findIndex((outcome) => outcome?.failure);
+  progress.show(() => `swarm  shrinking seed ${first + nth}`);
+  const failed = nth >= 0 &&
+    { ...shrinkSeed(first + nth, results[nth]!, options), seed: first + nth };
+  progress.done();
+  return await report(
+    { name: "swarm", rows, outcomes, ...failed && { failed } },
+    options.mutant,
+    values,
+    io,
+  );
+}
+
+const TITLES: Readonly<Record<string, string>> = {
+  full: "Every mechanism and every fault together, on two groups of six.",
+  swarm: "Each seed draws a system, its features and its faults.",
+};
+
+async function report(
+  findings: Findings,
+  mutant: Mutant | undefined,
+  values: SimulateValues,
+  io: Io,
+): Promise<ExitCode> {
+  const { name, rows, outcomes, failed } = findings;
+  const checks: Record<string, number> = {};
+  for (const [code, count] of outcomes.flatMap((one) => Object.entries(one.checks))) {
+    checks[code] = (checks[code] ?? 0) + count;
+  }
+  const file = failed &&
+    await save(`counterexamples/${name}-${failed.seed}.json`, failed, mutant, io);
+  const replay = file && redoubt(`simulate --replay ${file}`);
+  const page = pageFor(io);
+  if (values.json) {
+    const violation = failed &&
+      { seed: failed.seed, bounds: failed.draw, ...failed.failure, replay };
+    const counts = { runs: outcomes.length, steps: stepsOf(outcomes), checks };
+    io.out(
+      resultsAsJson({ scope: name, ...mutant && { mutant: mutant.name }, ...counts, violation }),
+    );
+  } else {
+    const [title = "", ...more] = wrap(`${name}  ${mutant?.summary ?? TITLES[name]}`, page.width);
+    io.out([
+      page.style.strong(name) + title.slice(name.length),
+      ...more.map((line) => `  ${line}`),
+      ...rows.flatMap(([label, text]) => labelled(label, text, page)),
+      ...failed ? failureLines(failed, replay!, page) : [
+        ...verdictLines(checkRows(checks), page, { all: values.all ?? false, held: "unbroken" }),
+        "",
+        "No invariant was violated, and every volume committed again once the faults had ended.",
+      ].flatMap((line, nth, all) => nth === all.length - 1 ? wrap(line, page.width) : line),
+      "",
+    ].join("\n"));
+  }
+  reportWritten(file ? [file] : [], io);
+  if (failed) return EXIT.violated;
+  if (!Object.values(checks).some((count) => count > 0)) {
+    throw new UsageError("nothing in these runs triggers an invariant that is asked for");
+  }
+  return mutant ? EXIT.unknown : EXIT.holds;
+}
+
+function failureLines(
+  { seed, draw, failure }: NonNullable<Findings["failed"]>,
+  replay: string,
+  page: Page,
+): string[] {
+  const { property, why, path } = failure!;
+  const steps = path.length > MAX_STEPS_SHOWN ? [] : path;
+  return [
+    "",
+    `${page.style.bad("VIOLATED")}  ${property === STALLED ? STALLED : titleOfCode(property)}`,
+    ...wrap(why, page.width - 2).map((line) => `  ${line}`),
+    ...labelled("Seed", `${seed}, shrunk to ${describeDraw(draw)}`, page),
+    ...labelled("Path", [countOf(path.length, "step"), ...steps], page),
+    `  ${page.style.strong("Replay")}    ${replay}`,
+  ];
+}
+
+async function save(
+  file: string,
+  { draw, failure }: Outcome,
+  mutant: Mutant | undefined,
+  io: Io,
+): Promise<string> {
+  const saved: SavedRun = {
+    simulation: draw,
+    ...mutant && { mutant: mutant.name },
+    path: failure!.path,
+  };
+  await writeOutput(file, "simulated run", `${JSON.stringify(saved, null, 2)}\n`, io);
+  return file;
+}
+
+/** Takes the steps of a saved run again, writes its trace beside it, and checks that. */
+export async function replayRun(file: string, { json }: SimulateValues, io: Io): Promise<ExitCode> {
+  const { lines, failure } = replayed(file, await readable(file, readFile(file, "utf8")));
+  const traceFile = `${file.replace(/\.json$/, "")}.trace`;
+  const text = lines.map((line) => `${print(line)}\n`).join("");
+  await writeOutput(traceFile, "trace", text, io);
+  const checked = await checkTrace(text, { file: traceFile });
+  const isViolated = checked.verdict === "violated";
+  const page = pageFor(io);
+  if (json) io.out(resultsAsJson({ ...checked, ...failure && { stalled: failure.why } }));
+  else if (isViolated) io.out(violationsText(checked.files[0]!, page));
+  else if (failure) io.out(`${page.style.bad("VIOLATED")}  ${STALLED}: ${failure.why}\n`);
+  else io.out("No invariant is violated on this path.\n");
+  reportWritten([traceFile], io);
+  return isViolated || failure ? EXIT.violated : EXIT.holds;
+}
+
+function replayed(file: string, text: string): ReturnType<typeof replayDraw> {
+  try {
+    const { simulation, mutant, path }: SavedRun = JSON.parse(text);
+    if (!(simulation instanceof Object) || !Array.isArray(path)) {
+      throw new TypeError("expected the file that a failed run has written");
+    }
+    return replayDraw(simulation, path, mutant === undefined ? undefined : mutantNamed(mutant));
+  } catch (cause) {
+    throw new UsageError(`cannot replay ${file}: ${reasonOf(cause)}`, { cause });
+  }
+}

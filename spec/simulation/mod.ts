@@ -1,0 +1,18 @@
+/**
+ * The simulated cluster under the monitor: single runs, swarms, and what a run covers.
+ *
+ * @module
+ */
+export { type Draw } from "./draws.ts";
+export { type Overlaps, overlapsInFullSystem } from "./overlaps.ts";
+export { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";
+export {
+  describeDraw,
+  hasMachineOf,
+  type Outcome,
+  replayDraw,
+  runPlan,
+  runSeed,
+  shrinkPath,
+  shrinkSeed,
+} from "./swarm.ts";

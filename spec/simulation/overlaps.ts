@@ -1,0 +1,88 @@
+/**
+ * Which mechanisms are at work on one volume at the same moment, in a run of the full system.
+ *
+ * @module
+ */
+import type { MembershipContext } from "../../model/basics.ts";
+import type { VolumeContext } from "../../model/mod.ts";
+import {
+  FULL,
+  type Plan,
+  type SimulatedCluster,
+  type SimulatedVolume,
+} from "../../model/simulation/mod.ts";
+import { runPlan } from "./swarm.ts";
+
+type IsAtWork = (volume: SimulatedVolume, cluster: SimulatedCluster) => boolean;
+
+/** Is a recovery under way: that of the last backtrack, or any other? */
+function isRecovering(volume: SimulatedVolume, isBacktrack: boolean): boolean {
+  const { rewind } = volume.context<VolumeContext>("volume");
+  return volume.instances.some((epoch) =>
+    (epoch === rewind?.epoch) === isBacktrack && volume.is(`w${epoch}`, "closed")
+  );
+}
+
+/** The latest writer, if one is open. The records of a replaced one would wait for ever. */
+const writersOf = (volume: SimulatedVolume) =>
+  volume.writers.slice(-1).map((name) => volume.writer(name)!);
+
+/** Each mechanism, and when it is at work. */
+const MECHANISMS: Readonly<Record<string, IsAtWork>> = {
+  // A record waits for its write quorum.
+  "quorum writes": (volume) =>
+    writersOf(volume).some(({ log, vcl }) => (log.at(-1)?.lsn ?? vcl) > vcl),
+  // A commit record has its write quorum, and waits for an earlier record of another group.
+  "ordered commit": (volume) =>
+    writersOf(volume).some(({ log, pgcl, vdl }) =>
+      log.some(({ lsn, pg, commits }) => commits && lsn > vdl && lsn <= pgcl[pg]!)
+    ),
+  failover: (volume) => isRecovering(volume, false),
+  backtrack: (volume) => isRecovering(volume, true),
+  // Some segments of the volume are still to be cloned.
+  clones: (volume, { volumes }) =>
+    volumes.values().some(({ origin }) => origin?.source === volume && origin.waiting.size > 0),
+  "membership change": (volume) =>
+    volume.groups.some((pg) =>
+      volume.context<MembershipContext>(pg).configuration.memberships.length > 1
+    ),
+  // A member has lost its disk.
+  "disk loss": (volume, { destroyed }) =>
+    volume.groups.some((pg) => volume.membersOf(pg).some((member) => destroyed.has(member))),
+};
+
+/** How often two mechanisms were at work together. */
+export interface Overlaps {
+  readonly plan: Plan;
+  readonly steps: number;
+  readonly mechanisms: readonly string[];
+  /** Each pair once, with the number of steps after which both were at work on one volume. */
+  readonly pairs: readonly { readonly mechanisms: readonly [string, string]; steps: number }[];
+  /** The code of an invariant that the run violated. */
+  readonly violated?: string;
+}
+
+/** The full system, with operators who act more often, so that a short run has every pair. */
+const BUSY: Plan = {
+  ...FULL,
+  rates: { ...FULL.rates, disk: 40, failover: 10, replacement: 10, backtrack: 20, clone: 20 },
+};
+
+/** Runs the full system under all invariants, and counts the overlaps. */
+export function overlapsInFullSystem(seed = 1, most = 20_000): Overlaps {
+  const mechanisms = Object.keys(MECHANISMS);
+  const pairs = mechanisms.flatMap((one, nth) =>
+    mechanisms.slice(nth + 1).map((other) => ({ mechanisms: [one, other] as const, steps: 0 }))
+  );
+  const { steps, failure } = runPlan(BUSY, seed, ({ cluster, path }) => {
+    const atWork = [...cluster.volumes.values()]
+      .map((volume) => mechanisms.filter((name) => MECHANISMS[name]!(volume, cluster)));
+    for (const pair of pairs) {
+      if (atWork.some((names) => pair.mechanisms.every((name) => names.includes(name)))) {
+        pair.steps++;
+      }
+    }
+    return path.length < most;
+  });
+  return { plan: BUSY, steps, mechanisms, pairs, ...failure && { violated: failure.property } };
+}

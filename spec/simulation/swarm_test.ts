@@ -1,0 +1,122 @@
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { FULL } from "../../model/simulation/mod.ts";
+import { print } from "../../traces/mod.ts";
+import { mutants } from "../mutants.ts";
+import { examples } from "../testing/runs.ts";
+import { verdictOn } from "../testing/verdicts.ts";
+import { overlapsInFullSystem } from "./overlaps.ts";
+import { CheckedRun, STALLED } from "./run.ts";
+import { replayDraw, runPlan, runSeed, shrinkSeed } from "./swarm.ts";
+
+const mutantNamed = (name: string) => mutants.find((one) => one.name === name)!;
+
+describe("the full system", () => {
+  it("violates nothing, and leaves nothing unknown", () => {
+    const run = new CheckedRun(FULL);
+    run.walk(1, () => run.path.length < examples(60_000, 6000));
+    run.settle();
+    assertEquals(run.failure, undefined);
+    assertEquals(run.verdicts().filter(({ verdict }) => verdict === "unknown"), []);
+    assert(run.cluster.commits > 50);
+  });
+
+  it("gives the same path for the same seed, and the same trace for the same path", () => {
+    const [first, second] = [1, 2].map(() => {
+      const lines: string[] = [];
+      const run = new CheckedRun(FULL, { onLine: (line) => lines.push(print(line)) });
+      run.walk(7, () => run.path.length < 2000);
+      return { path: run.path, lines };
+    });
+    assertEquals(first!.path, second!.path);
+    const replayed = replayDraw({ plan: FULL }, first!.path).lines.map(print);
+    assertEquals(replayed.slice(0, first!.lines.length), first!.lines);
+  });
+
+  it("has every pair of mechanisms at work together", () => {
+    const { pairs, violated } = overlapsInFullSystem();
+    assertEquals([pairs.length, violated], [21, undefined]);
+    assertEquals(pairs.filter(({ steps }) => steps === 0), []);
+  });
+
+  it("stalls if a write quorum is never counted", () => {
+    const mutant = { ...mutantNamed("ack-at-three"), replacementFor: () => () => {} };
+    const plan = { ...FULL, rates: {} };
+    const { failure } = runPlan(plan, 1, ({ path }) => path.length < 10, { mutant });
+    assertEquals(failure?.property, STALLED);
+  });
+});
+
+describe("a cluster that is stepped from outside", () => {
+  /** Takes steps, and after each lets the cluster run without faults until it has committed again. */
+  function traceOf(...steps: (string | ((run: CheckedRun) => string))[]) {
+    const lines: string[] = [];
+    const plan = { ...FULL, reads: false, replicas: 0, rates: { backtrack: 1 } };
+    const run = new CheckedRun(plan, { onLine: (line) => lines.push(print(line)) });
+    for (const step of steps) {
+      const name = typeof step === "string" ? step : step(run);
+      assert(run.take(name), name);
+      run.settle();
+      assertEquals(run.failure, undefined);
+    }
+    return { run, trace: `${lines.join("\n")}\n` };
+  }
+
+  it("survives AZ+1, and reads the commit back", () => {
+    const read = ({ cluster }: CheckedRun) => {
+      const volume = cluster.volumes.get("v1")!;
+      const newcomer = volume.membersOf("p1").find((one) => one.startsWith("c"));
+      return `read v1 ${volume.writers.at(-1)} p1.9 ${newcomer}`;
+    };
+    const idle = "fail-over v1";
+    const { trace } = traceOf("commit v1 w1 p1.9", "destroy b2,c1,c2", idle, read, idle);
+    assertMatch(trace, /\nread page=p1\.9 .*seg=c[5-9] .*lsn=1 /);
+  });
+
+  it("clones a rewound volume, rewinds the clone, and outlives the source", () => {
+    const backtrack = (name: string) => ({ cluster }: CheckedRun) =>
+      `backtrack ${name} ${cluster.volumes.get(name)!.marks.at(-1)}`;
+    const steps = [
+      "commit v1 w1 p1.0",
+      backtrack("v1"),
+      "clone v1 w2",
+      backtrack("v2"),
+      "delete v1",
+    ];
+    const { run, trace } = traceOf(...steps);
+    assertEquals([...run.cluster.volumes.keys()], ["v2"]);
+    assertEquals(trace.match(/\nbacktrack /g)?.length, 2);
+  });
+
+  it("refuses a step that cannot happen, and rejects one that is malformed", () => {
+    const run = new CheckedRun(FULL);
+    assertEquals(["commit v1 w9 p1.0", "restart a1", "kill v7 w1"].map((one) => run.take(one)), [
+      false,
+      false,
+      false,
+    ]);
+    for (const step of ["", "jump v1", "commit v1 w1"]) {
+      assertThrows(() => run.take(step), RangeError);
+    }
+  });
+});
+
+describe("a swarm", () => {
+  it("finds nothing in the correct machines", () => {
+    for (let seed = 1; seed <= examples(400, 15); seed++) {
+      assertEquals(runSeed(seed)!.failure, undefined, `seed ${seed}`);
+    }
+  });
+
+  it("shrinks a failure to a shorter path, whose trace shows it", () => {
+    const options = { mutant: mutantNamed("recovery-from-one-copy") };
+    const seed = Array.from({ length: 20 }, (_, nth) => nth + 1).find((one) =>
+      runSeed(one, options)?.failure
+    )!;
+    const found = runSeed(seed, options)!;
+    const { draw, failure } = shrinkSeed(seed, found, options);
+    assert(failure!.path.length < Math.min(20, found.failure!.path.length));
+    const { lines } = replayDraw(draw, failure!.path, options.mutant);
+    assertEquals(verdictOn(failure!.property, `${lines.map(print).join("\n")}\n`), "violated");
+  });
+});
