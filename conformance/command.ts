@@ -37,6 +37,8 @@ export interface NamedArguments {
   readonly title: string;
   /** Each name, and what it stands for. */
   readonly rows: readonly (readonly [string, string])[];
+  /** Where to find the names that `rows` leaves out. */
+  readonly more?: string;
 }
 
 /** The help of one command. */
@@ -54,6 +56,7 @@ export async function commandHelp(command: Command, style: Style): Promise<strin
     ...alignedRows(rows),
     "",
     ...names === undefined ? [] : [style.strong(names.title), ...alignedRows(names.rows), ""],
+    ...names?.more === undefined ? [] : [names.more, ""],
     `${style.strong("Example")}  ${redoubt(command.example)}`,
     "",
   ].join("\n");

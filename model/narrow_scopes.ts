@@ -6,7 +6,6 @@
  */
 import type { Scopes } from "./bounded_system.ts";
 import { type Bounds, ONCE, ONE_COMMIT, tiny } from "./bounds.ts";
-import { clusterScopes } from "./cluster/cluster_scopes.ts";
 
 const oneGroup: Bounds = { ...tiny, workload: ONE_COMMIT, silent: ["c1"] };
 const twoGroups: Bounds = {
@@ -55,15 +54,6 @@ export const narrowScopes: Scopes<Bounds> = {
       workload: [[{ pg: "p1", commits: "T1" }, { pg: "p1" }]],
       lal: 2n,
       recovery: ONCE,
-    },
-  },
-  "recovery-thrice": {
-    summary: "Three recoveries with writes between them: each annuls a range of its own.",
-    bounds: {
-      ...oneGroup,
-      workload: [],
-      lal: 1n,
-      recovery: { ...ONCE, attempts: 3, workload: [[{ pg: "p1", commits: "T2" }]] },
     },
   },
   "recovery-four-times": {
@@ -219,17 +209,6 @@ export const narrowScopes: Scopes<Bounds> = {
       workload: PAGE_COMMIT,
       replicas: { count: 1, pages: ["x"], views: 1, crash: false },
     },
-  },
-  "failover-narrow": {
-    summary: "The only replica takes over, with a cached page that is current or not.",
-    bounds: {
-      ...clusterScopes["failover-replica"]!.bounds,
-      silent: ["c1"],
-    },
-  },
-  "failover-in-place": {
-    summary: "The only instance is lost, and is made anew.",
-    bounds: { ...clusterScopes["failover-alone"]!.bounds, workload: [], recovery: ONCE },
   },
   "replica-pair": {
     summary: "Two replicas lag by different amounts: copies keep what the slower one may read.",

@@ -33,36 +33,6 @@ const recoveryScopes: Scopes<Bounds> = {
       recovery: { ...ONCE, writer: "alive" },
     },
   },
-  "recovery-of-six": {
-    summary: "Six copies of an empty volume: four must enter the epoch, three must answer.",
-    bounds: {
-      ...tiny,
-      volume: { groups: { p1: "sixCopies" } },
-      workload: [],
-      lal: 1n,
-      recovery: ONCE,
-    },
-  },
-  "recovery-of-five": {
-    summary: "A recovery of five copies: the two outside a quorum can still gossip.",
-    bounds: {
-      ...tiny,
-      volume: { groups: { p1: "fiveCopies" } },
-      workload: ONE_COMMIT,
-      lal: 1n,
-      recovery: ONCE,
-    },
-  },
-  "recovery-of-two": {
-    summary: "Two groups, one of them idle: a recovery of the volume asks both.",
-    bounds: {
-      ...tiny,
-      volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
-      workload: [[{ pg: "p2", commits: "T1" }]],
-      lal: 2n,
-      recovery: ONCE,
-    },
-  },
   "recovery-of-the-next": {
     summary: "The writer after a recovery crashes, too: what it sent is still on its way.",
     bounds: {
@@ -159,17 +129,6 @@ const replicaScopes: Scopes<Bounds> = {
       replicas: { count: 1, pages: ["x", "y"], views: 1, crash: true },
     },
   },
-  "replica-commits": {
-    summary: "A replica shows commits in the order in which they were acknowledged, with any lag.",
-    bounds: {
-      ...tiny,
-      workload: [
-        [{ pg: "p1", page: "x", commits: "T1" }],
-        [{ pg: "p1", page: "x", commits: "T2" }],
-      ],
-      replicas: { count: 1, pages: ["x"], views: 1, crash: true },
-    },
-  },
   "replica-lag": {
     summary: "A replica lags, is down or comes back, and no commit waits for it.",
     bounds: { ...tiny, replicas: { count: 1, pages: [], views: 0, crash: true } },
@@ -230,26 +189,6 @@ const readScopes: Scopes<Bounds> = {
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
       background: true,
       reads: { pages: { x: "p1" } },
-    },
-  },
-  "reads-recovery": {
-    summary: "A page is read by a writer that does not know yet that another recovers its volume.",
-    bounds: {
-      ...tiny,
-      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
-      lal: 2n,
-      reads: { pages: { x: "p1" } },
-      recovery: { attempts: 1, writer: "alive", workload: [] },
-    },
-  },
-  "reads-after-recovery": {
-    summary: "A writer crashes, its cache does not; the next one reads what a recovery has left.",
-    bounds: {
-      ...tiny,
-      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
-      lal: 2n,
-      reads: { pages: { x: "p1" } },
-      recovery: ONCE,
     },
   },
   "reads-absent": {
@@ -355,18 +294,6 @@ const membershipScopes: Scopes<Bounds> = {
       },
     },
   },
-  "full-replaced": {
-    summary: "One full segment takes the place of another: four of any kind go on without it.",
-    bounds: {
-      ...fullTail,
-      silent: ["b2"],
-      membership: {
-        ...MERGED,
-        replacements: [{ suspect: "c1", newcomer: "c3" }],
-        reversals: false,
-      },
-    },
-  },
   "tail-replaced": {
     summary: "One tail segment takes the place of another: three full ones go on without it.",
     bounds: {
@@ -421,7 +348,7 @@ const membershipScopes: Scopes<Bounds> = {
   },
 };
 
-// Scopes too large for every run: smaller ones with more copies or records.
+// Scopes too large for every run. `simulate --swarm` covers other systems of this size.
 
 const largeScopes: Scopes<Bounds> = {
   "recovery-of-five-twice": {
@@ -435,37 +362,6 @@ const largeScopes: Scopes<Bounds> = {
       workload: ONE_COMMIT,
       lal: 1n,
       recovery: { attempts: 2, writer: "dead", workload: [] },
-    },
-  },
-  "three-commits": {
-    summary: "Three commits on six copies in three AZs.",
-    large: true,
-    bounds: {
-      ...tiny,
-      volume: { groups: { p1: "sixCopies" } },
-      workload: ["T1", "T2", "T3"].map((commits) => [{ pg: "p1", commits }]),
-    },
-  },
-  "recovery-of-three-records": {
-    summary: "Three records of two MTR, and a writer that dies at any moment.",
-    large: true,
-    bounds: {
-      ...tiny,
-      workload: [[{ pg: "p1" }, { pg: "p1", commits: "T1" }], [{ pg: "p1", commits: "T2" }]],
-      lal: 3n,
-      recovery: ONCE,
-    },
-  },
-  "outage-of-six-apart": {
-    summary: "Six copies receive, persist and sort in steps of their own.",
-    large: true,
-    bounds: {
-      ...tiny,
-      volume: { groups: { p1: "sixCopies" } },
-      workload: ONE_COMMIT,
-      steps: "apart",
-      background: true,
-      faults: { azs: 1, copies: 1 },
     },
   },
 };

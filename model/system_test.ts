@@ -145,9 +145,9 @@ describe("an exploration of a storage system", () => {
 
 const boundsOf = (scope: string): Bounds => storageScopes[scope]!.bounds;
 const { recovery: _, ...unrecovered } = boundsOf("failover");
-const { cluster: _cluster, ...alone } = boundsOf("failover-replica");
-const [alive, warm] = [boundsOf("failover"), boundsOf("failover-replica")];
-const reads = boundsOf("reads-recovery");
+const { cluster: _cluster, ...alone } = boundsOf("failover-narrow");
+const [alive, warm] = [boundsOf("failover"), boundsOf("failover-narrow")];
+const reads = boundsOf("reads-takeover");
 const twoGroups = boundsOf("two-groups").volume;
 
 /** For each combination bounds that have it, made of a scope that has not. */
@@ -267,7 +267,15 @@ describe("a replay of the storage", () => {
 });
 
 Deno.test("a baseline is taken from full segments only", () => {
-  const { moves } = storageSystem("tails", { ...boundsOf("full-replaced"), background: "merged" });
+  const membership = {
+    ...boundsOf("tail-replaced").membership!,
+    replacements: [{ suspect: "c1", newcomer: "c3" }],
+  };
+  const { moves } = storageSystem("tails", {
+    ...boundsOf("full-tail"),
+    background: "merged",
+    membership,
+  });
   const sources = moves.flatMap(({ label }) => label.action === "hydrate" ? [label.from] : []);
   assertEquals(new Set(sources), new Set(["a1", "b1", "c1", "c3"]));
 });

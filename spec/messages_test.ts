@@ -40,11 +40,10 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   engine: "write read crash",
 };
 
-const SCOPES =
-  "undo-alone failover-replica replica-commits reads scrub hydration repair pipeline " +
+const SCOPES = "undo-alone failover-narrow replica-narrow reads scrub hydration repair pipeline " +
   "recovery-joint backup-retention clone-rewound backtrack-replica backtrack-absent " +
   "backtrack-window life-stops life-deletion life-instances life-statuses growth backup " +
-  "failover-endpoints small reads-after-recovery az-given-up az-plus-one";
+  "failover-endpoints small undo-reads az-given-up az-plus-one";
 
 /** The events that no scope has: only the simulated cluster sends them. */
 const SIMULATED_ONLY = unexercised.filter(({ why }) => why === ONLY_SIMULATED)

@@ -41,18 +41,7 @@ describe("the ledger", () => {
   });
 
   // Of one record a copy is in one of 3 conditions (absent, stored, known to the writer), of n in 3^n.
-  const choose2 = (n: number) => n * (n - 1) / 2;
   const choose3 = (n: number) => n * (n - 1) * (n - 2) / 6;
-
-  it("three-commits is counted by hand", () => {
-    // Absent; created and empty. Then two interchangeable copies make one of C(k + 1, 2) AZs, and three interchangeable AZs.
-    const withRecords = [3, 9, 27].map((k) => choose3(choose2(k + 1) + 2));
-    const { states, statesWithoutSymmetry } = recordedRuns.find(({ scope }) =>
-      scope === "three-commits"
-    )!;
-    assertEquals(states, 2 + withRecords.reduce((sum, states) => sum + states));
-    assertEquals(statesWithoutSymmetry, 2 + 3 ** 6 + 9 ** 6 + 27 ** 6);
-  });
 
   it("tiny is counted by hand", () => {
     // Absent; created and empty. Then each of three copies, interchangeable, is in one of k conditions, which

@@ -14,7 +14,10 @@ describe("coverage", () => {
   });
 
   it("goes by what happens, not by bounds: an empty volume has nothing to write back", async () => {
-    assertMatch((await runCli("coverage", "recovery", "recovery-of-six")).out, /write-back \w +- /);
+    assertMatch(
+      (await runCli("coverage", "recovery", "failover-in-place")).out,
+      /write-back \w +- /,
+    );
     assertMatch((await runCli("coverage", "recovery-quorums")).out, /write-back \w +1 /);
   });
 

@@ -7,7 +7,7 @@ import { encodeTrail } from "../../checker/mod.ts";
 import { allInvariants, type Invariant, type Mutant } from "../../spec/mod.ts";
 import { livenessMutants, mutants, scopes, smallScopes } from "../../spec/verification.ts";
 import { type NamedArguments, suggestion, unknownName, UsageError } from "../command.ts";
-import { redoubt } from "../installation.ts";
+import { redoubt, shipped } from "../installation.ts";
 import { selectInvariants } from "../check/selection.ts";
 import { titleOf } from "../reports/explain.ts";
 import { type Page, wrap } from "../terminal.ts";
@@ -15,10 +15,12 @@ import { type Page, wrap } from "../terminal.ts";
 /** All mutants: those that break an invariant of single steps, then those that break liveness. */
 export const allMutants: readonly Mutant[] = [...mutants, ...livenessMutants];
 
-/** The scopes, for a help text. */
+/** A few scopes to start with, for a help text. */
 export const scopeNames: NamedArguments = {
   title: "Scopes",
-  rows: Object.entries(scopes).map(([name, { summary }]) => [name, summary]),
+  rows: ["tiny", "small", "two-groups", "recovery", "failover", "az-plus-one", "backtrack", "clone"]
+    .map((name) => [name, scopes[name]!.summary]),
+  more: `All scopes are listed in ${shipped("docs/reference/scopes.md")}.`,
 };
 
 /** The mutant of that name. Throws a {@link UsageError} for any other. */

@@ -27,23 +27,23 @@ export const clusterScopes: Scopes<Bounds> = {
       cluster: { instances: three, ...quiet },
     },
   },
-  "failover-alone": {
-    summary: "With nobody to take over, the primary is made anew where it was.",
+  "failover-in-place": {
+    summary: "The only instance is lost, and is made anew.",
     bounds: {
       ...tiny,
-      workload: ONE_COMMIT,
+      workload: [],
       lal: 2n,
-      recovery: { attempts: 2, writer: "dead", workload: [] },
+      recovery: ONCE,
       cluster: { instances: { w1: { az: "A", tier: 1, size: 2 } }, ...quiet },
     },
   },
-  "failover-replica": {
-    summary:
-      "A replica takes over with the cache that it has, and with more than is durable on its way.",
+  "failover-narrow": {
+    summary: "The only replica takes over, with a cached page that is current or not.",
     bounds: {
       ...tiny,
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
       lal: 2n,
+      silent: ["c1"],
       replicas: { count: 1, pages: ["x"], views: 0, crash: false },
       recovery: ONCE,
       cluster: {

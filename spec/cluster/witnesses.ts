@@ -11,13 +11,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "replica-promoted",
     summary: "A replica takes the place of the writer.",
-    scopes: [
-      "failover",
-      "failover-choice",
-      "failover-replica",
-      "failover-twice",
-      "failover-narrow",
-    ],
+    scopes: ["failover", "failover-choice", "failover-twice", "failover-narrow"],
     on: "promote",
     seen: () => true,
   },
@@ -44,7 +38,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "primary-made-anew",
     summary: "With nobody to take over, the writer that was lost opens the volume again.",
-    scopes: ["failover-alone", "failover-in-place"],
+    scopes: ["failover-in-place"],
     on: "open",
     seen: ({ instances }, event) => event.instance === instances.writer(),
   },
@@ -109,7 +103,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "promoted-with-a-warm-cache",
     summary: "A replica takes over with a page in its cache.",
-    scopes: ["failover-replica", "failover-narrow"],
+    scopes: ["failover-narrow"],
     on: "cache",
     seen: (facts, event) =>
       event.result === "kept" && event.lsn > NO_LSN &&
@@ -126,7 +120,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "managed-cache-is-warm",
     summary: "The replica of tier 0, whose cache follows that of the writer, fetches a page.",
-    scopes: ["failover-replica", "failover-narrow"],
+    scopes: ["failover-narrow"],
     on: "read",
     seen: ({ instances }, { instance = "" }) =>
       given(instances.attributesOf(instance), ({ tier }) => tier === 0),
@@ -134,7 +128,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "replica-of-any-tier-follows",
     summary: "A replica that is not of tier 0 is told a new VDL all the same.",
-    scopes: ["failover-replica", "failover-narrow"],
+    scopes: ["failover-narrow"],
     on: "replica-vdl",
     seen: ({ instances }, { instance, lsn }) =>
       lsn > NO_LSN && given(instances.attributesOf(instance), ({ tier = 0 }) => tier > 0),
@@ -142,7 +136,7 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
   {
     id: "old-page-dropped-by-the-promoted",
     summary: "A replica that takes over drops a page that lacks a record of the recovered volume.",
-    scopes: ["failover-replica", "failover-narrow"],
+    scopes: ["failover-narrow"],
     on: "cache",
     seen: (facts, event) => event.result === "dropped" && facts.recoveries.hasAnnulled,
   },

@@ -6,9 +6,9 @@ import { simulateScope } from "../verify.ts";
 
 /** Recoveries, replicas and new members take many steps to go wrong. */
 const stepsIn = (scope: string) =>
-  /^(hydration|recovery-background|failover-replica)$/.test(scope)
+  /^(hydration|recovery-background|failover-narrow)$/.test(scope)
     ? 1_000_000
-    : /^(recovery|replica|reads-a|failover-r|az-)/.test(scope)
+    : /^(recovery|replica|reads-a|undo-reads|az-)/.test(scope)
     ? 100_000
     : 20_000;
 

@@ -42,7 +42,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
   {
     id: "copy-replaced",
     summary: "One segment has taken the place of another, which holds a record that is durable.",
-    scopes: ["replacement", "repair", "second-fault", "full-replaced", "tail-replaced"],
+    scopes: ["replacement", "repair", "second-fault", "tail-replaced"],
     on: "group",
     seen: (facts, event) => {
       const next = GroupConfig.of(event);
@@ -57,7 +57,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     id: "commit-without-the-segment-that-is-replaced",
     summary:
       "Four segments of any kind, or three full ones, complete a commit without the suspect.",
-    scopes: ["full-replaced", "tail-replaced"],
+    scopes: ["tail-replaced"],
     on: "commit-acked",
     seen: (facts) => {
       const [old, next] = groupOf(facts).memberships;

@@ -27,7 +27,7 @@ export const readMutants: readonly StorageMutant[] = [
     number: 46,
     summary:
       "The next writer reads as of the point that the one before it announced, not as of VDL.",
-    scope: "reads-after-recovery",
+    scope: "undo-reads",
     caughtBy: "P1a",
     rule: "reader.noteRequest",
     replacement: assign(({ context: { lowest: at }, event }) => {
@@ -100,7 +100,7 @@ export const readMutants: readonly StorageMutant[] = [
     name: "cache-kept-as-it-was",
     number: 80,
     summary: "A cache that outlives a crash keeps every page, be it annulled or not.",
-    scope: "reads-after-recovery",
+    scope: "undo-reads",
     caughtBy: "E4",
     rule: "reader.keepDurable",
     replacement: () => {},

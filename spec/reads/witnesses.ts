@@ -75,7 +75,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "old-writer-reads-while-the-next-one-recovers",
     summary: "A segment that has not heard of the next epoch answers the old writer.",
-    scopes: ["reads-recovery", "reads-takeover"],
+    scopes: ["reads-takeover"],
     on: "read",
     seen: (facts, { vepoch }) =>
       vepoch === 1 &&
@@ -87,7 +87,7 @@ export const readWitnesses: readonly WitnessDefinition[] = [
   {
     id: "page-read-after-a-recovery",
     summary: "The next writer reads a page with a record that the one before it wrote.",
-    scopes: ["reads-recovery", "reads-after-recovery", "undo-reads", "scrub-recovery"],
+    scopes: ["undo-reads", "scrub-recovery"],
     on: "read",
     seen: ({ recoveries }, { seg, lsn }) =>
       recoveries.hasAnnulled && seg !== undefined && lsn! > 0n,

@@ -122,7 +122,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     name: "one-group-recovered",
     number: 22,
     summary: "A recovery waits for a read quorum of one group only, and takes the other for idle.",
-    scope: "recovery-of-two",
+    scope: "recovery-across-groups",
     caughtBy: "D1c",
     rule: "recovery.hasReadQuorum",
     replacementFor(bounds) {
@@ -192,7 +192,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "last-annulled-range-only",
     summary: "A recovery heeds only the last annulled range, and takes older ones for gaps.",
-    scope: "recovery-thrice",
+    scope: "recovery-four-times",
     caughtBy: "D1a",
     rule: "recovery.noteAnswer",
     replacement: assign(({ context: { answers }, event }) => {

@@ -24,7 +24,6 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
       "recovery-mtr",
       "recovery-gaps",
       "recovery-twice",
-      "recovery-of-two",
       "recovery-quorums",
       "recovery-apart",
     ],
@@ -50,7 +49,6 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
       "recovery-mtr",
       "recovery-gaps",
       "recovery-twice",
-      "recovery-of-two",
       "recovery-quorums",
       "recovery-across-groups",
     ],
@@ -79,7 +77,7 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-after-a-recovery",
     summary: "A commit of the next writer is acknowledged.",
-    scopes: ["recovery", "recovery-thrice", "recovery-replacement"],
+    scopes: ["recovery", "recovery-replacement"],
     on: "commit-acked",
     seen: (facts) => recoveredEpoch(facts) > 0,
   },
@@ -93,7 +91,7 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
     id: "idle-group-asked",
     summary: "A recovery opens a volume of which one group has no record at all.",
-    scopes: ["recovery-of-two"],
+    scopes: ["reads-absent"],
     on: "recovery",
     seen: (facts, { from }) =>
       from > NO_LSN &&
@@ -162,7 +160,7 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
   {
     id: "third-recovery-keeps-a-commit",
     summary: "A third recovery keeps a record that was written after the second.",
-    scopes: ["recovery-thrice"],
+    scopes: ["recovery-four-times"],
     on: "recovery",
     seen: (facts, { from }) => recoveredEpoch(facts) > 2 && from > lastRecovery(facts)!.to,
   },

@@ -23,7 +23,7 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
     id: "replica-lags",
     summary: "A replica opens a read view below the VDL of the writer.",
-    scopes: ["replica", "replica-commits", "replica-collect", "replica-narrow"],
+    scopes: ["replica", "replica-collect", "replica-narrow"],
     on: "read-view",
     seen: (facts, { closed, at }) => !closed && at < vdlOf(facts),
   },
@@ -37,7 +37,7 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-acknowledged-before-a-replica-has-it",
     summary: "A commit is acknowledged that a replica knows nothing of.",
-    scopes: ["replica", "replica-commits", "replica-lag", "replica-collect"],
+    scopes: ["replica", "replica-lag", "replica-collect"],
     on: "commit-acked",
     seen: (facts) =>
       some(
@@ -48,7 +48,7 @@ export const replicaWitnesses: readonly WitnessDefinition[] = [
   {
     id: "newer-page-read-in-an-older-view",
     summary: "A read view is older than a page in the cache: what came later is backed out.",
-    scopes: ["replica", "replica-commits", "replica-collect", "replica-narrow"],
+    scopes: ["replica", "replica-collect", "replica-narrow"],
     on: "read",
     seen: (facts, { seg, instance, page, at }) =>
       seg === undefined && instance !== undefined &&

@@ -237,8 +237,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     name: "gossip-before-the-ranges",
     summary:
       "A segment that has entered an epoch learns from its peers before it knows what is annulled.",
-    // Three copies are too few: beside a write quorum there must be two that differ.
-    scope: "recovery-of-five",
+    scope: "recovery-overruled",
     caughtBy: "R1",
     rule: "segment.knowsItsEpoch",
     replacement: () => true,
@@ -385,7 +384,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     name: "epoch-not-checked-on-reads",
     number: 24,
     summary: "A segment answers the reads of a writer whatever its epoch.",
-    scope: "reads-recovery",
+    scope: "reads-takeover",
     caughtBy: "R3",
     rule: "segment.isCurrentRead",
     replacement: () => true,

@@ -37,8 +37,9 @@ export const LEGIBLE: Tests = {
   },
   async "on a phone the words below three records do not run into each other"(page) {
     await page.setViewportSize(SIZES.phone);
-    const written = "writer.allocates,".repeat(3);
-    await visit(page, `three-commits/volume.creates,${written}a1.stores.1,a1.stores.2,c1.stores.2`);
+    const first = "writer.allocates,a1.stores.1,a1.stores.2,b1.stores.1,b1.stores.2";
+    const acks = "a1.acks.1,a1.acks.2,b1.acks.1,b1.acks.2";
+    await visit(page, `mtr/volume.creates,${first},${acks},writer.allocates,c1.stores.3`);
     const spilling = await page.locator(".quorum .slot, .copy .cell").evaluateAll((all) =>
       all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.textContent)
     );

@@ -9,7 +9,7 @@ import { verify } from "../../../spec/verification.ts";
 import { addressIn, button, click, sees, type Tests, textOf, visit } from "./chromium.ts";
 import { VIEWS } from "./views.ts";
 
-const ENDLESS = "outage-of-six-apart/";
+const ENDLESS = "recovery-of-five-twice/";
 
 export async function find(page: Page, condition: string): Promise<void> {
   await page.getByLabel("The shortest way to").fill(condition);
