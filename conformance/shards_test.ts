@@ -148,7 +148,7 @@ Deno.test("--shard refuses what it cannot split", () =>
         ["mutants --shard 3/2", /I from 1 to N/],
         ["mutants --shard 1/99999999999", /N up to/],
         ["mutants", /--results needs --shard/],
-        ["simulate --shard 1/2", /no option --shard/],
+        ["coverage --shard 1/2", /no option --shard/],
         ["check - --shard 1/2", /standard input can be read only once/],
         ["check docs/examples/nodes --shard 1/2", /logs of one run/],
         [`check ${GOOD} --shrink --shard 1/2`, /cannot be given together/],

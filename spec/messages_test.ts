@@ -40,7 +40,7 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   engine: "write read crash",
 };
 
-const SCOPES = "undo-alone failover-narrow replica-narrow reads scrub hydration repair pipeline " +
+const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair pipeline " +
   "recovery-joint backup-retention clone-rewound backtrack-replica backtrack-absent " +
   "backtrack-window life-stops life-deletion life-instances life-statuses growth backup " +
   "failover-endpoints small undo-reads az-given-up az-plus-one";

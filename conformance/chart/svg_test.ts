@@ -116,7 +116,7 @@ function readXml(text: string): void {
 
 const drawn = { ...modelMachines, copier, awkward };
 
-const WIDE = new Set(["lifecycle", "instance", "primary"]);
+const WIDE = new Set(["lifecycle", "instance", "primary", "membership"]);
 
 describe("layoutChart", () => {
   for (const [name, machine] of Object.entries(drawn)) {

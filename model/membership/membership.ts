@@ -145,7 +145,7 @@ export const membership = ({ pg, members, placement }: MembershipConfig) => {
           "Copies that were away count again once they have caught up (derived from S18 §4.1).",
         isAwaited: "Each copy counts once, for the epoch that is proposed (a choice of the model).",
         isWritten:
-          "A change holds once its epoch stops older writes: on a write quorum (S18 §4.1), in a repair on a read quorum (derived).",
+          "A change holds once its epoch stops older writes: on a write quorum, or in a repair on a read quorum (derived from S18 §4.1).",
         lacksOnlyFence:
           "A repair passes the volume epoch on to a segment only once that is hydrated (derived from S18 §2.4).",
         isRepaired:

@@ -206,13 +206,13 @@ export const recovery = (config: RecoveryConfig) => {
           "First a write quorum is fenced, so that no older writer can complete a write (derived from S18 §2.4).",
         isOfThisEpoch:
           "An answer to a recovery that crashed does not count (a choice of the model).",
+        isUnanswered: "Each copy answers once (a choice of the model).",
+        hasReadQuorum: "A read quorum of every group must have answered (S18 §2.4).",
         isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
         isOfThisMembership:
           "A newcomer may have answered an earlier request before it was hydrated (derived from S18 §4.1).",
         isNotUnderRepair:
           "A group without a write quorum is repaired before it is recovered (S18 §2.4).",
-        isUnanswered: "Each copy answers once (a choice of the model).",
-        hasReadQuorum: "A read quorum of every group must have answered (S18 §2.4).",
         isHydrated:
           "A newcomer counts once it knows what was durable, and what annulled, before it joined (derived from S18 §4.1).",
         isWrittenBack:

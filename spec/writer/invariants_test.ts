@@ -128,8 +128,10 @@ table("L8", "write,scl", [["the cause may have no line", "unknown", ...falls()]]
 
 const pgmrpl = (lsn: number, rest = "") => `pgmrpl pg=p0 lsn=${lsn} ${rest}`;
 const REPLICA = "open instance=r role=replica";
-table("L8", "pgmrpl,open,backtrack,start", [
-  ["a new replica lowers it", "violated", pgmrpl(7), REPLICA, pgmrpl(5, "instance=r")],
+const LOWERED = [pgmrpl(7), REPLICA, pgmrpl(5, "instance=r")];
+table("L8", "initial,pgmrpl,open,backtrack,start", [
+  ["a new replica lowers it", "violated", "initial lsn=0", ...LOWERED],
+  ["it may have been lower before the trace began", NA, ...LOWERED],
   ["an old replica is behind", NA, REPLICA, pgmrpl(7), pgmrpl(5, "by=r")],
   ["a backtrack lowers it", NA, pgmrpl(7), "backtrack actual=5", pgmrpl(5)],
 ]);
