@@ -94,7 +94,7 @@ async function reportFull(json: boolean | undefined, io: Io): Promise<ExitCode> 
       "\n",
     ].join("\n"),
   );
-  if (violated) io.err(`error: that run violates ${violated}; see ${redoubt("simulate full")}\n`);
+  if (violated) io.err(`error: a run violates ${violated}; see ${redoubt("simulate full")}\n`);
   return violated ? EXIT.violated : EXIT.holds;
 }
 

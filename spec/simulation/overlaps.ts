@@ -11,6 +11,7 @@ import {
   type SimulatedCluster,
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
+import type { CheckedRun } from "./run.ts";
 import { runPlan } from "./swarm.ts";
 
 type IsAtWork = (volume: SimulatedVolume, cluster: SimulatedCluster) => boolean;
@@ -58,7 +59,7 @@ export interface Overlaps {
   readonly mechanisms: readonly string[];
   /** Each pair once, with the number of steps after which both were at work on one volume. */
   readonly pairs: readonly { readonly mechanisms: readonly [string, string]; steps: number }[];
-  /** The code of an invariant that the run violated. */
+  /** The code of an invariant that a run violated. */
   readonly violated?: string;
 }
 
@@ -68,13 +69,16 @@ const BUSY: Plan = {
   rates: { ...FULL.rates, disk: 40, failover: 10, replacement: 10, backtrack: 20, clone: 20 },
 };
 
+/** Several short runs: disks are destroyed only in a healthy cluster, and a busy one is seldom so. */
+const [RUNS, STEPS] = [8, 1500];
+
 /** Runs the full system under all invariants, and counts the overlaps. */
-export function overlapsInFullSystem(seed = 1, most = 20_000): Overlaps {
+export function overlapsInFullSystem(): Overlaps {
   const mechanisms = Object.keys(MECHANISMS);
   const pairs = mechanisms.flatMap((one, nth) =>
     mechanisms.slice(nth + 1).map((other) => ({ mechanisms: [one, other] as const, steps: 0 }))
   );
-  const { steps, failure } = runPlan(BUSY, seed, ({ cluster, path }) => {
+  const count = ({ cluster, path }: CheckedRun) => {
     const atWork = [...cluster.volumes.values()]
       .map((volume) => mechanisms.filter((name) => MECHANISMS[name]!(volume, cluster)));
     for (const pair of pairs) {
@@ -82,7 +86,9 @@ export function overlapsInFullSystem(seed = 1, most = 20_000): Overlaps {
         pair.steps++;
       }
     }
-    return path.length < most;
-  });
-  return { plan: BUSY, steps, mechanisms, pairs, ...failure && { violated: failure.property } };
+    return path.length < STEPS;
+  };
+  const outcomes = Array.from({ length: RUNS }, (_, nth) => runPlan(BUSY, nth + 1, count));
+  const violated = outcomes.find(({ failure }) => failure)?.failure!.property;
+  return { plan: BUSY, steps: RUNS * STEPS, mechanisms, pairs, ...violated && { violated } };
 }
