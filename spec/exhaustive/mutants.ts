@@ -8,6 +8,7 @@ import { livenessRequirements } from "../liveness_properties.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants.ts";
 import { observableStorage } from "../refinement.ts";
 import { modelProperties } from "../properties.ts";
+import { recordedRuns } from "../scopes.ts";
 import {
   assertMutantIsCaught,
   assertRefutedByNoShorterPath,
@@ -48,7 +49,7 @@ Deno.test("that a write quorum is fenced before anybody is asked is more than th
   const found = explore(system, { properties: modelProperties(system, allInvariants) });
   assertEquals([found.violation, found.complete], [undefined, true]);
   assertGreater(found.checks["D1a"]!, 0);
-  assertGreater(found.states, 20_000);
+  assertGreater(found.states, recordedRuns.find(({ scope }) => scope === "recovery")!.states);
 });
 
 describe("a mutant that keeps somebody waiting", () => {
