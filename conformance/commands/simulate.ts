@@ -64,7 +64,8 @@ export const options = {
     type: "string",
     value: "FILE",
     multiple: true,
-    summary: "Where a counterexample is written: .trace, .jsonl or .mmd",
+    summary:
+      "Where a counterexample is written: .trace, .jsonl or .mmd; of `full` or a swarm, .json",
   },
   size: {
     type: "boolean",
@@ -74,7 +75,7 @@ export const options = {
     type: "boolean",
     summary:
       "Runs the simulated cluster many times, each seed with other bounds, features and faults",
-    besides: ["seed", "runs", "seconds", "mutant", "only", "all", "json", ...SHARDING],
+    besides: ["seed", "runs", "seconds", "mutant", "only", "all", "out", "json", ...SHARDING],
   },
   runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
   replay: {
@@ -144,7 +145,7 @@ async function runCluster(
   if (!isFull) {
     return await (values.swarm ? simulateSwarm(values, io) : replayRun(values.replay!, values, io));
   }
-  const other = ["depth", "out", "size", "runs", ...SHARDING].find((name) => name in values) ??
+  const other = ["depth", "size", "runs", ...SHARDING].find((name) => name in values) ??
     (io.distribute && "shard");
   if (other) throw new UsageError(`--${other} does not apply to \`full\``);
   return await simulateFull(values, io);

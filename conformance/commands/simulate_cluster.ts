@@ -63,6 +63,9 @@ interface SavedRun {
 }
 
 function optionsOf(values: SimulateValues): RunOptions {
+  if (values.out?.some((file, nth) => nth > 0 || !file.endsWith(".json"))) {
+    throw new UsageError("--out takes one .json file here; --replay writes its trace");
+  }
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
   const families = { family: { volumes: {}, sharing: 1 } };
   const systems: Draw[] = values.swarm ? [{ plan: FULL }, families] : [{ plan: FULL }];
@@ -171,8 +174,8 @@ async function report(
   for (const [code, count] of outcomes.flatMap((one) => Object.entries(one.checks))) {
     checks[code] = (checks[code] ?? 0) + count;
   }
-  const file = failed &&
-    await save(`counterexamples/${name}-${failed.seed}.json`, failed, mutant, io);
+  const target = values.out?.[0] ?? `counterexamples/${name}-${failed?.seed}.json`;
+  const file = failed && await save(target, failed, mutant, io);
   const replay = file && redoubt(`simulate --replay ${file}`);
   const page = pageFor(io);
   if (values.json) {

@@ -1,0 +1,59 @@
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { inTempFolder, runCli } from "../testing/commands.ts";
+
+const simulate = (line: string) => runCli("simulate", ...line.split(" "));
+
+describe("simulate full", () => {
+  it("reports the run and its checks", async () => {
+    const { code, out, err } = await simulate("full --steps 1000");
+    assertEquals([code, err], [0, ""]);
+    assertMatch(out, /Run +seed 1, [\d,]+ steps and \d+ commits/);
+    assertStringIncludes(out, "No invariant was violated");
+  });
+
+  it("repeats the run of a seed exactly", async () => {
+    const run = async (seed: number) =>
+      (await simulate(`full --steps 300 --json --seed ${seed}`)).out;
+    const [one, again, other] = [await run(7), await run(7), await run(8)];
+    assertEquals([one === again, one === other], [true, false]);
+  });
+});
+
+describe("simulate --swarm", () => {
+  it("exits with 2 if no run catches the mutant", async () => {
+    assertEquals((await simulate("--swarm --runs 1 --mutant acks-outlive-membership")).code, 2);
+  });
+
+  it("saves a failure whose replay violates the same invariant", () =>
+    inTempFolder(async (folder) => {
+      const file = `${folder}/failed.json`;
+      const found = await simulate(`--swarm --mutant ack-at-three --json --out ${file}`);
+      const { property, replay } = JSON.parse(found.out).violation;
+      assertEquals(found.code, 1);
+      assertStringIncludes(replay, `simulate --replay ${file}`);
+      const replayed = await simulate(`--replay ${file}`);
+      assertEquals(replayed.code, 1);
+      assertStringIncludes(replayed.out, `(${property})`);
+      assertEquals((await runCli("check", `${folder}/failed.trace`, "--only", property)).code, 1);
+    }));
+});
+
+describe("the simulated cluster rejects", () => {
+  const CASES = [
+    ["full tiny", "each run alone, without a scope"],
+    ["full --depth 5", "--depth does not apply to `full`"],
+    ["--swarm --out failed.trace", "--out takes one .json file here"],
+    ["tiny --runs 5", "--runs and --shard need --swarm"],
+    ["--replay deno.json", "cannot replay deno.json: expected the file that a failed run"],
+    ["full --mutant rewind-overlooks-clones-of-clones", "is not simulated here"],
+    ["full --steps 50 --only G1", "nothing in these runs triggers"],
+  ] as const;
+  for (const [line, message] of CASES) {
+    it(line, async () => {
+      const { code, err } = await simulate(line);
+      assertEquals(code, 3);
+      assertStringIncludes(err, message);
+    });
+  }
+});
