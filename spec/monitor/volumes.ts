@@ -17,10 +17,7 @@ export interface Line {
   readonly at: Moment;
   /** The volume that the event belongs to; for a clone or a restore, its source. */
   readonly volume: Naming;
-  /**
-   * The last position at or below the LSN that the event is about: the record, the point that is
-   * announced or read at, the SCN, or the fork of a new branch.
-   */
+  /** The last position at or below the LSN of the event: its record, point, SCN or fork. */
   readonly position: Position | undefined;
   /** The branch of the writer that recorded the event, or the branch that the event starts. */
   readonly writer: Branch;

@@ -10,6 +10,15 @@ const LAL = "lal records=10";
 const TERM_1 = `${THREE_COPIES}; write lsn=1 pg=p0 prev=0 cpl term=1`;
 const INSTALLED = "volume-epoch vepoch=2 seg=a1";
 
+/** Two of three members are fenced, and then one of the two is replaced. */
+const REPLACED_AFTER_FENCE = [
+  "initial lsn=0; membership-epoch pg=p0 mepoch=1",
+  THREE_COPIES,
+  `${INSTALLED}; volume-epoch vepoch=2 seg=b1; membership-epoch pg=p0 mepoch=2`,
+  "group pg=p0 members=a1,b2,c1 write=2/all read=2/all",
+].join("; ");
+const MEMBERS = "volume-epoch,membership-epoch,recovery";
+
 const trace = (kinds: string, lines: string) => traceOf(kinds, ...lines.split("; "));
 
 /** An invariant, a situation, the verdict, the declared kinds, and the lines, separated by `;`. */
@@ -33,6 +42,8 @@ const CASES: readonly (readonly [string, string, string, string, string])[] = [
   ["R4", "Aurora's writer opens twice in one epoch", "violated", "open; profile=aurora", "open instance=w role=writer vepoch=1; open instance=w role=writer vepoch=1"],
   ["R4", "the volume is opened before the epoch is installed", "violated", "volume-epoch,open", `initial lsn=0; ${THREE_COPIES}; open instance=w1 role=writer vepoch=1; ${INSTALLED}; open instance=w2 role=writer vepoch=2`],
   ["R4", "writes wait for all, and one member has the epoch", "holds", "volume-epoch,recovery", `initial lsn=0; group pg=p0 members=a1,b1 write=2/all read=1/all; ${INSTALLED}; recovery vepoch=2 from=0`],
+  ["R4", "the members that the instance knows have the epoch", "holds", MEMBERS, `${REPLACED_AFTER_FENCE}; membership-epoch pg=p0 mepoch=1 instance=w2; recovery vepoch=2 from=0 by=w2`],
+  ["R4", "the instance knows members that lack the epoch", "violated", MEMBERS, `${REPLACED_AFTER_FENCE}; membership-epoch pg=p0 mepoch=2 instance=w2; recovery vepoch=2 from=0 by=w2`],
   ["R4", "the epoch may have been installed before the trace", "unknown", "volume-epoch,recovery", `${THREE_COPIES}; ${INSTALLED}; recovery vepoch=2 from=5`],
   ["R5", "a written record is above the range", "violated", "write,recovery", `${LOG}; recovery vepoch=2 from=0 to=1`],
   ["R5", "the old writer goes on above the range", "violated", "write,recovery", `${CUT}; write lsn=12 pg=p0 prev=1 by=w2; write lsn=13 pg=p0 prev=2 by=w1`],

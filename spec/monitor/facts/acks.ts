@@ -91,10 +91,7 @@ export class Acks extends Part {
     return given(this.#learned.recorded(this.#writerIn(pg)), hasQuorumIn);
   }
 
-  /**
-   * The LSN up to which the writer of the current line needs no more acknowledgements: it has
-   * announced those records before, or has started from them.
-   */
+  /** The LSN that the line's writer has announced or started from: it needs no acks below it. */
   settledBelow(pg: PgId, position: Position): Known<Lsn> {
     const { volume: { start }, facts: { line: { writer } } } = this.context;
     const inherited = maxLsn(start?.lsn ?? 0n, writer.fork?.lsn ?? 0n);

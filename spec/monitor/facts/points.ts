@@ -43,10 +43,7 @@ export class Points extends Part {
     return this.gap(kind) ?? derive(this.recorded(kind, pg), (last) => last?.lsn ?? start);
   }
 
-  /**
-   * The last LSN that the writer must skip because earlier writers may have used it: as its recovery
-   * states, or else the LSN below its first record.
-   */
+  /** The last LSN that earlier writers may have used: as recovered, or below the first record. */
   lastSkipped(): Lsn {
     const { facts: { line: { writer } }, volume } = this.context;
     if (writer.fork === undefined && volume.start?.lsn === 0n && !this.gap("recovery")) return 0n;
