@@ -65,18 +65,23 @@ function lean(plan: Plan): Plan {
   return { ...plan, ...small, rates, lossy, slow: REPAIRS, storm: plan.storm ?? 120 };
 }
 
+/** `back` says how many volumes before a clone its source stands: chains are deeper than stars. */
 const members = fc.record({
-  source: fc.nat(),
+  back: oneOf(1, 1, 2),
   workload: fc.array(fc.subarray(["p1", "p2"], { minLength: 1 }), { maxLength: 2 }),
-  rewinds: fc.boolean(),
+  rewinds: oneOf(false, true, true),
 });
 
 const families: fc.Arbitrary<CloneBounds> = fc
-  .tuple(fc.array(members, { minLength: 2, maxLength: 4 }), fc.integer({ min: 1, max: 3 }))
+  .tuple(fc.array(members, { minLength: 3, maxLength: 4 }), oneOf(1, 2, 3, 3))
   .map(([all, sharing]) => {
-    const volumes = all.map(({ source, workload, rewinds }, nth): [string, ClonePlan] => [
+    const volumes = all.map(({ back, workload, rewinds }, nth): [string, ClonePlan] => [
       `v${nth + 1}`,
-      { ...nth > 0 && { of: `v${source % nth + 1}` }, workload, ...rewinds && { rewinds } },
+      {
+        ...nth > 0 && { of: `v${Math.max(1, nth + 1 - back)}` },
+        workload,
+        ...rewinds && { rewinds },
+      },
     ]);
     return { volumes: Object.fromEntries(volumes), sharing };
   });

@@ -79,6 +79,8 @@ function runFamily(
     seed,
     steps: STEPS,
     depth: 60,
+    // A deletion or a rewind ends the writes and clones of a volume, so both should come late.
+    weight: ({ name }) => /deleted|goes\.back/.test(name) ? 0.2 : 1,
     properties,
   });
   const failure = violation &&
