@@ -54,6 +54,16 @@ export const lossScopes: Scopes<Bounds> = {
       ],
     },
   },
+  "replacement-overruled": {
+    summary:
+      "A segment is replaced after a recovery has kept a record that an earlier one annulled.",
+    bounds: {
+      ...one,
+      membership: replacing,
+      recovery: { ...ONCE, attempts: 2, missedBy: [["b1", "c2"], ["a1", "c2"]] },
+      leftOut: [...firstRecordTo("a1", "c1"), "c2.stores"],
+    },
+  },
   "repair-by-halves": {
     summary: "A partition leaves two read quorums, and each tries to repair the group.",
     bounds: {

@@ -208,13 +208,17 @@ export type SegmentReportReply =
   | { readonly type: "entered"; readonly membership: Epoch; readonly report: SegmentReport }
   | { readonly type: "reported"; readonly report: SegmentReport };
 
-/** Does a segment report that it has a record? One that is annulled is needed no more. */
-export function hasRecord({ scl, records, annulled }: OwnLog, lsn: Lsn): boolean {
-  return lsn <= scl || records.some((record) => record.lsn === lsn) || isAnnulled(annulled, lsn);
+/**
+ * Does a segment report that it has a record? One that is annulled is needed no more, but only the
+ * truncation of volume epoch `latest` says so: an older one may annul a record that was kept since.
+ */
+export function hasRecord(log: OwnLog, lsn: Lsn, latest: Epoch): boolean {
+  return lsn <= log.scl || log.records.some((record) => record.lsn === lsn) ||
+    log.truncationEpoch >= latest && isAnnulled(log.annulled, lsn);
 }
 
 /** The log of a segment, as it tells it to the membership or to a recovery. */
-interface OwnLog extends Pick<SegmentReport, "scl" | "annulled"> {
+interface OwnLog extends Pick<SegmentReport, "scl" | "annulled" | "truncationEpoch"> {
   readonly records: readonly Pick<RedoRecord, "lsn">[];
 }
 
@@ -328,24 +332,18 @@ export function newcomersIn(
 }
 
 /** Does each new member have every record that may have been durable before it joined? */
-export function areHydrated(
-  to: readonly SegmentSet[],
-  { past, requiredLsns, requiredScl, reports }: MembershipContext,
-): boolean {
-  return newcomersIn(to, past).every((copy) =>
-    hasRequiredRecords(reports[copy], requiredLsns, requiredScl)
-  );
+export function areHydrated(to: readonly SegmentSet[], context: MembershipContext): boolean {
+  return newcomersIn(to, context.past)
+    .every((copy) => hasRequiredRecords(context.reports[copy], newMembersOf(context)));
 }
 
-/**
- * Does a segment have these records, and all up to a point? One that does not answer has nothing.
- */
+/** Does a segment have what newcomers must have? One that does not answer has nothing. */
 function hasRequiredRecords(
-  log: OwnLog = { scl: NO_LSN, records: [], annulled: [] },
-  requiredLsns: readonly Lsn[],
-  requiredScl: Lsn,
+  log: OwnLog = { ...NO_RECOVERY, scl: NO_LSN, records: [], annulled: [] },
+  { requiredLsns, requiredScl, truncationEpoch }: NewMembers,
 ): boolean {
-  return log.scl >= requiredScl && requiredLsns.every((lsn) => hasRecord(log, lsn));
+  return log.scl >= requiredScl &&
+    requiredLsns.every((lsn) => hasRecord(log, lsn, truncationEpoch));
 }
 
 /** Does a write quorum of each proposed membership know the latest volume epochs? */
@@ -379,7 +377,7 @@ export function lacksOnlyFence(segment: SegmentId, context: MembershipContext): 
 /** Is each required record on a write quorum of the segments that are to remain? */
 export function isSpreadOver(
   to: readonly SegmentSet[],
-  { requiredLsns, requiredScl, reports }: MembershipContext,
+  { requiredLsns, requiredScl, reports, lastKnownRecovery: last }: MembershipContext,
   placement: Placement,
 ): boolean {
   const members = membersOf(to[0]!, placement);
@@ -387,7 +385,7 @@ export function isSpreadOver(
   const having = (has: (log: OwnLog) => boolean) =>
     meets(write, Object.keys(reports).filter((copy) => has(reports[copy]!)), members);
   return having(({ scl }) => scl >= requiredScl) &&
-    requiredLsns.every((lsn) => having((log) => hasRecord(log, lsn)));
+    requiredLsns.every((lsn) => having((log) => hasRecord(log, lsn, last.truncationEpoch)));
 }
 
 // Writers and recoveries learn the members of a group from a message, and stamp every request with
@@ -454,11 +452,8 @@ export function knownGroup(
   return members[pg] ? groupFor(members[pg].configuration, placement!) : groups[pg]!;
 }
 
-type Holdings = OwnLog & Pick<SegmentReport, "truncationEpoch">;
-
-function isHydrated(log: Holdings, required: NewMembers): boolean {
-  return log.truncationEpoch >= required.truncationEpoch &&
-    hasRequiredRecords(log, required.requiredLsns, required.requiredScl);
+function isHydrated(log: OwnLog, required: NewMembers): boolean {
+  return log.truncationEpoch >= required.truncationEpoch && hasRequiredRecords(log, required);
 }
 
 /**
@@ -467,7 +462,7 @@ function isHydrated(log: Holdings, required: NewMembers): boolean {
  * Source: S18 §4.1; that they do not count is derived.
  */
 export function isReadable(
-  answers: Readonly<Record<SegmentId, Holdings>>,
+  answers: Readonly<Record<SegmentId, OwnLog>>,
   { configuration, newMembers }: Omit<MembersReply, "type" | "pg">,
   placement: Placement,
 ): boolean {

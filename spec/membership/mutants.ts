@@ -71,6 +71,20 @@ export const membershipMutants: readonly StorageMutant[] = [
         (event.type === "complete" && areHydrated(event.to, context)),
   },
   {
+    name: "hydrated-by-an-old-truncation",
+    summary:
+      "A newcomer needs no record that it takes for annulled, though a recovery kept it since.",
+    scope: "replacement-overruled",
+    caughtBy: "M3",
+    rule: "membership.isHydrated",
+    replacement: ({ context, event }) =>
+      event.type === "complete" &&
+      areHydrated(event.to, {
+        ...context,
+        lastKnownRecovery: { ...context.lastKnownRecovery, truncationEpoch: FIRST_EPOCH },
+      }),
+  },
+  {
     name: "hydrated-without-a-baseline",
     summary:
       "A newcomer counts once it has what is left in the logs, whatever was collected before.",
@@ -80,7 +94,9 @@ export const membershipMutants: readonly StorageMutant[] = [
     replacement: ({ context: { past, requiredLsns, reports }, event }) =>
       event.type === "complete" &&
       newcomersIn(event.to, past).every((copy) =>
-        requiredLsns.every((lsn) => reports[copy] !== undefined && hasRecord(reports[copy], lsn))
+        requiredLsns.every((lsn) =>
+          reports[copy] !== undefined && hasRecord(reports[copy], lsn, FIRST_EPOCH)
+        )
       ),
   },
   {
