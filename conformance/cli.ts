@@ -65,8 +65,8 @@ export const commands: readonly Command[] = [
     name: "coverage",
     summary:
       "Shows in which scopes each rule of the model makes a difference, and which features no " +
-      "scope has together.",
-    usage: "[SCOPE...] [options]",
+      "scope has together; with `full`, which mechanisms meet in the simulated cluster.",
+    usage: "[SCOPE...|full] [options]",
     example: "coverage",
     load: () => import("./commands/coverage.ts"),
   },

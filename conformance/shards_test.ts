@@ -31,7 +31,7 @@ describe("merge prints, writes and exits as one machine does", () => {
     [2, "verify tiny undo-alone --max-states 20 --json"],
     [1, "verify --mutant lal-ignored --out OUT"],
     [2, "verify tiny --liveness --max-states 20"],
-    [0, "simulate --swarm --runs 4 --json"],
+    [1, "simulate --swarm --runs 4 --mutant recovery-from-one-copy --out OUT.json"],
     [0, "mutants lal-ignored --json --ledger OUT"],
   ] as const;
   for (const [code, pattern] of CASES) {

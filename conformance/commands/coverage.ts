@@ -12,7 +12,14 @@ import {
   type ScopeCoverage,
   verifyWithCoverage,
 } from "../../spec/verification.ts";
-import { EXIT, type ExitCode, type Options, readArguments, resultsAsJson } from "../command.ts";
+import {
+  EXIT,
+  type ExitCode,
+  type Options,
+  readArguments,
+  resultsAsJson,
+  UsageError,
+} from "../command.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { redoubt } from "../installation.ts";
 import { countOf, type Io, labelled, type Page, pageFor, wrap } from "../terminal.ts";
@@ -35,7 +42,10 @@ export const options = {
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values: { all, json, ledger }, positionals } = readArguments(args, options);
   const io = reportingBeside([ledger], terminal);
-  if (positionals.join() === "full" && ledger === undefined) return await reportFull(json, io);
+  if (positionals.includes("full")) {
+    if (positionals.length === 1 && ledger === undefined) return await reportFull(json, io);
+    throw new UsageError("`full` runs alone, without a scope or a ledger");
+  }
   const chosen = scopesNamed(positionals, undefined);
   if (ledger !== undefined) await tryOutput(ledger, "ledger of coverage");
   const coverage: Record<string, ScopeCoverage> = {};

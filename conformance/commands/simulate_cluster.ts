@@ -59,6 +59,7 @@ interface Findings {
 interface SavedRun {
   readonly simulation: Draw;
   readonly mutant?: string;
+  readonly only?: readonly string[];
   readonly path: readonly string[];
 }
 
@@ -89,14 +90,21 @@ const stepsOf = (outcomes: readonly Outcome[]) =>
 const speedText = (steps: number, seconds: number) =>
   `${seconds.toFixed(2)} s, ${formatCount(Math.round(steps / Math.max(seconds, 1e-3)))} steps/s`;
 
+/** How often each kind of fault or operator's request happened on a path. */
+function faultsText(path: readonly string[]): string {
+  const steps = Map.groupBy(path, (step) => step.split(" ")[0]);
+  return "drop duplicate cut crash destroy kill fail-over replace backtrack clone delete".split(" ")
+    .map((verb) => `${verb} ${formatCount(steps.get(verb)?.length ?? 0)}`).join(", ");
+}
+
 /** One run of the full system. */
 export async function simulateFull(values: SimulateValues, io: Io): Promise<ExitCode> {
   const { seed = 1, seconds = Infinity, steps = seconds < Infinity ? Infinity : DEFAULT_STEPS } =
     values;
   const [options, progress, passed] = [optionsOf(values), statusLine(io), stopwatch()];
-  let commits = 0;
+  let [commits, taken]: [number, readonly string[]] = [0, []];
   const outcome = runPlan(FULL, seed, ({ path, cluster }) => {
-    commits = cluster.commits;
+    [commits, taken] = [cluster.commits, path];
     progress.show(() => `full  ${formatCount(path.length)} steps  ${countOf(commits, "commit")}`);
     return path.length < steps && passed() < seconds;
   }, options);
@@ -105,6 +113,7 @@ export async function simulateFull(values: SimulateValues, io: Io): Promise<Exit
   const rows = [
     ["Bounds", describeDraw(outcome.draw)],
     ["Run", `seed ${seed}, ${done}; ${speedText(outcome.steps, passed())}`],
+    ["Faults", faultsText(taken)],
   ] as const;
   const failed = outcome.failure && { ...shrinkPath(outcome, options), seed };
   return await report(
@@ -113,6 +122,12 @@ export async function simulateFull(values: SimulateValues, io: Io): Promise<Exit
     values,
     io,
   );
+}
+
+function runsText(first: number, seeds: number, outcomes: readonly Outcome[]): string {
+  const skipped = seeds - outcomes.length;
+  return `seeds ${first} to ${first + seeds - 1}, ${countOf(stepsOf(outcomes), "step")}` +
+    (skipped > 0 ? `; ${formatCount(skipped)} skipped, without the machine of the mutant` : "");
 }
 
 /** Many short runs, up to the first that fails. */
@@ -136,16 +151,11 @@ export async function simulateSwarm(values: SimulateValues, io: Io): Promise<Exi
   while (results.length < runs && passed() < seconds && !results.at(-1)?.failure) {
     results.push(run(first + results.length));
   }
-  const outcomes = results.filter((outcome) => outcome !== null);
-  const steps = stepsOf(outcomes);
-  const seeds = `${countOf(outcomes.length, "run")} of seeds ${first} to ${
-    first + results.length - 1
-  }`;
-  const rows = [[
-    "Runs",
-    `${seeds}, ${countOf(steps, "step")}${io.distribute ? "" : `; ${speedText(steps, passed())}`}`,
-  ]] as const;
   const nth = results.findIndex((outcome) => outcome?.failure);
+  // Shards go on after a failure. The report ends there, as it does on one machine.
+  const tried = nth < 0 ? results : results.slice(0, nth + 1);
+  const outcomes = tried.filter((outcome) => outcome !== null);
+  const rows = [["Runs", runsText(first, tried.length, outcomes)]] as const;
   progress.show(() => `swarm  shrinking seed ${first + nth}`);
   const failed = nth >= 0 &&
     { ...shrinkSeed(first + nth, results[nth]!, options), seed: first + nth };
@@ -159,9 +169,13 @@ export async function simulateSwarm(values: SimulateValues, io: Io): Promise<Exi
 }
 
 const TITLES: Readonly<Record<string, string>> = {
-  full: "Every mechanism and every fault together, on two groups of six.",
+  full: "Two groups of six, on which every mechanism and every fault may occur.",
   swarm: "Each seed draws a system, its features and its faults.",
 };
+
+const PASSED =
+  "No invariant was violated, and every volume committed again once the faults had ended.";
+const NOT_CAUGHT = "The mutant was not caught: no run reached its fault. Try other seeds, or more.";
 
 async function report(
   findings: Findings,
@@ -175,7 +189,7 @@ async function report(
     checks[code] = (checks[code] ?? 0) + count;
   }
   const target = values.out?.[0] ?? `counterexamples/${name}-${failed?.seed}.json`;
-  const file = failed && await save(target, failed, mutant, io);
+  const file = failed && await save(target, failed, values, io);
   const replay = file && redoubt(`simulate --replay ${file}`);
   const page = pageFor(io);
   if (values.json) {
@@ -194,8 +208,8 @@ async function report(
       ...failed ? failureLines(failed, replay!, page) : [
         ...verdictLines(checkRows(checks), page, { all: values.all ?? false, held: "unbroken" }),
         "",
-        "No invariant was violated, and every volume committed again once the faults had ended.",
-      ].flatMap((line, nth, all) => nth === all.length - 1 ? wrap(line, page.width) : line),
+        ...wrap(mutant ? NOT_CAUGHT : PASSED, page.width),
+      ],
       "",
     ].join("\n"));
   }
@@ -213,26 +227,32 @@ function failureLines(
   page: Page,
 ): string[] {
   const { property, why, path } = failure!;
-  const steps = path.length > MAX_STEPS_SHOWN ? [] : path;
   return [
     "",
     `${page.style.bad("VIOLATED")}  ${property === STALLED ? STALLED : titleOfCode(property)}`,
     ...wrap(why, page.width - 2).map((line) => `  ${line}`),
     ...labelled("Seed", `${seed}, shrunk to ${describeDraw(draw)}`, page),
-    ...labelled("Path", [countOf(path.length, "step"), ...steps], page),
+    ...pathLines(path, page),
     `  ${page.style.strong("Replay")}    ${replay}`,
   ];
+}
+
+function pathLines(path: readonly string[], page: Page): string[] {
+  const last = path.length > MAX_STEPS_SHOWN ? `, the last ${MAX_STEPS_SHOWN} of them` : "";
+  const title = `${countOf(path.length, "step")}${last}:`;
+  return labelled("Path", [title, ...path.slice(-MAX_STEPS_SHOWN)], page);
 }
 
 async function save(
   file: string,
   { draw, failure }: Outcome,
-  mutant: Mutant | undefined,
+  { mutant, only }: SimulateValues,
   io: Io,
 ): Promise<string> {
   const saved: SavedRun = {
     simulation: draw,
-    ...mutant && { mutant: mutant.name },
+    ...mutant !== undefined && { mutant: mutantNamed(mutant).name },
+    ...only && { only },
     path: failure!.path,
   };
   await writeOutput(file, "simulated run", `${JSON.stringify(saved, null, 2)}\n`, io);
@@ -241,28 +261,46 @@ async function save(
 
 /** Takes the steps of a saved run again, writes its trace beside it, and checks that. */
 export async function replayRun(file: string, { json }: SimulateValues, io: Io): Promise<ExitCode> {
-  const { lines, failure } = replayed(file, await readable(file, readFile(file, "utf8")));
+  const { saved, lines, failure } = replayed(file, await readable(file, readFile(file, "utf8")));
   const traceFile = `${file.replace(/\.json$/, "")}.trace`;
   const text = lines.map((line) => `${print(line)}\n`).join("");
   await writeOutput(traceFile, "trace", text, io);
-  const checked = await checkTrace(text, { file: traceFile });
-  const isViolated = checked.verdict === "violated";
+  const checked = await checkTrace(text, {
+    file: traceFile,
+    ...saved.only && { only: saved.only },
+  });
   const page = pageFor(io);
-  if (json) io.out(resultsAsJson({ ...checked, ...failure && { stalled: failure.why } }));
-  else if (isViolated) io.out(violationsText(checked.files[0]!, page));
-  else if (failure) io.out(`${page.style.bad("VIOLATED")}  ${STALLED}: ${failure.why}\n`);
-  else io.out("No invariant is violated on this path.\n");
+  const result = checked.verdict === "violated"
+    ? violationsText(checked.files[0]!, page)
+    : failure
+    ? `${page.style.bad("VIOLATED")}  ${STALLED}: ${failure.why}\n`
+    : `No invariant is violated on this path, nor once the faults end: ${checked.verdict}.\n`;
+  io.out(
+    json ? resultsAsJson({ ...checked, ...failure && { stalled: failure.why } }) : [
+      ...labelled("Bounds", describeDraw(saved.simulation), page),
+      ...saved.mutant ? labelled("Mutant", saved.mutant, page) : [],
+      ...pathLines(saved.path, page),
+      "",
+      result,
+    ].join("\n"),
+  );
   reportWritten([traceFile], io);
-  return isViolated || failure ? EXIT.violated : EXIT.holds;
+  return failure ? EXIT.violated : EXIT[checked.verdict];
 }
 
-function replayed(file: string, text: string): ReturnType<typeof replayDraw> {
+function replayed(file: string, text: string): ReturnType<typeof replayDraw> & { saved: SavedRun } {
   try {
-    const { simulation, mutant, path }: SavedRun = JSON.parse(text);
+    const saved: SavedRun = JSON.parse(text);
+    const { simulation, mutant, path } = saved;
     if (!(simulation instanceof Object) || !Array.isArray(path)) {
       throw new TypeError("expected the file that a failed run has written");
     }
-    return replayDraw(simulation, path, mutant === undefined ? undefined : mutantNamed(mutant));
+    const replay = replayDraw(
+      simulation,
+      path,
+      mutant === undefined ? mutant : mutantNamed(mutant),
+    );
+    return { saved, ...replay };
   } catch (cause) {
     throw new UsageError(`cannot replay ${file}: ${reasonOf(cause)}`, { cause });
   }

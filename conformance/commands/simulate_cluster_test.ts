@@ -9,6 +9,7 @@ describe("simulate full", () => {
     const { code, out, err } = await simulate("full --steps 1000");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /Run +seed 1, [\d,]+ steps and \d+ commits/);
+    assertMatch(out, /Faults +drop \d+, duplicate \d+/);
     assertStringIncludes(out, "No invariant was violated");
   });
 
@@ -22,19 +23,24 @@ describe("simulate full", () => {
 
 describe("simulate --swarm", () => {
   it("exits with 2 if no run catches the mutant", async () => {
-    assertEquals((await simulate("--swarm --runs 1 --mutant acks-outlive-membership")).code, 2);
+    const { code, out } = await simulate("--swarm --runs 1 --mutant acks-outlive-membership");
+    assertEquals(code, 2);
+    assertStringIncludes(out, "The mutant was not caught");
   });
 
   it("saves a failure whose replay violates the same invariant", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
-      const found = await simulate(`--swarm --mutant ack-at-three --json --out ${file}`);
+      const found = await simulate(`--swarm --mutant ack-at-three --only D1 --json --out ${file}`);
       const { property, replay } = JSON.parse(found.out).violation;
       assertEquals(found.code, 1);
       assertStringIncludes(replay, `simulate --replay ${file}`);
       const replayed = await simulate(`--replay ${file}`);
       assertEquals(replayed.code, 1);
-      assertStringIncludes(replayed.out, `(${property})`);
+      assertMatch(
+        replayed.out,
+        new RegExp(`Mutant +ack-at-three[^]+VIOLATED +\\S+ \\(${property}\\)`),
+      );
       assertEquals((await runCli("check", `${folder}/failed.trace`, "--only", property)).code, 1);
     }));
 });

@@ -242,9 +242,11 @@ export class SimulatedCluster {
     return volume.give(inherit);
   }
 
-  /** A volume is deleted. Its clones keep what they share with it. */
+  /** A volume is deleted, once its clones have their segments. They keep what they share with it. */
   delete(volume: SimulatedVolume): boolean {
-    if (this.volumes.size === 1) return false;
+    const isBeingCloned = this.volumes.values()
+      .some(({ origin }) => origin?.source === volume && origin.waiting.size > 0);
+    if (this.volumes.size === 1 || isBeingCloned) return false;
     for (const segment of volume.segments.keys()) volume.actors.remove(segment);
     this.volumes.delete(volume.name);
     this.#observer.onEvent({ type: "delete", volume });

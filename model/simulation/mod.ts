@@ -11,5 +11,5 @@ export {
 } from "./cluster.ts";
 export { clusterOptionsOf, describePlan, type Fault, FAULTS, FULL, type Plan } from "./plan.ts";
 export { lostMembers, Scheduler } from "./scheduler.ts";
-export { takeStep } from "./steps.ts";
+export { assertWellFormed, takeStep } from "./steps.ts";
 export { instanceOf, placement, type SimulatedVolume } from "./volume.ts";

@@ -257,7 +257,7 @@ export class Scheduler {
     const { name, inFlight, instances } = volume;
     const pg = this.#pick(volume.groups)!;
     const members = volume.membersOf(pg);
-    const [segment, instance] = [this.#pick(members)!, `w${this.#pick(instances)}`];
+    const [segment, instance] = [this.#pick(members)!, `w${this.#pick(instances) ?? 0}`];
     const mayRecover = this.#recoveries < (this.#plan.recoveries ?? Infinity);
     const { down, volumes } = this.#cluster;
     switch (fault) {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { SimulatedCluster } from "./cluster.ts";
+import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import {
   arrive,
   askForMembers,
@@ -25,12 +25,10 @@ interface InVolume {
   readonly volume: SimulatedVolume;
 }
 
-const isNodeOrAz = (name: string) => name in placement || /^[ABC]$/.test(name);
-
 const CLUSTER_VERBS: Readonly<Record<string, Verb<SimulatedCluster>>> = {
-  crash: (cluster, name) => isNodeOrAz(name) && cluster.setDown(name, true),
-  restart: (cluster, name) => isNodeOrAz(name) && cluster.setDown(name, false),
-  destroy: (cluster, nodes) => cluster.destroy(nodes.split(",").filter((one) => one in placement)),
+  crash: (cluster, name) => cluster.setDown(name, true),
+  restart: (cluster, name) => cluster.setDown(name, false),
+  destroy: (cluster, nodes) => cluster.destroy(nodes.split(",")),
   cut: ({ cuts }, name) => !cuts.has(name) && cuts.add(name).has(name),
   heal: ({ cuts }, name) => cuts.delete(name),
 };
@@ -78,21 +76,68 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   delete: ({ cluster, volume }) => cluster.delete(volume),
 };
 
-/**
- * Takes a step. False if it cannot happen now: then nothing that can be observed has changed.
- *
- * @throws {RangeError} If the step has no known verb, or too few words for its verb.
- */
+/** Takes a step that is well formed. False if it cannot happen now: then nothing has changed. */
 export function takeStep(cluster: SimulatedCluster, step: string): boolean {
-  const [word = "", ...words] = step.split(" ");
-  const isOfVolume = Object.hasOwn(VOLUME_VERBS, word);
-  const verb = isOfVolume
-    ? VOLUME_VERBS[word]
-    : Object.hasOwn(CLUSTER_VERBS, word) && CLUSTER_VERBS[word];
-  if (!verb || words.length < verb.length - (isOfVolume ? 0 : 1)) {
-    throw new RangeError(`"${step}" is not a step of the simulated cluster`);
-  }
-  if (!isOfVolume) return CLUSTER_VERBS[word]!(cluster, ...words);
+  const [verb = "", ...words] = step.split(" ");
+  if (verb in CLUSTER_VERBS) return CLUSTER_VERBS[verb]!(cluster, ...words);
   const volume = cluster.volumes.get(words[0]!);
-  return volume !== undefined && VOLUME_VERBS[word]!({ cluster, volume }, ...words.slice(1));
+  return volume !== undefined && VOLUME_VERBS[verb]!({ cluster, volume }, ...words.slice(1));
+}
+
+/** The arguments of each verb. A final `S` stands for a list with commas. */
+const FORMS: readonly (readonly [verbs: string, words: string])[] = [
+  ["crash restart", "PLACE"],
+  ["destroy", "NODES"],
+  ["cut heal", "LINK"],
+  ["deliver drop duplicate", "VOLUME MESSAGE"],
+  ["commit", "VOLUME INSTANCE PAGES"],
+  ["read", "VOLUME INSTANCE PAGE NODE"],
+  ["resend kill collect add-replica stream clone", "VOLUME INSTANCE"],
+  ["ask-members", "VOLUME ACTOR GROUP"],
+  ["fail-over delete", "VOLUME"],
+  ["backtrack", "VOLUME LSN"],
+  ["narrow-window", "VOLUME INSTANCE COUNT"],
+  ["recover", "VOLUME RECOVERY"],
+  ["gossip", "VOLUME NODE NODE"],
+  ["coalesce discard fork", "VOLUME NODE"],
+  ["replace", "VOLUME GROUP NODES"],
+  ["reverse reconfigure", "VOLUME GROUP"],
+];
+
+const PATTERNS: Readonly<Record<string, RegExp>> = {
+  VOLUME: /^v\d+$/,
+  INSTANCE: /^[wr]\d+$/,
+  RECOVERY: /^recovery\d+$/,
+  ACTOR: /^(w|recovery)\d+$/,
+  LINK: /^([abcpwr]\d+>)?[abcpwr]\d+$/,
+  MESSAGE: /^\S+$/,
+  LSN: /^\d+$/,
+  COUNT: /^[1-9]\d*$/,
+};
+
+function isOfKind(word: string, kind: string, groups: readonly string[]): boolean {
+  if (kind.endsWith("S")) {
+    return word.split(",").every((one) => isOfKind(one, kind.slice(0, -1), groups));
+  }
+  if (kind === "PLACE") return /^[ABC]$/.test(word) || isOfKind(word, "NODE", groups);
+  if (kind === "NODE") return Object.hasOwn(placement, word);
+  if (kind === "PAGE") return /^\w+\.\d+$/.test(word) && groups.includes(groupOfPage(word));
+  return kind === "GROUP" ? groups.includes(word) : PATTERNS[kind]!.test(word);
+}
+
+/**
+ * Checks the form of a step that comes from outside.
+ *
+ * @throws {RangeError} If its verb is unknown, or a word is missing, extra or of the wrong kind.
+ */
+export function assertWellFormed(cluster: SimulatedCluster, step: string): void {
+  const [verb = "", ...words] = step.split(" ");
+  const form = FORMS.find(([verbs]) => verbs.split(" ").includes(verb))?.[1];
+  if (form === undefined) throw new RangeError(`"${step}" is not a step of the simulated cluster`);
+  const kinds = form.split(" ");
+  const { groups } = cluster.volumes.values().next().value!;
+  const wrong = words.find((word, nth) => !kinds[nth] || !isOfKind(word, kinds[nth], groups));
+  if (wrong === undefined && words.length === kinds.length) return;
+  const found = wrong === undefined ? "" : `, and "${wrong}" does not fit`;
+  throw new RangeError(`in "${step}": expected \`${verb} ${form}\`${found}`);
 }

@@ -6,6 +6,7 @@
 import type { Machine } from "../../checker/mod.ts";
 import { type Bounds, storageScopes } from "../../model/basics.ts";
 import {
+  assertWellFormed,
   clusterOptionsOf,
   type Plan,
   Scheduler,
@@ -100,8 +101,13 @@ export class CheckedRun {
     return this.#monitor.finish();
   }
 
-  /** Takes a step by its name. False if it cannot happen now. */
+  /**
+   * Takes a step by its name. False if it cannot happen now.
+   *
+   * @throws {RangeError} If the step is malformed, or names a node or a group that does not exist.
+   */
   take(step: string): boolean {
+    assertWellFormed(this.cluster, step);
     return takeStep(this.cluster, step) && this.path.push(step) > 0;
   }
 
@@ -115,10 +121,12 @@ export class CheckedRun {
     }
   }
 
-  /** Ends all faults, and goes on until every volume has acknowledged a commit. */
+  /** Ends all faults, and goes on until every volume has its segments and has acknowledged a commit. */
   settle(): void {
     const limit = this.path.length + SETTLING_STEPS;
-    const stalled = () => this.cluster.volumes.keys().find((name) => !this.#committing.has(name));
+    const stalled = () =>
+      this.cluster.volumes.values()
+        .find(({ name, origin }) => !this.#committing.has(name) || origin?.waiting.size)?.name;
     (this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0)).isSettling = true;
     this.#committing.clear();
     this.walk(0, () => this.path.length < limit && stalled() !== undefined);

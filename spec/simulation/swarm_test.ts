@@ -95,9 +95,17 @@ describe("a cluster that is stepped from outside", () => {
       false,
       false,
     ]);
-    for (const step of ["", "jump v1", "commit v1 w1"]) {
+    const malformed = ["", "jump v1", "commit v1 w1", "commit v1 w1 p9.0", "destroy b2,zz"];
+    for (const step of [...malformed, "cut nonsense", "recover v1 a1", "crash a1 b1"]) {
       assertThrows(() => run.take(step), RangeError);
     }
+  });
+
+  it("keeps a source until its clone has its segments", () => {
+    const run = new CheckedRun(FULL);
+    assertEquals([run.take("clone v1 w1"), run.take("delete v1")], [true, false]);
+    run.settle();
+    assertEquals([run.take("delete v1"), run.failure], [true, undefined]);
   });
 });
 
