@@ -1,11 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, setup } from "xstate";
-import { backtrack } from "./backtrack/backtrack.ts";
-import { cache } from "./backtrack/cache.ts";
-import { client } from "./backtrack/client.ts";
-import { copy } from "./backtrack/copy.ts";
-import { history } from "./backtrack/history.ts";
 import { archive } from "./backup/archive.ts";
 import { database } from "./backup/database.ts";
 import { node } from "./backup/node.ts";
@@ -266,50 +261,6 @@ describe("the machines of backups", () => {
   machineLaws("node", node, eventsOf("store stage collect", { records: lists }));
 
   machineLaws("clock", clock(2), eventsOf("tick mark"));
-});
-
-describe("the machines of backtracks", () => {
-  const log = [{ ...records[0]!, txn: "T1", commit: true, time: 1 }];
-  const undone = [[{ from: 0n, to: 1n }]];
-  const peer = { epoch: 2, undoneEpoch: 2, undone: [], records: log, collected: 0n, blocks: {} };
-
-  machineLaws(
-    "history",
-    history(1),
-    eventsOf("create shrink tellFloor read"),
-    eventsOf("write", { batch: [{ txn: "T1", pages: ["x"], commits: true }] }),
-    eventsOf("pause", { target: [0n, 1n] }),
-    eventsOf("rewind goTo abort", { actual: [0n, 1n], txns: [["T1"]] }),
-  );
-
-  machineLaws(
-    "backtrack",
-    backtrack({ backtracks: 1, breaks: 1 }),
-    eventsOf("ask", { target: lsns, records: [log] }),
-    eventsOf("fenced rewound", { from: ["a1", "b1"] }),
-    eventsOf("tellFence tellPoint cutOff reopen breakOff startAgain"),
-  );
-
-  machineLaws(
-    "copy",
-    copy,
-    eventsOf("store", { records: [log] }),
-    eventsOf("fence tell", { epoch: [2, 3], undone }),
-    eventsOf("serve", { epoch: [1, 2], page: ["x"], log: [[], log] }),
-    eventsOf("learn", { peer: [peer] }),
-    eventsOf("collect", { floor: [1n], vdl: [1n] }),
-    eventsOf("gossip leave return"),
-  );
-
-  machineLaws("client", client([[["x"]]]), eventsOf("begin write disconnect connect"));
-
-  machineLaws(
-    "cache",
-    cache,
-    eventsOf("fetch page look", { page: ["x", "y"], lsn: lsns }),
-    eventsOf("store", { records: [log] }),
-    eventsOf("disconnect attach", { epoch: [2], log: [log] }),
-  );
 });
 
 describe("the machines of clones and of growth", () => {

@@ -6,22 +6,6 @@
  */
 
 export * from "./basics.ts";
-export { backtrack, nearestPoint } from "./backtrack/backtrack.ts";
-export { cache } from "./backtrack/cache.ts";
-export { client, openTransactions } from "./backtrack/client.ts";
-export { collectedUpto, copy } from "./backtrack/copy.ts";
-export {
-  backtrackPoints,
-  earliestPoint,
-  history,
-  type HistoryContext,
-  type HistoryRecord,
-  historyVdl,
-  reachableRecords,
-  recordsOfMtr,
-  THREE_COPIES,
-} from "./backtrack/history.ts";
-export * from "./backtrack/system.ts";
 export {
   archive,
   type ArchiveContext,

@@ -94,6 +94,30 @@ export const narrowScopes: Scopes<Bounds> = {
       },
     },
   },
+  "backtrack-far": {
+    summary: "A backtrack undoes more records than LAL, and the next writer continues the log.",
+    bounds: {
+      ...twoGroups,
+      workload: ["T1", "T2", "T3"].map((commits) => [{ pg: "p1", commits }]),
+      lal: 1n,
+      recovery: {
+        ...ONCE,
+        backtrackTo: 1n,
+        absent: ["c1", "c2"],
+        workload: [[{ pg: "p2", commits: "T4" }]],
+      },
+    },
+  },
+  "backtrack-collected": {
+    summary: "Segments coalesce and collect while a backtrack may undo a whole mini-transaction.",
+    bounds: {
+      ...oneGroup,
+      workload: [[{ pg: "p1" }, { pg: "p1", commits: "T1" }]],
+      lal: 2n,
+      background: "paired",
+      recovery: { ...ONCE, backtrackTo: 0n, absent: ["c1"] },
+    },
+  },
   "recovery-queues": {
     summary: "A record is still in a queue of a copy when it crashes, or a recovery fences it.",
     bounds: {

@@ -29,11 +29,6 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   database: "create write stop start snapshot",
   node: "stage collect",
   archive: "restoreTo restoreSnapshot",
-  client: "begin write",
-  history: "create read shrink pause",
-  backtrack: "cutOff reopen breakOff startAgain",
-  copy: "gossip leave return",
-  cache: "fetch look",
   branch: "create allocate complete apply read clone rewind delete",
   pages: "free",
   geometry: "create",
@@ -41,8 +36,8 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
 };
 
 const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair pipeline " +
-  "recovery-joint backup-retention clone-rewound backtrack-replica backtrack-absent " +
-  "backtrack-window life-stops life-deletion life-instances life-statuses growth backup " +
+  "recovery-joint backup-retention clone-rewound " +
+  "life-stops life-deletion life-instances life-statuses growth backup " +
   "failover-endpoints small undo-reads az-given-up az-plus-one";
 
 /** The events that no scope has: only the simulated cluster sends them. */
@@ -52,7 +47,7 @@ const SIMULATED_ONLY = unexercised.filter(({ why }) => why === ONLY_SIMULATED)
 /** The fields of these events that a move may read from the state. All others are constants. */
 const READ_FROM_STATE = [
   // Memory that the machines of one instance share.
-  /^(reader\.\w+\.(vdl|needs|epoch|records)|writer\.tellPgmrpl\.readPoint|history\.read\.epoch)$/,
+  /^(reader\.\w+\.(vdl|needs|epoch|records)|writer\.tellPgmrpl\.readPoint)$/,
   // The receiver's own state: its epoch, or its place in the workload.
   /^(engine\.askForGroup\.seenEpoch|database\.write\.batch|branch\.allocate\.pages)$/,
   // The network: a message that waits, or how much of a stream has arrived.
@@ -132,7 +127,8 @@ Deno.test("every event has a sender, every message a receiver, and no move carri
     sentByNobody: [
       ...charted.difference(given).difference(routed).difference(new Set(SIMULATED_ONLY)),
     ],
-    receivedByNobody: [...sentTypes.difference(routedTypes)],
+    // A `page` is the answer to a client, and clients are no machines.
+    receivedByNobody: [...sentTypes.difference(routedTypes)].filter((type) => type !== "page"),
     carriedByAMove: [...varying].filter((field) => !READ_FROM_STATE.some((is) => is.test(field))),
   }, { madeUpByAMove: [], sentByNobody: [], receivedByNobody: [], carriedByAMove: [] });
 });

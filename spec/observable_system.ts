@@ -78,7 +78,6 @@ export function stateFactsOf(
 export type SystemKindName =
   | "storage"
   | "backups"
-  | "backtracks"
   | "clones"
   | "growth"
   | "lifecycle"

@@ -30,7 +30,7 @@ import {
   readViewEvents,
   storageReadEvents,
 } from "./reads/refinement.ts";
-import { withBacktrack } from "./recovery/backtracks.ts";
+import { windowEvents, withBacktrack } from "./recovery/backtracks.ts";
 import { recoveryEvents, rollbackEvents } from "./recovery/events.ts";
 import { replicaEvents } from "./replica/refinement.ts";
 import {
@@ -106,6 +106,7 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     recovery: true,
     start: recovery?.backtrackTo !== undefined,
     backtrack: recovery?.backtrackTo !== undefined,
+    rewindable: recovery?.backtrackTo !== undefined,
     open: recovery ?? replicas,
     promote: cluster ?? replicas,
     endpoint: cluster,
@@ -141,7 +142,7 @@ function storageEvents(
   const { label } = move;
   switch (label.action) {
     case "create":
-      return volumeCreationEvents(step, label.lal);
+      return [...volumeCreationEvents(step, label.lal), ...windowEvents(step.after)];
     case "allocate":
       return [...writeEvents(step), ...pointEvents(step)];
     case "undo":

@@ -6,7 +6,6 @@
 import recorded from "./ledger.json" with { type: "json" };
 import { type Bounds, storageScopes } from "../model/basics.ts";
 import {
-  backtrackScopes,
   backupScopes,
   type CloneBounds,
   type CloneMachines,
@@ -19,7 +18,6 @@ import {
   storageMachines,
   storageSystem,
 } from "../model/mod.ts";
-import { backtrackKind } from "./backtrack/refinement.ts";
 import { backupKind } from "./backup/refinement.ts";
 import { observableClones } from "./clones/refinement.ts";
 import { growthKind } from "./growth/refinement.ts";
@@ -53,7 +51,6 @@ export const scopes: Readonly<Record<string, Scope>> = {
   ...scopesOf(storageScopes, storageKind),
   ...scopesOf(backupScopes, backupKind),
   ...scopesOf(cloneScopes, cloneKind),
-  ...scopesOf(backtrackScopes, backtrackKind),
   ...scopesOf(lifecycleScopes, lifecycleKind),
   ...scopesOf(growthScopes, growthKind),
   ...neighbourScopes,

@@ -54,8 +54,9 @@ describe("the ledger", () => {
   it("has a scope for each invariant that the model can put to the test", () => {
     const asked = new Set(recordedSmallRuns.flatMap(({ checks }) => Object.keys(checks)));
     const never = allInvariants.flatMap(({ code }) => asked.has(code) ? [] : [code]);
-    // The model has no failed commits, no values, and no reads without a read point.
-    assertEquals(never, ["C6", "P1b", "P1c", "P1d", "V5a"], RECORD_COUNTS);
+    // The model has no failed commits, no values, no reads without a read point, no times, and no
+    // transaction that is recorded to begin before a backtrack.
+    assertEquals(never, ["C6", "P1b", "P1c", "P1d", "V5a", "B2b", "B3"], RECORD_COUNTS);
   });
 });
 
@@ -173,15 +174,16 @@ describe("mutants", () => {
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(
       allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
-      "Q4a L5c C6 C7 C8 D1e R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4 K2b B2b",
+      "Q4a L5c C6 C7 C8 D1e R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4 K2b B2a B2b B3",
     );
   });
 
-  it("are those of the catalogue of which there are machines, but for one", () => {
+  it("are those of the catalogue of which there are machines, but for some", () => {
     const numbers = new Set(all.map(({ number }) => number));
     const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
-    // 26: no change of one rule makes it.
-    assertEquals(missing, [26]);
+    // 26: no change of one rule makes it. 87: no scope moves the backtrack window. 88, 90 to 92: the
+    // backtrack of the model has no sessions or caches, never goes forward, and annuls as a recovery.
+    assertEquals(missing, [26, 87, 88, 90, 91, 92]);
   });
 
   it("have names of their own, and each a number of steps on record", () => {

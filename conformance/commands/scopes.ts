@@ -18,7 +18,16 @@ export const allMutants: readonly Mutant[] = [...mutants, ...livenessMutants];
 /** A few scopes to start with, for a help text. */
 export const scopeNames: NamedArguments = {
   title: "Scopes",
-  rows: ["tiny", "small", "two-groups", "recovery", "failover", "az-plus-one", "backtrack", "clone"]
+  rows: [
+    "tiny",
+    "small",
+    "two-groups",
+    "recovery",
+    "failover",
+    "az-plus-one",
+    "backtrack-recovery",
+    "clone",
+  ]
     .map((name) => [name, scopes[name]!.summary]),
   more: `All scopes are listed in ${shipped("docs/reference/scopes.md")}.`,
 };

@@ -50,8 +50,6 @@ export function tellingOf(story: Story, variant?: string): Pick<Story, "steps"> 
 const acked = (lsn: number, copies: string) =>
   copies.replace(/\S+/g, `$&.stores.${lsn} $&.acks.${lsn}`);
 const truncated = (copies: string) => copies.replace(/\S+/g, "$&.truncates.at.epoch.2");
-const rewound = (lsn: number) =>
-  `volume.is.to.be.as.of.${lsn} copies.are.fenced everybody.is.cut.off copies.are.told volume.is.reopened`;
 
 // deno-fmt-ignore
 export const stories: readonly Story[] = [
@@ -389,36 +387,36 @@ export const stories: readonly Story[] = [
   {
     id: "backtrack",
     title: "A backtrack",
-    scope: "backtrack",
+    scope: "backtrack-recovery",
     steps: [
-      ["volume.is.created client.begins client.writes",
-        "T1 changes page x and commits; the three copies of this volume keep in step, and are not drawn."],
-      ["client.begins client.writes",
-        "T2 is a mistake, say a DELETE without WHERE: it changes pages x and y."],
-      ["client.writes", "It commits with record 4."],
-      ["a1.serves.x", "A read of page x shows the damage: the version of record 2."],
-      [rewound(1),
-        "The operator rewinds the volume to record 1: later records are marked as undone, and none is erased."],
-      ["a1.serves.x", "Page x reads as T1 left it, with no backup restored."],
-      [rewound(4),
-        "Since nothing was erased, the volume can go forward again, to look at T2 once more."],
-      [rewound(1), "And back again, this time for good."],
-      ["client.begins client.writes",
-        "T3 gets a fresh number, 5, and follows record 1: the log has become a tree."],
-      ["a1.serves.x", "Reads follow the live branch: page x is made of records 1 and 5."],
+      [`volume.creates writer.allocates ${acked(1, "a1 b1 c1")}`,
+        "T1 commits with record 1, on a volume of three copies of which a write needs two."],
+      [`writer.allocates ${acked(2, "a1 b1")}`,
+        "T2 commits with record 2, and is a mistake: say a DELETE without WHERE."],
+      ["volume.backtracks.to.1",
+        "The operator asks for the volume as of record 1: the writer stops, and a recovery starts."],
+      ["a1.enters.epoch.2 b1.enters.epoch.2 a1.answers b1.answers",
+        "As after a crash, it fences two copies and asks what they have: records 1 and 2."],
+      [`recovery.computes ${truncated("a1 b1")}`,
+        "Unlike after a crash, it has them cut the log at the target, and drop a durable record."],
+      ["recovery.opens", "The volume opens as T1 left it: T2 is undone, and no backup was restored."],
+      [`newWriter.allocates ${acked(5, "a1 b1")}`,
+        "T3 commits with a fresh number, 5, and follows record 1: the log has become a tree."],
     ],
-    question: "Could the volume go back to just any record?",
+    question: "The volume remembers the target, in case the backtrack crashes. May every recovery use it?",
     weakening: {
-      label: "Stop at the very record",
-      mutant: "backtrack-into-an-mtr",
-      violates: "K2a",
-      after: 3,
+      label: "Go back at every recovery",
+      mutant: "backtrack-repeated",
+      violates: "D1a",
+      after: 7,
       steps: [
-        ["", "The same log, in which records 2 and 3 are one atomic change of pages x and y."],
-        [rewound(2), "The operator asks for record 2, and the volume stops exactly there."],
-        ["a1.serves.x", "Page x shows half a change of T2, whose other half and commit are undone."],
+        ["", "The same run, with recoveries that do not check whether the backtrack is done."],
+        ["recovery.crashes recovery.starts a1.enters.epoch.3 c1.enters.epoch.3 a1.answers c1.answers",
+          "The new writer crashes, and the next recovery hears of record 5 from a1."],
+        ["recovery.computes a1.truncates.at.epoch.3 c1.truncates.at.epoch.3 recovery.opens",
+          "It cuts the log at record 1 again: T3 is lost, though nobody asked to undo it."],
       ],
-      lesson: "A backtrack must lead to a consistent point, even if another was asked for.",
+      lesson: "A recovery finishes a backtrack only if no copy that it asks has already carried it out.",
     },
   },
   {

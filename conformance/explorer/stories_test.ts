@@ -57,11 +57,11 @@ Deno.test("an annulled record stays on a copy until that hears of the truncation
   assertEquals(stripsIn("crash").at(-1), "other other");
 });
 
-Deno.test("a commit shows as lost after a wrong recovery, and as undone while it is rewound", () => {
+Deno.test("a commit shows as lost after a wrong recovery, and as undone after a backtrack", () => {
   assertEquals(volumeIn("fence", { isWeakened: true }).commits, [{ txn: "T1", state: "lost" }]);
-  assertEquals([5, 7, 10].map((step) => volumeIn("backtrack", { step }).commits[1]!.state), [
-    "undone",
+  assertEquals([2, 6, 7].map((step) => volumeIn("backtrack", { step }).commits[1]!.state), [
     "committed",
+    "undone",
     "undone",
   ]);
 });

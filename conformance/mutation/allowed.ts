@@ -24,8 +24,6 @@ export const ALLOWED: readonly Allowance[] = [
     reason:
       "The scope has one more fault, record, tick or request, and every invariant still holds.",
     pattern: inModel({
-      "backtrack/backtrack.ts": "backtrack.mayBreakOff:3",
-      "backtrack/system.ts": "askAll:3",
       "clock.ts": "clock.hasTime:3",
       "clones/system.ts": "clone:2,3,4",
       "cluster/failover_candidates.ts": "instanceEndpointsOf:2",
@@ -89,9 +87,6 @@ export const ALLOWED: readonly Allowance[] = [
   {
     reason: "A request that was handled already is handled again, and changes nothing that counts.",
     pattern: inModel({
-      "backtrack/cache.ts": "cache.isAbsent:1,3",
-      "backtrack/copy.ts": "copy.isBehind:1,3,6,9",
-      "backtrack/history.ts": "history.records:5 history.sendRecords:1",
       "backup/system.ts": "collect:2,4",
       "cluster/cluster.ts": "cluster.isOtherTier:1,3,6",
       "growth/engine.ts": "engine.isNewer:1,3,6,7",
@@ -104,11 +99,8 @@ export const ALLOWED: readonly Allowance[] = [
     }),
   },
   {
-    reason:
-      "Another rule refuses the same: a quorum of fences, the window of a backup, or the epoch " +
-      "of a truncation.",
+    reason: "Another rule refuses the same: the window of a backup, or the epoch of a truncation.",
     pattern: inModel({
-      "backtrack/copy.ts": "copy.isFenced:4,5,8",
       "backup/archive.ts": "archive.hasWindow:1,3",
       "segment/segment.ts": "segment.knowsPeerTruncation:1,3,4",
     }),
@@ -118,7 +110,6 @@ export const ALLOWED: readonly Allowance[] = [
       "More is waited for, written back or kept than is needed, and the run still gets to its " +
       "end.",
     pattern: inModel({
-      "backtrack/copy.ts": "collectedUpto.records:1,3 collectedUpto:1 mergedWithPeer:2",
       "membership/membership_state.ts": "isReadable.isHydrated:5",
       "neighbours/logical.ts": "restartPoint.isCommitted:1,3",
       "neighbours/postgres.ts": "heap.isDead:8,9",
@@ -130,7 +121,6 @@ export const ALLOWED: readonly Allowance[] = [
   {
     reason: "Only a name, or the order of a list, is another.",
     pattern: inModel({
-      "backtrack/client.ts": "transactionName:1",
       "cluster/failover_candidates.ts": "candidates:1 customEndpointTargets:7",
       "neighbours/writers.ts": "writerOf:1,2",
       "quorum/volume.ts": "layoutOf:15",

@@ -54,6 +54,15 @@ const cases: readonly (readonly [string, string, string, ...string[]])[] = [
     back(12, 2),
   ],
   [
+    "the recovery of a backtrack annuls its target",
+    "B1 violated",
+    `${KINDS},start,recovery`,
+    THREE_COMMITS,
+    "start op=backtrack",
+    "recovery vepoch=2 from=1 to=12",
+    back(2, 1),
+  ],
+  [
     "an abandoned branch comes back",
     "",
     KINDS,

@@ -152,9 +152,9 @@ const CHOICES: Record<string, [sources: string, taken: Reading, other: Reading]>
   ],
   "c-25 Can a volume go forward again after new writes?": [
     "the User Guide does not say",
-    that("Only along its present branch, and then it is as it was.").holds("P1a", "backtrack"),
-    that("Nothing that was undone ever goes out of reach.")
-      .never("backtrack", "branch-begins-where-a-backtrack-led"),
+    that("Only along its present branch, and then it is as it was.")
+      .bySource(null, "no source says so, and the model never goes forward"),
+    that("Nothing that was undone ever goes out of reach.").bySource(null, "no source says so"),
   ],
   "c-26 Does a reader on the writer see a commit that is not durable?": [
     "neither paper says",

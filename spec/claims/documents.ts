@@ -446,8 +446,8 @@ const onTheUserGuide = claimsOf("notes from the User Guide", {
     that("The retention is 1 to 35 days.").bySource(true, "User Guide (Backups)"),
   ],
   "4-14 A backtrack rewinds a volume without a backup.": [
-    that("Reads show exactly the records up to its target, from the log of the copies.")
-      .holds("B1 and P1a", "backtrack-kept"),
+    that("The log ends at its target, and the copies can still build that state.")
+      .holds("B1 and K2b", "backtrack-collected"),
   ],
   "4-15 A restore makes a new cluster.": [
     that("It makes a new volume, and changes nothing in its source.").holds("T2 and P1a", "backup"),

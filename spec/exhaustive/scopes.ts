@@ -28,8 +28,8 @@ describe("every invariant holds in every state of", () => {
         charts.map((chart) => ({ ...chart, machine: chart.machine.split(" of ")[0]! }))
       ),
     );
-    const machines = "archive backtrack branch cache client clock cluster copy database " +
-      "engine faults geometry history instance lifecycle membership node pages reader recovery " +
+    const machines = "archive branch clock cluster database " +
+      "engine faults geometry instance lifecycle membership node pages reader recovery " +
       "replica segment store volume writer " +
       "acceptor adjudicator applier coordinator disk executor heap journal key link locker manager " +
       "observer primary processor publisher region resource scaler server session shard storage " +

@@ -30,7 +30,8 @@ describe("random walks", () => {
   // throughout a recovery; a newcomer and a member that missed one recovery answer the next;
   // PostgreSQL, which may crash at any step, lives until a page has changed during a checkpoint;
   // VDL reaches a record that the members of a hasty change do not have; three or four
-  // recoveries follow each other with writes between them; a recovery follows a backtrack.
+  // recoveries follow each other with writes between them; a recovery follows a backtrack; three
+  // commits are durable before a backtrack.
   const missed = [
     "recovery-by-highest-scl",
     "gossip-before-the-ranges",
@@ -48,6 +49,7 @@ describe("random walks", () => {
     "only-last-range-kept",
     "ranges-of-all-answers-united",
     "backtrack-repeated",
+    "undone-lsns-given-again",
   ];
   for (const mutant of mutants.filter(({ name }) => !missed.includes(name))) {
     it(`find the mutant ${mutant.name}`, () => {

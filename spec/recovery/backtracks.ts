@@ -14,6 +14,14 @@ import { finishedRecoveries } from "./refinement.ts";
 
 const targetOf = ({ context }: LocalState): Lsn | undefined => context.rewind?.target;
 
+const keepFromOf = ({ context }: LocalState): Lsn | undefined => context.keepFrom;
+
+/** The start of the backtrack window, if the volume has one. No scope moves it. */
+export function windowEvents(state: GlobalState): TraceEvent[] {
+  const at = state.part("volume", keepFromOf);
+  return at === undefined ? [] : [{ kind: "rewindable", at }];
+}
+
 /** The `start` line of the backtrack, and its `backtrack` line once it has ended. */
 function backtrackLines(system: StorageSystem, state: GlobalState): TraceEvent[] {
   if (system.bounds.recovery?.backtrackTo === undefined) return [];
@@ -44,6 +52,7 @@ export function withBacktrack(
   const { promises, ...parts } = summary;
   return {
     ...parts,
+    past: () => windowEvents(state),
     history() {
       const [start, end] = backtrackLines(system, state);
       const log = summary.history();

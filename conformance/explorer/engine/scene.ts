@@ -194,12 +194,17 @@ function isSame(one: Position, other: Position | undefined): boolean {
 }
 
 /** Notes what an event did to the latest records, commits and points. */
-function followLog({ line: { position }, log }: Facts, recent: Recent, event: TraceEvent): void {
+function followLog(
+  { line: { position }, log, promises }: Facts,
+  recent: Recent,
+  event: TraceEvent,
+): void {
   const { records, commits, commitRecords, points } = recent;
   const state = COMMIT_STATES[event.kind];
   if (state && "txn" in event) dropOldest(commits.set(event.txn!, state), SHOWN.commits);
   const newest = known(log.newest());
-  if (newest && newest !== recent.newest) noteNewBranch(recent, newest, event.kind === "backtrack");
+  const isBacktrack = event.kind === "backtrack" || promises.hasStartedRewinding === true;
+  if (newest && newest !== recent.newest) noteNewBranch(recent, newest, isBacktrack);
   if (position === undefined) return;
   const subject = records.find(({ record }) => record === position);
   if (event.kind === "write" && isRecord(position) && !subject) {

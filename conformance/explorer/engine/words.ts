@@ -8,7 +8,7 @@ import type { ActorFrame, Choice } from "../frame.ts";
 
 /** The names of moves are sentences with dots; a few need more words. */
 const WORDINGS: readonly (readonly [RegExp, string])[] = [
-  [/^(stores|receives|learns|acks|takes back|goes back to|is to be as of) (\d)/, "$1 LSN $2"],
+  [/^(stores|receives|learns|acks|takes back|goes back to|backtracks to) (\d)/, "$1 LSN $2"],
   [/^acks/, "acknowledges"],
   [/^learns (LSN \d+) from/, "gets $1 sent by"],
   [/^takes back LSN (\d+)/, "gets LSN $1 from the recovery"],

@@ -88,7 +88,7 @@ const DRAWN: Readonly<Record<string, readonly [selector: string, text: string | 
   gossip: [".scl", "complete"],
   az: [".sheet > :not(.away)", /^(?!.*hydrate).*store/s],
   failover: [".instances", /w1\s+reader/],
-  backtrack: [".branches .undone", "4"],
+  backtrack: [".branches .undone", "2"],
   clone: [".pages", /p2.*record 3/],
 };
 

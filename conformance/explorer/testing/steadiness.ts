@@ -115,7 +115,7 @@ const WALKED = [
   "recovery-joint/",
   "failover/",
   "reads-two-groups/",
-  "backtrack/",
+  "backtrack-recovery/",
   "clone/",
   "life-instances/",
   "postgres/",

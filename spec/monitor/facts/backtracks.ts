@@ -10,16 +10,12 @@ import { contains, type LogRecord, type Position } from "../tree.ts";
 import { derive, type Known, type Truth } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
-/** A backtrack that has ended. */
-interface Backtrack {
-  readonly line: Line;
-  /** The furthest position that the volume can go forward to, until something is written. */
-  readonly furthest: Position;
-}
+/** The last backtrack, and how far the log reached before it or before a later one that started. */
+type Backtrack = Readonly<{ line?: Line; furthest: Position }>;
 
 /** The backtracks of a volume. Source: User Guide (Backtracking an Aurora DB cluster). */
 export class Backtracks extends Part {
-  static readonly kinds = ["write", "rolled-back", "backtrack"] as const;
+  static readonly kinds = ["write", "rolled-back", "start", "backtrack"] as const;
   readonly #isDeclared = this.context.recording.declares("backtrack");
   readonly #last = this.timeline<Backtrack | undefined>(undefined);
   /** The transactions that have written a record and have not ended. */
@@ -29,13 +25,17 @@ export class Backtracks extends Part {
 
   apply(event: EventOf<typeof Backtracks.kinds[number]>, line: Line): void {
     if (event.kind === "rolled-back") return void this.#open.delete(event.txn);
+    if (event.kind === "start" && event.op === "backtrack") {
+      const furthest = this.#furthest(this.context.volume.newest.latest.end, this.#last.latest);
+      return this.#last.set({ ...this.#last.latest, furthest });
+    }
     if (event.kind === "backtrack") {
       const before = this.#furthest(this.context.volume.newest.preceding.end, this.#last.latest);
       const furthest = contains(before, line.position!) === true ? before : line.position!;
       this.#open.clear();
       return this.#last.set({ line, furthest });
     }
-    if (!this.#isDeclared) return;
+    if (!this.#isDeclared || event.kind === "start") return;
     if (event.txn !== undefined) this.#open[event.commit ? "delete" : "add"](event.txn);
     if (event.commit && this.#open.size > 0) this.#busy.add(line.written!.record);
   }
