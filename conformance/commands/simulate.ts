@@ -92,7 +92,7 @@ export const options = {
 export const names = scopeNames;
 
 /** The options that were given. */
-export type SimulateValues = OptionValues<typeof options>;
+type SimulateValues = OptionValues<typeof options>;
 
 /** Walks through the scopes that `args` name, or all, and gives the exit code. */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {

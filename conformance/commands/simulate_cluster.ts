@@ -37,12 +37,25 @@ import {
 } from "../terminal.ts";
 import { invariantsAsked, mutantNamed, titleOfCode } from "./scopes.ts";
 import { checkRows } from "./search.ts";
-import type { SimulateValues } from "./simulate.ts";
 
 const [DEFAULT_STEPS, DEFAULT_RUNS] = [100_000, 600];
 
 /** A failure prints its path up to this many steps. */
 const MAX_STEPS_SHOWN = 40;
+
+/** The options of `simulate` that apply to the simulated cluster. */
+interface ClusterValues {
+  readonly seed?: number;
+  readonly steps?: number;
+  readonly seconds?: number;
+  readonly runs?: number;
+  readonly mutant?: string;
+  readonly only?: readonly string[];
+  readonly out?: readonly string[];
+  readonly swarm?: boolean;
+  readonly all?: boolean;
+  readonly json?: boolean;
+}
 
 /** What some runs found. */
 interface Findings {
@@ -63,7 +76,7 @@ interface SavedRun {
   readonly path: readonly string[];
 }
 
-function optionsOf(values: SimulateValues): RunOptions {
+function optionsOf(values: ClusterValues): RunOptions {
   if (values.out?.some((file, nth) => nth > 0 || !file.endsWith(".json"))) {
     throw new UsageError("--out takes one .json file here; --replay writes its trace");
   }
@@ -98,7 +111,7 @@ function faultsText(path: readonly string[]): string {
 }
 
 /** One run of the full system. */
-export async function simulateFull(values: SimulateValues, io: Io): Promise<ExitCode> {
+export async function simulateFull(values: ClusterValues, io: Io): Promise<ExitCode> {
   const { seed = 1, seconds = Infinity, steps = seconds < Infinity ? Infinity : DEFAULT_STEPS } =
     values;
   const [options, progress, passed] = [optionsOf(values), statusLine(io), stopwatch()];
@@ -131,7 +144,7 @@ function runsText(first: number, seeds: number, outcomes: readonly Outcome[]): s
 }
 
 /** Many short runs, up to the first that fails. */
-export async function simulateSwarm(values: SimulateValues, io: Io): Promise<ExitCode> {
+export async function simulateSwarm(values: ClusterValues, io: Io): Promise<ExitCode> {
   const {
     seed: first = 1,
     seconds = Infinity,
@@ -180,7 +193,7 @@ const NOT_CAUGHT = "The mutant was not caught: no run reached its fault. Try oth
 async function report(
   findings: Findings,
   mutant: Mutant | undefined,
-  values: SimulateValues,
+  values: ClusterValues,
   io: Io,
 ): Promise<ExitCode> {
   const { name, rows, outcomes, failed } = findings;
@@ -246,7 +259,7 @@ function pathLines(path: readonly string[], page: Page): string[] {
 async function save(
   file: string,
   { draw, failure }: Outcome,
-  { mutant, only }: SimulateValues,
+  { mutant, only }: ClusterValues,
   io: Io,
 ): Promise<string> {
   const saved: SavedRun = {
@@ -260,7 +273,7 @@ async function save(
 }
 
 /** Takes the steps of a saved run again, writes its trace beside it, and checks that. */
-export async function replayRun(file: string, { json }: SimulateValues, io: Io): Promise<ExitCode> {
+export async function replayRun(file: string, { json }: ClusterValues, io: Io): Promise<ExitCode> {
   const { saved, lines, failure } = replayed(file, await readable(file, readFile(file, "utf8")));
   const traceFile = `${file.replace(/\.json$/, "")}.trace`;
   const text = lines.map((line) => `${print(line)}\n`).join("");

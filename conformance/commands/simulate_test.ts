@@ -19,7 +19,7 @@ describe("simulate", () => {
       /States +1\d\d met, \d+ times in a terminal state; there are about\s+\d+,\s+estimated\s+from\s+below/,
     );
     assertMatch(out, /Moves +26 of 26 taken/);
-    assertMatch(out, /writer 2\/3 states, 4\/16 transitions/);
+    assertMatch(out, /writer 2\/3 states, 4\/22 transitions/);
     assertMatch(out, /unbroken +ack-leaves-no-lower-record-behind \(C2\) +\d+ checks/);
     assertMatch(out, /n\/a +\S+ \(G1\) +not triggered/);
     assertStringIncludes(out, "No invariant was violated on these walks");

@@ -89,6 +89,6 @@ export function overlapsInFullSystem(): Overlaps {
     return path.length < STEPS;
   };
   const outcomes = Array.from({ length: RUNS }, (_, nth) => runPlan(BUSY, nth + 1, count));
-  const violated = outcomes.find(({ failure }) => failure)?.failure!.property;
+  const violated = outcomes.find(({ failure }) => failure)?.failure?.property;
   return { plan: BUSY, steps: RUNS * STEPS, mechanisms, pairs, ...violated && { violated } };
 }
