@@ -47,9 +47,9 @@ export function sourcesLike(...patterns: string[]): string[] {
   return globSync(patterns, { cwd: fileURLToPath(ROOT) }).sort();
 }
 
-/** The files of the model that are mutated. */
+/** The files of the model that are mutated. No scope runs the simulated cluster. */
 export function modelFiles(): string[] {
-  const excluded = /\/(testing|exhaustive)\/|(_test|scopes|\/mod|\/unexercised)\.ts$/;
+  const excluded = /\/(testing|exhaustive|simulation)\/|(_test|scopes|\/mod|\/unexercised)\.ts$/;
   return sourcesLike("model/**/*.ts").filter((file) => !excluded.test(file));
 }
 
