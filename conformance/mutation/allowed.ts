@@ -41,12 +41,13 @@ export const ALLOWED: readonly Allowance[] = [
       "A client, an operator or a monitor acts where the scope does not let it, as real ones may.",
     pattern: inModel({
       "backup/system.ts": "takeSnapshot:2",
+      "clones/system.ts": "rewindsOf:19",
       "cluster/cluster.ts": "cluster.hasNoReader:1",
       "cluster/cluster_moves.ts": "withClusterPart:2,7,10",
       "cluster/failover_candidates.ts": "readerWithManagedCache:1,2",
       "growth/engine.ts": "engine.hasSeen:1,3,4",
       "lifecycle/system.ts": "instanceMoves:10",
-      "membership/membership_moves.ts": "TransitionMoves:5,6,10,36",
+      "membership/membership_moves.ts": "TransitionMoves:2,3,7,8,12,46",
       "reads/reader.ts": "reader.hasNoView:1 reader.isAllRead:6 withSeen.left:2",
       "replica/replica.ts": "replica.isNew:4,5,8",
     }),
@@ -57,10 +58,12 @@ export const ALLOWED: readonly Allowance[] = [
       "backup/system.ts": "stage:3",
       "cluster/cluster_moves.ts": "lose:15",
       "membership/membership.ts": "membership.isLatest:1,3",
-      "membership/membership_state.ts": "proposalOf:2,3,4",
+      "membership/member_messages.ts": "truncationFromPeers.isBehind:2,4",
+      "membership/membership_moves.ts": "isMemberAt:2,5,7,8 membershipMoves:2",
+      "membership/membership_state.ts": "proposalOf:1,2,3",
       "neighbours/mysql.ts": "applier.isDrained:1",
       "recovery/recovery.ts": "recovery.hasBegun:1,3,4",
-      "recovery/recovery_moves.ts": "recoveryMoves:6",
+      "recovery/recovery_moves.ts": "startMoves.start:9 startMoves.backtrack:7",
       "segment/messages.ts": "withLatestOffers.isCollected:3",
       "segment/segment.ts": "segment.isSuspected:1,3",
       "segment/segment_moves.ts": "collectLog.plan:22",
@@ -70,9 +73,9 @@ export const ALLOWED: readonly Allowance[] = [
   {
     reason: "A segment that is no member is sent records or epochs, too; no quorum counts it.",
     pattern: inModel({
-      "membership/member_messages.ts": "takeBaseline.plan:3",
-      "membership/membership_moves.ts":
-        "TransitionMoves.voters:7 isMemberAt:1,3,6 isMemberNow:1 onlyToMembers:1",
+      "membership/member_messages.ts": "onlyToKnownMember.isMember:2 knowsAsMember:4",
+      "membership/membership_moves.ts": "isMemberAt:1,3,6",
+      "segment/segment_locations.ts": "segmentLocations:5",
     }),
   },
   {
@@ -80,7 +83,7 @@ export const ALLOWED: readonly Allowance[] = [
       "Only which segments count as interchangeable changes; the counts of the ledger pin that.",
     pattern: inModel({
       "membership/membership_moves.ts":
-        "interchangeableSegments.named:1,2,3 interchangeableSegments:1,2,5,6,8,11,12,13",
+        "interchangeableSegments.named:1,2,3 interchangeableSegments:2,5,6,8,11,12,13",
       "system.ts": "segmentSymmetries.inAz:1,2,4",
     }),
   },
@@ -91,11 +94,13 @@ export const ALLOWED: readonly Allowance[] = [
       "cluster/cluster.ts": "cluster.isOtherTier:1,3,6",
       "growth/engine.ts": "engine.isNewer:1,3,6,7",
       "lifecycle/lifecycle.ts": "lifecycle.isOtherProtection:1,3,6",
+      "membership/member_messages.ts": "truncationFromPeers.isBehind:1,3",
       "membership/membership_moves.ts": "replacementRequests.to:1",
       "neighbours/journal.ts": "acceptor.isNews:1,3",
       "neighbours/mysql.ts": "primary.hasWaiting:1,3",
       "neighbours/postgres.ts": "server.hasUnflushed:1,3 server.hasChanged:1,3",
       "recovery/recovery.ts": "recovery.isUnanswered:1,3,6",
+      "writer/writer.ts": "writer.isNewMembership:1,3,6,7",
     }),
   },
   {
@@ -110,11 +115,11 @@ export const ALLOWED: readonly Allowance[] = [
       "More is waited for, written back or kept than is needed, and the run still gets to its " +
       "end.",
     pattern: inModel({
-      "membership/membership_state.ts": "isReadable.isHydrated:5",
+      "membership/membership_state.ts": "hasRecord:13,16 isHydrated:5",
       "neighbours/logical.ts": "restartPoint.isCommitted:1,3",
       "neighbours/postgres.ts": "heap.isDead:8,9",
       "recovery/recovery_state.ts": "recordsHeldBySegment:3,6,9 recoverFrom.records:7,8",
-      "writer/writer.ts": "writer.groupEnds:1 writer.sendStart:1",
+      "segment/messages.ts": "acksOf:3,5",
       "writer/writer_state.ts": "knownAfterAck:9,12,14",
     }),
   },
@@ -138,10 +143,17 @@ export const ALLOWED: readonly Allowance[] = [
   },
   {
     reason: "A real fault: members change before the new ones are fenced, and the old writer " +
-      "acknowledges what is then annulled. No scope changes members while the old writer is " +
-      "alive, so a test of that path catches it.",
+      "acknowledges what is then annulled. The scopes that are searched here do not show it, " +
+      "so a test of that path catches it.",
     pattern: inModel({
       "membership/membership_state.ts": "isFencedAmong.isAware:5 withEntry:3",
+    }),
+  },
+  {
+    reason: "A real fault: a recovery counts a newcomer that is not hydrated. The scope that " +
+      "shows it is too large to be searched here, and catches `newcomer-read-before-hydration`.",
+    pattern: inModel({
+      "membership/membership_state.ts": "isHydrated:1 isReadable:1 isReadable.ready:1",
     }),
   },
   {
