@@ -440,6 +440,7 @@ export class Random {
   #counter = 1;
 
   /** @param seed A whole number from 0 to 2^53 - 1. */
+  /** Starts the sequence of a seed. */
   constructor(seed: number) {
     if (!Number.isSafeInteger(seed) || seed < 0) {
       throw new RangeError(`a seed is a whole number from 0 to 2^53 - 1, not ${seed}`);
