@@ -439,8 +439,7 @@ export class Random {
   #c: number;
   #counter = 1;
 
-  /** @param seed A whole number from 0 to 2^53 - 1. */
-  /** Starts the sequence of a seed. */
+  /** Starts the sequence of a seed: a whole number from 0 to 2^53 - 1. */
   constructor(seed: number) {
     if (!Number.isSafeInteger(seed) || seed < 0) {
       throw new RangeError(`a seed is a whole number from 0 to 2^53 - 1, not ${seed}`);

@@ -29,7 +29,7 @@ describe("the full system", () => {
       return { path: run.path, lines };
     });
     assertEquals(first!.path, second!.path);
-    const replayed = replayDraw({ plan: FULL }, first!.path).lines.map(print);
+    const replayed = replayDraw({ plan: FULL }, first!.path).lines.map((line) => print(line));
     assertEquals(replayed.slice(0, first!.lines.length), first!.lines);
   });
 
@@ -125,6 +125,9 @@ describe("a swarm", () => {
     const { draw, failure } = shrinkSeed(seed, found, options);
     assert(failure!.path.length < Math.min(20, found.failure!.path.length));
     const { lines } = replayDraw(draw, failure!.path, options.mutant);
-    assertEquals(verdictOn(failure!.property, `${lines.map(print).join("\n")}\n`), "violated");
+    assertEquals(
+      verdictOn(failure!.property, `${lines.map((line) => print(line)).join("\n")}\n`),
+      "violated",
+    );
   });
 });

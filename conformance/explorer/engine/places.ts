@@ -20,7 +20,7 @@ type Storage = Partial<{
   readonly locations: readonly Location[];
   readonly bounds: {
     readonly workload?: Workload;
-    readonly recovery?: { workload: Workload };
+    readonly recovery?: { attempts: number; workload: Workload };
     readonly volumes?: object;
   };
 }>;
@@ -49,7 +49,9 @@ export class Places {
     this.#instances = [...words.keys()].sort((one, other) =>
       one.localeCompare(other, "en", { numeric: true })
     ).filter((who) => /^[rw]\d+$/.test(who) && system.eventKinds.includes("open"));
-    this.#columns = recordsIn(bounds?.workload) + recordsIn(bounds?.recovery?.workload);
+    // The writer after each recovery writes the same workload.
+    const { attempts = 0, workload } = bounds?.recovery ?? {};
+    this.#columns = recordsIn(bounds?.workload) + attempts * recordsIn(workload);
   }
 
   /** @param deleted The volumes that were there once. */

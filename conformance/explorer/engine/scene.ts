@@ -317,7 +317,10 @@ function isReplica({ instances }: Facts, instance: string): boolean {
 }
 
 function roleNotes({ facts, recent, lsnText }: Sources, instance: string): string[] {
-  if (instance === recent.candidate) return ["recovers", ...epochNotes(highestEpoch(facts))];
+  if (instance === recent.candidate) {
+    const isDown = facts.faults.isDown(instance, undefined) === true;
+    return isDown ? [] : ["recovers", ...epochNotes(highestEpoch(facts))];
+  }
   if (!isReplica(facts, instance)) return ["former writer"];
   const vdl = known(facts.replica(instance).vdl())?.lsn;
   return ["reader", ...vdl ? [`VDL ${lsnText(vdl)}`] : []];
