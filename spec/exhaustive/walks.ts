@@ -31,7 +31,7 @@ describe("random walks", () => {
   // PostgreSQL, which may crash at any step, lives until a page has changed during a checkpoint;
   // VDL reaches a record that the members of a hasty change do not have; three or four
   // recoveries follow each other with writes between them; a recovery follows a backtrack; three
-  // commits are durable before a backtrack.
+  // commits are durable before a backtrack; a change follows two recoveries that disagree.
   const missed = [
     "recovery-by-highest-scl",
     "gossip-before-the-ranges",
@@ -50,6 +50,7 @@ describe("random walks", () => {
     "ranges-of-all-answers-united",
     "backtrack-repeated",
     "undone-lsns-given-again",
+    "hydrated-by-an-old-truncation",
   ];
   for (const mutant of mutants.filter(({ name }) => !missed.includes(name))) {
     it(`find the mutant ${mutant.name}`, () => {
