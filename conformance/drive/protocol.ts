@@ -1,0 +1,136 @@
+/**
+ * The adapter protocol, version 1: what `drive` asks of a store, and what the store answers.
+ * `docs/write_an_adapter.md` explains it, and `adapter.schema.json` is its JSON Schema.
+ *
+ * @module
+ */
+import type { TraceEvent } from "../../traces/mod.ts";
+
+/** How many nodes fail together: none, any one, any availability zone (AZ), or an AZ and a node. */
+export type Tolerance = "none" | "node" | "az" | "az+1";
+
+/** A machine that holds data. */
+export interface StorageNode {
+  /** Its name in requests. */
+  readonly name: string;
+  /** Its availability zone. */
+  readonly az: string;
+}
+
+/** What a store says about itself. */
+export interface Hello {
+  /** The name of the store, for reports. */
+  readonly name: string;
+  /** The nodes that hold data. */
+  readonly nodes: readonly StorageNode[];
+  /** The optional requests that the adapter answers. Default for an object: its methods. */
+  readonly capabilities?: readonly string[];
+  /** Commits go on while `down` nodes are out of service. No commit is lost with `wiped` disks. */
+  readonly tolerates: { readonly down: Tolerance; readonly wiped: Tolerance };
+  /** True if `transact` accepts `replica`. */
+  readonly replicas?: boolean;
+  /** The most operations in one transaction. Default: 4. */
+  readonly transactionSize?: number;
+  /** How many transactions run at once. Default: 4. */
+  readonly clients?: number;
+  /** How long a client waits before it begins another transaction. Unit: seconds. Default: 1. */
+  readonly timeoutSeconds?: number;
+  /** How long the store may take to commit again after a fault. Unit: seconds. Default: 20. */
+  readonly recoverySeconds?: number;
+}
+
+/** One operation of a transaction: append a value to the list of a key, or read the whole list. */
+export type ListOperation =
+  | readonly [kind: "append", key: number, value: number]
+  | readonly [kind: "read", key: number];
+
+/** The requests by name, each with its fields. */
+export interface Requests {
+  /** Starts from nothing: all nodes run, and one empty volume exists. */
+  readonly reset: {
+    readonly volume: string;
+    /** The source of all randomness in a store with virtual time. */
+    readonly seed: number;
+    /** A folder for the logs of the store. It is kept if the scenario fails. */
+    readonly logs: string;
+    /** True if `events` will be requested. */
+    readonly events: boolean;
+  };
+  /** Runs a transaction on the writer of a volume. The reply has `reads`. */
+  readonly transact: {
+    readonly volume: string;
+    readonly operations: readonly ListOperation[];
+    /** A former writer, to which this client is still connected. */
+    readonly node?: string;
+    /** True to run on a replica, which may lag. Such a transaction only reads. */
+    readonly replica?: true;
+  };
+  /** Asks which node is the writer. The reply has `node`, which need not be a storage node. */
+  readonly writer: { readonly volume: string };
+  /** Kills a node without warning. Its disk stays. */
+  readonly crash: { readonly node: string };
+  /** Kills a node, and destroys its disk. */
+  readonly wipe: { readonly node: string };
+  /** Starts a crashed or wiped node. A wiped node is `ok` once the store has repaired it. */
+  readonly restart: { readonly node: string };
+  /** Freezes a node. */
+  readonly pause: { readonly node: string };
+  /** Cuts a node off from the other nodes. Clients may still reach it. */
+  readonly isolate: { readonly node: string };
+  /** Ends the pause or the isolation of a node. */
+  readonly heal: { readonly node: string };
+  /** Replaces the writer, which may be alive, by another one. */
+  readonly failover: { readonly volume: string };
+  /** Names the current state of a volume. Transactions go on meanwhile. */
+  readonly mark: { readonly volume: string; readonly mark: string };
+  /** Takes a volume back to one of its marks. No transaction runs on the volume meanwhile. */
+  readonly backtrack: { readonly volume: string; readonly mark: string };
+  /** Makes the volume `as` from the current state of a volume, or from one of its marks. */
+  readonly clone: { readonly volume: string; readonly as: string; readonly mark?: string };
+  /** Deletes a volume. Its clones stay. */
+  readonly delete: { readonly volume: string };
+  /** Advances virtual time. An adapter that answers `tick` has no other clock. */
+  readonly tick: { readonly ms: number };
+  /** Asks for the trace of the run since `reset`. The reply has `events`. */
+  readonly events: Record<never, never>;
+}
+
+/** The answer to a request. */
+export interface Reply {
+  /**
+   * - `ok`: it took effect.
+   * - `failed`: it did not take effect, and never will. `drive` may ask again.
+   * - `unknown`: it may take effect, now or later.
+   * - `unsupported`: the store cannot do this, so the scenario is skipped.
+   */
+  readonly outcome: "ok" | "failed" | "unknown" | "unsupported";
+  /** Why the outcome is not `ok`. */
+  readonly error?: string;
+  /** For `transact`: the list that each read returned, in order. An absent key has an empty list. */
+  readonly reads?: readonly (readonly number[])[];
+  /** For `writer`. */
+  readonly node?: string;
+  /** For `events`: the lines of a trace, from its header on. */
+  readonly events?: readonly (string | TraceEvent)[];
+}
+
+/** Answers one kind of request. Calls overlap. An exception ends the run as a fault of the adapter. */
+export type Handler<Name extends keyof Requests> = (
+  request: Requests[Name],
+) => Reply | Promise<Reply>;
+
+/** An adapter in TypeScript: `hello`, `reset`, `transact`, and any of the other requests. */
+export type Adapter =
+  & {
+    hello(): Hello | Promise<Hello>;
+    /** Stops the store. It is called last, also after an error or an interrupt. */
+    close?(): void | Promise<void>;
+  }
+  & { readonly [Name in "reset" | "transact"]: Handler<Name> }
+  & { readonly [Name in keyof Requests]?: Handler<Name> };
+
+/** The adapter is at fault, not the store: it cannot start, hangs, dies or breaks the protocol. */
+export class AdapterError extends Error {
+  /** The name of this class. */
+  override readonly name = "AdapterError";
+}
