@@ -21,8 +21,15 @@ import { type Io, OutputError, printable, printableLines, realIo, styleFor } fro
 /** Every command, in the order of the help. */
 export const commands: readonly Command[] = [
   {
+    name: "drive",
+    summary: "Runs a store through workloads and faults, and checks what its clients read.",
+    usage: "NAME [options] | [options] -- PROGRAM...",
+    example: "drive model --seconds 5",
+    load: () => import("./commands/drive.ts"),
+  },
+  {
     name: "check",
-    summary: "Checks invariants on recorded traces, and explains each violation.",
+    summary: "Checks recorded traces and client histories, and explains each violation.",
     usage: "FILE|DIR|-... [options]",
     example: `check ${shipped("traces/conforming")}`,
     load: () => import("./commands/check.ts"),
@@ -55,7 +62,7 @@ export const commands: readonly Command[] = [
   {
     name: "merge",
     summary:
-      "Makes one report of what check, verify, simulate or mutants wrote with --shard, or says which " +
+      "Makes one report of what check, drive, verify, simulate or mutants wrote with --shard, or says which " +
       "shards are missing.",
     usage: "[DIR|FILE...] [options]",
     example: "merge shards",
@@ -111,25 +118,9 @@ export const commands: readonly Command[] = [
     load: () => import("./commands/import.ts"),
   },
   {
-    name: "record:postgres",
-    summary: "Records a trace from a live, private PostgreSQL that commits on a quorum of six " +
-      "nodes, while nodes are slow, frozen, killed, restarted or promoted.",
-    usage: "[options]",
-    example: "record:postgres --out recordings/postgresql.trace",
-    load: () => import("./commands/record_postgres.ts"),
-  },
-  {
-    name: "record:etcd",
-    summary:
-      "Records a trace from a live, private etcd cluster, while members are killed, frozen " +
-      "and wiped.",
-    usage: "[options]",
-    example: "record:etcd --members 5 --out recordings/etcd.trace",
-    load: () => import("./commands/record_etcd.ts"),
-  },
-  {
     name: "demo",
-    summary: "Explores a scope, checks the shipped traces, and shows one violation.",
+    summary:
+      "Explores a scope, checks the shipped traces, shows one violation, and drives the model.",
     usage: "",
     example: "demo",
     load: () => import("./commands/demo.ts"),
@@ -138,9 +129,9 @@ export const commands: readonly Command[] = [
 
 /** Runs one command line and gives its exit code. Never throws. */
 export async function run(args: readonly string[], io: Io): Promise<number> {
-  const debug = args.includes("--debug");
+  const debug = ownArguments(args).includes("--debug");
   try {
-    return await runCommand(args.filter((arg) => arg !== "--debug"), io);
+    return await runCommand(debug ? args.toSpliced(args.indexOf("--debug"), 1) : args, io);
   } catch (error) {
     if (error instanceof UsageError) return reportUsageError(error, args[0], io);
     if (error instanceof OutputError) {
@@ -155,6 +146,11 @@ export async function run(args: readonly string[], io: Io): Promise<number> {
     if (error instanceof Error && error.name === "ModelError") return reportModelError(error, io);
     return reportBug(error, debug, io);
   }
+}
+
+/** What follows `--` is never an option of ours. */
+function ownArguments(args: readonly string[]): readonly string[] {
+  return args.slice(0, [...args, "--"].indexOf("--"));
 }
 
 /** DuckDB throws plain errors when the disk under its temporary folder is full. */
@@ -176,13 +172,11 @@ async function runCommand([name, ...args]: readonly string[], io: Io): Promise<n
     const near = suggestion(name, commands.map((command) => command.name));
     throw new UsageError(`there is no command ${name}${near}`);
   }
-  if (args.includes("--help")) {
+  if (ownArguments(args).includes("--help")) {
     io.out(await commandHelp(command, styleFor(io.color)));
     return EXIT.holds;
   }
-  for (const arg of args) {
-    if (arg === "--") break;
-    if (!/^--(shard|results)(=|$)/.test(arg)) continue;
+  if (ownArguments(args).some((arg) => /^--(shard|results)(=|$)/.test(arg))) {
     return await (await import("./shards.ts")).runShard(command, args, io);
   }
   return await (await command.load()).run(args, io);

@@ -1,10 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { witnesses } from "../spec/verification.ts";
-import { recordToFile } from "./commands/recording.ts";
 import { allMutants, mutantNamed } from "./commands/scopes.ts";
-import { RecordingError } from "./recording/processes.ts";
-import { capturedIo } from "./terminal.ts";
 import { inTempFolder, runCli } from "./testing/commands.ts";
 
 const RAFT = `${import.meta.dirname}/../docs/examples/raft/`;
@@ -56,15 +53,6 @@ describe("exit code 3, with the old file left as it was,", () => {
       assertEquals(await Deno.readTextFile(out), OLD);
       assertEquals([...Deno.readDirSync(folder)].length, 1);
     });
-
-  it("is for a recording that fails", () =>
-    assertFails(async (out) => {
-      const { io, written } = capturedIo();
-      const code = await recordToFile({ out }, io, () =>
-        Promise.reject(new RecordingError("no leader")));
-      assertEquals(written.err, "error: no leader\n");
-      return code;
-    }));
 
   if (Deno.build.os !== "linux") return;
   for (

@@ -13,6 +13,7 @@ import {
   livenessMutants,
   livenessRequirements,
   mutants,
+  mutantsOfFiveMechanisms,
   recordedRuns,
   recordedSmallRuns,
   refutedClaims,
@@ -44,6 +45,7 @@ import { ALLOWED } from "./mutation/allowed.ts";
 import { modelFiles } from "./mutation/instrument.ts";
 import { allowanceOf, countsBy, readTable, rowsOf } from "./mutation/outcome_table.ts";
 import { formatCount, styleFor } from "./terminal.ts";
+import { resultOf } from "./drive/adapters/model/catches.ts";
 
 /** The root of the repository. */
 const root = new URL("../", import.meta.url);
@@ -61,6 +63,7 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "liveness.md": livenessPage,
   "scopes.md": scopesPage,
   "mutants.md": mutantsPage,
+  "driven_mutants.md": drivenMutantsPage,
   "generated_mutants.md": generatedMutantsPage,
   "witnesses.md": witnessesPage,
   "refuted_claims.md": refutedPage,
@@ -211,6 +214,22 @@ function mutantsPage(): string {
         `${counterexampleLengths[name]}`,
       ]),
     ),
+  );
+}
+
+function drivenMutantsPage(): string {
+  const rows = mutantsOfFiveMechanisms.map((mutant) => [mutant.name, ...resultOf(mutant)]);
+  const [caught, missed] = ["caught", "missed"]
+    .map((wanted) => rows.filter(([, result]) => result === wanted).length) as [number, number];
+  return page(
+    "Mutants that `drive` catches",
+    "The mutants of the five mechanisms under `drive model --mutant NAME --values-only`, with the " +
+      "default seed and budget. Those of membership changes, garbage collection, the read path, undo " +
+      "and tail segments are left out. `deno task drive:mutants` measures this again; times are " +
+      "processor times.",
+    `Of ${caught + missed} mutants that may harm a client, ${caught} are caught ` +
+      `(${Math.floor(100 * caught / (caught + missed))}%).`,
+    table(["Mutant", "Result", "When, or why"], rows),
   );
 }
 

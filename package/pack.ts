@@ -34,7 +34,16 @@ const npmManifest = {
       default: `./dist/${bundleOf(entry)}.js`,
     }]),
   ),
-  dependencies: versionsOf("elkjs", "esbuild", "fast-check", "jiti", "ohm-js", "pg", "xstate"),
+  dependencies: versionsOf(
+    "ajv",
+    "elkjs",
+    "esbuild",
+    "fast-check",
+    "jiti",
+    "ohm-js",
+    "pg",
+    "xstate",
+  ),
   // Any version, so that a project with a DuckDB of its own can still install the package.
   peerDependencies: { "@duckdb/node-api": "*" },
   peerDependenciesMeta: { "@duckdb/node-api": { optional: true } },
@@ -46,7 +55,6 @@ async function bundle(outdir: string): Promise<void> {
     entryPoints: [
       ...Object.entries(libraries).map(([entry, source]) => ({ in: source, out: bundleOf(entry) })),
       { in: command, out: "redoubt" },
-      { in: "./conformance/postgres/node.ts", out: "node" },
     ],
     outdir,
     bundle: true,

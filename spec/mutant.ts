@@ -5,8 +5,10 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import type { Bounds } from "../model/basics.ts";
+import type { Bounds, WriterConfig } from "../model/basics.ts";
 import type * as model from "../model/mod.ts";
+import { writerConfig } from "../model/mod.ts";
+import { placement } from "../model/simulation/mod.ts";
 
 /** A bug in one rule of one machine, and the invariant that catches it. */
 export interface Mutant {
@@ -72,6 +74,11 @@ type ReplacedRule<Name extends string, Rules, Bounds> = {
     readonly replacementFor?: (bounds: Bounds) => Rules[Rule];
   };
 }[keyof Rules & string];
+
+/** The configuration of a writer or a recovery, also where members change beyond the bounds. */
+export function configOf(bounds: Bounds): WriterConfig {
+  return { placement, ...writerConfig(bounds) };
+}
 
 /** The machines of a system, with the rule replaced that a mutant names. */
 export function withMutant<Machines extends object>(

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { storageScopes } from "../model/basics.ts";
 import recorded from "./caught.json" with { type: "json" };
 import { backtrackMutants } from "./backtrack/mutants.ts";
 import { backupMutants } from "./backup/mutants.ts";
@@ -48,3 +49,33 @@ export const livenessMutants: readonly Mutant[] = all.filter(({ liveness }) => l
  * `deno task mutants --ledger spec/caught.json` records them again.
  */
 export const counterexampleLengths: Readonly<Record<string, number>> = recorded;
+
+/** Their scopes use the queues or the garbage collection of segments, but their bugs are elsewhere. */
+const BESIDE_BACKGROUND_WORK = [
+  ...["ack-from-the-incoming-queue", "one-group-recovered", "gap-between-groups-overlooked"],
+  ...backtrackMutants.map(({ name }) => name),
+];
+
+/** Does the scope of a mutant need a feature beyond the five mechanisms? */
+function needsAnotherFeature({ name, scope }: Mutant): boolean {
+  const bounds = storageScopes[scope]?.bounds;
+  if (bounds === undefined) return false;
+  const { membership, reads, replicas, cluster, background, workload, volume } = bounds;
+  return Boolean(
+    membership || reads || replicas && !cluster ||
+      background && !BESIDE_BACKGROUND_WORK.includes(name) ||
+      workload.flat().some(({ txn }) => txn) ||
+      Object.values(volume.groups).some((shape) => !/^(six|three)Copies$/.test(shape)),
+  );
+}
+
+/** The mutants of quorum writes, ordered commit, failover, backtrack and clones. */
+export const mutantsOfFiveMechanisms: readonly Mutant[] = [
+  ...quorumMutants,
+  ...writerMutants,
+  ...segmentMutants,
+  ...recoveryMutants,
+  ...clusterMutants,
+  ...backtrackMutants,
+  ...cloneMutants,
+].filter((mutant) => !needsAnotherFeature(mutant));

@@ -14,7 +14,12 @@ export {
   verifyWithCoverage,
 } from "./coverage.ts";
 export { type LivenessRequirement, livenessRequirements } from "./liveness_properties.ts";
-export { counterexampleLengths, livenessMutants, mutants } from "./mutants.ts";
+export {
+  counterexampleLengths,
+  livenessMutants,
+  mutants,
+  mutantsOfFiveMechanisms,
+} from "./mutants.ts";
 export { allInvariants as checkableInvariants } from "./invariants.ts";
 export { headerOf } from "./observable_system.ts";
 export { modelProperties } from "./properties.ts";

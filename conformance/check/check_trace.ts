@@ -25,6 +25,7 @@ import {
   worstOf,
 } from "./report.ts";
 import { type InvariantSelection, selectInvariants } from "./selection.ts";
+import { sniffed } from "./sniff.ts";
 
 /** A trace: its text, its bytes (gzipped or not), or its events. */
 export type TraceSource =
@@ -68,13 +69,29 @@ export interface CheckOptions extends InvariantSelection {
  * invariants throws.
  */
 export async function checkTrace(source: TraceSource, options: CheckOptions = {}): Promise<Report> {
-  const batches = traceBatches(source, options.file ?? "trace");
-  return reportOf([await checkBatches(batches, options)], options.allowUnknown);
+  const file = source instanceof ReadableStream
+    ? await checkBytes(source, options)
+    : await checkBatches(traceBatches(source, options.file ?? "trace"), options);
+  return reportOf([file], options.allowUnknown);
 }
 
-async function* traceBatches(source: TraceSource, file: string): AsyncGenerator<Located[]> {
+/** Checks the bytes of a file: a trace, or a client history. `onProgress` as for `checkBatches`. */
+export async function checkBytes(
+  source: ReadableStream<Uint8Array>,
+  options: CheckOptions,
+  onProgress?: (events: number) => void,
+): Promise<FileReport> {
+  const { file = "trace" } = options;
+  const { bytes, isHistory } = await sniffed(source);
+  if (!isHistory) return await checkBatches(readTrace(bytes, { file }), options, onProgress);
+  return await (await import("./check_history.ts")).checkHistoryBytes(bytes, options);
+}
+
+async function* traceBatches(
+  source: Exclude<TraceSource, ReadableStream>,
+  file: string,
+): AsyncGenerator<Located[]> {
   if (typeof source === "string") yield locate(source, file);
-  else if (source instanceof ReadableStream) yield* readTrace(source, { file });
   else {
     let line = 0;
     for await (const event of source) {

@@ -109,6 +109,8 @@ export interface FileReport {
   readonly verdict: Outcome;
   /** Did a line after the header trigger an invariant? */
   readonly triggered: boolean;
+  /** Present if the file is a client history, and not a trace of the protocol. */
+  readonly isHistory?: true;
   /** How many events were checked. */
   readonly events: number;
   /** Present if there are such commits. */

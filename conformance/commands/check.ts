@@ -4,11 +4,12 @@
  * @module
  */
 import { type Located, print, readTrace } from "../../traces/mod.ts";
-import { checkBatches, type CheckOptions, hasHexLsns } from "../check/check_trace.ts";
+import { checkBatches, checkBytes, type CheckOptions, hasHexLsns } from "../check/check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "../check/merge.ts";
 import { type FileReport, type Report, reportOf } from "../check/report.ts";
 import { type InvariantSelection, selectInvariants } from "../check/selection.ts";
 import { shrink } from "../check/shrink.ts";
+import { sniffed } from "../check/sniff.ts";
 import {
   EXIT,
   type ExitCode,
@@ -177,8 +178,11 @@ async function checkFile(trace: InputTrace, how: CheckOptions, io: Io): Promise<
     });
   try {
     const bytes = await trace.open();
-    const batches = readTrace(status ? bytes.pipeThrough(counter) : bytes, { file });
-    const report = await checkBatches(batches, { ...how, file }, showProgress);
+    const report = await checkBytes(
+      status ? bytes.pipeThrough(counter) : bytes,
+      { ...how, file },
+      showProgress,
+    );
     return trace.placed?.(report) ?? report;
   } finally {
     status?.done();
@@ -191,7 +195,7 @@ function printFile(file: FileReport, isSingle: boolean, values: CheckValues, io:
   if (file.error !== undefined) {
     const format = file.error.line === undefined
       ? ""
-      : `  format: ${shipped("traces/README.md")}\n`;
+      : `  format: ${shipped(file.isHistory ? "docs/client_histories.md" : "traces/README.md")}\n`;
     return io.err(`error: ${printableLines(file.error.message)}\n${format}`);
   }
   if (isSingle && !values.quiet) return io.out(fileText(file, page, values));
@@ -216,6 +220,7 @@ function printSummary(report: Report, args: readonly string[], values: CheckValu
     const advice = "Record what is asked for above, or pass --allow-unknown.";
     io.out(`\n${unsure("Unknown.")} ${advice}\n`);
   } else if (verdict === "violated" && files.length === 1 && files[0]!.file !== STDIN) {
+    if (files[0]!.isHistory) return;
     if (Object.keys(values).some((name) => name !== "all" && !CHECKING.includes(name))) return;
     const same = args.filter((arg) => arg !== "--all").map(shellQuoted);
     io.out(`\n${strong("Next")}  ${[redoubt("check"), ...same, "--shrink"].join(" ")}\n`);
@@ -265,10 +270,15 @@ async function printShrunk(
 
 /** Checks a whole trace, and keeps its lines until a violation is found. */
 async function readUpToViolation({ name, open, placed }: InputTrace, how: CheckOptions) {
+  const { bytes, isHistory } = await sniffed(await open());
+  if (isHistory) {
+    await bytes.cancel();
+    throw new UsageError(`--shrink takes a trace, and ${name} is a client history`);
+  }
   const lines: Located[] = [];
   let isViolated = false;
   async function* batches() {
-    for await (const batch of readTrace(await open(), { file: name })) {
+    for await (const batch of readTrace(bytes, { file: name })) {
       if (!isViolated) { for (const located of batch) lines.push(located); }
       yield batch;
     }

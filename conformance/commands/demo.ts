@@ -1,15 +1,17 @@
 /**
- * `demo`: the main job in three steps: explore the model, check traces, explain a violation.
+ * `demo`: the main job in four steps: explore the model, check traces, explain a violation, and
+ * drive a store.
  *
  * @module
  */
-import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../command.ts";
+import { EXIT, type Options, readArguments, UsageError } from "../command.ts";
 import { redoubt, shipped } from "../installation.ts";
 import { explain } from "../reports/explain.ts";
 import { checkTrace } from "../check/check_trace.ts";
 import { selectInvariants } from "../check/selection.ts";
 import { type Io, type Page, pageFor } from "../terminal.ts";
 import { run as check } from "./check.ts";
+import { run as drive } from "./drive.ts";
 import { mutantNamed } from "./scopes.ts";
 import { exploreScope, verificationText } from "./search.ts";
 
@@ -17,9 +19,10 @@ export const options: Options = {};
 
 const SCOPE = "two-groups";
 const MUTANT = "own-record-only";
+const SCENARIOS = "az-down,disks-wiped,power-loss,old-writer-returns,source-backtracks";
 
 /** Shows what the tool does. Exit code 0 if the model and the shipped traces keep every invariant. */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+export async function run(args: string[], io: Io): Promise<number> {
   const { positionals } = readArguments(args, options);
   if (positionals.length > 0) throw new UsageError(`demo takes no ${positionals[0]}`);
   const page = pageFor(io);
@@ -36,10 +39,14 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   title("3. Break one rule of the model, and see it caught");
   const caught = await showMutant(io, page);
 
-  const next = ["verify small", "check FILE", `verify --mutant ${MUTANT}`];
+  title("4. Drive the model as any store is driven: faults from outside, checks by value");
+  const driven = await drive(["model", "--only", SCENARIOS], io);
+  io.out("\n");
+
+  const next = ["drive model", "verify small", "check FILE", `verify --mutant ${MUTANT}`];
   io.out(`Next  ${next.map(redoubt).join("\n      ")}\n`);
   const green = run.exploration.violation === undefined && run.missing.length === 0 && caught;
-  return green ? checked : EXIT.violated;
+  return green ? checked || driven : EXIT.violated;
 }
 
 /** The counterexample to a mutant, checked as any other trace. True if it is violated. */

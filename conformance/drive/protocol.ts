@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { TraceEvent } from "../../traces/mod.ts";
 
 /** How many nodes fail together: none, any one, any availability zone (AZ), or an AZ and a node. */
 export type Tolerance = "none" | "node" | "az" | "az+1";
@@ -111,7 +110,7 @@ export interface Reply {
   /** For `writer`. */
   readonly node?: string;
   /** For `events`: the lines of a trace, from its header on. */
-  readonly events?: readonly (string | TraceEvent)[];
+  readonly events?: readonly string[];
 }
 
 /** Answers one kind of request. Calls overlap. An exception ends the run as a fault of the adapter. */

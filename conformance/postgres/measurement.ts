@@ -8,9 +8,9 @@ import { chmod } from "node:fs/promises";
 import { BYTES, classicPostgres, CLIENTS, INTERVAL, measure } from "../../spec/trial.ts";
 import { lsnOf } from "../../traces/mod.ts";
 import { EXIT, resultsAsJson } from "../command.ts";
-import { untilInterrupted } from "../commands/recording.ts";
 import { temporaryFolder } from "../file_system.ts";
-import { Timeouts } from "../recording/processes.ts";
+import { untilInterrupted } from "../interrupts.ts";
+import { Timeouts } from "../processes.ts";
 import { countOf, formatCount, type Io, type Page, pageFor, wrap } from "../terminal.ts";
 import { connect, type Session } from "./connections.ts";
 import {
@@ -23,7 +23,6 @@ import {
   startCluster,
   startServer,
 } from "./server.ts";
-import { readSetup } from "./setup.ts";
 import { readWalContents, type WalContents } from "./wal.ts";
 
 /** One figure of the model and of the server. */
@@ -68,7 +67,6 @@ const DISTANCES = [1, CLIENTS, 4 * CLIENTS];
 const LONG_DELAY = 100_000;
 
 const SETTINGS = {
-  synchronous_standby_names: "",
   // A scan of the table would prune pages that the transaction does not change.
   enable_seqscan: "off",
 };
@@ -95,13 +93,13 @@ export function compareWithServer(json: boolean, io: Io): Promise<number> {
   });
 }
 
-/** Starts a server and measures it. Throws as a recording does, and leaves no process or file. */
+/** Starts a server and measures it. Leaves no process or file, also if it throws. */
 export async function measureServer(signal?: AbortSignal): Promise<Measurement> {
   const binaries = await findBinaries();
   await using temporary = await temporaryFolder();
   await chmod(temporary.path, 0o711); // the user of PostgreSQL must get through to its own folder
   const timeouts = new Timeouts(signal);
-  const context = { binaries, folder: temporary.path, setup: readSetup({}), timeouts };
+  const context = { binaries, folder: temporary.path, timeouts };
   return await measureIn(context).catch((error) => timeouts.explain(error));
 }
 
@@ -201,7 +199,7 @@ async function readReplayed(context: ServerContext): Promise<WalContents[]> {
   const redo = /redo starts at (\S+)\n.*redo done at (\S+)\s/s;
   await timeouts.until("PostgreSQL to say what it has redone", () => redo.test(log()));
   const [first, last] = redo.exec(log())!.slice(1).map((text) => lsnOf(text)!);
-  const text = await dumpWal(binaries, { wal, timeline: { id: 1, start: first! } });
+  const text = await dumpWal(binaries, wal, first!);
   return readWalContents(text).filter(({ start }) => start <= last!);
 }
 

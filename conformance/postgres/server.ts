@@ -1,25 +1,16 @@
 /**
- * Private PostgreSQL servers that live as long as one recording: own folders, no network port.
+ * Private PostgreSQL servers in temporary folders, without a network port.
  *
  * @module
  */
 import { chownSync, mkdirSync } from "node:fs";
-import { readdir, readFile } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import process from "node:process";
-import type { Lsn, SegmentId, TxnId } from "../../model/basics.ts";
-import { hexOf, lsnOf } from "../../traces/mod.ts";
+import type { Lsn } from "../../model/basics.ts";
+import { hexOf } from "../../traces/mod.ts";
 import { UsageError } from "../command.ts";
+import { ChildProcess, ProcessError, runToEnd, type Timeouts } from "../processes.ts";
 import { connect, PORT, type Session, USER } from "./connections.ts";
-import { ChildProcess, RecordingError, runToEnd, type Timeouts } from "../recording/processes.ts";
-import { NODE_NAMES, type Setup, standbyNames } from "./setup.ts";
-import {
-  readWalDump,
-  segmentStart,
-  startAfter,
-  type Timeline,
-  type WalLayout,
-  type WalRecord,
-} from "./wal.ts";
 
 /** The programs of a PostgreSQL on this machine. */
 export interface Binaries {
@@ -87,16 +78,16 @@ async function outputOf(program: string, args: string[]): Promise<string | undef
   return success ? stdout.trim() : undefined;
 }
 
-/** What the servers of one recording share. */
+/** What the servers of one run share. */
 export interface ServerContext {
   /** The programs that they run. */
   readonly binaries: Binaries;
-  /** Folder in which each server and each log receiver has one of its name. */
+  /** Folder in which each server has one of its name. */
   readonly folder: string;
-  /** How they replicate. */
-  readonly setup: Setup;
   /** Ends every wait when something fails. */
   readonly timeouts: Timeouts;
+  /** Receives the log of a server as it is written. */
+  readonly onLog?: (text: string) => void;
 }
 
 /** A server that takes connections. When it is disposed of it stops at once, as in a crash. */
@@ -109,32 +100,33 @@ export interface Server extends AsyncDisposable {
   readonly admin: Session;
   /** What it has logged so far. */
   readonly log: () => string;
+  /** Sends a signal to all its processes. */
+  readonly signalAll: (signal: "STOP" | "CONT" | "QUIT") => Promise<void>;
+  /** Stops it after a checkpoint, so that its data folder needs no recovery. */
+  readonly shutDown: () => Promise<void>;
 }
 
 const SERVER_SETTINGS: Readonly<Record<string, string>> = {
   listen_addresses: "",
   shared_buffers: "16MB",
   port: `${PORT}`,
-  // A frozen node stays connected; a killed one is noticed when its socket closes.
-  wal_sender_timeout: "0",
-  wal_receiver_timeout: "0",
-  // Under FIRST, the node that replaces a killed one releases commits only with its next report.
-  wal_receiver_status_interval: "1s",
-  wal_retrieve_retry_interval: "200ms",
-  // All WAL is read when the recording is over.
+  // No WAL is removed, so that it can be read or streamed at any later time.
   wal_keep_size: "1TB",
   max_wal_size: "4GB",
   checkpoint_timeout: "1h",
   autovacuum: "off",
 };
-/** Small segments, so that a short recording spans several. Unit: MiB. */
+/** Small segments are quick to create and to copy. Unit: MiB. */
 const SEGMENT_MIB = 1;
 
 /** The name of the first primary. */
 export const PRIMARY = "primary";
 
 /** Makes the folder of a server, for its socket and its `data`, unless it is there; its path. */
-export function makeServerFolder({ binaries, folder }: ServerContext, name: string): string {
+export function makeServerFolder(
+  { binaries, folder }: Pick<ServerContext, "binaries" | "folder">,
+  name: string,
+): string {
   const { uid, gid } = binaries.identity;
   const own = `${folder}/${name}`;
   mkdirSync(own, { mode: 0o700, recursive: true });
@@ -154,31 +146,15 @@ export async function startCluster(
   return await startServer(context, PRIMARY, more);
 }
 
-/** Takes a base backup of `source` for the standby `name`; the LSN where its WAL starts. */
-export async function copyCluster(
-  context: ServerContext,
-  source: Server,
-  name: string,
-): Promise<Lsn> {
-  const data = `${makeServerFolder(context, name)}/data`;
-  await runProgram(context.binaries, "pg_basebackup", [
-    ...["-D", data, "-h", source.socket, "-p", `${PORT}`, "-U", USER, "--write-recovery-conf"],
-    ...["--checkpoint=fast", "--wal-method=fetch", "--no-sync", "--no-manifest"],
-  ]);
-  const label = await readFile(`${data}/backup_label`, "utf8");
-  return lsnOf(/^START WAL LOCATION: (\S+)/.exec(label)![1]!)!;
-}
-
 /** Starts the server whose data lies in the folder `name`, with `more` than the usual settings. */
 export async function startServer(
-  { binaries, folder, setup, timeouts }: ServerContext,
+  { binaries, folder, timeouts, onLog }: ServerContext,
   name: string,
   more: Readonly<Record<string, string>> = {},
 ): Promise<Server> {
   const socket = `${folder}/${name}`;
   const settings = Object.entries({
     ...SERVER_SETTINGS,
-    synchronous_standby_names: standbyNames(setup),
     unix_socket_directories: socket,
     ...more,
   });
@@ -186,22 +162,39 @@ export async function startServer(
     args: ["-D", `${socket}/data`, ...settings.flatMap((pair) => ["-c", pair.join("=")])],
     name: `PostgreSQL (${name})`,
     timeouts,
+    onStderr: onLog,
     ...binaries.identity,
   });
   // An orderly stop would wait for frozen nodes.
   const stop = () => server.end("SIGQUIT");
   try {
-    const admin = await connectWhenReady(socket, timeouts);
-    const log = () => server.stderr;
-    return { socket, wal: `${socket}/data/pg_wal`, admin, log, [Symbol.asyncDispose]: stop };
+    await timeouts.until("PostgreSQL to start", () => server.stderr.includes("ready to accept"));
+    return {
+      socket,
+      wal: `${socket}/data/pg_wal`,
+      admin: await connect({ socket, name: "admin", commit: "local" }),
+      log: () => server.stderr,
+      signalAll: (signal) => signalAll(server.pid, signal),
+      shutDown: () => server.end("SIGINT"),
+      [Symbol.asyncDispose]: stop,
+    };
   } catch (error) {
     await stop();
     throw error;
   }
 }
 
-/** What a program of PostgreSQL prints. Throws a {@link RecordingError} if it fails, unless as `expected`. */
-async function runProgram(
+/**
+ * Each child of a server leads its own process group, so the children are signalled one by one. A
+ * shell lists them, because Deno lets no program with limited permissions read /proc.
+ */
+async function signalAll(pid: number, signal: string): Promise<void> {
+  const script = `kill -${signal} ${pid}; kill -${signal} $(cat /proc/${pid}/task/${pid}/children)`;
+  await runToEnd("sh", ["-c", script]);
+}
+
+/** What a program of PostgreSQL prints. Throws a {@link ProcessError} if it fails, unless as `expected`. */
+export async function runProgram(
   { path, identity }: Binaries,
   program: string,
   args: string[],
@@ -214,123 +207,17 @@ async function runProgram(
   });
   const complaint = stderr.trim();
   if (success || expected?.test(complaint)) return stdout;
-  throw new RecordingError(`${program} failed: ${complaint}`);
+  throw new ProcessError(`${program} failed: ${complaint}`);
 }
 
-/** A timeline, and the folder of its WAL. */
-interface WalSource {
-  readonly wal: string;
-  readonly timeline: Timeline;
-}
-
-/** The records of a timeline, as {@link dumpWal} prints them. */
-export async function readWalRecords(
-  { binaries, layout }: { readonly binaries: Binaries; readonly layout: WalLayout },
-  source: WalSource,
-  end?: Lsn,
-): Promise<WalRecord[]> {
-  return readWalDump(await dumpWal(binaries, source, end), layout);
-}
-
-/** What `pg_waldump` prints of a timeline: up to `end`, or else as far as its records are whole. */
-export async function dumpWal(
-  binaries: Binaries,
-  { wal, timeline }: WalSource,
-  end?: Lsn,
-): Promise<string> {
-  const args = ["--path", wal, "--timeline", `${timeline.id}`, "--start", hexOf(timeline.start)];
-  return end === undefined
-    ? await runProgram(binaries, "pg_waldump", args, /error in WAL record|could not find file/)
-    : await runProgram(binaries, "pg_waldump", [...args, "--end", hexOf(end)]);
-}
-
-async function connectWhenReady(socket: string, timeouts: Timeouts): Promise<Session> {
-  let session: Session | undefined;
-  await timeouts.until("PostgreSQL to start", async () => {
-    session = await connect({ socket, name: "recorder", commit: "local" }).catch(() => undefined);
-    return session !== undefined;
-  });
-  return session!;
+/** What `pg_waldump` prints of the first timeline, from `start` to the last whole record. */
+export async function dumpWal(binaries: Binaries, wal: string, start: Lsn): Promise<string> {
+  const args = ["--path", wal, "--timeline", "1", "--start", hexOf(start)];
+  return await runProgram(binaries, "pg_waldump", args, /error in WAL record|could not find file/);
 }
 
 /** The value of a setting, as the server shows it. */
 export async function showSetting(admin: Session, setting: string): Promise<string> {
   const { rows: [row] } = await admin.query(`SHOW ${setting}`);
   return row![setting]!;
-}
-
-/** How the cluster lays out its WAL. */
-export async function walLayout(admin: Session): Promise<WalLayout> {
-  const { rows } = await admin.query(
-    "SELECT name, setting FROM pg_settings WHERE name IN ('wal_block_size', 'wal_segment_size')",
-  );
-  const size = (name: string) => BigInt(rows.find((row) => row.name === name)!.setting!);
-  return { page: size("wal_block_size"), segment: size("wal_segment_size") };
-}
-
-/**
- * Gives each storage node a replication slot, so that no log receiver is connected twice, and starts a
- * new segment: the LSN where recording begins.
- */
-export async function startRecordedLog(admin: Session, layout: WalLayout): Promise<Lsn> {
-  for (const name of NODE_NAMES) {
-    await admin.query("SELECT pg_create_physical_replication_slot($1, true)", [name]);
-  }
-  await admin.query("SELECT pg_switch_wal()");
-  const { rows: [row] } = await admin.query("SELECT pg_current_wal_insert_lsn() AS lsn");
-  return segmentStart(lsnOf(row!.lsn!)!, layout);
-}
-
-// What the server knows of its storage nodes and of the commits that wait for them.
-
-/** How many sessions wait until enough nodes have reported. */
-export async function countWaitingCommits(admin: Session): Promise<number> {
-  const { rows } = await admin.query(
-    "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'",
-  );
-  return rows.length;
-}
-
-/** Has this node caught up, so that its reports count? */
-export async function isStreaming(admin: Session, name: SegmentId): Promise<boolean> {
-  const { rows } = await admin.query(
-    "SELECT 1 FROM pg_stat_replication WHERE state = 'streaming' AND application_name = $1",
-    [name],
-  );
-  return rows.length > 0;
-}
-
-/**
- * The end of the log, if all WAL that was ever written is flushed and `count` nodes have reported
- * exactly that; undefined as long as anything is in flight.
- */
-export async function endOfDrainedLog(
-  admin: Session,
-  layout: WalLayout,
-  count: number,
-): Promise<Lsn | undefined> {
-  const { rows: [row] } = await admin.query(
-    "SELECT pg_current_wal_insert_lsn() AS inserted, pg_current_wal_flush_lsn() AS flushed",
-  );
-  const flushed = lsnOf(row!.flushed!)!;
-  const inserted = lsnOf(row!.inserted!)!;
-  // The insert position is that of the next record, behind a page header if there is one.
-  if (inserted !== flushed && inserted !== startAfter(flushed, layout)) return undefined;
-  const { rows: nodes } = await admin.query(
-    "SELECT flush_lsn FROM pg_stat_replication WHERE state = 'streaming'",
-  );
-  const there = nodes.filter(({ flush_lsn: reported }) => reported && lsnOf(reported) === flushed);
-  return there.length === count ? flushed : undefined;
-}
-
-/** Those of the transactions, named by their ids, that the server does not have as committed. */
-export async function uncommitted(admin: Session, txns: readonly TxnId[]): Promise<TxnId[]> {
-  // Asking for the status of an id that the server has not given yet is an error.
-  const { rows } = await admin.query(
-    `SELECT txn FROM unnest($1::xid8[]) txn WHERE CASE
-       WHEN txn < pg_snapshot_xmax(pg_current_snapshot()) THEN pg_xact_status(txn) <> 'committed'
-       ELSE true END`,
-    [`{${txns.join()}}`],
-  );
-  return rows.map(({ txn }) => txn!);
 }

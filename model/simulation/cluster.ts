@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { ActorStep, Event, Machine } from "../../checker/mod.ts";
+import { ActorNetwork, type ActorStep, type Event, type Machine } from "../../checker/mod.ts";
 import { to } from "../bounded_system.ts";
 import {
   groupFor,
@@ -18,8 +18,7 @@ import {
 import type { Group } from "../quorum/quorum.ts";
 import {
   groupOf,
-  layoutOf,
-  mapGroups,
+  volume as volumeMachine,
   type VolumeContext,
   type VolumeLayout,
 } from "../quorum/volume.ts";
@@ -31,10 +30,11 @@ import {
   NO_LSN,
   type PageId,
   type PgId,
+  type RedoRecord,
   type SegmentId,
   type VolumeId,
 } from "../terms.ts";
-import type { WriterContext } from "../writer/writer_state.ts";
+import type { WorkloadRecord, WriterContext } from "../writer/writer_state.ts";
 import { pursueRecovery, sendRecords } from "./retries.ts";
 import { type Envelope, instanceOf, NODES_PER_AZ, placement, SimulatedVolume } from "./volume.ts";
 
@@ -59,6 +59,8 @@ export interface ClusterOptions {
   readonly lal: Lsn;
   /** Whether its volumes have a backtrack window. */
   readonly hasWindow: boolean;
+  /** Whether segments queue, persist and sort a record in three steps, and not in one. */
+  readonly hasQueues?: boolean;
   /** Gives the machine to run in place of a correct one, such as a mutant. */
   readonly mutate?: (machine: Machine) => Machine;
 }
@@ -68,6 +70,17 @@ export const groupOfPage = (page: PageId): PgId => page.split(".")[0]!;
 
 /** The first nodes of each AZ hold the segments of the first volume. */
 const FIRST_SPARE = 5;
+
+/** The groups of a new volume, as the volume machine places them. */
+export function placedGroups(
+  { volume: plan, mutate = (machine) => machine }: Pick<ClusterOptions, "volume" | "mutate">,
+): Record<PgId, Group> {
+  const actors = new ActorNetwork(() => {});
+  actors.spawn("volume", mutate(volumeMachine));
+  actors.give(to("volume", "create", { plan }));
+  const { groups }: VolumeContext = actors.local("volume")!.context;
+  return Object.fromEntries(Object.entries(groups).map(([pg, layout]) => [pg, groupOf(layout)]));
+}
 
 /** Volumes on shared nodes. A segment has the name of its node, in every volume. */
 export class SimulatedCluster {
@@ -89,8 +102,10 @@ export class SimulatedCluster {
   constructor(options: ClusterOptions, observer: ClusterObserver) {
     this.#options = options;
     this.#observer = observer;
-    const groups = mapGroups(options.volume, (shape, nth) => groupOf(layoutOf(shape, nth)));
-    const volume = this.#addVolume(groups, options.hasWindow ? { keepFrom: NO_LSN } : {});
+    const volume = this.#addVolume(
+      placedGroups(options),
+      options.hasWindow ? { keepFrom: NO_LSN } : {},
+    );
     for (const pg of volume.groups) {
       for (const one of volume.membersOf(pg)) volume.addSegment(one, pg);
     }
@@ -108,12 +123,12 @@ export class SimulatedCluster {
   }
 
   #addVolume(groups: Record<PgId, Group>, origin: object): SimulatedVolume {
-    const { lal, mutate = (machine) => machine, volume: plan } = this.#options;
+    const { lal, mutate = (machine) => machine, volume: plan, hasQueues = false } = this.#options;
     const onStep = (step: ActorStep) => {
       if (step.machine === "writer" && step.event.type === "ack") this.#noteCommits(volume, step);
       this.#observer.onStep(volume, step);
     };
-    const volume = new SimulatedVolume(this.#next("v"), { groups, lal, mutate, onStep });
+    const volume = new SimulatedVolume(this.#next("v"), { groups, lal, hasQueues, mutate, onStep });
     this.volumes.set(volume.name, volume);
     volume.give(to("volume", "create", { plan, ...origin }));
     return volume;
@@ -133,14 +148,30 @@ export class SimulatedCluster {
 
   /** A writer gets a transaction: one mini-transaction with a record for each page. */
   commit(volume: SimulatedVolume, writer: string, pages: readonly PageId[]): boolean {
-    const context = volume.writer(writer);
-    if (context === undefined) return false;
     const mtr = pages.map((page) => ({ pg: groupOfPage(page), page }));
     const commits = `T${this.records + pages.length}`;
-    volume.give(to(writer, "submit", { mtr: [...mtr.slice(0, -1), { ...mtr.at(-1), commits }] }));
-    if (!volume.give(to(writer, "allocate"))) return false;
-    this.records += pages.length;
-    return sendRecords(volume, writer, context.log.at(-1)?.lsn ?? NO_LSN);
+    return this.write(volume, writer, [...mtr.slice(0, -1), { ...mtr.at(-1)!, commits }]).length >
+      0;
+  }
+
+  /** A writer allocates a mini-transaction and sends it. Gives its records; none if it has to wait. */
+  write(volume: SimulatedVolume, writer: string, mtr: readonly WorkloadRecord[]): RedoRecord[] {
+    volume.give(to(writer, "submit", { mtr }));
+    return this.#allocate(volume, writer, "allocate");
+  }
+
+  /** A writer takes back one change of a transaction that its recovery has found unfinished. */
+  undo(volume: SimulatedVolume, writer: string): RedoRecord[] {
+    return this.#allocate(volume, writer, "undo");
+  }
+
+  #allocate(volume: SimulatedVolume, writer: string, type: "allocate" | "undo"): RedoRecord[] {
+    const before = volume.writer(writer)?.log;
+    if (before === undefined || !volume.give(to(writer, type))) return [];
+    const records = volume.writer(writer)!.log.slice(before.length);
+    this.records += records.length;
+    sendRecords(volume, writer, before.at(-1)?.lsn ?? NO_LSN);
+    return records;
   }
 
   /** A writer asks a segment for a page, or a replica answers from its cache or asks a segment. */
@@ -207,11 +238,15 @@ export class SimulatedCluster {
     return volume.call(to(name, "open", {}, { join: writer, attach: name }));
   }
 
-  /** A new volume is to start at the VDL of a writer, on the nodes of the members that it knows. */
-  clone(source: SimulatedVolume, writer: string): boolean {
+  /**
+   * A new volume is to start at the VDL of a writer, or at one of the `marks` below it, on the nodes
+   * of the members that the writer knows.
+   */
+  clone(source: SimulatedVolume, writer: string, mark?: Lsn): boolean {
     const context = source.writer(writer);
-    if (context === undefined) return false;
-    const [fork] = source.actors.give(to(writer, "tellFork", { vdl: context.vdl }, { fork: "" }))!;
+    if (context === undefined || context.vdl < (mark ?? NO_LSN)) return false;
+    const vdl = mark ?? context.vdl;
+    const [fork] = source.actors.give(to(writer, "tellFork", { vdl }, { fork: "" }))!;
     const request: Event = fork!.event;
     const groups = Object.fromEntries(source.groups.map((pg) => {
       const memberships = context.members[pg]?.configuration.memberships.slice(0, 1);
@@ -222,7 +257,7 @@ export class SimulatedCluster {
           : source.options.groups[pg]!,
       ];
     }));
-    const window = this.#options.hasWindow && { keepFrom: context.vdl };
+    const window = this.#options.hasWindow && { keepFrom: vdl };
     const volume = this.#addVolume(groups, { epoch: request["epoch"], ...window });
     const waiting = new Set(volume.groups.flatMap((pg) => volume.membersOf(pg)));
     volume.origin = { source, request, waiting };

@@ -7,9 +7,11 @@ export {
   type ClusterEvent,
   type ClusterObserver,
   type ClusterOptions,
+  groupOfPage,
+  placedGroups,
   SimulatedCluster,
 } from "./cluster.ts";
 export { clusterOptionsOf, describePlan, type Fault, FAULTS, FULL, type Plan } from "./plan.ts";
-export { lostMembers, Scheduler } from "./scheduler.ts";
+export { isHealthy, lostMembers, Scheduler } from "./scheduler.ts";
 export { assertWellFormed, takeStep } from "./steps.ts";
-export { instanceOf, placement, type SimulatedVolume } from "./volume.ts";
+export { type Envelope, instanceOf, placement, type SimulatedVolume } from "./volume.ts";

@@ -29,7 +29,7 @@ export function knownMembers(volume: SimulatedVolume, actor: string, pg: PgId): 
   return group.members.map(({ segment }) => segment);
 }
 
-/** Runs all attempts. Did any of them do something? */
+/** Makes an attempt for every item, without stopping early. True if any attempt did something. */
 const any = <T>(items: readonly T[], attempt: (item: T) => boolean) =>
   items.map(attempt).includes(true);
 
@@ -39,8 +39,9 @@ export function sendRecords(volume: SimulatedVolume, writer: string, after?: big
   const waiting = context?.log.filter(({ lsn, pg }) => lsn > (after ?? context.pgcl[pg]!)) ?? [];
   return any(waiting, ({ lsn, pg }) => {
     const known = holders(context!, lsn);
-    const store = knownMembers(volume, writer, pg).filter((segment) => !known.includes(segment));
-    return volume.give(to(writer, "tellRecord", { lsn, pg, as: "store" }, { store }));
+    const lacking = knownMembers(volume, writer, pg).filter((segment) => !known.includes(segment));
+    const as = volume.options.hasQueues ? "receive" : "store";
+    return volume.give(to(writer, "tellRecord", { lsn, pg, as }, { [as]: lacking }));
   });
 }
 
@@ -92,6 +93,22 @@ export function pursueRecovery(volume: SimulatedVolume, actor: string): boolean 
   return ask("tellTruncation", "truncate", "truncated", context.truncatedSegments);
 }
 
+/**
+ * A recovery that waits fences the segments that it has missed, and asks again. The quorum that it
+ * fenced at first may have gone down since, and only a fenced segment answers or takes records back.
+ */
+export function retryRecovery(volume: SimulatedVolume, actor: string): boolean {
+  const state = volume.actors.local(actor);
+  const isPastFencing = state?.matches("collecting") || state?.matches("repairing");
+  for (const pg of isPastFencing ? volume.groups : []) {
+    const { epoch }: RecoveryContext = state!.context;
+    const fence = knownMembers(volume, actor, pg)
+      .filter((one) => volume.actors.local(one)?.context.epoch < epoch);
+    if (fence.length > 0) volume.give(to(actor, "tellFence", { epoch, pg }, { fence }));
+  }
+  return pursueRecovery(volume, actor);
+}
+
 function writeBack(volume: SimulatedVolume, actor: string, context: RecoveryContext): boolean {
   return any(context.recovered.records, ({ lsn, pg }) => {
     const members = knownMembers(volume, actor, pg);
@@ -105,6 +122,7 @@ function writeBack(volume: SimulatedVolume, actor: string, context: RecoveryCont
 /** A segment sends a peer what that lacks: a truncation, a baseline, or records. */
 export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId): boolean {
   if (from === peer || !volume.is(from, "online") || !volume.is(peer, "online")) return false;
+  volume.drainQueues(peer);
   const [own, other] = [from, peer].map((one) => volume.context<SegmentContext>(one));
   if (own!.truncationEpoch > other!.truncationEpoch) {
     return volume.give(to(from, "tellTruncation", {}, { truncate: peer }));

@@ -38,7 +38,7 @@ export function lostMembers(volume: SimulatedVolume, pg: PgId): SegmentId[] {
 }
 
 /** Is no member lost or still to be cloned, and no change of members under way? */
-function isHealthy(volume: SimulatedVolume): boolean {
+export function isHealthy(volume: SimulatedVolume): boolean {
   return !volume.origin?.waiting.size &&
     volume.groups.every((pg) =>
       volume.is(pg, "stable") && volume.context<MembershipContext>(pg).proposal === null &&
@@ -54,22 +54,30 @@ export class Scheduler {
   readonly #plan: Plan;
   readonly #random: Random;
   readonly #faultShare: number;
+  readonly #allows: (step: string) => boolean;
   #steps = 0;
   #recoveries = 0;
   #isTriggered = false;
 
-  constructor(cluster: SimulatedCluster, plan: Plan, seed: number) {
+  /** @param allows Rejects the steps that somebody else is in charge of. */
+  constructor(
+    cluster: SimulatedCluster,
+    plan: Plan,
+    seed: number,
+    allows: (step: string) => boolean = () => true,
+  ) {
+    this.#allows = allows;
     this.#cluster = cluster;
     this.#plan = plan;
     this.#random = new Random(seed);
     this.#faultShare = FAULTS.reduce((sum, fault) => sum + (plan.rates[fault] ?? 0), 0) / 10_000;
   }
 
-  /** Takes one step, and returns it; `undefined` if none was found in many tries. */
-  step(): string | undefined {
-    for (let tries = 0; tries < 2000; tries++) {
+  /** Takes one step, and returns it; `undefined` if none was found in so many tries. */
+  step(tries = 2000): string | undefined {
+    for (; tries > 0; tries--) {
       const step = this.#propose(this.#pick([...this.#cluster.volumes.values()])!);
-      if (!step || !takeStep(this.#cluster, step)) continue;
+      if (!step || !this.#allows(step) || !takeStep(this.#cluster, step)) continue;
       if (/^(fail-over|backtrack)/.test(step)) this.#recoveries++;
       this.#steps++;
       return step;
@@ -101,7 +109,8 @@ export class Scheduler {
       this.#chance(this.#isCalm ? 1 : (down.size + cuts.size) / this.#plan.outage)
     ) {
       const name = this.#pick([...down, ...cuts])!;
-      return `${cuts.has(name) ? "heal" : "restart"} ${name}`;
+      const step = `${cuts.has(name) ? "heal" : "restart"} ${name}`;
+      if (this.#allows(step)) return step;
     }
     const { inFlight, name } = volume;
     if (inFlight.length > MAX_IN_FLIGHT) return `drop ${name} ${this.#pick(inFlight)!.name}`;

@@ -12,7 +12,7 @@ import {
   collect,
   gossip,
   pursueChange,
-  pursueRecovery,
+  retryRecovery,
   sendRecords,
   stream,
 } from "./retries.ts";
@@ -60,7 +60,7 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   backtrack: ({ cluster, volume }, target) => cluster.backtrack(volume, BigInt(target)),
   "narrow-window": ({ cluster, volume }, writer, kept) =>
     cluster.narrowWindow(volume, writer, Number(kept)),
-  recover: ({ volume }, actor) => pursueRecovery(volume, actor),
+  recover: ({ volume }, actor) => retryRecovery(volume, actor),
   kill: ({ cluster, volume }, instance) => cluster.kill(volume, instance),
   gossip: ({ volume }, from, peer) => gossip(volume, from, peer),
   coalesce: ({ volume }, segment) => coalesce(volume, segment),

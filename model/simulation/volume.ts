@@ -56,6 +56,8 @@ export interface VolumeOptions {
   readonly groups: Readonly<Record<PgId, Group>>;
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
+  /** Whether segments queue, persist and sort a record in three steps, and not in one. */
+  readonly hasQueues: boolean;
   /** Gives the machine to run in place of a correct one, such as a mutant. */
   readonly mutate: (machine: Machine) => Machine;
   readonly onStep: (step: ActorStep) => void;
@@ -188,11 +190,31 @@ export class SimulatedVolume {
   /** A message arrives. A write is answered by the acknowledgement that the segment has sent for it. */
   deliver(message: Envelope): void {
     const { to, from, event } = message;
+    const before: SegmentContext | undefined = this.actors.local(to)?.context;
     this.give(message);
-    if (event.type !== "store" || !this.is(to, "online")) return;
-    const { lsn, pg } = event["record"] as RedoRecord;
-    const ack = this.context<SegmentContext>(to).sentAcks
-      .findLast((sent) => sent.lsn === lsn && sent.epoch === event["epoch"]);
-    if (ack !== undefined) this.post(to, { to: from, event: ackEvent(to, pg, ack) });
+    if (!this.is(to, "online")) return;
+    if (event.type === "store" || event.type === "receive") {
+      this.#acknowledge(to, event["record"] as RedoRecord, event["epoch"] as Epoch, from);
+    }
+    for (const record of event.type === "persist" ? before!.incoming : []) {
+      this.#acknowledge(to, record, before!.sender!, `w${before!.sender}`);
+    }
+    if (event.type === "receive" || event.type === "persist") this.drainQueues(to);
+  }
+
+  #acknowledge(segment: SegmentId, { lsn, pg }: RedoRecord, epoch: Epoch, writer: string): void {
+    const ack = this.context<SegmentContext>(segment).sentAcks
+      .findLast((sent) => sent.lsn === lsn && sent.epoch === epoch);
+    if (ack !== undefined) this.post(segment, { to: writer, event: ackEvent(segment, pg, ack) });
+  }
+
+  /** A segment reminds itself of its queues by messages, so that other events can come first. */
+  drainQueues(segment: SegmentId): void {
+    const { incoming, updateQueue } = this.context<SegmentContext>(segment);
+    for (const [type, { length }] of [["persist", incoming], ["sort", updateQueue]] as const) {
+      const name = `${segment}>${segment}:${type}`;
+      if (length === 0 || this.inFlight.some((message) => message.name === name)) continue;
+      this.post(segment, { to: segment, event: { type } });
+    }
   }
 }

@@ -240,9 +240,7 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
     );
     await sh("grep -q first_broken report.html && grep -q forgetCharge own.html");
   });
-  for (const recorder of ["record:postgres --standbys 1", "record:etcd"]) {
-    await t.step(`Node.js runs ${recorder}`, async () => {
-      await sh(`${NPX} ${recorder} --out live.trace && ${NPX} check live.trace --only D1`);
-    });
-  }
+  await t.step("Node.js drives a live PostgreSQL", async () => {
+    await sh(`${NPX} drive postgres --only writer-crashes`);
+  });
 }

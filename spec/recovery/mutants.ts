@@ -7,10 +7,13 @@ import { assign, emit } from "xstate";
 import {
   type Annulment,
   annulmentsAfter,
+  type Bounds,
   changesToUndo,
   FIRST_EPOCH,
+  type Group,
   hasSentTruncation,
   inFlightTransactions,
+  knownGroup,
   type Lsn,
   meets,
   newMembersOf,
@@ -26,13 +29,8 @@ import {
   vclOf,
   vdlOf,
 } from "../../model/basics.ts";
-import {
-  meetEveryQuorum,
-  membershipConfig,
-  segmentLocations,
-  writerConfig,
-} from "../../model/mod.ts";
-import type { StorageMutant } from "../mutant.ts";
+import { membershipConfig } from "../../model/mod.ts";
+import { configOf, type StorageMutant } from "../mutant.ts";
 import { servesOutdatedRecovery } from "../segment/mutants.ts";
 
 /** The answers of all segments, with some fields changed. */
@@ -55,6 +53,15 @@ function unitedRanges(answers: readonly RecoveryAnswer[]): Annulment[] {
 /** The transactions that a correct recovery undoes. */
 const unfinished = ({ recovered: { inBlocks, records } }: RecoveryContext) =>
   inFlightTransactions(sortedByLsn([...inBlocks, ...records]));
+
+/** The groups of the volume, with the members that a recovery has learned. */
+function knownGroups(bounds: Bounds, { members }: RecoveryContext): Group[] {
+  const config = configOf(bounds);
+  return Object.keys(config.groups).map((pg) => knownGroup(config, members, pg));
+}
+
+const isReadQuorum = (segments: object, groups: readonly Group[]) =>
+  groups.every(({ read, members }) => meets(read, Object.keys(segments), members));
 
 const NEXT_EPOCH = FIRST_EPOCH + 1;
 
@@ -125,11 +132,8 @@ export const recoveryMutants: readonly StorageMutant[] = [
     scope: "recovery-across-groups",
     caughtBy: "D1c",
     rule: "recovery.hasReadQuorum",
-    replacementFor(bounds) {
-      const { groups, lal } = writerConfig(bounds);
-      const asked = { groups: Object.fromEntries(Object.entries(groups).slice(0, 1)), lal };
-      return ({ context }) => meetEveryQuorum("read", Object.keys(context.answers), asked);
-    },
+    replacementFor: (bounds) => ({ context }) =>
+      isReadQuorum(context.answers, knownGroups(bounds, context).slice(0, 1)),
   },
   {
     name: "all-copies-asked",
@@ -139,7 +143,9 @@ export const recoveryMutants: readonly StorageMutant[] = [
     liveness: true,
     rule: "recovery.hasReadQuorum",
     replacementFor: (bounds) => ({ context }) =>
-      Object.keys(context.answers).length === segmentLocations(bounds).length,
+      knownGroups(bounds, context).every(({ members }) =>
+        members.every(({ segment }) => segment in context.answers)
+      ),
   },
   {
     name: "recovery-by-highest-scl",
@@ -307,10 +313,10 @@ export const recoveryMutants: readonly StorageMutant[] = [
     caughtBy: "D2",
     rule: "recovery.isWrittenBack",
     replacementFor(bounds) {
-      const { groups } = writerConfig(bounds);
-      return ({ context: { recovered, recordsBySegment: held } }) =>
+      const config = configOf(bounds);
+      return ({ context: { recovered, recordsBySegment: held, members: known } }) =>
         recovered.records.every(({ lsn, pg }) => {
-          const { read, members } = groups[pg]!;
+          const { read, members } = knownGroup(config, known, pg);
           return meets(read, Object.keys(held).filter((id) => held[id]!.includes(lsn)), members);
         });
     },
@@ -322,7 +328,7 @@ export const recoveryMutants: readonly StorageMutant[] = [
     caughtBy: "R9",
     rule: "recovery.isTruncated",
     replacementFor: (bounds) => ({ context }) =>
-      meetEveryQuorum("read", Object.keys(context.truncatedSegments), writerConfig(bounds)),
+      isReadQuorum(context.truncatedSegments, knownGroups(bounds, context)),
   },
   {
     name: "undo-in-log-order",

@@ -5,7 +5,8 @@
  */
 export { type Draw } from "./draws.ts";
 export { type Overlaps, overlapsInFullSystem } from "./overlaps.ts";
-export { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";
+export { Recorder } from "./recorder.ts";
+export { CheckedRun, type Failure, mutating, type RunOptions, STALLED } from "./run.ts";
 export {
   describeDraw,
   hasMachineOf,

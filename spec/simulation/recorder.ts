@@ -104,7 +104,7 @@ export class Recorder implements ClusterObserver {
       case "writer":
         return writerLines(step);
       case "membership":
-        return membershipLines(step);
+        return membershipLines(step, volume);
       case "recovery":
         return this.#recoveryLines(step, volume);
       case "replica":
@@ -191,10 +191,20 @@ function* metadataLines({ event: { type }, now }: Step<VolumeContext>): Iterable
   yield { kind: "volume-epoch", vepoch: now.epoch, instance: `w${now.epoch}` };
 }
 
-function* membershipLines({ actor: pg, old, now }: Step<MembershipContext>): Iterable<TraceEvent> {
+/** A trace names a segment only after a `group` line has, so a newcomer's epoch follows that line. */
+function* membershipLines(
+  { actor: pg, old, now }: Step<MembershipContext>,
+  volume: SimulatedVolume,
+): Iterable<TraceEvent> {
   if (now.configuration === old.configuration) return;
   if (now.epoch !== old.epoch) yield { kind: "membership-epoch", pg, mepoch: now.epoch };
-  yield { kind: "group", pg, ...groupFor(now.configuration, placement) };
+  const group = groupFor(now.configuration, placement);
+  yield { kind: "group", pg, ...group };
+  for (const { segment: seg } of group.members) {
+    if (old.configuration.memberships.some((members) => members[seg])) continue;
+    const { membership: mepoch } = volume.context<SegmentContext>(seg);
+    yield { kind: "membership-epoch", pg, mepoch, seg };
+  }
 }
 
 function* writerLines({ actor: by, event, old, now }: Step<WriterContext>): Iterable<TraceEvent> {
@@ -203,9 +213,12 @@ function* writerLines({ actor: by, event, old, now }: Step<WriterContext>): Iter
     yield { kind: "membership-epoch", pg: event.pg, mepoch: event.membership!, instance: by };
   }
   if (event.type === "open") return yield { kind: "open", instance: by, role: "writer", vepoch };
-  for (const record of event.type === "allocate" ? old.batch : []) {
+  const mtr = event.type === "allocate" || event.type === "undo"
+    ? now.log.slice(old.log.length)
+    : [];
+  for (const record of mtr) {
     if (record.commits) yield { kind: "commit-requested", txn: record.commits };
-    yield { ...writeEvent(record, `m${old.batch[0]!.lsn}`), vepoch, by } as TraceEvent;
+    yield { ...writeEvent(record, `m${mtr[0]!.lsn}`), vepoch, by } as TraceEvent;
   }
   if (event.type === "ack") {
     const { segment: seg, lsn, scl, membership: mepoch = FIRST_EPOCH } = event;
@@ -227,8 +240,9 @@ function* segmentLines(step: Step<SegmentContext>, volume: SimulatedVolume): Ite
   if (type === "destroy") return;
   if (type === "discard") return yield { kind: "discard", seg };
   if (now.epoch !== old.epoch) yield { kind: "volume-epoch", vepoch: now.epoch, seg };
-  if (now.membership !== old.membership) {
-    yield { kind: "membership-epoch", pg: volume.segments.get(seg)!, mepoch: now.membership, seg };
+  const pg = volume.segments.get(seg)!;
+  if (now.membership !== old.membership && hasBeenMember(seg, volume.context(pg))) {
+    yield { kind: "membership-epoch", pg, mepoch: now.membership, seg };
   }
   if (type === "inherit") return;
   if (type === "serve") {
@@ -243,6 +257,9 @@ function* segmentLines(step: Step<SegmentContext>, volume: SimulatedVolume): Ite
       vepoch: vepoch!,
     };
   }
+  for (const { lsn } of type === "persist" ? old.incoming : []) {
+    yield { kind: "store", seg, lsn, vepoch: old.sender!, mepoch: now.membership };
+  }
   if (type === "truncate") yield* truncationLines(step);
   else if (now.hotLog !== old.hotLog || now.collected !== old.collected) yield* logLines(step);
   // A segment tells nobody its SCL until it knows what its epoch has annulled.
@@ -251,6 +268,12 @@ function* segmentLines(step: Step<SegmentContext>, volume: SimulatedVolume): Ite
   }
   if (type === "coalesce") yield { kind: "coalesce", seg, lsn: now.applied.at(-1)! };
   if (type === "stage") yield { kind: "stage", seg, upto: now.staged };
+}
+
+function hasBeenMember(segment: string, { past, configuration }: MembershipContext): boolean {
+  return [configuration, ...past].some(({ memberships }) =>
+    memberships.some((one) => one[segment])
+  );
 }
 
 /** A segment has a new record or a baseline, or has collected. */

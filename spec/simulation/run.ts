@@ -3,8 +3,15 @@
  *
  * @module
  */
+import { enqueueActions } from "xstate";
 import type { Machine } from "../../checker/mod.ts";
-import { type Bounds, storageScopes } from "../../model/basics.ts";
+import {
+  type Bounds,
+  FIRST_EPOCH,
+  storageScopes,
+  withLsns,
+  type WriterContext,
+} from "../../model/basics.ts";
 import {
   assertWellFormed,
   clusterOptionsOf,
@@ -48,14 +55,35 @@ export const SIMULATED_MACHINES =
   /^(volume|writer|newWriter|recovery|segment|membership|replica)\./;
 
 /** The machine to run for a mutant. Every writer is the same machine here, the first and the later. */
-function mutating(mutant: Mutant, bounds: Bounds): (machine: Machine) => Machine {
+export function mutating(
+  mutant: Mutant,
+  { volume, lal }: Pick<Bounds, "volume" | "lal">,
+): (machine: Machine) => Machine {
+  const bounds = { ...storageScopes["tiny"]!.bounds, volume, lal };
   const rule = mutant.rule.replace("newWriter.", "writer.");
   const { also, ...own } = mutant;
   return (correct) => {
     const machine = also ? mutating(also, bounds)(correct) : correct;
     if (!rule.startsWith(`${machine.id}.`)) return machine;
-    return withMutant({ [machine.id]: machine }, bounds, { ...own, rule })[machine.id]!;
+    const planted = rule === "writer.cutBatch" ? onSubmission(own, bounds) : { ...own, rule };
+    return withMutant({ [machine.id]: machine }, bounds, planted)[machine.id]!;
   };
+}
+
+/**
+ * A mutant of `cutBatch` numbers the next mini-transaction of a fixed workload. Here clients submit
+ * them, so it gets a workload that is done up to the submitted one.
+ */
+function onSubmission({ replacementFor, ...mutant }: Mutant, bounds: Bounds): Mutant {
+  const replacement = enqueueActions(({ context, event, enqueue }) => {
+    const [{ log, start }, { mtr }] = [context as WriterContext, event as never];
+    const done = log.slice(start.records.length).filter(({ undoes }) => undoes === undefined);
+    const workload = [done.map(({ pg }) => ({ pg })), mtr];
+    const isPlanted = mutant.rule.startsWith("writer.") || start.epoch > FIRST_EPOCH;
+    if (!isPlanted) return enqueue.assign({ batch: withLsns({ log, start }, mtr) });
+    enqueue(replacementFor!({ ...bounds, workload, recovery: { workload } } as never) as never);
+  });
+  return { ...mutant, rule: "writer.takeBatch", replacement };
 }
 
 /** A cluster under a monitor. It can be stepped by name, by its own methods, or by a scheduler. */
@@ -80,12 +108,7 @@ export class CheckedRun {
       monitor.take(new PrintedOnDemand(event, ++line));
     });
     const options = clusterOptionsOf(plan);
-    const mutate = mutant &&
-      mutating(mutant, {
-        ...storageScopes["tiny"]!.bounds,
-        volume: options.volume,
-        lal: options.lal,
-      });
+    const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
     this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, recorder);
   }

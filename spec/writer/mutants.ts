@@ -10,6 +10,7 @@ import {
   hasQuorum,
   holders,
   knownAfterAck,
+  knownGroup,
   maxLsn,
   meets,
   minLsn,
@@ -20,7 +21,7 @@ import {
   vdlOf,
 } from "../../model/basics.ts";
 import { newWriterConfig, writerConfig } from "../../model/mod.ts";
-import type { StorageMutant } from "../mutant.ts";
+import { configOf, type StorageMutant } from "../mutant.ts";
 
 export const writerMutants: readonly StorageMutant[] = [
   // Allocation, and what a writer after a recovery starts from.
@@ -153,11 +154,13 @@ export const writerMutants: readonly StorageMutant[] = [
     namesCopies: true,
     rule: "writer.countAck",
     replacementFor(bounds) {
-      const { groups } = writerConfig(bounds);
+      const config = configOf(bounds);
       return assign(({ context, event }) => {
         if (event.type !== "ack") return {};
         const counted = holders(context, event.lsn);
-        const free = groups[event.pg]!.members.find(({ segment }) => !counted.includes(segment))
+        const free = knownGroup(config, context.members, event.pg).members.find(({ segment }) =>
+          !counted.includes(segment)
+        )
           ?.segment;
         const segment = counted.includes(event.segment) ? free : event.segment;
         if (segment === undefined) return {};
@@ -204,7 +207,7 @@ export const writerMutants: readonly StorageMutant[] = [
     caughtBy: "D1b",
     rule: "writer.advancePgcl",
     replacementFor(bounds) {
-      const config = writerConfig(bounds);
+      const config = configOf(bounds);
       return assign(({ context }) => ({
         pgcl: pgclOfEachGroup(context, config, ({ lsn }) => holders(context, lsn).length >= 3),
       }));
@@ -218,7 +221,7 @@ export const writerMutants: readonly StorageMutant[] = [
     caughtBy: "Q3",
     rule: "writer.advancePgcl",
     replacementFor(bounds) {
-      const config = writerConfig(bounds);
+      const config = configOf(bounds);
       return assign(({ context }) => ({
         pgcl: pgclOfEachGroup(
           context,
@@ -238,7 +241,7 @@ export const writerMutants: readonly StorageMutant[] = [
     caughtBy: "D1b",
     rule: "writer.advancePgcl",
     replacementFor(bounds) {
-      const config = writerConfig(bounds);
+      const config = configOf(bounds);
       const { write } = Object.values(config.groups)[0]!;
       return assign(({ context }) => ({
         pgcl: pgclOfEachGroup(
@@ -256,7 +259,7 @@ export const writerMutants: readonly StorageMutant[] = [
     caughtBy: "G3",
     rule: "writer.advancePgcl",
     replacementFor(bounds) {
-      const config = writerConfig(bounds);
+      const config = configOf(bounds);
       const tails = Object.values(config.groups).flatMap(({ members }) =>
         members.filter(({ kind }) => kind === "tail").map(({ segment }) => segment)
       );
@@ -292,7 +295,7 @@ export const writerMutants: readonly StorageMutant[] = [
     caughtBy: "L4",
     rule: "writer.advanceVcl",
     replacementFor(bounds) {
-      const config = writerConfig(bounds);
+      const config = configOf(bounds);
       return assign(({ context }) => {
         const durable = context.log.filter((record) => hasQuorum(context, config, record));
         return { vcl: maxLsn(NO_LSN, ...durable.map(({ lsn }) => lsn)) };
@@ -409,7 +412,7 @@ export const writerMutants: readonly StorageMutant[] = [
     caughtBy: "C2",
     rule: "writer.acknowledgeCommits",
     replacementFor(bounds) {
-      const config = writerConfig(bounds);
+      const config = configOf(bounds);
       return assign(({ context }) =>
         acknowledgeCommitsWhere(
           context,

@@ -1,0 +1,121 @@
+/**
+ * How fast a client history is checked, beside `JSON.parse` of its lines, and how fast `drive` talks
+ * to a trivial adapter, beside a bare request loop over the same pipe.
+ *
+ *     deno run -A bench/drive_bench.ts [TRANSACTIONS]
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { Random } from "../checker/mod.ts";
+import { Connection } from "../conformance/drive/connection.ts";
+import { Run } from "../conformance/drive/run.ts";
+import { checkHistory, History, readEvents } from "../spec/history/mod.ts";
+
+const [ROUNDS, CLIENTS, COMMITS] = [3, 8, 40_000];
+
+/** Transactions of one to four operations on 16 keys, eight at once. A list has 32 values at most. */
+function historyText(transactions: number): string {
+  const random = new Random(1);
+  const below = (limit: number) => Math.floor(random.fraction() * limit);
+  const slots = Array.from({ length: 16 }, (_, key) => ({ key, list: [] as number[] }));
+  const [lines, open]: [string[], string[]] = [[], []];
+  for (let [i, keys, values] = [0, slots.length, 0]; i < transactions; i++) {
+    const value = Array.from({ length: 1 + below(4) }, () => {
+      const slot = slots[below(slots.length)]!;
+      const { key, list } = slot;
+      if (below(2) === 0) return ["r", key, [...list]];
+      if (list.push(++values) === 32) Object.assign(slot, { key: keys++, list: [] });
+      return ["append", key, values];
+    });
+    const [process, invoked] = [
+      i % CLIENTS,
+      value.map((one) => one[0] === "r" ? ["r", one[1], null] : one),
+    ];
+    lines.push(JSON.stringify({ type: "invoke", process, value: invoked }));
+    if (open.push(JSON.stringify({ type: "ok", process, value })) === CLIENTS) {
+      lines.push(open.shift()!);
+    }
+  }
+  return [...lines, ...open, ""].join("\n");
+}
+
+/** The shortest time of some rounds. Unit: milliseconds. */
+async function best(work: () => unknown): Promise<number> {
+  const times = [];
+  for (let round = 0; round < ROUNDS; round++) {
+    const began = performance.now();
+    await work();
+    times.push(performance.now() - began);
+  }
+  return Math.min(...times);
+}
+
+async function timeCheck(transactions: number): Promise<number> {
+  const text = historyText(transactions);
+  const lines = text.trimEnd().split("\n");
+  const parsing = await best(() => lines.forEach((line) => JSON.parse(line)));
+  const checking = await best(() => {
+    const history = new History();
+    readEvents(text, (event, line) => history.add(event, line));
+    if (checkHistory(history).some(({ anomaly }) => anomaly)) throw new Error("a false alarm");
+  });
+  const rate = Math.round(1000 * transactions / checking);
+  console.log(
+    `${transactions} transactions: ${(checking / parsing).toFixed(2)}x JSON.parse, ${rate}/s`,
+  );
+  return checking;
+}
+
+const ADAPTER = [
+  Deno.execPath(),
+  "eval",
+  `
+  import { createInterface } from "node:readline";
+  const lists = new Map();
+  const hello = { name: "map", nodes: [], capabilities: [], clients: ${CLIENTS},
+    tolerates: { down: "none", wiped: "none" } };
+  createInterface({ input: process.stdin }).on("line", (line) => {
+    const { id, op, operations = [] } = JSON.parse(line);
+    if (op === "reset") lists.clear();
+    const reads = operations.flatMap(([kind, key, value]) =>
+      kind === "read" ? [lists.get(key) ?? []] : (lists.set(key, [...lists.get(key) ?? [], value]), []));
+    console.log(JSON.stringify(op === "hello" ? { id, ...hello } : { id, outcome: "ok", reads }));
+  });`,
+];
+
+/** Sends the same transactions again, as many at once, and only parses the replies. */
+async function bareLoop(requests: readonly object[]): Promise<void> {
+  const child = spawn(ADAPTER[0]!, ADAPTER.slice(1));
+  let [sent, answered] = [0, 0];
+  const send = () => child.stdin.write(`${JSON.stringify({ id: sent, ...requests[sent++] })}\n`);
+  await new Promise<void>((done) => {
+    createInterface({ input: child.stdout }).on("line", (line) => {
+      JSON.parse(line);
+      if (sent < requests.length) send();
+      if (++answered === requests.length) done();
+    });
+    while (sent < CLIENTS) send();
+  });
+  child.stdin.end();
+}
+
+async function timeDrive(): Promise<void> {
+  const run = new Run({ seed: 1, steps: [`commit ${COMMITS}`] }, "");
+  const driving = await best(async () => {
+    await using connection = await Connection.open(ADAPTER);
+    await run.execute(connection, false);
+    if (run.violated.length > 0) throw new Error("a false alarm");
+  });
+  const requests = run.history.filter(({ type }) => type === "invoke")
+    .map(({ volume, value }) => ({ op: "transact", volume, operations: value }));
+  const share = await best(() => bareLoop(requests)) / driving;
+  const rate = Math.round(1000 * requests.length / driving);
+  console.log(`drive, with its check: ${share.toFixed(2)} of the rate of a bare loop, ${rate}/s`);
+}
+
+const transactions = Number(Deno.args[0] ?? 300_000);
+const growth = await timeCheck(3 * transactions) / await timeCheck(transactions);
+console.log(`three times the length takes ${growth.toFixed(2)} times as long`);
+await timeDrive();

@@ -1,0 +1,262 @@
+/**
+ * `drive`: runs a store through the conformance suite.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import {
+  EXIT,
+  type NamedArguments,
+  type Options,
+  type OptionValues,
+  readArguments,
+  resultsAsJson,
+  SHARD_OPTIONS,
+  unknownName,
+  UsageError,
+} from "../command.ts";
+import { ADAPTERS } from "../drive/adapters/mod.ts";
+import type { Target } from "../drive/connection.ts";
+import { readPlan } from "../drive/folder.ts";
+import {
+  type DriveReport,
+  driveReport,
+  failureLines,
+  scenarioLine,
+  tableText,
+  testCaseOf,
+  withExpectation,
+} from "../drive/report.ts";
+import type { Plan } from "../drive/run.ts";
+import { MECHANISMS, type Scenario } from "../drive/scenarios.ts";
+import { secondsOfEach, selectScenarios } from "../drive/select.ts";
+import { DEFAULT_SECONDS, type ScenarioResult, SCENARIOS, Suite } from "../drive/suite.ts";
+import { readable, reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
+import { redoubt, shipped } from "../installation.ts";
+import { untilInterrupted } from "../interrupts.ts";
+import { shellQuoted } from "../reports/explain.ts";
+import { toJunit } from "../reports/test_cases.ts";
+import { type Io, labelled, pageFor, statusLine, wrap } from "../terminal.ts";
+
+export const options = {
+  only: {
+    type: "list",
+    value: "NAME,...",
+    summary: "Runs only these: scenarios, mechanisms such as quorum-writes, named or random",
+  },
+  seconds: {
+    type: "number",
+    value: "N",
+    fraction: true,
+    from: 0,
+    summary: `How long the random scenarios run together (default: ${DEFAULT_SECONDS})`,
+  },
+  seed: { type: "number", value: "N", from: 0, summary: "Decides all that is random (default: 1)" },
+  mutant: { type: "string", value: "NAME", summary: "For model: plants this bug" },
+  misconfig: {
+    type: "string",
+    value: "NAME",
+    summary: "For a real store: uses this unsafe setting",
+  },
+  "values-only": { type: "boolean", summary: "Ignores the protocol events of the adapter" },
+  expect: { type: "string", value: "FILE", summary: "Lists scenarios that may fail, one a line" },
+  replay: {
+    type: "string",
+    value: "DIR",
+    summary: "Runs the schedule of a kept run again",
+    besides: ["mutant", "misconfig", "values-only", "out", "keep", "json", "junit"],
+  },
+  out: { type: "string", value: "DIR", summary: "Where runs are kept (default: counterexamples)" },
+  keep: { type: "boolean", summary: "Also keeps runs that pass, each with its history for Jepsen" },
+  json: { type: "boolean", summary: "Prints the report as JSON" },
+  junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
+  list: { type: "boolean", summary: "Lists the scenarios", besides: ["only", "json"] },
+  ...SHARD_OPTIONS,
+} as const satisfies Options;
+
+export const names: NamedArguments = {
+  title: "Adapters",
+  rows: Object.entries(ADAPTERS).map(([name, { summary }]) => [name, summary]),
+  more: `Your own store: ${shipped("docs/write_an_adapter.md")}`,
+};
+
+type Values = OptionValues<typeof options>;
+
+/** An adapter, and the arguments that choose it again. */
+interface Chosen {
+  readonly open: () => Promise<Target>;
+  readonly args: readonly string[];
+}
+
+/** Drives the store that `args` name. Throws a {@link UsageError} for wrong arguments. */
+export async function run(args: string[], terminal: Io): Promise<number> {
+  const end = [...args, "--"].indexOf("--");
+  const { values, positionals } = readArguments(args.slice(0, end), options);
+  const io = reportingBeside([values.junit], terminal);
+  if (values.list) return list(selectScenarios(values.only), values, io);
+  const adapter = await chosenAdapter(positionals, args.slice(end + 1), values);
+  const plan = values.replay === undefined ? undefined : await readPlan(values.replay);
+  const scenarios = plan ? [replayed(plan)] : selectScenarios(values.only);
+  const expected = await expectedFailures(values.expect);
+  if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
+  const replayOf = (folder: string) =>
+    redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
+  const print = (result: ScenarioResult) => {
+    if (!values.json) io.out(scenarioLine(withExpectation(result, expected), pageFor(io)));
+  };
+  const seconds = secondsOfEach(scenarios, values.seconds ?? DEFAULT_SECONDS);
+  return await untilInterrupted(
+    io,
+    "the store is stopped, and there is no verdict",
+    async (signal) => {
+      const driving = { values, seconds, plan, replayOf, signal };
+      const drive = (some: readonly Scenario[], onResult?: typeof print) =>
+        driveAll(adapter, some, { ...driving, onResult }, io);
+      const merged = await io.distribute?.({
+        all: scenarios,
+        name: ({ name }) => name,
+        run: drive,
+      });
+      merged?.forEach(print);
+      const results = merged ?? await drive(scenarios, print);
+      const report = driveReport(results.map((result) => withExpectation(result, expected)));
+      await printReport(report, { values, expected, replayOf }, io);
+      return { failed: EXIT.violated, unknown: EXIT.unknown }[report.verdict as string] ??
+        EXIT.holds;
+    },
+  );
+}
+
+function list(scenarios: readonly Scenario[], { json }: Values, io: Io): number {
+  const page = pageFor(io);
+  const text = ({ name, mechanisms, summary, steps }: Scenario) =>
+    [
+      `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", "))}`,
+      ...wrap(summary, page.width - 2).map((line) => `  ${line}`),
+      ...steps ? labelled("Schedule", steps.join("; "), page, "faint") : [],
+      "",
+    ].join("\n");
+  io.out(json ? resultsAsJson(scenarios) : scenarios.map(text).join("\n"));
+  return EXIT.holds;
+}
+
+async function chosenAdapter(
+  [name, stray]: readonly string[],
+  program: readonly string[],
+  { mutant, misconfig, "values-only": valuesOnly }: Values,
+): Promise<Chosen> {
+  const flags = valuesOnly ? ["--values-only"] : [];
+  const [option, setting] = name === "model" ? ["mutant", mutant] : ["misconfig", misconfig];
+  if (mutant !== undefined && name !== "model") throw new UsageError("--mutant is for model");
+  if (misconfig !== undefined && (name === undefined || name === "model")) {
+    throw new UsageError("--misconfig is for the real stores that ship");
+  }
+  if (name === undefined && program.length > 0) {
+    return { open: () => Promise.resolve(program), args: [...flags, "--", ...program] };
+  }
+  if (name === undefined || stray !== undefined || program.length > 0) {
+    const shipping = Object.keys(ADAPTERS).join(", ");
+    throw new UsageError(`name one adapter (${shipping}), or a program after --`);
+  }
+  if (!Object.hasOwn(ADAPTERS, name)) {
+    const { message } = unknownName("adapter", name, Object.keys(ADAPTERS));
+    throw new UsageError(`${message}\n  a program of your own stands after --`);
+  }
+  const { MISCONFIGURATIONS, open } = await ADAPTERS[name]!.load();
+  if (setting === undefined) return { open: async () => await open({}), args: [...flags, name] };
+  if (!Object.hasOwn(MISCONFIGURATIONS, setting)) {
+    const what = name === "model" ? "simulated mutant" : "misconfiguration";
+    throw unknownName(what, setting, Object.keys(MISCONFIGURATIONS));
+  }
+  const args = [...flags, name, `--${option}`, setting];
+  return { open: async () => await open({ misconfig: setting }), args };
+}
+
+/** A kept run as a scenario. A schedule that the user has written may test any mechanism. */
+function replayed({ scenario, steps }: Plan & { readonly scenario?: string }): Scenario {
+  const own = { name: "replay", summary: "", mechanisms: MECHANISMS, steps };
+  return SCENARIOS.find(({ name }) => name === scenario) ?? own;
+}
+
+async function expectedFailures(path: string | undefined): Promise<string[]> {
+  if (path === undefined) return [];
+  const lines = (await readable(path, readFile(path, "utf8"))).split("\n");
+  const all = SCENARIOS.map(({ name }) => name);
+  return lines.flatMap((line, i) => {
+    const name = line.replace(/#.*/, "").trim();
+    if (name === "" || all.includes(name)) return name || [];
+    throw new UsageError(`${path}:${i + 1}: ${unknownName("scenario", name, all).message}`);
+  });
+}
+
+interface Driving {
+  readonly values: Values;
+  /** The time of each random scenario. */
+  readonly seconds: number;
+  readonly plan: Plan | undefined;
+  readonly replayOf: (folder: string) => string;
+  readonly signal: AbortSignal;
+  readonly onResult: ((result: ScenarioResult) => void) | undefined;
+}
+
+/** Starts the adapter, runs scenarios, and stops it, also after a signal. */
+async function driveAll(
+  adapter: Chosen,
+  scenarios: readonly Scenario[],
+  { values, seconds, plan, replayOf, signal, onResult }: Driving,
+  io: Io,
+): Promise<ScenarioResult[]> {
+  await using stack = new AsyncDisposableStack();
+  const status = statusLine(io);
+  stack.defer(status.done);
+  const results: ScenarioResult[] = [];
+  const suite = stack.use(
+    await Suite.open(await adapter.open(), {
+      ...{ seed: values.seed ?? 1, seconds, replayOf, signal },
+      ...{
+        valuesOnly: values["values-only"],
+        out: values.out ?? "counterexamples",
+        keep: values.keep,
+      },
+      shrinkSeconds: plan ? undefined : values.seconds ?? DEFAULT_SECONDS,
+      onProgress: (text) => status.show(() => `${results.length + 1}/${scenarios.length}  ${text}`),
+    }),
+  );
+  for (const scenario of scenarios) {
+    results.push(await suite.test(scenario, plan));
+    status.done();
+    onResult?.(results.at(-1)!);
+  }
+  return results;
+}
+
+async function printReport(
+  report: DriveReport,
+  { values: { json, junit }, expected, replayOf }: Pick<Driving, "values" | "replayOf"> & {
+    readonly expected: readonly string[];
+  },
+  io: Io,
+): Promise<void> {
+  const { scenarios } = report;
+  const page = pageFor(io);
+  const [first, ...others] = scenarios.filter(({ verdict }) => verdict === "failed");
+  const fixed = scenarios.filter(({ name, verdict }) =>
+    verdict === "passed" && expected.includes(name)
+  );
+  const kept = scenarios.filter((one) => one !== first).flatMap(({ folder }) => folder ?? []);
+  const lines = [
+    ...first ? ["", ...failureLines(first, page, replayOf)] : [],
+    ...kept.length > 0 ? ["", `${others.length > 0 ? "Other runs" : "Runs"} that are kept:`] : [],
+    ...kept.map((folder) => `  ${folder}`),
+    ...fixed.length > 0
+      ? ["", `Expected to fail, but passed: ${fixed.map(({ name }) => name)}`]
+      : [],
+    "",
+    tableText(report, page),
+  ];
+  io.out(json ? resultsAsJson(report) : lines.join("\n"));
+  if (junit === undefined) return;
+  const cases = scenarios.map((scenario) => testCaseOf(scenario, replayOf));
+  await writeOutput(junit, "JUnit report", toJunit([cases]), io);
+  reportWritten([junit], io);
+}

@@ -1,0 +1,59 @@
+/**
+ * The adapter of the model: the XState machines as a simulated cluster, in virtual time.
+ *
+ * @module
+ */
+import { placedGroups } from "../../../model/simulation/mod.ts";
+import { livenessMutants, mutants } from "../../../spec/verification.ts";
+import { mutating } from "../../../spec/simulation/mod.ts";
+import type { Adapter, Hello, Reply } from "../protocol.ts";
+import type { Task } from "./model/engine.ts";
+import { ACTION_MS, SimulatedStore } from "./model/store.ts";
+
+/** The machines that this adapter runs. A mutant of another machine would change nothing. */
+const MACHINES = /^(volume|writer|newWriter|recovery|segment|membership|replica|pages)\./;
+
+const SIMULATED = [...mutants, ...livenessMutants].filter(({ rule }) => MACHINES.test(rule));
+
+/** The mutants that can be planted, each with its bug. */
+export const MISCONFIGURATIONS: Readonly<Record<string, string>> = Object.fromEntries(
+  SIMULATED.map(({ name, summary }) => [name, summary]),
+);
+
+/** The model, or with `misconfig` the mutant of that name. */
+export function open({ misconfig }: { misconfig?: string }): Adapter {
+  const mutant = SIMULATED.find(({ name }) => name === misconfig);
+  const shape = { volume: { groups: { p1: "sixCopies" } }, lal: 1n } as const;
+  const { p1 } = placedGroups({ ...shape, ...mutant && { mutate: mutating(mutant, shape) } });
+  const hello: Hello = {
+    name: mutant ? `model with ${mutant.name}` : "model",
+    nodes: p1!.members.map(({ segment, az }) => ({ name: segment, az: az! })),
+    tolerates: { down: "az", wiped: "az+1" },
+    replicas: true,
+    transactionSize: 3,
+    clients: 3,
+    timeoutSeconds: 0.4,
+  };
+  let store: SimulatedStore;
+  const act = (task: Task, outcome: Reply["outcome"]) =>
+    store.start(task, ACTION_MS, () => ({ outcome, error: "timed out" }));
+  return {
+    hello: () => hello,
+    reset: (request) => (store = new SimulatedStore(request, mutant), { outcome: "ok" }),
+    tick: ({ ms }) => (store.tick(ms), { outcome: "ok" }),
+    events: () => ({ outcome: "ok", events: store.events }),
+    transact: (request) => store.transact(request),
+    writer: () => ({ outcome: "ok", node: store.writer }),
+    crash: ({ node }) => store.harm(node, "crash"),
+    pause: ({ node }) => store.harm(node, "pause"),
+    isolate: ({ node }) => store.harm(node, "isolate"),
+    wipe: ({ node }) => store.wipe(node),
+    restart: ({ node }) => store.restore(node),
+    heal: ({ node }) => store.restore(node),
+    failover: () => store.failOver(),
+    mark: (request) => act(store.mark(request), "unknown"),
+    backtrack: (request) => act(store.backtrack(request), "unknown"),
+    clone: (request) => act(store.clone(request), "failed"),
+    delete: ({ volume }) => store.delete(volume),
+  };
+}

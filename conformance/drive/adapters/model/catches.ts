@@ -1,0 +1,51 @@
+/**
+ * Which mutants of the five mechanisms `drive model` catches from client values alone.
+ *
+ * @module
+ */
+import type { Mutant } from "../../../../spec/mod.ts";
+import { MISCONFIGURATIONS } from "../model.ts";
+import recorded from "./catches.json" with { type: "json" };
+
+/** How a mutant fared with the default budget. */
+export interface Catch {
+  /** The first scenario that failed, and its rule; absent: none did. */
+  readonly scenario?: string;
+  readonly rule?: string;
+  /** The processor time until then. Unit: seconds. */
+  readonly seconds: number;
+}
+
+/** The recorded results by mutant. `deno task drive:mutants` records them again. */
+export const CATCHES: Readonly<Record<string, Catch>> = recorded;
+
+const PLACEMENT = "it chooses another instance, which has the same data";
+const BILLING = "it changes only how much space is used or charged";
+
+/** The mutants that cannot harm a client, each with the reason. A mutant in doubt is not listed. */
+export const HARMLESS: Readonly<Record<string, string>> = {
+  "acknowledged-again": "a client takes the first answer, which is right",
+  "highest-tier-promoted": PLACEMENT,
+  "size-ignored": PLACEMENT,
+  "readers-led-to-the-writer": PLACEMENT,
+  "promoted-reader-stays-in-a-custom-endpoint": PLACEMENT,
+  "newcomer-left-out-of-the-rest": PLACEMENT,
+  "custom-endpoint-falls-back-to-the-writer": PLACEMENT,
+  "instance-endpoint-follows-the-writer": PLACEMENT,
+  "pages-of-the-deleted-stay": BILLING,
+  "shared-pages-charged-to-each": BILLING,
+  "clone-limit-ignored": BILLING,
+  "clone-rewound-to-before-its-birth": "it allows a backtrack that Aurora refuses, to a true state",
+};
+
+/** The row of a mutant: `caught`, `harmless` or `missed`, then the scenario and time, or the reason. */
+export function resultOf({ name, rule }: Mutant): readonly [result: string, detail: string] {
+  const { scenario, rule: broken, seconds } = CATCHES[name] ?? {};
+  if (scenario) return ["caught", `after ${seconds} s, in ${scenario}: ${broken}`];
+  if (name in HARMLESS) return ["harmless", HARMLESS[name]!];
+  if (!(name in MISCONFIGURATIONS)) {
+    return ["missed", `the simulated cluster does not run the machine \`${rule.split(".")[0]}\``];
+  }
+  if (seconds === undefined) return ["missed", "it has not been run"];
+  return ["missed", `no run showed harm in ${seconds} s`];
+}

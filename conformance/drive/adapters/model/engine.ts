@@ -1,0 +1,233 @@
+/**
+ * A small database engine on one volume of the simulated cluster. A key is a page, and an append is
+ * a redo record. The storage machines know only LSNs, so a block comes back as a list of LSNs, and
+ * the engine looks up what each record said.
+ *
+ * @module
+ */
+import type { ActorStep } from "../../../../checker/mod.ts";
+import type { Block, Lsn, PageId, RedoRecord, WriterContext } from "../../../../model/basics.ts";
+import type { ReplicaContext, VolumeContext } from "../../../../model/mod.ts";
+import {
+  groupOfPage,
+  type SimulatedCluster,
+  type SimulatedVolume,
+} from "../../../../model/simulation/mod.ts";
+import type { ListOperation, Reply } from "../../protocol.ts";
+import type { PageTable } from "./page_table.ts";
+
+/** Work that goes on over several ticks. It yields whenever it has to wait. */
+export type Task<Result = Reply> = Generator<void, Result>;
+
+/** What a redo record says: a value and the commit that it waits for, or the record that it undoes. */
+type Payload = { readonly value: number; scn: Lsn } | { readonly undoes: Lsn };
+
+/** A block as of a point. */
+interface Fetched {
+  readonly block: Block;
+  readonly at: Lsn;
+}
+
+/** What all engines of a run share. */
+export interface Site {
+  readonly cluster: SimulatedCluster;
+  readonly hasUndo: boolean;
+  readonly pageTable: PageTable | undefined;
+  /** One of some items, at random. */
+  readonly pick: <T>(items: readonly T[]) => T;
+}
+
+/** A request for a page is sent again after so many ticks. */
+const RETRY_TICKS = 3;
+
+/** With more commits waiting, a writer begins no transaction: resends would swamp the network. */
+const MAX_WAITING = 4;
+
+/** Runs transactions on the instances of a volume. */
+export class Engine {
+  readonly volume: SimulatedVolume;
+  readonly #site: Site;
+  /** By page and LSN. */
+  readonly #payloads: Map<string, Payload>;
+  /** By instance and page: the records that a writer has made, and the last block that came. */
+  readonly #written = new Map<string, Lsn[]>();
+  readonly #fetched = new Map<string, Fetched>();
+  /** The last record of each writer that takes a change back, once there is none left to. */
+  readonly #undone = new Map<string, Lsn>();
+  /** The transaction that each writer has begun and not committed yet. */
+  readonly #holders = new Map<string, object>();
+
+  constructor(volume: SimulatedVolume, site: Site, source?: Engine) {
+    this.volume = volume;
+    this.#site = site;
+    this.#payloads = new Map(source ? source.#payloads : []);
+  }
+
+  /** The instance of the latest volume epoch, whether or not it is open. */
+  get writer(): string {
+    return `w${this.volume.context<VolumeContext>("volume").epoch}`;
+  }
+
+  /** The state of the latest writer, once it is open and its undo is durable. */
+  get ready(): WriterContext | undefined {
+    return this.isReady(this.writer) ? this.volume.writer(this.writer) : undefined;
+  }
+
+  isReady(writer: string): boolean {
+    return (this.volume.writer(writer)?.vdl ?? -1n) >= (this.#undone.get(writer) ?? Infinity);
+  }
+
+  /** Notes the blocks that segments send, and applies durable records to the page table. */
+  onStep({ machine, event, after, sent }: ActorStep): void {
+    if (event.type === "serve" && event["from"] !== undefined) {
+      const answer = sent[0] as unknown as Fetched;
+      const isWriter = `${event["from"]}`.startsWith("w");
+      if (isWriter) this.#fetched.set(`${event["from"]} ${event["page"]}`, answer);
+    }
+    if (machine !== "writer") return;
+    const { log, vdl, start }: WriterContext = after.context;
+    if (this.volume.isRewoundSince(start.epoch)) return;
+    this.#site.pageTable?.apply(this.volume.name, log, vdl);
+  }
+
+  /** Notes the block that a replica has taken into its cache. */
+  onReplicaStep({ actor, event }: ActorStep): void {
+    if (event.type !== "answer") return;
+    this.#fetched.set(`${actor} ${event["page"]}`, event as unknown as Fetched);
+  }
+
+  /** Every writer takes back what its recovery has found unfinished, before it serves clients. */
+  undo(): void {
+    for (const writer of this.volume.writers.filter((one) => !this.#undone.has(one))) {
+      const { cluster } = this.#site;
+      for (let records; (records = cluster.undo(this.volume, writer)).length > 0;) {
+        for (const record of records) this.#note(writer, record, { undoes: record.undoes! });
+      }
+      const { log, vdl } = this.volume.writer(writer)!;
+      // The allocation limit may have stopped the undo, unless all records are durable.
+      if ((log.at(-1)?.lsn ?? vdl) <= vdl) this.#undone.set(writer, vdl);
+    }
+  }
+
+  #note(writer: string, { page, lsn }: RedoRecord, payload?: Payload): void {
+    if (payload === undefined) return;
+    const name = `${writer} ${page}`;
+    this.#payloads.set(`${page} ${lsn}`, payload);
+    this.#written.set(name, [...this.#written.get(name) ?? [], lsn]);
+  }
+
+  #pageOf(key: number): PageId {
+    const { groups } = this.volume;
+    return `${groups[key % groups.length]}.${key + 1}`;
+  }
+
+  /** The values of a page: those of a block, then those that a writer has added since. */
+  #valuesOf(page: PageId, { block, at }: Fetched, writer: string, upto: Lsn | number = Infinity) {
+    const later = this.#written.get(`${writer} ${page}`)?.filter((lsn) => lsn > at && lsn <= upto);
+    let values: { lsn: Lsn; value: number; scn: Lsn }[] = [];
+    for (const lsn of [...block, ...later ?? []]) {
+      const payload = this.#payloads.get(`${page} ${lsn}`);
+      if (payload && "undoes" in payload) {
+        values = values.filter((one) => one.lsn !== payload.undoes);
+      } else if (payload) values.push({ lsn, ...payload });
+    }
+    return values;
+  }
+
+  /** Asks random members for pages until they are all there. */
+  *#fetch(
+    instance: string,
+    pages: readonly PageId[],
+    isThere: (page: PageId) => boolean,
+  ): Task<void> {
+    const { cluster, pick } = this.#site;
+    for (let ticks = 0; !pages.every(isThere); ticks++, yield) {
+      for (const page of ticks % RETRY_TICKS === 0 ? pages.filter((one) => !isThere(one)) : []) {
+        cluster.read(this.volume, instance, page, pick(this.volume.membersOf(groupOfPage(page))));
+      }
+    }
+  }
+
+  /**
+   * Runs a transaction on a writer. It always writes a commit record, so that a writer which has been
+   * replaced answers no read. `onWrite` is called before its first record is written.
+   */
+  *transact(
+    writer: string,
+    operations: readonly ListOperation[],
+    onWrite = () => {},
+  ): Task<Reply & { scn: Lsn }> {
+    const { pageTable } = this.#site;
+    while (!this.isReady(writer)) yield;
+    const pages = operations.flatMap(([kind, key]) => kind === "read" ? this.#pageOf(key) : []);
+    for (const page of pages) this.#fetched.delete(`${writer} ${page}`);
+    const fetchedOf = (page: PageId) =>
+      pageTable && writer === this.writer
+        ? pageTable.read(this.volume.name, page)
+        : this.#fetched.get(`${writer} ${page}`);
+    const blocks = new Map<PageId, Fetched>();
+    yield* this.#fetch(writer, pages, (page) => {
+      const fetched = blocks.get(page) ?? fetchedOf(page);
+      return fetched !== undefined && blocks.set(page, fetched).has(page);
+    });
+    const isBusy = () => this.volume.writer(writer)!.commitQueue.length >= MAX_WAITING;
+    while (this.#holders.has(writer) || isBusy()) yield;
+    const own = new Map<PageId, number[]>();
+    const reads = operations.flatMap(([kind, key, value]) => {
+      const page = this.#pageOf(key);
+      if (kind === "append") own.set(page, [...own.get(page) ?? [], value]);
+      if (kind === "append") return [];
+      const values = this.#valuesOf(page, blocks.get(page)!, writer).map(({ value }) => value);
+      return [[...values, ...own.get(page) ?? []]];
+    });
+    const { txn, scn } = yield* this.#write(writer, operations, onWrite);
+    while (!this.volume.writer(writer)?.acknowledged.includes(txn)) yield;
+    return { outcome: "ok", reads, scn };
+  }
+
+  /** Writes the records of a transaction. No other transaction of the writer comes between them. */
+  *#write(writer: string, operations: readonly ListOperation[], onWrite: () => void) {
+    const { cluster, hasUndo } = this.#site;
+    const appends = operations.flatMap((one) => one[0] === "append" ? [one] : []);
+    const txn = `T${cluster.records}.${writer}`;
+    const draft = (page: PageId) => ({ pg: groupOfPage(page), page });
+    const changes = appends.map(([, key]) => ({
+      ...draft(this.#pageOf(key)),
+      ...hasUndo && { txn },
+    }));
+    const commit = { ...draft(`${this.#site.pick(this.volume.groups)}.0`), commits: txn };
+    const mtrs = hasUndo
+      ? [...changes.map((change) => [change]), [commit]]
+      : [[...changes.slice(0, -1), { ...commit, ...changes.at(-1) }]];
+    const payloads = appends.map(([, , value]) => ({ value, scn: 2n ** 64n }));
+    const records: RedoRecord[] = [];
+    this.#holders.set(writer, payloads);
+    onWrite();
+    for (const mtr of mtrs) {
+      let written;
+      while ((written = cluster.write(this.volume, writer, mtr)).length === 0) yield;
+      for (const record of written) this.#note(writer, record, payloads[records.push(record) - 1]);
+    }
+    this.#holders.delete(writer);
+    const scn = records.at(-1)!.lsn;
+    for (const payload of payloads) payload.scn = scn;
+    return { txn, scn };
+  }
+
+  /** Reads pages from the cache of a replica, all as of its VDL. */
+  *readOnReplica(operations: readonly ListOperation[]): Task {
+    const { volume } = this;
+    const replica = volume.replicas.find((name) => volume.is(name, "attached"));
+    if (replica === undefined) return { outcome: "failed", error: "no replica is attached" };
+    const state = () => volume.actors.local(replica)?.context as ReplicaContext | undefined;
+    const pages = operations.map(([, key]) => this.#pageOf(key));
+    yield* this.#fetch(replica, pages, (page) => !state() || page in state()!.pages);
+    if (!state()) return { outcome: "failed", error: "the replica has stopped" };
+    const { epoch, vdl, pages: cache } = state()!;
+    const reads = pages.map((page) =>
+      this.#valuesOf(page, this.#fetched.get(`${replica} ${page}`)!, `w${epoch}`, cache[page])
+        .filter(({ scn }) => scn <= vdl).map(({ value }) => value)
+    );
+    return { outcome: "ok", reads };
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * The six nodes that `drive` sees, on a simulated cluster that has a node for each segment. A segment
+ * that replaces another one stands on the same one of the six.
+ *
+ * @module
+ */
+import type { SegmentId } from "../../../../model/basics.ts";
+import type { MembershipContext } from "../../../../model/basics.ts";
+import {
+  type Envelope,
+  instanceOf,
+  lostMembers,
+  type SimulatedCluster,
+  type SimulatedVolume,
+} from "../../../../model/simulation/mod.ts";
+
+type Fault = "crash" | "wipe" | "pause" | "isolate";
+
+/** The most healthy members that the cluster replaces of its own accord in a run. */
+const MAX_REPLACEMENTS = 6;
+
+/** Applies faults to nodes and to the instances of the first volume. */
+export class Nodes {
+  readonly #cluster: SimulatedCluster;
+  /** The node of each segment. */
+  readonly #nodes = new Map<SegmentId, string>();
+  readonly #faults = new Map<string, Fault>();
+  readonly #held = new Map<SimulatedVolume, Envelope[]>();
+  #replacements = 0;
+
+  constructor(cluster: SimulatedCluster, first: SimulatedVolume) {
+    this.#cluster = cluster;
+    const names = first.membersOf(first.groups[0]!);
+    for (const pg of first.groups) {
+      first.membersOf(pg).forEach((segment, i) => this.#nodes.set(segment, names[i]!));
+    }
+  }
+
+  /** Is it one of the six nodes, and not an instance? */
+  isStorage(node: string): boolean {
+    return this.#nodes.has(node);
+  }
+
+  faultOf(node: string): Fault | undefined {
+    return this.#faults.get(node);
+  }
+
+  /** How many of the six nodes are out of service. */
+  get down(): number {
+    return this.#faults.keys().filter((node) => this.isStorage(node)).toArray().length;
+  }
+
+  #segmentsOn(node: string): SegmentId[] {
+    return this.#nodes.keys().filter((segment) => this.#nodes.get(segment) === node).toArray();
+  }
+
+  /** Gives a node or an instance a fault, or without one ends its fault. */
+  set(node: string, fault?: Fault): void {
+    if (fault === undefined) this.#faults.delete(node);
+    else this.#faults.set(node, fault);
+    for (const one of this.isStorage(node) ? this.#segmentsOn(node) : [node]) {
+      this.#apply(one, fault);
+    }
+  }
+
+  #apply(actor: string, fault: Fault | undefined): void {
+    const cluster = this.#cluster;
+    cluster.cuts[fault === "pause" || fault === "isolate" ? "add" : "delete"](actor);
+    if (fault === "wipe") cluster.destroy([actor]);
+    else if (this.#nodes.has(actor)) cluster.setDown(actor, fault === "crash");
+  }
+
+  #faultOfActor(actor: string): Fault | undefined {
+    return this.#faults.get(this.#nodes.get(actor) ?? instanceOf(actor));
+  }
+
+  /** Messages from and to a paused node are held until it goes on. Those of an isolated one are lost. */
+  holdMessages(volume: SimulatedVolume): void {
+    const held = this.#held.get(volume) ?? [];
+    if (this.#faults.size === 0 && held.length === 0) return;
+    const fateOf = ({ from, to }: Envelope) => {
+      const faults = [this.#faultOfActor(from), this.#faultOfActor(to)];
+      return faults.includes("isolate") ? "lost" : faults.includes("pause") ? "held" : "flying";
+    };
+    const fates = Object.groupBy([...held, ...volume.inFlight], fateOf);
+    this.#held.set(volume, [...new Map(fates.held?.map((one) => [one.name, one])).values()]);
+    volume.inFlight.splice(0, Infinity, ...fates.flying ?? []);
+  }
+
+  /**
+   * The scheduler neither ends a fault that `drive` has asked for, nor repairs a node that is off.
+   * A repair of several members needs every newcomer, so it is never begun without need.
+   */
+  allows([verb, name, pg, list]: readonly string[]): boolean {
+    if (verb === "heal") return this.#faultOfActor(name!) === undefined;
+    if (verb !== "replace") return verb !== "restart";
+    const suspects = list!.split(",");
+    const isNeeded = lostMembers(this.#cluster.volumes.get(name!)!, pg!).length > 0;
+    if (isNeeded) return suspects.every((one) => this.#faultOfActor(one) !== "wipe");
+    return suspects.length === 1 && this.#replacements++ < MAX_REPLACEMENTS;
+  }
+
+  /** Puts the newcomers of a `replace` step on the nodes of the segments that they replace. */
+  placeNewcomers(volume: SimulatedVolume, suspects: readonly SegmentId[]): void {
+    const newcomers = [...volume.segments.keys()].slice(-suspects.length);
+    for (const [i, newcomer] of newcomers.entries()) {
+      const node = this.#nodes.get(suspects[i]!)!;
+      this.#nodes.set(newcomer, node);
+      this.#apply(newcomer, this.#faults.get(node));
+    }
+  }
+
+  /** Has every volume replaced the segments that it has lost on a node? */
+  isRepaired(node: string): boolean {
+    return this.#cluster.volumes.values().every((volume) =>
+      volume.groups.every((pg) =>
+        !lostMembers(volume, pg).some((one) => this.#nodes.get(one) === node)
+      )
+    );
+  }
+
+  /** Is a volume being cloned, or a group changing its members? Then no design survives AZ+1. */
+  get isChanging(): boolean {
+    return this.#cluster.volumes.values().some((volume) =>
+      volume.origin?.waiting.size ||
+      volume.groups.some((pg) =>
+        !volume.is(pg, "stable") || volume.context<MembershipContext>(pg).proposal !== null
+      )
+    );
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * The copy-on-write page table of the model, under the volumes of the simulated cluster.
+ *
+ * @module
+ */
+import { ActorNetwork, type Machine } from "../../../../checker/mod.ts";
+import type { Block, Lsn, PageId, RedoRecord, VolumeId } from "../../../../model/basics.ts";
+import { pages, type PagesContext, type PagesEvent } from "../../../../model/mod.ts";
+
+/** Aurora's limit of clones that share pages. */
+const SHARING = 15;
+
+/** Holds the durable records of every volume, applied to pages. */
+export class PageTable {
+  readonly #actors = new ActorNetwork(() => {});
+  /** The last record that is applied to each volume. */
+  readonly #applied = new Map<VolumeId, Lsn>();
+
+  constructor(first: VolumeId, mutate: (machine: Machine) => Machine) {
+    this.#actors.spawn("pages", mutate(pages(SHARING)));
+    this.#send({ type: "create", from: first });
+    this.#applied.set(first, 0n);
+  }
+
+  #send(event: PagesEvent): void {
+    this.#actors.give({ to: "pages", event });
+  }
+
+  get #context(): PagesContext {
+    return this.#actors.local("pages")!.context;
+  }
+
+  /** Applies the records of a log up to a durable point. */
+  apply(from: VolumeId, log: readonly RedoRecord[], vdl: Lsn): void {
+    for (const { lsn, page } of log) {
+      if (lsn <= this.#applied.get(from)! || lsn > vdl) continue;
+      this.#send({ type: "apply", from, page: page!, lsn });
+      this.#applied.set(from, lsn);
+    }
+  }
+
+  /** A page, and the point that it is as of. */
+  read(volume: VolumeId, page: PageId): { readonly block: Block; readonly at: Lsn } {
+    const { pointers, contents } = this.#context;
+    return {
+      block: contents[pointers[volume]?.[page] ?? ""] ?? [],
+      at: this.#applied.get(volume)!,
+    };
+  }
+
+  rewind(from: VolumeId, to: Lsn): void {
+    if (to >= this.#applied.get(from)!) return;
+    this.#send({ type: "rewind", from, to });
+    this.#applied.set(from, to);
+  }
+
+  clone(of: VolumeId, from: VolumeId, at: Lsn): void {
+    this.#send({ type: "clone", of, from });
+    this.#applied.set(from, this.#applied.get(of)!);
+    this.rewind(from, at);
+  }
+
+  delete(from: VolumeId): void {
+    this.#send({ type: "delete", from });
+  }
+
+  /** Offers every physical page for freeing. The machine decides. */
+  free(): void {
+    for (const physical of Object.keys(this.#context.contents)) {
+      this.#send({ type: "free", physical });
+    }
+  }
+}

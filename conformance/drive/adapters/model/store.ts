@@ -1,0 +1,301 @@
+/**
+ * One run of the simulated cluster as a store: each request is a task that goes on with every tick.
+ *
+ * @module
+ */
+import { type ActorStep, type Machine, Random } from "../../../../checker/mod.ts";
+import type { Lsn } from "../../../../model/basics.ts";
+import {
+  clusterOptionsOf,
+  Scheduler,
+  SimulatedCluster,
+  type SimulatedVolume,
+} from "../../../../model/simulation/mod.ts";
+import type { Mutant } from "../../../../spec/mod.ts";
+import { mutating, Recorder } from "../../../../spec/simulation/mod.ts";
+import { print } from "../../../../traces/mod.ts";
+import type { Reply, Requests } from "../../protocol.ts";
+import { Engine, type Site, type Task } from "./engine.ts";
+import { Nodes } from "./nodes.ts";
+import { PageTable } from "./page_table.ts";
+import { weatherOf } from "./weather.ts";
+
+const OK: Reply = { outcome: "ok" };
+const failed = (error: string): Reply => ({ outcome: "failed", error });
+
+/** How long a transaction, and how long an action of the operator may take. Unit: milliseconds. */
+export const [TRANSACTION_MS, ACTION_MS] = [800, 5000];
+
+/** The cluster's own trouble pauses once a commit or a repair is this late. Unit: milliseconds. */
+const LONGEST_STORM_MS = 600;
+
+/** The scheduler gives up after so many proposals that cannot happen: the cluster is idle. */
+const TRIES = 20;
+
+/** With more messages in flight, the network loses repeated ones, and all beyond thrice that. */
+const CONGESTED = 40;
+
+/** During a repair, transactions begin only so often. Unit: milliseconds. */
+const THROTTLE_MS = 256;
+
+/** The most nodes that may be down for a recovery to end. */
+const SPARE_NODES = 2;
+
+interface Running {
+  readonly task: Task;
+  readonly deadline: number;
+  readonly onTimeout: () => Reply;
+  readonly resolve: (reply: Reply) => void;
+}
+
+/** The simulated cluster, with an engine on each volume. One step of the cluster is a millisecond. */
+export class SimulatedStore {
+  /** The trace of the run, if it is wanted. */
+  readonly events: string[] = [];
+  readonly #cluster: SimulatedCluster;
+  readonly #scheduler: Scheduler;
+  readonly #site: Site;
+  readonly #nodes: Nodes;
+  /** By the name that `drive` gives to a volume, and by the volume. */
+  readonly #named = new Map<string, Engine>();
+  readonly #engines = new Map<SimulatedVolume, Engine>();
+  readonly #marks = new Map<string, { readonly engine: Engine; readonly scn: Lsn }>();
+  /** When the latest transaction began that has committed. */
+  readonly #lastCommits = new Map<Engine, number>();
+  /** When the repair of each wiped node began. */
+  readonly #repairs = new Map<string, number>();
+  readonly #first: Engine;
+  #running: Running[] = [];
+  #now = 0;
+  #wipesDue = 0;
+
+  constructor({ volume: name, seed, events }: Requests["reset"], mutant: Mutant | undefined) {
+    const weather = weatherOf(seed);
+    const options = { ...clusterOptionsOf(weather), hasWindow: true, hasQueues: weather.hasQueues };
+    const mutate = mutant ? mutating(mutant, options) : (machine: Machine) => machine;
+    const recorder = events ? new Recorder((event) => this.events.push(print(event))) : undefined;
+    const cluster = this.#cluster = new SimulatedCluster({ ...options, mutate }, {
+      onEvent: (event) => recorder?.onEvent(event),
+      onStep: (volume, step) => (recorder?.onStep(volume, step), this.#onStep(volume, step)),
+    });
+    const [volume] = cluster.volumes.values();
+    const random = new Random(seed);
+    this.#site = {
+      cluster,
+      hasUndo: weather.hasUndo,
+      pageTable: weather.hasPageTable ? new PageTable(volume!.name, mutate) : undefined,
+      pick: (items) => items[Math.floor(random.fraction() * items.length)]!,
+    };
+    this.#nodes = new Nodes(cluster, volume!);
+    this.#scheduler = new Scheduler(
+      cluster,
+      weather,
+      seed,
+      (step) => this.#allows(step.split(" ")),
+    );
+    this.#first = new Engine(volume!, this.#site);
+    this.#engines.set(volume!, this.#first);
+    this.#named.set(name, this.#first);
+  }
+
+  #onStep(volume: SimulatedVolume, step: ActorStep): void {
+    const engine = this.#engines.get(volume);
+    if (step.machine === "replica") engine?.onReplicaStep(step);
+    else engine?.onStep(step);
+  }
+
+  /** Only clients commit. The backtrack window keeps the marks, and a wipe is not kept waiting. */
+  #allows(words: readonly string[]): boolean {
+    const [verb, name, writer] = words;
+    const volume = this.#cluster.volumes.get(name!);
+    if (verb === "commit" || verb === "narrow-window") return false;
+    if (verb === "add-replica") return this.#engines.get(volume!)!.isReady(writer!);
+    if (verb === "replace" && this.#wipesDue > 0) return false;
+    return this.#nodes.allows(words);
+  }
+
+  /** Starts a task. Its reply comes with a later tick. */
+  start(task: Task, ms: number, onTimeout: () => Reply): Promise<Reply> {
+    return new Promise((resolve) => {
+      this.#running.push({ task, deadline: this.#now + ms, onTimeout, resolve });
+    });
+  }
+
+  tick(ms: number): void {
+    this.#now += ms;
+    const waits = [...this.#engines.values().map((one) => this.#lastCommits.get(one) ?? 0)];
+    const since = Math.min(...waits, ...this.#repairs.values());
+    this.#scheduler.isSettling = this.#wipesDue > 0 || this.#now - since > LONGEST_STORM_MS;
+    for (const engine of this.#engines.values()) this.#tend(engine);
+    this.#running = this.#running.filter((running) => this.#advance(running));
+    for (let i = 0; i < ms * this.#engines.size; i++) {
+      const [verb, name, , suspects] = this.#scheduler.step(TRIES)?.split(" ") ?? [];
+      if (verb === undefined) break;
+      if (verb !== "replace") continue;
+      this.#nodes.placeNewcomers(this.#cluster.volumes.get(name!)!, suspects!.split(","));
+    }
+  }
+
+  /** True if the task goes on. It does so after a timeout too, if it may still take effect. */
+  #advance({ task, deadline, onTimeout, resolve }: Running): boolean {
+    if (this.#now > deadline) {
+      const reply = onTimeout();
+      resolve(reply);
+      if (reply.outcome !== "unknown") return false;
+    }
+    const { done, value } = task.next();
+    if (done) resolve(value);
+    return !done;
+  }
+
+  /** Undoes, and moves the backtrack window up to the oldest mark, so that segments can collect. */
+  #tend(engine: Engine): void {
+    const { volume, writer } = engine;
+    if (!this.#cluster.volumes.has(volume.name)) return void this.#engines.delete(volume);
+    this.#nodes.holdMessages(volume);
+    if (volume.inFlight.length > CONGESTED) {
+      const distinct = new Map(volume.inFlight.map((message) => [message.name, message]));
+      volume.inFlight.splice(0, Infinity, ...distinct.values().take(3 * CONGESTED));
+    }
+    engine.undo();
+    const marked = this.#marks.values().filter((mark) => mark.engine === engine).toArray();
+    const kept = volume.marks.filter((scn) => marked.some((mark) => mark.scn <= scn)).length;
+    // A mark that is being set is among the latest commits.
+    if (volume.marks.length > kept + 12) this.#cluster.narrowWindow(volume, writer, kept + 8);
+  }
+
+  // Clients.
+
+  transact({ volume, operations, node, replica }: Requests["transact"]): Promise<Reply> {
+    const engine = this.#named.get(volume)!;
+    let outcome: Reply["outcome"] = "failed";
+    const task = replica
+      ? engine.readOnReplica(operations)
+      : this.#onWriter(engine, node, (writer) =>
+        engine.transact(writer, operations, () =>
+          outcome = "unknown"), () =>
+        outcome);
+    return this.start(task, TRANSACTION_MS, () => ({ outcome, error: "timed out" }));
+  }
+
+  /** Runs a task on an instance, while that instance runs. A client waits for a new one to open. */
+  *#onWriter(
+    engine: Engine,
+    node: string | undefined,
+    begin: (writer: string) => Task,
+    outcome: () => Reply["outcome"],
+  ): Task {
+    const began = this.#now;
+    // Clients would use up the steps of the cluster, and its logs would outgrow the repair.
+    while (this.#repairs.size > 0 && this.#now % THROTTLE_MS >= THROTTLE_MS / 16) yield;
+    while (node === undefined && !engine.ready) yield;
+    const writer = node ?? engine.writer;
+    for (const task = begin(writer); engine.volume.actors.local(writer); yield) {
+      if (engine === this.#first && this.#nodes.faultOf(writer) === "pause") continue;
+      const { done, value } = task.next();
+      if (!done) continue;
+      this.#lastCommits.set(engine, Math.max(began, this.#lastCommits.get(engine) ?? 0));
+      return { outcome: "ok", reads: value.reads! };
+    }
+    return { outcome: outcome(), error: `${writer} has stopped` };
+  }
+
+  // Faults.
+
+  get writer(): string {
+    return this.#first.writer;
+  }
+
+  harm(node: string, fault: "crash" | "pause" | "isolate"): Reply {
+    if (fault === "crash" && !this.#nodes.isStorage(node)) {
+      this.#cluster.kill(this.#first.volume, node);
+    } else this.#nodes.set(node, fault);
+    return OK;
+  }
+
+  /** A disk is wiped only between changes of members. */
+  wipe(node: string): Promise<Reply> {
+    const task = function* (this: SimulatedStore): Task {
+      while (this.#nodes.isChanging) yield;
+      this.#nodes.set(node, "wipe");
+      return OK;
+    };
+    this.#wipesDue++;
+    return this.start(
+      task.call(this),
+      TRANSACTION_MS,
+      () => failed("a change of members does not end"),
+    )
+      .finally(() => this.#wipesDue--);
+  }
+
+  /** Ends any fault of a node. */
+  restore(node: string): Reply {
+    this.#nodes.set(node);
+    if (this.#nodes.isRepaired(node)) return this.#repairs.delete(node), OK;
+    if (!this.#repairs.has(node)) this.#repairs.set(node, this.#now);
+    return failed("its segments are being replaced");
+  }
+
+  failOver(): Reply {
+    this.#cluster.failOver(this.#first.volume);
+    return OK;
+  }
+
+  // Volumes.
+
+  /** A mark is the commit of an empty transaction. */
+  *mark({ volume, mark }: Requests["mark"]): Task {
+    const engine = this.#named.get(volume)!;
+    const marks = this.#marks;
+    return yield* this.#onWriter(engine, undefined, function* (writer) {
+      marks.set(mark, { engine, scn: (yield* engine.transact(writer, [])).scn });
+      return OK;
+    }, () => "failed");
+  }
+
+  #targetOf(mark: string): Lsn | Reply {
+    const { engine, scn } = this.#marks.get(mark)!;
+    if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
+    if (engine.volume.marks.includes(scn)) return scn;
+    return { outcome: "unsupported", error: "the model reaches only marks on the current branch" };
+  }
+
+  *backtrack({ volume: name, mark }: Requests["backtrack"]): Task {
+    const [engine, target] = [this.#named.get(name)!, this.#targetOf(mark)];
+    if (typeof target !== "bigint") return target;
+    if (!this.#cluster.backtrack(engine.volume, target)) return failed("it is outside the window");
+    this.#site.pageTable?.rewind(engine.volume.name, target);
+    while (!engine.ready) yield;
+    return OK;
+  }
+
+  *clone({ volume: name, as, mark }: Requests["clone"]): Task {
+    const source = this.#named.get(name)!;
+    while (!source.ready) yield;
+    const at = mark === undefined ? source.ready.vdl : this.#targetOf(mark);
+    if (typeof at !== "bigint") return at;
+    if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
+    if (!this.#cluster.clone(source.volume, source.writer, at)) return failed("it is not durable");
+    const volume = [...this.#cluster.volumes.values()].at(-1)!;
+    const engine = new Engine(volume, this.#site, source);
+    this.#engines.set(volume, engine);
+    this.#lastCommits.set(engine, this.#now);
+    this.#site.pageTable?.clone(source.volume.name, volume.name, at);
+    for (; !engine.ready; yield) {
+      if (!this.#cluster.volumes.has(volume.name)) return failed("too few segments had the fork");
+    }
+    this.#named.set(as, engine);
+    this.#site.pageTable?.free();
+    return OK;
+  }
+
+  delete(name: string): Reply {
+    const { volume } = this.#named.get(name)!;
+    if (!this.#cluster.delete(volume)) return failed("it is still being cloned");
+    this.#named.delete(name);
+    this.#site.pageTable?.delete(volume.name);
+    this.#site.pageTable?.free();
+    return OK;
+  }
+}

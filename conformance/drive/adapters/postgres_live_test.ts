@@ -1,0 +1,61 @@
+/** Drives a live PostgreSQL. Needs PostgreSQL, so only `deno task test:postgres` runs it. */
+import { assert, assertEquals } from "@std/assert";
+import { emptyTempFolder, leftovers } from "../../testing/commands.ts";
+import { selectScenarios } from "../select.ts";
+import { SCENARIOS, Suite } from "../suite.ts";
+import { MISCONFIGURATIONS, open } from "./postgres.ts";
+
+/** Each random scenario runs once. */
+const OPTIONS = { seed: 1, seconds: 0 };
+
+Deno.test("PostgreSQL passes every scenario when it is configured safely", async (t) => {
+  await using ground = await emptyTempFolder();
+  {
+    await using suite = await Suite.open(await open({}), OPTIONS);
+    for (const scenario of SCENARIOS) {
+      await t.step(scenario.name, async () => {
+        const { verdict, reason, failure } = await suite.test(scenario);
+        assertEquals(verdict, "passed", reason ?? JSON.stringify(failure));
+      });
+    }
+  }
+  assertEquals(await leftovers(ground), []);
+});
+
+Deno.test("a node that is down when its volume is deleted does not stall the run", async () => {
+  await using suite = await Suite.open(await open({}), OPTIONS);
+  const steps = ["commit 3", "clone v1 v2", "wipe node2", "delete v1", "commit 3"];
+  const { verdict } = await suite.test({ name: "own", summary: "", mechanisms: [], steps });
+  assertEquals(verdict, "passed");
+});
+
+/** For each misconfiguration, a scenario that catches it and the rule that it violates there. */
+const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, rule: string]>> = {
+  "three-copies": ["no-commit-without-quorum", "commit-needs-quorum"],
+  "local-commit": ["old-writer-returns", "commit-is-never-lost"],
+  "promote-lagging": ["lagging-node-at-failover", "commit-is-never-lost"],
+  "latest-timeline": ["backtrack-forward", "backtrack-restores-mark"],
+};
+
+for (const misconfig of Object.keys(MISCONFIGURATIONS)) {
+  const [name, rule] = CAUGHT_BY[misconfig]!;
+  Deno.test(`PostgreSQL with ${misconfig} violates ${rule} in ${name}`, async () => {
+    await using suite = await Suite.open(await open({ misconfig }), OPTIONS);
+    const { verdict, failure } = await suite.test(selectScenarios([name])[0]!);
+    assert(failure?.rules.includes(rule), `${verdict}: ${failure?.rules}`);
+  });
+}
+
+Deno.test("closing ends a paused server and a transaction that waits for it", async () => {
+  await using ground = await emptyTempFolder();
+  const adapter = await open({});
+  const logs = await Deno.makeTempDir();
+  await adapter.reset({ volume: "v1", seed: 1, logs, events: false });
+  await adapter.pause!({ node: "a1" });
+  const reply = adapter.transact({ volume: "v1", operations: [["append", 1, 1]] });
+  await adapter.close!();
+  assert((await reply).outcome !== "ok");
+  assertEquals((await Array.fromAsync(Deno.readDir(logs))).length, 6, "one log for each node");
+  await Deno.remove(logs, { recursive: true });
+  assertEquals(await leftovers(ground), []);
+});

@@ -1,0 +1,24 @@
+/** Drives qcow2 images. Needs the programs of QEMU, so only `deno task test:adapters` runs it. */
+import { assertCaught, assertPasses } from "../../testing/adapters.ts";
+import { MISCONFIGURATIONS, open } from "./qcow2.ts";
+
+Deno.test("qcow2 passes when it is operated safely", (t) => assertPasses(t, () => open({})));
+
+/** For each misconfiguration, a scenario that catches it and the rule that it violates there. */
+const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: string[]]>> = {
+  // The rule depends on whether the first commit that leaks ran while the clone was made.
+  "write-to-backing-file": [
+    "clone-outlives-source",
+    "clones-are-isolated",
+    "clone-keeps-fork-state",
+  ],
+  "commit-into-shared-base": ["source-outlives-clone", "clones-are-isolated"],
+  "delete-backing-file": ["clone-outlives-source", "store-makes-progress"],
+  "rebase-with-snapshots": ["clone-backtracks", "backtrack-restores-mark"],
+};
+
+for (const misconfig of Object.keys(MISCONFIGURATIONS)) {
+  const [scenario, ...rules] = CAUGHT_BY[misconfig]!;
+  Deno.test(`qcow2 with ${misconfig} is caught in ${scenario}`, () =>
+    assertCaught(() => open({ misconfig }), scenario, ...rules));
+}

@@ -1,0 +1,209 @@
+/**
+ * The clients of a run: Jepsen's list-append workload, and the history that it leaves.
+ *
+ * @module
+ */
+import { Random } from "../../checker/mod.ts";
+import { FIRST_VOLUME, type HistoryEvent, type Step } from "../../spec/history/mod.ts";
+import type { Connection } from "./connection.ts";
+import type { ListOperation, Reply, Requests } from "./protocol.ts";
+
+/** So many keys are in use at once, and each is given up after so many appends. */
+const [ACTIVE_KEYS, APPENDS_PER_KEY] = [4, 24];
+
+/** The shares of reads among operations, and of replica reads among transactions. */
+const [READ_SHARE, REPLICA_SHARE] = [0.4, 0.2];
+
+/** No more transactions are open at once, however slow the store is. */
+const MAX_OPEN = 128;
+
+/** After a transaction that is not `ok`, a client rests for this part of its timeout. */
+const REST = 0.1;
+
+/** A client. It begins a transaction when the last one has ended, or has taken too long. */
+interface Client {
+  readonly volume: string;
+  /** The former writer that it is connected to. */
+  readonly node?: string;
+  /** When it begins the next transaction. Unit: milliseconds. */
+  due: number;
+  /** Its transaction that is open. */
+  open?: Transaction | undefined;
+}
+
+/** A transaction that was sent. */
+export interface Transaction {
+  readonly request: Requests["transact"];
+  readonly process: number;
+  /** The line of its invocation in the history. */
+  readonly line: number;
+}
+
+/** Runs transactions on the volumes of one run, and records them. */
+export class Clients {
+  /** The history of the run. */
+  readonly history: HistoryEvent[] = [];
+  /** How many transactions with an append each volume has acknowledged. */
+  readonly commits = new Map<string, number>();
+  /** How many clients of each volume are at work. */
+  active: number;
+  /** How many more transactions may begin. */
+  allowance = Infinity;
+  /** The error of the last transaction that was not `ok`. */
+  lastError: string | undefined;
+  readonly #connection: Connection;
+  readonly #onCommit: (transaction: Transaction) => void;
+  readonly #random: Random;
+  readonly #began: number;
+  readonly #clients = new Map<string, Client[]>();
+  readonly #open = new Set<Transaction>();
+  readonly #keys = Array.from({ length: ACTIVE_KEYS }, (_, key) => ({ key, appends: 0 }));
+  /** The processes that have no transaction open. As in Jepsen, one that is unsure is not reused. */
+  readonly #idle: number[] = [];
+  #counts = { keys: ACTIVE_KEYS, values: 0, processes: 0 };
+  #formerWriter: Client | undefined;
+
+  constructor(connection: Connection, seed: number, onCommit: (one: Transaction) => void) {
+    this.#connection = connection;
+    this.#onCommit = onCommit;
+    this.#random = new Random(seed);
+    this.#began = connection.now;
+    this.active = connection.store.clients;
+  }
+
+  /** The volumes that clients use. */
+  get volumes(): string[] {
+    return [...this.#clients.keys()];
+  }
+
+  /** Adds an event to the history, and gives its line. */
+  record(event: HistoryEvent): number {
+    const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
+    return this.history.push(Object.assign(event, { time }));
+  }
+
+  /** Clients begin to use a volume. */
+  connect(volume: string): void {
+    const { clients: length } = this.#connection.store;
+    this.#clients.set(volume, Array.from({ length }, () => ({ volume, due: -Infinity })));
+  }
+
+  /** A volume gets no more appends, so its pages stay shared. It is still read at the end. */
+  leaveIdle(volume: string): void {
+    this.#clients.set(volume, []);
+  }
+
+  /** The volumes that are not idle. */
+  get busyVolumes(): string[] {
+    return this.volumes.filter((volume) => this.#clients.get(volume)!.length > 0);
+  }
+
+  /** Clients begin no more transactions on a volume. */
+  disconnect(volume: string): void {
+    this.#clients.delete(volume);
+  }
+
+  /** One more client stays connected to a writer that may be replaced. */
+  stayWith(node: string): void {
+    this.#formerWriter = { volume: FIRST_VOLUME, node, due: -Infinity };
+  }
+
+  /** Is a transaction open on this volume, or without one on any? */
+  isBusy(volume?: string): boolean {
+    return this.#open.values().some(({ request }) => (volume ?? request.volume) === request.volume);
+  }
+
+  /** Each client that is due begins a transaction. */
+  work(): void {
+    const { now } = this.#connection;
+    for (const clients of this.#clients.values()) {
+      for (let i = 0; i < this.active && i < clients.length; i++) this.#offer(clients[i]!, now);
+    }
+    const isUsed = this.active > 0 && this.#clients.get(FIRST_VOLUME)?.length;
+    if (isUsed && this.#formerWriter) this.#offer(this.#formerWriter, now);
+  }
+
+  #offer(client: Client, now: number): void {
+    if (client.due > now || this.allowance <= 0 || this.#open.size >= MAX_OPEN) return;
+    const { replicas, timeoutSeconds } = this.#connection.store;
+    const { volume, node } = client;
+    const isOnReplica = replicas && node === undefined && this.#random.fraction() < REPLICA_SHARE;
+    const operations = this.#operations(isOnReplica ? 1 : READ_SHARE);
+    const target = isOnReplica ? { replica: true } as const : node !== undefined && { node };
+    this.allowance--;
+    client.due = now + timeoutSeconds * 1000;
+    const transaction = client.open = this.#begin({ volume, operations, ...target }, (isOk) => {
+      if (client.open !== transaction) return;
+      client.due = isOk ? -Infinity : this.#connection.now + REST * timeoutSeconds * 1000;
+    });
+  }
+
+  #operations(readShare: number): ListOperation[] {
+    const below = (limit: number) => Math.floor(this.#random.fraction() * limit);
+    const operations: ListOperation[] = [];
+    for (let left = below(this.#connection.store.transactionSize); left >= 0; left--) {
+      const slot = this.#keys[below(ACTIVE_KEYS)]!;
+      const isRead = this.#random.fraction() < readShare;
+      operations.push(isRead ? ["read", slot.key] : ["append", slot.key, ++this.#counts.values]);
+      if (isRead || ++slot.appends < APPENDS_PER_KEY) continue;
+      Object.assign(slot, { key: this.#counts.keys++, appends: 0 });
+    }
+    return operations;
+  }
+
+  /** The transactions that read every key of a volume. */
+  readsOfAll(volume: string): Requests["transact"][] {
+    const { transactionSize } = this.#connection.store;
+    const reads = Array.from({ length: this.#counts.keys }, (_, key) => ["read", key] as const);
+    const batches = Map.groupBy(reads, ([, key]) => Math.floor(key / transactionSize));
+    return [...batches.values()].map((operations) => ({ volume, operations }));
+  }
+
+  /** Runs one transaction. `onEnd` is called with whether it is `ok`. */
+  run(request: Requests["transact"], onEnd: (isOk: boolean) => void): void {
+    this.#begin(request, onEnd);
+  }
+
+  #begin(request: Requests["transact"], onEnd: (isOk: boolean) => void): Transaction {
+    const process = this.#idle.pop() ?? this.#counts.processes++;
+    const line = this.record(eventOf("invoke", process, request, request.operations));
+    const transaction = { request, process, line };
+    this.#open.add(transaction);
+    this.#connection.send("transact", request, (reply) => {
+      this.#end(transaction, reply);
+      onEnd(reply.outcome === "ok");
+    });
+    return transaction;
+  }
+
+  #end(transaction: Transaction, { outcome, reads, error }: Reply): void {
+    const { request, request: { operations, volume }, process } = transaction;
+    this.#open.delete(transaction);
+    if (outcome !== "unknown") this.#idle.push(process);
+    if (outcome !== "ok") {
+      this.lastError = error ?? outcome;
+      const type = outcome === "unknown" ? outcome : "failed";
+      this.record({ ...eventOf(type, process, request, operations), ...error && { error } });
+      return;
+    }
+    let count = 0;
+    // The lists are copied, because an adapter object may go on to change them.
+    const value = operations.map((one): Step =>
+      one[0] === "read" ? ["read", one[1], reads![count++]!.slice()] : one
+    );
+    this.record(eventOf("ok", process, request, value));
+    if (count === operations.length) return;
+    this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
+    this.#onCommit(transaction);
+  }
+}
+
+function eventOf(
+  type: HistoryEvent["type"],
+  process: number,
+  { volume, node, replica }: Requests["transact"],
+  value: readonly Step[],
+): HistoryEvent {
+  const event = { type, process, f: "txn", volume, value };
+  return replica ? { ...event, replica } : node === undefined ? event : { ...event, node };
+}

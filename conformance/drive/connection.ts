@@ -1,0 +1,249 @@
+/**
+ * A connection to an adapter: overlapping requests, validated replies, and the clock. Replies are
+ * handed over only inside {@link Connection.wait}, so a run in virtual time is deterministic.
+ *
+ * @module
+ */
+import { Ajv, type ValidateFunction } from "ajv";
+import { setImmediate as yieldToEvents } from "node:timers/promises";
+import { Interrupted } from "../processes.ts";
+import schema from "./adapter.schema.json" with { type: "json" };
+import { type Adapter, AdapterError, type Hello, type Reply, type Requests } from "./protocol.ts";
+import { objectTransport, programTransport, type Request, type Transport } from "./transport.ts";
+
+/** An adapter object, or a program with its arguments. */
+export type Target = Adapter | readonly string[];
+
+/** What a store says about itself, with the defaults filled in. */
+export type Store = Required<Hello>;
+
+const DEFAULTS = {
+  replicas: false,
+  transactionSize: 4,
+  clients: 4,
+  timeoutSeconds: 1,
+  recoverySeconds: 20,
+};
+
+/** A capability that is of no use without another one. */
+const NEEDS: Readonly<Record<string, string>> = {
+  crash: "restart",
+  wipe: "restart",
+  pause: "heal",
+  isolate: "heal",
+  failover: "writer",
+  backtrack: "mark",
+};
+
+const ajv = new Ajv({ schemas: [schema], strict: false });
+const isHello = ajv.getSchema(`${schema.$id}#/definitions/hello`)!;
+const isReply = ajv.getSchema(`${schema.$id}#/definitions/reply`)!;
+
+/** One `wait` takes at most this part of the timeout of a client. */
+const TICKS_PER_TIMEOUT = 50;
+
+/** So much of a line, and so many lines of standard error, are shown in an error. */
+const [LINE_SHOWN, STDERR_SHOWN] = [300, 12];
+
+interface Pending {
+  readonly request: Request;
+  /** Unit: milliseconds, on the clock of the connection. */
+  readonly sent: number;
+  readonly onReply: (reply: Reply) => void;
+}
+
+/** An adapter that has said hello. */
+export class Connection implements AsyncDisposable {
+  store = { ...DEFAULTS, capabilities: [] } as unknown as Store;
+  readonly #transport: Transport;
+  readonly #signal: AbortSignal | undefined;
+  /** In the order of their ids. */
+  readonly #pending = new Map<unknown, Pending>();
+  #inbox: (() => void)[] = [];
+  #ids = 0;
+  #ticks = 0;
+  #fault: string | undefined;
+  #wake: (() => void) | undefined;
+  #timer: ReturnType<typeof setInterval> | undefined;
+
+  private constructor(target: Target, signal: AbortSignal | undefined) {
+    const listener = { onReply: this.#onReply.bind(this), onFault: this.#onFault.bind(this) };
+    this.#signal = signal;
+    this.#transport = Array.isArray(target)
+      ? programTransport(target, listener)
+      : objectTransport(target as Adapter, listener);
+  }
+
+  /**
+   * Starts an adapter, and asks it what it can do.
+   *
+   * @throws {AdapterError} If it does not start, or its hello is wrong.
+   */
+  static async open(target: Target, signal?: AbortSignal): Promise<Connection> {
+    const connection = new Connection(target, signal);
+    try {
+      connection.#startTimer();
+      const hello = await connection.call("hello" as never, { version: 1 } as never);
+      connection.store = { ...DEFAULTS, ...hello } as unknown as Store;
+      connection.#startTimer();
+      return connection;
+    } catch (error) {
+      await connection[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#transport.close();
+  }
+
+  #startTimer(): void {
+    clearInterval(this.#timer);
+    this.#timer = setInterval(() => this.#wake?.(), this.#tickMs);
+  }
+
+  get #tickMs(): number {
+    return this.store.timeoutSeconds * 1000 / TICKS_PER_TIMEOUT;
+  }
+
+  /** Does the adapter answer this optional request? */
+  can(name: string): boolean {
+    return this.store.capabilities.includes(name);
+  }
+
+  /** Real or virtual time. Virtual time starts again with each `reset`. Unit: milliseconds. */
+  get now(): number {
+    return this.can("tick") ? this.#ticks * this.#tickMs : performance.now();
+  }
+
+  /** What the adapter has lately written to its standard error. */
+  get stderr(): string {
+    return this.#transport.stderr();
+  }
+
+  /** Sends a request. `onReply` is called inside a later {@link wait}. */
+  send<Name extends keyof Requests>(
+    op: Name,
+    fields: Requests[Name],
+    onReply: (reply: Reply) => void,
+  ): void {
+    const request = { id: ++this.#ids, op, ...fields };
+    this.#pending.set(request.id, { request, sent: this.now, onReply });
+    this.#transport.send(request);
+  }
+
+  /** Sends a request, and waits for its reply in real time: no tick is sent meanwhile. */
+  async call<Name extends keyof Requests>(op: Name, fields: Requests[Name]): Promise<Reply> {
+    const began = performance.now();
+    let reply: Reply | undefined;
+    if (op === "reset") this.#ticks = 0;
+    this.send(op, fields, (answer) => reply = answer);
+    const { request } = this.#pending.get(this.#ids)!;
+    while (reply === undefined) {
+      await this.#receive();
+      if (reply === undefined) this.#assertPatient(request, performance.now() - began);
+    }
+    return reply;
+  }
+
+  /**
+   * Lets a little time pass, and hands over the replies that have come.
+   *
+   * @throws {AdapterError} If the adapter has died, hangs, or has broken the protocol.
+   * @throws {Interrupted} If the signal is aborted.
+   */
+  async wait(): Promise<void> {
+    if (this.can("tick")) {
+      await this.call("tick", { ms: this.#tickMs });
+      this.#ticks++;
+    } else {
+      // An object that answers at once must not starve its own timers.
+      if (this.#ids % 64 === 0 || this.#pending.size === 0) await yieldToEvents();
+      await this.#receive();
+    }
+    const oldest = this.#pending.values().next().value;
+    if (oldest !== undefined) this.#assertPatient(oldest.request, this.now - oldest.sent);
+  }
+
+  async #receive(): Promise<void> {
+    if (this.#inbox.length === 0 && this.#fault === undefined) {
+      await new Promise<void>((wake) => this.#wake = wake);
+    }
+    const inbox = this.#inbox;
+    this.#inbox = [];
+    for (const handOver of inbox) handOver();
+    if (this.#signal?.aborted) throw new Interrupted("interrupted");
+    if (this.#fault !== undefined) throw this.error(this.#fault);
+  }
+
+  #assertPatient(request: Request, waited: number): void {
+    const limit = 2 * this.store.recoverySeconds;
+    if (waited <= limit * 1000) return;
+    this.#onFault(
+      `hangs: it has not answered this request in ${limit} s; flush after each reply, and ` +
+        'answer "unknown" if the store does not respond',
+      JSON.stringify(request),
+    );
+    throw this.error(this.#fault!);
+  }
+
+  /** An error that completes the sentence "The adapter ...", with the end of its standard error. */
+  error(message: string): AdapterError {
+    const tail = this.stderr.trimEnd().split("\n").slice(-STDERR_SHOWN).filter(Boolean);
+    const lines = tail.map((line) => `\n    ${line.slice(0, LINE_SHOWN)}`).join("");
+    return new AdapterError(`the adapter ${message}${lines && `\n  its standard error:${lines}`}`);
+  }
+
+  #onFault(message: string, line?: string): void {
+    const shown = line?.slice(0, LINE_SHOWN).concat(line.length > LINE_SHOWN ? "..." : "");
+    this.#fault ??= shown === undefined ? message : `${message}\n    ${shown || "(empty line)"}`;
+    this.#wake?.();
+  }
+
+  #onReply(id: unknown, reply: unknown, line?: string): void {
+    if (this.#fault !== undefined) return;
+    const pending = this.#pending.get(id);
+    const mistake = pending === undefined
+      ? 'wrote a line whose "id" is not that of an open request'
+      : mistakeIn(reply, pending.request);
+    if (mistake !== undefined) return this.#onFault(mistake, line ?? `${JSON.stringify(reply)}`);
+    this.#pending.delete(id);
+    this.#inbox.push(() => pending!.onReply(reply as Reply));
+    this.#wake?.();
+  }
+}
+
+function schemaError({ errors }: ValidateFunction): string {
+  const { instancePath, message, params } = errors![0]!;
+  const detail = params["allowedValues"]?.join(", ") ?? params["additionalProperty"];
+  return `${instancePath.slice(1) || "it"} ${message}${detail ? `: ${detail}` : ""}`;
+}
+
+/** What is wrong with a reply, if anything is. */
+function mistakeIn(reply: unknown, request: Request): string | undefined {
+  const validate = request.op === "hello" ? isHello : isReply;
+  const mistake = !validate(reply)
+    ? schemaError(validate as ValidateFunction)
+    : request.op === "hello"
+    ? mistakeInHello(reply as Store)
+    : missingField(reply as Reply, request);
+  return mistake && `sent a wrong reply to ${request.op}: ${mistake}`;
+}
+
+function mistakeInHello({ capabilities, nodes }: Store): string | undefined {
+  const lonely = capabilities.find((name) => name in NEEDS && !capabilities.includes(NEEDS[name]!));
+  if (lonely !== undefined) return `the capability ${lonely} needs ${NEEDS[lonely]}`;
+  const isUnique = new Set(nodes.map(({ name }) => name)).size === nodes.length;
+  return isUnique ? undefined : "two nodes have the same name";
+}
+
+function missingField(reply: Reply, { op, operations }: Request): string | undefined {
+  if (reply.outcome !== "ok") return undefined;
+  if (op === "writer" && reply.node === undefined) return '"node" is missing';
+  if (op === "events" && reply.events === undefined) return '"events" is missing';
+  if (op !== "transact") return undefined;
+  const reads = (operations as unknown[][]).filter(([kind]) => kind === "read").length;
+  if ((reply.reads?.length ?? 0) === reads) return undefined;
+  return `"reads" must have one list for each read of ${JSON.stringify(operations)}`;
+}

@@ -1,0 +1,55 @@
+/**
+ * The folder that a run leaves: its plan, its history in two formats, and the logs of the store.
+ *
+ * @module
+ */
+import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { toJepsen } from "../../spec/history/mod.ts";
+import { UsageError } from "../command.ts";
+import { readable } from "../files.ts";
+import { HISTORY_FILE, type Plan, type Run, TRACE_FILE } from "./run.ts";
+import { isStep } from "./schedule.ts";
+
+const PLAN_FILE = "run.json";
+
+/** Writes the files of a run into a folder, in place of those of an earlier run. */
+export async function keepRun(
+  folder: string,
+  { plan, history, protocol, logs }: Run,
+  { scenario, stderr, replay }: { scenario: string; stderr: string; replay: string | undefined },
+): Promise<void> {
+  const files = {
+    [PLAN_FILE]: `${JSON.stringify({ scenario, ...plan, replay }, null, 2)}\n`,
+    [HISTORY_FILE]: history.map((event) => `${JSON.stringify(event)}\n`).join(""),
+    "jepsen.edn": [...toJepsen(history)].join(""),
+    [TRACE_FILE]: protocol?.trace,
+    "adapter.log": stderr || undefined,
+  };
+  await mkdir(folder, { recursive: true });
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(folder, name);
+    await (text === undefined ? rm(path, { force: true }) : writeFile(path, text));
+  }
+  await rm(join(folder, "logs"), { recursive: true, force: true });
+  await cp(logs, join(folder, "logs"), { recursive: true });
+}
+
+/**
+ * The plan of the run in a folder, or in a file like its `run.json`.
+ *
+ * @throws {UsageError} If there is none, or it is malformed.
+ */
+export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
+  const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
+  const text = await readable(path, readFile(path, "utf8"));
+  const { scenario, seed, steps } = await Promise.try(JSON.parse, text).catch(() => ({})) ?? {};
+  if (!Number.isSafeInteger(seed) || !Array.isArray(steps)) {
+    throw new UsageError(`${path} is no run: expected JSON with "seed" and "steps"`);
+  }
+  const wrong = steps.findIndex((step) => !isStep(step));
+  if (wrong < 0) return { scenario, seed, steps };
+  throw new UsageError(
+    `${path}: step ${wrong + 1}, ${JSON.stringify(steps[wrong])}, is not a step`,
+  );
+}

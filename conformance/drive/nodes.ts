@@ -1,0 +1,51 @@
+/**
+ * Sets of nodes: how a schedule names them for any store, and which of them a store tolerates.
+ *
+ * @module
+ */
+import type { StorageNode, Tolerance } from "./protocol.ts";
+
+/** The tolerances, from the least. */
+export const TOLERANCES: readonly Tolerance[] = ["none", "node", "az", "az+1"];
+
+/** The form of a set in a schedule, apart from `writer`. See {@link Layout.select}. */
+export const NODE_SET = /^(all-but-)?(?:all|node([1-9]\d*)|az([1-9]\d*)(\+1)?)$/;
+
+/** The storage nodes of a store, numbered from the first writer on. */
+export class Layout {
+  /** The nodes of each availability zone (AZ). */
+  readonly #zones: readonly (readonly string[])[];
+  readonly all: readonly string[];
+
+  constructor(nodes: readonly StorageNode[], writer?: string) {
+    const first = nodes.filter(({ name }) => name === writer);
+    const zones = Map.groupBy(new Set([...first, ...nodes]), ({ az }) => az);
+    this.#zones = [...zones.values()].map((zone) => zone.map(({ name }) => name));
+    this.all = this.#zones.flat();
+  }
+
+  /**
+   * The nodes of `all`, `node3`, `az2`, `az2+1` (with the first node of the next AZ), or of one of
+   * these behind `all-but-`. Numbers wrap around.
+   */
+  select(set: string): readonly string[] {
+    const [, isInverted, node, az, plusOne] = NODE_SET.exec(set)!;
+    const nth = <T>(items: readonly T[], number: number) => items[(number - 1) % items.length];
+    const named = node
+      ? [nth(this.all, Number(node))]
+      : az
+      ? [...nth(this.#zones, Number(az)) ?? [], plusOne && nth(this.#zones, Number(az) + 1)?.[0]]
+      : this.all;
+    return this.all.filter((name) => named.includes(name) !== Boolean(isInverted));
+  }
+
+  /** Are these nodes within a tolerance? Names of other nodes, such as a writer's, do not count. */
+  isWithin(names: Iterable<string>, tolerance: Tolerance): boolean {
+    const set = new Set(names);
+    const counts = this.#zones.map((zone) => zone.filter((name) => set.has(name)).length);
+    const total = counts.reduce((sum, count) => sum + count, 0);
+    const outsideOneAz = total - Math.max(0, ...counts);
+    if (tolerance === "none" || tolerance === "node") return total <= TOLERANCES.indexOf(tolerance);
+    return outsideOneAz <= (tolerance === "az" ? 0 : 1);
+  }
+}

@@ -1,0 +1,437 @@
+/**
+ * The operator of a run: takes the steps of a schedule while the clients work, and notices what a
+ * history alone does not show: a store that stalls, or that commits without a quorum.
+ *
+ * @module
+ */
+import { type Anomaly, FIRST_VOLUME } from "../../spec/history/mod.ts";
+import { Clients, type Transaction } from "./clients.ts";
+import type { Connection } from "./connection.ts";
+import { Layout } from "./nodes.ts";
+import type { Reply, Requests } from "./protocol.ts";
+import { NODE_FAULTS, type NodeFault, withLosableSets } from "./schedule.ts";
+
+/** The rules that follow from what a store claims to tolerate. */
+export const CLAIMED_RULES = {
+  "commit-needs-quorum": {
+    statement: "No commit is acknowledged while only nodes run that the store claims it can lose.",
+    source: "Verbitski et al., SIGMOD 2017, section 2.1",
+  },
+  "store-makes-progress": {
+    statement: "A store commits under the faults that it claims to tolerate, and after all faults.",
+    source: "Verbitski et al., SIGMOD 2017, section 2.1",
+  },
+} as const;
+
+/** A violation of one of the {@link CLAIMED_RULES}. */
+export type BrokenClaim = Omit<Anomaly, "rule"> & { readonly rule: keyof typeof CLAIMED_RULES };
+
+/** Why a step did not happen. */
+export interface Miss {
+  readonly isUnsupported: boolean;
+  readonly reason: string;
+}
+
+type Action = Exclude<keyof Requests, "reset" | "transact" | "writer" | "tick" | "events">;
+
+/** A fast store would fill the history while the operator waits. So many may begin in a timeout. */
+const TRANSACTIONS_PER_TIMEOUT = 100;
+
+/** The operator asks again after this part of a timeout. */
+const RETRY = 0.2;
+
+const missed = (reason: string): Miss => ({ isUnsupported: false, reason });
+
+function missOf({ outcome, error }: Reply): Miss | undefined {
+  if (outcome === "ok") return undefined;
+  const reason = `the adapter answered "${outcome}"${error ? `: ${error}` : ""}`;
+  return { isUnsupported: outcome === "unsupported", reason };
+}
+
+/** Drives a store that was just reset. */
+export class Operator {
+  readonly clients: Clients;
+  readonly brokenClaims = new Map<BrokenClaim["rule"], BrokenClaim>();
+  readonly #connection: Connection;
+  /** The nodes that are out of service. */
+  readonly #faulty = new Map<string, NodeFault>();
+  /** The nodes that are certainly dead, each with the line since which it is. */
+  readonly #dead = new Map<string, number>();
+  /** The volume of each mark. */
+  readonly #marks = new Map<string, string>();
+  readonly #volumesMade = new Set([FIRST_VOLUME]);
+  #layout: Layout;
+  /** The start of the timeout whose transactions are being counted. */
+  #counted = -Infinity;
+
+  constructor(connection: Connection, seed: number) {
+    this.#connection = connection;
+    this.#layout = new Layout(connection.store.nodes);
+    this.clients = new Clients(connection, seed, (commit) => this.#checkQuorum(commit));
+  }
+
+  /** Numbers the nodes from the writer on, and connects the clients. */
+  async begin(): Promise<void> {
+    const writer = await this.#retry(this.#recovery, () => this.#writer());
+    this.#layout = new Layout(this.#connection.store.nodes, writer);
+    this.clients.connect(FIRST_VOLUME);
+  }
+
+  /** Takes a step, and says why not if it did not happen. */
+  async take(step: string): Promise<Miss | undefined> {
+    const [verb, word = "", ...words] = withLosableSets(step, this.#connection.store).split(" ");
+    if (verb === "clients") return void (this.clients.active = Number(word));
+    if (verb === "commit") return void await this.#commit(Number(word));
+    if (verb === "wait") return void await this.#work(Number(word) / 100 * this.#timeout);
+    if (verb === "heal") return await this.#heal(await this.#select(word));
+    if (NODE_FAULTS.includes(verb as NodeFault)) return await this.#harm(verb as NodeFault, word);
+    const volume = word || FIRST_VOLUME;
+    if (!this.clients.volumes.includes(volume)) return missed(`there is no volume ${volume}`);
+    if (verb === "idle") return void this.clients.leaveIdle(volume);
+    if (verb === "failover") return missOf(await this.#insist(() => this.#failOver()));
+    if (verb === "mark") return await this.#mark(volume, words[0]!);
+    if (verb === "backtrack") return await this.#backtrack(volume, words[0]!);
+    return await (verb === "clone"
+      ? this.#clone(volume, words[0]!, words[1])
+      : this.#delete(volume));
+  }
+
+  /** Heals every node, commits on every volume, and reads everything. */
+  async finish(): Promise<void> {
+    const hasStalled = () => this.brokenClaims.has("store-makes-progress");
+    await this.#heal([...this.#faulty.keys()]);
+    if (!hasStalled()) await this.#commit(1);
+    this.clients.active = 0;
+    for (const volume of this.clients.volumes) {
+      if (await this.#readAll(volume, hasStalled() ? this.#timeout : this.#recovery)) continue;
+      this.#stall(`${volume} answered no read`);
+    }
+    await this.#work(Infinity, () => !this.clients.isBusy());
+  }
+
+  // Time. Unit: milliseconds.
+
+  get #timeout(): number {
+    return this.#connection.store.timeoutSeconds * 1000;
+  }
+
+  get #recovery(): number {
+    return this.#connection.store.recoverySeconds * 1000;
+  }
+
+  /** Lets the clients work for some time, or until something is done. True if it is. */
+  async #work(duration: number, isDone = () => false): Promise<boolean> {
+    const connection = this.#connection;
+    const deadline = connection.now + duration;
+    while (!isDone()) {
+      const { now } = connection;
+      if (now >= deadline) return false;
+      if (now >= this.#counted + this.#timeout) {
+        this.#counted = now;
+        this.clients.allowance = TRANSACTIONS_PER_TIMEOUT;
+      }
+      this.clients.work();
+      await connection.wait();
+    }
+    return true;
+  }
+
+  /** Tries until there is a result, or the time is over. */
+  async #retry<T>(duration: number, attempt: () => Promise<T | undefined | false>) {
+    const deadline = this.#connection.now + duration;
+    for (;;) {
+      const result = await attempt();
+      if (result !== false) return result;
+      if (this.#connection.now >= deadline) return undefined;
+      await this.#work(RETRY * this.#timeout);
+    }
+  }
+
+  /** How long an action may be refused. Under faults that it does not tolerate, a store may refuse. */
+  get #patience(): number {
+    return this.#isTolerated ? this.#recovery : this.#timeout;
+  }
+
+  get #isTolerated(): boolean {
+    return this.#layout.isWithin(this.#faulty.keys(), this.#connection.store.tolerates.down);
+  }
+
+  // Requests.
+
+  /** Sends a request, and records it in the history. The clients work until it is answered. */
+  async #act<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
+    const process = "operator";
+    this.clients.record({ type: "invoke", process, f, ...fields });
+    const reply = await this.#ask(f, fields);
+    this.#recordEnd(process, f, fields, reply);
+    return reply;
+  }
+
+  async #ask<Name extends keyof Requests>(op: Name, fields: Requests[Name]): Promise<Reply> {
+    let reply: Reply | undefined;
+    this.#connection.send(op, fields, (answer) => reply = answer);
+    await this.#work(Infinity, () => reply !== undefined);
+    return reply!;
+  }
+
+  #recordEnd(process: string, f: string, fields: object, { outcome, error }: Reply): number {
+    const type = outcome === "unsupported" ? "failed" : outcome;
+    return this.clients.record({ type, process, f, ...fields, ...error && { error } });
+  }
+
+  /** Sends a request about each of some nodes, all at once. */
+  async #actOn(nodes: readonly string[], actionFor: (node: string) => Action): Promise<Reply[]> {
+    const replies = new Map<string, Reply>();
+    for (const node of nodes) {
+      const [f, process] = [actionFor(node), `operator of ${node}`];
+      this.clients.record({ type: "invoke", process, f, node });
+      this.#connection.send(f as NodeFault, { node }, (reply) => {
+        replies.set(node, reply);
+        this.#recordEnd(process, f, { node }, reply);
+      });
+    }
+    await this.#work(Infinity, () => replies.size === nodes.length);
+    return nodes.map((node) => replies.get(node)!);
+  }
+
+  /** Repeats an action while it fails. */
+  async #insist(action: () => Promise<Reply>): Promise<Reply> {
+    let reply: Reply;
+    await this.#retry(this.#patience, async () => (reply = await action()).outcome !== "failed");
+    return reply!;
+  }
+
+  // Faults.
+
+  /** The writer; false while there is none, and undefined if the adapter cannot tell. */
+  async #writer(): Promise<string | false | undefined> {
+    if (!this.#connection.can("writer")) return undefined;
+    const { outcome, node } = await this.#ask("writer", { volume: FIRST_VOLUME });
+    return outcome === "ok" && node!;
+  }
+
+  async #select(set: string): Promise<readonly string[]> {
+    if (set === "all") return [...new Set([...this.#layout.all, ...this.#faulty.keys()])];
+    if (set !== "writer") return this.#layout.select(set);
+    if (!this.clients.volumes.includes(FIRST_VOLUME)) return [];
+    const writer = await this.#retry(this.#patience, () => this.#writer());
+    if (writer !== undefined) this.clients.stayWith(writer);
+    return writer === undefined ? [] : [writer];
+  }
+
+  /** A node has one fault at a time, but a crashed node may be wiped. */
+  async #harm(fault: NodeFault, set: string): Promise<Miss | undefined> {
+    const faulty = this.#faulty;
+    const named = await this.#select(set);
+    // The writer may be the only node of its AZ, so two steps may name the same node.
+    if (named.length > 0 && named.every((node) => faulty.get(node) === fault)) return undefined;
+    const nodes = named
+      .filter((node) => !faulty.has(node) || fault === "wipe" && faulty.get(node) === "crash");
+    if (nodes.length === 0) return missed("no such node is in service");
+    const wiped = [...nodes, ...faulty.keys().filter((node) => faulty.get(node) === "wipe")];
+    if (fault === "wipe" && !this.#layout.isWithin(wiped, this.#connection.store.tolerates.wiped)) {
+      return { isUnsupported: true, reason: "the store does not claim to survive that" };
+    }
+    const replies = await this.#actOn(nodes, () => fault);
+    for (const [i, node] of nodes.entries()) {
+      const { outcome } = replies[i]!;
+      if (outcome === "ok" || outcome === "unknown") faulty.set(node, fault);
+      const isKilled = outcome === "ok" && (fault === "crash" || fault === "wipe");
+      if (isKilled && !this.#dead.has(node)) this.#dead.set(node, this.clients.history.length);
+    }
+    return replies.map(missOf).find(Boolean);
+  }
+
+  /** A node may be unable to return until the others have, or until there is a new writer. */
+  async #heal(nodes: readonly string[]): Promise<Miss | undefined> {
+    const faulty = this.#faulty;
+    const left = () => nodes.filter((node) => faulty.has(node));
+    const isComplete = left().length === faulty.size;
+    const remedy = (node: string) => /crash|wipe/.test(faulty.get(node)!) ? "restart" : "heal";
+    let miss: Miss | undefined;
+    await this.#retry(isComplete ? this.#recovery : this.#timeout, async () => {
+      const tried = left();
+      for (const node of tried) this.#dead.delete(node);
+      const misses = (await this.#actOn(tried, remedy)).map(missOf);
+      for (const [i, node] of tried.entries()) if (!misses[i]) faulty.delete(node);
+      miss = misses.find(Boolean);
+      if (miss !== undefined) await this.#replaceFaultyWriter();
+      return miss === undefined;
+    });
+    if (miss && isComplete) this.#stall(`${left().join(", ")} did not return`, miss.reason);
+    return miss;
+  }
+
+  async #failOver(): Promise<Reply> {
+    const writer = await this.#writer();
+    if (writer) this.clients.stayWith(writer);
+    return await this.#act("failover", { volume: FIRST_VOLUME });
+  }
+
+  /** An adapter without `failover` has a store that does this by itself. */
+  async #replaceFaultyWriter(): Promise<void> {
+    if (!this.#connection.can("failover") || !this.clients.volumes.includes(FIRST_VOLUME)) return;
+    const writer = await this.#writer();
+    if (!writer || this.#faulty.has(writer)) await this.#failOver();
+  }
+
+  // Commits.
+
+  /**
+   * Waits for commits: on the first volume under faults, and on every volume without. A store that
+   * does not tolerate the faults gets one timeout, to show what it does then.
+   */
+  async #commit(count: number): Promise<void> {
+    const { clients } = this;
+    const { active, commits } = clients;
+    const volumes = clients.busyVolumes.filter((one) =>
+      this.#faulty.size === 0 || one === FIRST_VOLUME
+    );
+    const before = new Map(commits);
+    const made = (volume: string) => (commits.get(volume) ?? 0) - (before.get(volume) ?? 0);
+    const total = () => volumes.reduce((sum, one) => sum + Math.min(count, made(one)), 0);
+    clients.active ||= 1;
+    clients.allowance = TRANSACTIONS_PER_TIMEOUT;
+    await this.#replaceFaultyWriter();
+    for (let since = this.#connection.now; total() < count * volumes.length;) {
+      const old = total();
+      if (await this.#work(this.#timeout / 2, () => total() > old)) {
+        since = this.#connection.now;
+        clients.allowance = TRANSACTIONS_PER_TIMEOUT;
+      } else if (this.#connection.now - since < this.#patience) await this.#replaceFaultyWriter();
+      else {
+        const stalled = volumes.find((volume) => made(volume) < count);
+        if (this.#isTolerated) this.#stall(`${stalled} acknowledged no commit`, clients.lastError);
+        break;
+      }
+    }
+    clients.active = active;
+  }
+
+  /** Reads every key of a volume. False if no read succeeds for that long. */
+  async #readAll(volume: string, patience: number): Promise<boolean> {
+    const waiting = this.clients.readsOfAll(volume);
+    let [left, open, due] = [waiting.length, 0, -Infinity];
+    const offer = () => {
+      while (waiting.length > 0 && open < this.#connection.store.clients) {
+        if (this.#connection.now < due) return;
+        const request = waiting.shift()!;
+        open++;
+        this.clients.run(request, (isOk) => {
+          open--;
+          if (isOk) return void left--;
+          waiting.push(request);
+          due = this.#connection.now + RETRY * this.#timeout;
+        });
+      }
+    };
+    while (left > 0) {
+      const old = left;
+      if (!await this.#work(patience, () => (offer(), left < old))) return false;
+    }
+    return true;
+  }
+
+  #lastOperation(): Anomaly["operations"] {
+    const { history } = this.clients;
+    const index = history.findLastIndex(({ f, type }) => f !== "txn" && type === "ok");
+    const { f = "", node = "", volume = "" } = history[index] ?? {};
+    return [{ line: Math.max(1, index + 1), text: `${f} ${node}${volume}`.trim() || "the start" }];
+  }
+
+  #stall(what: string, error?: string): void {
+    if (this.brokenClaims.has("store-makes-progress")) return;
+    const { tolerates, recoverySeconds } = this.#connection.store;
+    const faults = [...this.#faulty].map(([node, fault]) => `${node} (${fault})`).join(", ");
+    this.brokenClaims.set("store-makes-progress", {
+      rule: "store-makes-progress",
+      name: "stall",
+      why: `after this, ${what} in ${recoverySeconds} s`,
+      operations: this.#lastOperation(),
+      given: [
+        faults ? `out of service: ${faults}` : "every node is in service",
+        ...faults ? [`the store claims to commit with "${tolerates.down}" down`] : [],
+        ...error ? [`the last error: ${error}`] : [],
+      ],
+      so: ["the store is stuck, or needs a higher recoverySeconds in its hello"],
+    });
+  }
+
+  #checkQuorum({ line: began, request: { volume } }: Transaction): void {
+    if (this.#dead.size === 0 || volume !== FIRST_VOLUME) return;
+    const { all } = this.#layout;
+    const { wiped } = this.#connection.store.tolerates;
+    const running = all.filter((node) => (this.#dead.get(node) ?? Infinity) >= began);
+    if (running.length === all.length || !this.#layout.isWithin(running, wiped)) return;
+    if (this.brokenClaims.has("commit-needs-quorum")) return;
+    const line = this.clients.history.length;
+    const dead = all.filter((node) => !running.includes(node)).join(", ");
+    const since = Math.max(
+      ...all.map((node) => running.includes(node) ? 0 : this.#dead.get(node)!),
+    );
+    this.brokenClaims.set("commit-needs-quorum", {
+      rule: "commit-needs-quorum",
+      name: "commit without a quorum",
+      why: `acknowledged while ${
+        running.length > 0 ? `only ${running.join(", ")}` : "no node"
+      } ran`,
+      operations: [{ line: since, text: `${dead} are down` }, { line, text: `T${line} ok` }],
+      given: [
+        `T${line} appended, and ${dead} were down from before it began until it ended`,
+        `the store claims to survive the loss of "${wiped}"`,
+      ],
+      so: ["such a loss can destroy every copy of this commit, unless `crash` did not stop a node"],
+    });
+  }
+
+  // Volumes.
+
+  /** Repeats an action while it fails. It may need the writer, so a faulty writer is replaced. */
+  #actOnVolume<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
+    return this.#insist(async () => {
+      const reply = await this.#act(f, fields);
+      if (reply.outcome === "failed") await this.#replaceFaultyWriter();
+      return reply;
+    });
+  }
+
+  async #mark(volume: string, mark: string): Promise<Miss | undefined> {
+    if (this.#marks.has(mark)) return missed(`${mark} exists`);
+    const reply = await this.#actOnVolume("mark", { volume, mark });
+    this.#marks.set(mark, reply.outcome === "ok" ? volume : "");
+    return missOf(reply);
+  }
+
+  /** Reads what is about to be given up, and waits for every transaction on it. */
+  async #quiesce(volume: string): Promise<void> {
+    this.clients.disconnect(volume);
+    await this.#readAll(volume, this.#timeout);
+    await this.#work(Infinity, () => !this.clients.isBusy(volume));
+  }
+
+  /** After an unknown outcome nobody knows what the volume holds, so it is not used again. */
+  async #backtrack(volume: string, mark: string): Promise<Miss | undefined> {
+    if (this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
+    await this.#quiesce(volume);
+    const reply = await this.#actOnVolume("backtrack", { volume, mark });
+    if (reply.outcome !== "unknown") this.clients.connect(volume);
+    return missOf(reply);
+  }
+
+  async #clone(volume: string, as: string, mark: string | undefined): Promise<Miss | undefined> {
+    if (this.#volumesMade.has(as)) return missed(`${as} exists`);
+    if (mark && this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
+    this.#volumesMade.add(as);
+    const reply = await this.#actOnVolume("clone", { volume, as, ...mark && { mark } });
+    if (reply.outcome === "ok") this.clients.connect(as);
+    return missOf(reply);
+  }
+
+  async #delete(volume: string): Promise<Miss | undefined> {
+    if (this.clients.volumes.length === 1) return missed(`${volume} is the last volume`);
+    await this.#quiesce(volume);
+    const reply = await this.#actOnVolume("delete", { volume });
+    if (/failed|unsupported/.test(reply.outcome)) this.clients.connect(volume);
+    return missOf(reply);
+  }
+}

@@ -1,0 +1,152 @@
+/**
+ * The results of a suite: as one verdict for each mechanism, as text, and as test cases.
+ *
+ * @module
+ */
+import { violatedIn } from "../check/report.ts";
+import { join } from "node:path";
+import { explain, titleOf } from "../reports/explain.ts";
+import type { TestCase } from "../reports/test_cases.ts";
+import { countOf, labelled, type Page, PLAIN, printable, type Style } from "../terminal.ts";
+import { type Mechanism, MECHANISMS } from "./scenarios.ts";
+import type { Shrunk } from "./shrink.ts";
+import type { Failure, ScenarioResult } from "./suite.ts";
+
+/** `expected` is a failure that the user has listed. */
+export type DriveVerdict = ScenarioResult["verdict"] | "expected";
+
+/** A scenario in a report. */
+export type ReportedScenario = Omit<ScenarioResult, "verdict"> & { readonly verdict: DriveVerdict };
+
+/** What `drive --json` prints. */
+export interface DriveReport {
+  readonly version: 1;
+  /** The name of the store. */
+  readonly store: string;
+  /** The worst verdict. It is `unknown` if every scenario is skipped. */
+  readonly verdict: DriveVerdict;
+  readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: DriveVerdict }[];
+  readonly scenarios: readonly ReportedScenario[];
+}
+
+/** From the worst. */
+const VERDICTS: Readonly<Record<DriveVerdict, readonly [word: string, look: keyof Style]>> = {
+  failed: ["FAILED", "bad"],
+  unknown: ["unknown", "unsure"],
+  expected: ["expected", "unsure"],
+  passed: ["passed", "good"],
+  skipped: ["skipped", "faint"],
+};
+
+const BY_SEVERITY = Object.keys(VERDICTS) as DriveVerdict[];
+
+function worstOf(scenarios: readonly ReportedScenario[]): DriveVerdict {
+  return BY_SEVERITY.find((one) => scenarios.some(({ verdict }) => verdict === one)) ?? "skipped";
+}
+
+function testing(mechanism: Mechanism, scenarios: readonly ReportedScenario[]): ReportedScenario[] {
+  return scenarios.filter(({ mechanisms }) => mechanisms.includes(mechanism));
+}
+
+/** A result, with a failure that is listed as expected called so. */
+export function withExpectation(
+  result: ScenarioResult,
+  expected: readonly string[],
+): ReportedScenario {
+  const isExpected = result.verdict === "failed" && expected.includes(result.name);
+  return isExpected ? { ...result, verdict: "expected" } : result;
+}
+
+/** The report on at least one scenario. */
+export function driveReport(scenarios: readonly ReportedScenario[]): DriveReport {
+  const worst = worstOf(scenarios);
+  return {
+    version: 1,
+    store: scenarios[0]!.store,
+    verdict: worst === "skipped" ? "unknown" : worst,
+    mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
+    scenarios,
+  };
+}
+
+function verdictWord(verdict: DriveVerdict, style: Style): string {
+  const [word, look] = VERDICTS[verdict];
+  return style[look](word.padEnd(8));
+}
+
+function detailOf({ failure, reason, runs, commits }: ReportedScenario): string {
+  const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
+  return printable(failure?.rules[0] ?? reason ?? size);
+}
+
+/** One scenario in one line. */
+export function scenarioLine(scenario: ReportedScenario, { style }: Page): string {
+  const detail = style.faint(detailOf(scenario));
+  return `  ${verdictWord(scenario.verdict, style)}  ${scenario.name.padEnd(35)}  ${detail}\n`;
+}
+
+function shrunkText({ steps }: Failure, { from, isMinimal, repeats, recurrences }: Shrunk): string {
+  const size = `${steps.length} of ${countOf(from, "step")} left`;
+  return `${size}${isMinimal ? ", none of which can be left out" : "; fewer may do"}. ` +
+    `Run again, it failed ${recurrences} of ${countOf(repeats, "time")}.`;
+}
+
+/** A failure in full: the harm, the broken rule of the protocol, the schedule and the replay. */
+export function failureLines(
+  { failure, folder }: Pick<ScenarioResult, "failure" | "folder">,
+  page: Page,
+  replayOf?: (folder: string) => string,
+): string[] {
+  const { values, protocol, steps, seed, shrunk } = failure!;
+  const [harm, cause] = [values, protocol].map((report) =>
+    report &&
+    { file: { ...report, file: join(folder ?? "", report.file) }, all: violatedIn(report) }
+  );
+  const [explained, other] = harm!.all.length > 0 ? [harm!, cause] : [cause!];
+  const broken = other?.all.slice(0, 1).map((one) =>
+    `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
+  );
+  return [
+    ...explain(explained.file, explained.all[0]!, page),
+    ...labelled("Also", explained.all.slice(1).map(titleOf).join(", ") || [], page),
+    ...labelled("Protocol", broken ?? [], page),
+    ...explained === cause ? labelled("Clients", "saw nothing wrong in this run", page) : [],
+    "",
+    ...labelled("Schedule", `${steps.join("; ") || "no step"} (seed ${seed})`, page),
+    ...shrunk ? labelled("Shrunk", shrunkText(failure!, shrunk), page) : [],
+    ...folder ? [`  ${page.style.strong("Kept in")}   ${folder}`] : [],
+    ...folder && replayOf ? [`  ${page.style.strong("Replay")}    ${replayOf(folder)}`] : [],
+  ];
+}
+
+/** The table of mechanism against verdict. */
+export function tableText({ store, mechanisms, scenarios }: DriveReport, { style }: Page): string {
+  const rows = mechanisms.map(({ name, verdict }) => {
+    const own = testing(name, scenarios);
+    const counts = BY_SEVERITY.flatMap((wanted) => {
+      const { length } = own.filter(({ verdict }) => verdict === wanted);
+      return length === 0 ? [] : `${length} ${wanted === "expected" ? "expected to fail" : wanted}`;
+    });
+    const detail = counts.join(", ") || "no scenario was selected";
+    return `  ${name.padEnd(14)}  ${verdictWord(verdict, style)}  ${style.faint(detail)}\n`;
+  });
+  const sum = (field: "runs" | "commits") => scenarios.reduce((all, one) => all + one[field], 0);
+  const size = `${countOf(sum("runs"), "run")}, ${countOf(sum("commits"), "commit")}`;
+  return `${style.strong(printable(store))}  ${size}\n${rows.join("")}`;
+}
+
+/** A scenario as a test case. It fails exactly if it makes the exit code nonzero. */
+export function testCaseOf(
+  scenario: ReportedScenario,
+  replayOf?: (folder: string) => string,
+): TestCase {
+  const { store: file, name, verdict, commits: checks, failure } = scenario;
+  const message = verdict === "passed" ? "" : `${verdict}: ${detailOf(scenario)}`;
+  const isFailure = verdict === "failed" || verdict === "unknown";
+  return {
+    ...{ file, name, checks, message },
+    outcome: isFailure ? "failed" : verdict === "passed" ? verdict : "skipped",
+    type: failure ? "violated" : verdict === "passed" ? "holds" : "unknown",
+    text: failure ? failureLines(scenario, { style: PLAIN, width: 80 }, replayOf) : [message],
+  };
+}

@@ -1,0 +1,97 @@
+/**
+ * One run: resets a store, takes a schedule, heals, reads everything, and checks the history.
+ *
+ * @module
+ */
+import { FIRST_VOLUME, History, type HistoryEvent } from "../../spec/history/mod.ts";
+import { historyReport, violationOf } from "../check/check_history.ts";
+import { type FileReport, type InvariantReport, violatedIn } from "../check/report.ts";
+import type { Connection } from "./connection.ts";
+import { CLAIMED_RULES, type Miss, Operator } from "./operator.ts";
+import { type Schedule, whyUnsupported } from "./schedule.ts";
+
+/** All that decides a run in virtual time. */
+export interface Plan {
+  readonly seed: number;
+  readonly steps: Schedule;
+}
+
+/** The names of the files that the reports of a run refer to. */
+export const [HISTORY_FILE, TRACE_FILE] = ["history.jsonl", "events.trace"];
+
+/** A run of a plan. Its history can be read even if {@link execute} throws. */
+export class Run {
+  history: readonly HistoryEvent[] = [];
+  /** The steps that did not happen. */
+  readonly misses: (Miss & { readonly step: string })[] = [];
+  /** How many transactions with an append were acknowledged. */
+  commits = 0;
+  /** The verdicts on what the clients saw. */
+  values: FileReport | undefined;
+  /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
+  protocol: { readonly trace: string; readonly report: FileReport } | undefined;
+
+  /** @param logs A folder for the logs of the store. */
+  constructor(readonly plan: Plan, readonly logs: string) {}
+
+  /** The rules that the run violates: those of values first, then those of the protocol. */
+  get violated(): InvariantReport[] {
+    return [this.values, this.protocol?.report].flatMap((one) => one ? violatedIn(one) : []);
+  }
+
+  /**
+   * @param wantsEvents Whether the monitor checks the protocol events that an adapter offers.
+   * @throws {AdapterError} If the adapter cannot reset, hangs, dies or breaks the protocol.
+   */
+  async execute(connection: Connection, wantsEvents: boolean): Promise<void> {
+    const { seed, steps } = this.plan;
+    const events = wantsEvents && connection.can("events");
+    const reset = await connection.call("reset", {
+      volume: FIRST_VOLUME,
+      seed,
+      logs: this.logs,
+      events,
+    });
+    if (reset.outcome !== "ok") {
+      throw connection.error(`cannot reset: ${reset.error ?? reset.outcome}`);
+    }
+    const operator = new Operator(connection, seed);
+    this.history = operator.clients.history;
+    await operator.begin();
+    for (const step of steps) {
+      const reason = whyUnsupported(step, connection.store);
+      const miss = reason ? { isUnsupported: true, reason } : await operator.take(step);
+      if (miss !== undefined) this.misses.push({ step, ...miss });
+      if (operator.brokenClaims.has("store-makes-progress")) break;
+    }
+    await operator.finish();
+    this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
+    this.values = valuesReport(operator);
+    if (events) this.protocol = await monitored(connection);
+  }
+}
+
+function valuesReport({ clients, brokenClaims }: Operator): FileReport {
+  const history = new History();
+  clients.history.forEach((event, i) => history.add(event, i + 1));
+  const report = historyReport(history, HISTORY_FILE);
+  const broken = [...brokenClaims.values()].map((claim, i): InvariantReport => ({
+    ...{ id: claim.rule, code: claim.rule, ...CLAIMED_RULES[claim.rule] },
+    ...{ verdict: "violated", checks: 0, violations: 1, unknowns: 0 },
+    violation: violationOf(claim, report.invariants.length + i),
+  }));
+  if (broken.length === 0) return report;
+  return { ...report, verdict: "violated", invariants: [...report.invariants, ...broken] };
+}
+
+async function monitored(connection: Connection): Promise<Run["protocol"]> {
+  const { events } = await connection.call("events", {});
+  if (events === undefined) return undefined;
+  const { checkTrace } = await import("../check/check_trace.ts");
+  const trace = `${events.join("\n")}\n`;
+  const report = (await checkTrace(trace, { file: TRACE_FILE })).files[0]!;
+  if (report.error) {
+    throw connection.error(`sent events that are no trace: ${report.error.message}`);
+  }
+  return { trace, report };
+}

@@ -1,0 +1,361 @@
+/**
+ * The named scenarios of the suite. Most are the counterexample of a mutant of the model, reduced to
+ * what a client and an operator do. Every run ends by healing all nodes and reading all keys, so no
+ * scenario says so.
+ *
+ * @module
+ */
+import type { RuleName } from "../../spec/history/mod.ts";
+import type { Store } from "./connection.ts";
+import { TOLERANCES } from "./nodes.ts";
+import type { Tolerance } from "./protocol.ts";
+import { type Schedule, whyUnsupported } from "./schedule.ts";
+
+/** The five mechanisms, as the report lists them. */
+export const MECHANISMS = [
+  "quorum writes",
+  "ordered commit",
+  "failover",
+  "backtrack",
+  "clones",
+] as const;
+
+/** One of the {@link MECHANISMS}. */
+export type Mechanism = typeof MECHANISMS[number];
+
+/** A test of a store. */
+export interface Scenario {
+  readonly name: string;
+  /** What it shows, in one sentence. */
+  readonly summary: string;
+  readonly mechanisms: readonly Mechanism[];
+  /** The schedule. A random scenario has none, and draws one for each run. */
+  readonly steps?: Schedule;
+  /** What the store must claim about nodes that are down, for the scenario to apply. */
+  readonly down?: Tolerance;
+  /** True if it hunts a race. On a store with virtual time it then runs with many seeds. */
+  readonly isRace?: true;
+  /** The rule that the run must trigger, besides `commit-is-never-lost`. */
+  readonly triggers?: RuleName;
+}
+
+const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
+
+function scenario(
+  name: string,
+  mechanisms: readonly Mechanism[],
+  summary: string,
+  steps: string,
+  more: Pick<Scenario, "down" | "triggers" | "isRace"> = {},
+): Scenario {
+  return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
+}
+
+const times = (count: number, steps: string) => Array(count).fill(steps).join("; ");
+
+/** The scenarios with a fixed schedule: each mechanism, then each pair. */
+export const NAMED: readonly Scenario[] = [
+  scenario(
+    "node-down",
+    [QUORUM],
+    "Commits go on while a node is down, and while the next one is.",
+    "commit 5; crash node2; commit 10; heal all; commit 5; crash node3; commit 10",
+    { down: "node" },
+  ),
+  scenario(
+    "az-down",
+    [QUORUM],
+    "Commits go on while an availability zone (AZ) is down.",
+    "commit 5; crash az2; commit 20",
+    { down: "az" },
+  ),
+  scenario(
+    "no-commit-without-quorum",
+    [QUORUM],
+    "No commit is acknowledged while only nodes run that may all be lost: for Aurora, with AZ+1 down.",
+    "commit 5; crash all-but-losable1; commit 5",
+  ),
+  scenario(
+    "disks-wiped",
+    [QUORUM],
+    "Every commit survives when as many disks are wiped as the store tolerates: for Aurora, AZ+1.",
+    "commit 20; wipe losable2",
+  ),
+  scenario(
+    "disks-wiped-in-turn",
+    [QUORUM],
+    "A repaired node is a whole copy: commits survive when all disks are wiped, one set at a time.",
+    "commit 20; clients 0; wipe losable2; heal all; wipe losable3; heal all; wipe losable1",
+  ),
+  scenario(
+    "concurrent-commits",
+    [ORDER],
+    "Concurrent transactions are atomic and strictly serializable.",
+    "commit 100",
+    { triggers: "writer-is-strictly-serializable" },
+  ),
+  scenario(
+    "replica-reads",
+    [ORDER],
+    "A replica shows a prefix of the commit order.",
+    "commit 60; wait 20",
+    { triggers: "replica-shows-a-prefix" },
+  ),
+  scenario(
+    "power-loss",
+    [ORDER],
+    "When all nodes crash at once, each transaction survives whole or not at all.",
+    times(2, "commit 5; crash all; heal all"),
+  ),
+  scenario(
+    "writer-crashes",
+    [FAILOVER],
+    "A new writer takes over with every acknowledged commit.",
+    "commit 20; crash writer; commit 10; heal all; commit 5; crash writer; commit 10",
+    { down: "node" },
+  ),
+  scenario(
+    "old-writer-returns",
+    [FAILOVER],
+    "A writer that was cut off and replaced comes back, and commits nothing of its own.",
+    "commit 10; isolate writer; commit 10; heal all; commit 10; wait 50",
+    { down: "node" },
+  ),
+  scenario(
+    "paused-writer-wakes",
+    [FAILOVER],
+    "A writer that was frozen and replaced wakes up, and commits nothing of its own.",
+    "commit 10; pause writer; commit 10; heal all; commit 10; wait 50",
+    { down: "node" },
+  ),
+  scenario(
+    "healthy-writer-replaced",
+    [FAILOVER],
+    "A failover fences a writer that is alive and busy.",
+    times(3, "commit 2; failover"),
+    { isRace: true },
+  ),
+  scenario(
+    "failovers-in-a-row",
+    [FAILOVER],
+    "Failovers with no commit between them forget nothing of each other.",
+    "commit 10; failover; commit 3; clients 0; failover; wait 30; failover; wait 30; failover; wait 30",
+  ),
+  scenario(
+    "backtrack-to-a-mark",
+    [BACKTRACK],
+    "After a backtrack the volume has exactly the state of the mark.",
+    "commit 10; mark v1 m1; commit 10; backtrack v1 m1; commit 10",
+  ),
+  scenario(
+    "backtrack-twice",
+    [BACKTRACK],
+    "A second backtrack goes to a mark on the new branch, and a third to one before it.",
+    "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 5; backtrack v1 m2; commit 5; mark v1 m3; " +
+      "commit 5; backtrack v1 m3; commit 5; backtrack v1 m1; commit 5",
+  ),
+  scenario(
+    "backtrack-forward",
+    [BACKTRACK],
+    "A backtrack reaches a mark on a branch that an earlier backtrack has abandoned.",
+    "commit 5; mark v1 m1; commit 10; mark v1 m2; commit 5; backtrack v1 m1; commit 10; " +
+      "backtrack v1 m2; commit 5",
+  ),
+  scenario(
+    "clone-diverges",
+    [CLONES],
+    "A clone and its source both commit, and neither sees the other.",
+    "commit 10; clone v1 v2; commit 15",
+  ),
+  scenario(
+    "idle-clones",
+    [CLONES],
+    "A source and a clone commit, and the clones that share their pages do not change.",
+    "commit 10; clients 0; clone v1 v2; idle v2; clone v1 v3; commit 3; clone v3 v4; idle v4; commit 5",
+  ),
+  scenario(
+    "idle-source",
+    [CLONES],
+    "A clone commits, and the source that shares its pages does not change.",
+    "commit 10; idle v1; clone v1 v2; commit 10",
+  ),
+  scenario(
+    "clone-of-a-clone",
+    [CLONES],
+    "A clone of a clone inherits from both, and all three stay apart.",
+    "commit 10; clone v1 v2; commit 5; clone v2 v3; commit 10",
+  ),
+  scenario(
+    "clone-outlives-source",
+    [CLONES],
+    "A clone keeps its data when its source is deleted.",
+    "commit 40; clone v1 v2; commit 5; delete v1; commit 10",
+  ),
+  scenario(
+    "source-outlives-clone",
+    [CLONES],
+    "A source and a second clone keep their data when the first clone is deleted.",
+    "commit 40; clone v1 v2; clone v1 v3; commit 5; delete v2; commit 10",
+  ),
+  scenario(
+    "slow-nodes",
+    [QUORUM, ORDER],
+    "Commits keep their order while frozen nodes fall behind and catch up.",
+    "commit 5; pause node2; commit 15; heal all; pause node3; commit 15; heal all; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "writer-az-down",
+    [QUORUM, FAILOVER],
+    "The AZ of the writer goes down, and another writer takes over.",
+    "commit 10; crash writer; crash az1; commit 10",
+    { down: "az" },
+  ),
+  scenario(
+    "lagging-node-at-failover",
+    [QUORUM, FAILOVER],
+    "A node misses commits, and returns just as the writer dies.",
+    "commit 5; crash node2; commit 20; crash writer; heal node2; commit 10",
+    { down: "node" },
+  ),
+  scenario(
+    "lagging-node-returns-alone",
+    [QUORUM, FAILOVER],
+    "A node misses commits, and is the first to return after all have crashed. It must not take over.",
+    "commit 5; crash node2; commit 20; crash all; heal node2; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "writer-wiped-with-its-quorum",
+    [QUORUM, FAILOVER],
+    "The writer runs with a minority, whose disks are then wiped: what it acknowledged survives.",
+    "commit 10; crash all-but-losable1; wait 100; crash writer; wipe losable1",
+  ),
+  scenario(
+    "failover-during-repair",
+    [QUORUM, FAILOVER],
+    "A new writer takes over while a wiped node is being replaced.",
+    "commit 10; wipe node2; wait 5; failover; commit 5; heal all; failover; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "writer-dies-with-commits-in-flight",
+    [ORDER, FAILOVER],
+    "Transactions that have reached only some nodes are kept whole and in order, or dropped.",
+    times(3, "commit 2; crash writer; crash all; heal all"),
+    { isRace: true },
+  ),
+  scenario(
+    "commit-behind-a-gap",
+    [ORDER, FAILOVER],
+    "The network loses one transaction and delivers the next ones. They wait for it.",
+    times(
+      2,
+      "commit 1; clients 0; wait 20; isolate all; clients 1; wait 5; heal all; clients 4; wait 15; crash writer",
+    ),
+    { isRace: true, down: "node" },
+  ),
+  scenario(
+    "dropped-tail-returns",
+    [QUORUM, FAILOVER],
+    "Records on one AZ are dropped by a failover without it. They stay dropped when the AZ is back.",
+    "commit 2; isolate all-but-az1; wait 25; crash writer; crash az1; heal all-but-az1; commit 1; " +
+      "crash writer; heal all; commit 1; crash az2; crash writer; commit 1",
+    { isRace: true, down: "az" },
+  ),
+  scenario(
+    "recovered-tail-is-wiped",
+    [QUORUM, FAILOVER],
+    "Records on one AZ are kept by a failover. Later commits survive when that AZ is wiped.",
+    "commit 2; isolate all-but-az1; wait 25; crash writer; heal az2; heal writer; commit 1; " +
+      "crash writer; wipe losable1",
+    { isRace: true, down: "az" },
+  ),
+  scenario(
+    "disks-wiped-under-load",
+    [QUORUM, ORDER],
+    "The writer dies and disks are wiped at the moment of an acknowledgement.",
+    "commit 3; crash writer; wipe losable1; heal all; commit 1; crash writer; wipe losable2",
+    { isRace: true },
+  ),
+  scenario(
+    "backtrack-with-a-node-down",
+    [QUORUM, BACKTRACK],
+    "A node that misses a backtrack does not bring the undone commits back.",
+    "commit 5; mark v1 m1; commit 10; crash node3; backtrack v1 m1; commit 5; heal all; " +
+      "commit 5; crash node2; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "clone-then-disks-wiped",
+    [QUORUM, CLONES],
+    "A clone and its source both survive wiped disks.",
+    "commit 10; clone v1 v2; commit 5; wipe losable2",
+  ),
+  scenario(
+    "marks-under-load",
+    [ORDER, BACKTRACK],
+    "A mark that is set among concurrent transactions lies between two of them.",
+    "commit 10; mark v1 m1; mark v1 m2; mark v1 m3; commit 5; backtrack v1 m3; commit 3; " +
+      "backtrack v1 m2; commit 3; backtrack v1 m1",
+  ),
+  scenario(
+    "clones-under-load",
+    [ORDER, CLONES],
+    "A clone that is made among concurrent transactions starts between two of them.",
+    "commit 3; clone v1 v2; clone v1 v3",
+  ),
+  scenario(
+    "backtrack-across-a-failover",
+    [FAILOVER, BACKTRACK],
+    "A backtrack undoes the commits of two writers, and the next failover does not repeat it.",
+    "commit 5; mark v1 m1; commit 5; crash writer; commit 5; heal all; backtrack v1 m1; commit 5; " +
+      "crash writer; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "clone-across-a-failover",
+    [FAILOVER, CLONES],
+    "Clones that are made before and after a failover keep what they inherit.",
+    "commit 5; clone v1 v2; crash writer; commit 5; heal all; clone v1 v3; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "source-backtracks",
+    [BACKTRACK, CLONES],
+    "A source goes back to before its clone was made, and the clone does not.",
+    "commit 5; mark v1 m1; commit 10; clone v1 v2; commit 5; backtrack v1 m1; commit 10",
+  ),
+  scenario(
+    "source-backtracks-under-idle-clones",
+    [BACKTRACK, CLONES],
+    "A source goes back while only a clone of its deleted clone shares its pages.",
+    "commit 3; mark v1 m1; commit 10; clients 0; clone v1 v2; clone v2 v3; delete v2; idle v3; " +
+      "backtrack v1 m1",
+  ),
+  scenario(
+    "clone-backtracks",
+    [BACKTRACK, CLONES],
+    "A clone goes back to a mark of its own after its source is deleted.",
+    "commit 40; clone v1 v2; commit 5; mark v2 m1; commit 5; delete v1; commit 5; " +
+      "backtrack v2 m1; commit 5",
+  ),
+  scenario(
+    "restore-from-a-mark",
+    [BACKTRACK, CLONES],
+    "A new volume starts with exactly the state of a mark.",
+    "commit 10; mark v1 m1; commit 10; clone v1 v2 m1; commit 10",
+  ),
+];
+
+/** Why a scenario does not apply to a store, if it does not. */
+export function whySkipped(
+  { steps = [], down = "none", triggers }: Scenario,
+  store: Store,
+): string | undefined {
+  const unsupported = steps.map((step) => whyUnsupported(step, store)).find(Boolean);
+  if (unsupported !== undefined) return unsupported;
+  if (triggers === "replica-shows-a-prefix" && !store.replicas) return "the store has no replicas";
+  const isClaimed = TOLERANCES.indexOf(store.tolerates.down) >= TOLERANCES.indexOf(down);
+  return isClaimed ? undefined : `the store does not claim to commit with any ${down} down`;
+}

@@ -1,0 +1,60 @@
+/**
+ * Schedules: what an operator does while clients run. A step is a verb and its words, so that a
+ * schedule can be read, shortened and replayed. `docs/drive.md` explains the steps.
+ *
+ * @module
+ */
+import type { Store } from "./connection.ts";
+import { Layout, NODE_SET, TOLERANCES } from "./nodes.ts";
+
+/** Steps such as `commit 10`, `crash az1` and `clone v1 v2`. */
+export type Schedule = readonly string[];
+
+/** The verbs that put nodes out of service. */
+export const NODE_FAULTS = ["crash", "wipe", "pause", "isolate"] as const;
+
+/** One of the {@link NODE_FAULTS}. */
+export type NodeFault = typeof NODE_FAULTS[number];
+
+const SET = `(writer|losable\\d|all-but-losable\\d|${NODE_SET.source.slice(1, -1)})`;
+
+const STEP = new RegExp(`^(${
+  [
+    "(commit|wait|clients) \\d+",
+    `(${NODE_FAULTS.join("|")}|heal) ${SET}`,
+    "failover",
+    "(mark|backtrack) v\\d+ m\\d+",
+    "clone v\\d+ v\\d+( m\\d+)?",
+    "(delete|idle) v\\d+",
+  ].join("|")
+})$`);
+
+/** Is this a step of a schedule? */
+export function isStep(step: unknown): step is string {
+  return typeof step === "string" && STEP.test(step);
+}
+
+/** Replaces `losable2` by the second of the largest sets whose disks a store claims it can lose. */
+export function withLosableSets(step: string, { tolerates: { wiped } }: Store): string {
+  return step.replace(
+    /losable(\d)/,
+    wiped === "az" ? "az$1" : wiped === "az+1" ? "az$1+1" : "node$1",
+  );
+}
+
+/** Why a store cannot take a step, if it cannot. */
+export function whyUnsupported(step: string, store: Store): string | undefined {
+  const [verb = "", set = ""] = withLosableSets(step, store).split(" ");
+  const { capabilities, nodes, tolerates } = store;
+  if (["commit", "wait", "clients", "idle"].includes(verb) || step === "heal all") return undefined;
+  if (verb !== "heal" && !capabilities.includes(verb)) return `the adapter has no ${verb}`;
+  if (set === "writer") return capabilities.includes(set) ? undefined : "the adapter has no writer";
+  if (!NODE_SET.test(set)) return undefined;
+  if (step.includes("losable") && tolerates.wiped === TOLERANCES[0]) {
+    return "the store does not claim to survive a wiped disk";
+  }
+  const layout = new Layout(nodes);
+  if (layout.select(set).length === 0) return "the store has too few nodes";
+  if (verb !== "wipe" || layout.isWithin(layout.select(set), tolerates.wiped)) return undefined;
+  return `the store does not claim to survive the loss of ${set.replace(/(?<=[a-z])\d+/, "")}`;
+}

@@ -1,0 +1,242 @@
+/**
+ * Runs scenarios on one adapter, gives each a verdict, and shrinks the first failure.
+ *
+ * @module
+ */
+import { mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { Random } from "../../checker/mod.ts";
+import type { FileReport } from "../check/report.ts";
+import { temporaryFolder } from "../file_system.ts";
+import { Connection, type Target } from "./connection.ts";
+import { keepRun } from "./folder.ts";
+import { AdapterError } from "./protocol.ts";
+import { draw, RANDOM, schedulesOf } from "./random.ts";
+import { type Plan, Run } from "./run.ts";
+import { type Mechanism, NAMED, type Scenario, whySkipped } from "./scenarios.ts";
+import { type Shrunk, shrunk } from "./shrink.ts";
+
+/** Every scenario, in the order in which they run. */
+export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
+
+/** How long the random scenarios run together, unless told otherwise. Unit: seconds. */
+export const DEFAULT_SECONDS = 30;
+
+/** A named scenario whose verdict is unknown is tried so often, each time with the next seed. */
+const ATTEMPTS = 3;
+
+/** In virtual time, a scenario that hunts a race runs with so many seeds. */
+const SEEDS_OF_A_RACE = 16;
+
+/** How scenarios are run. */
+export interface SuiteOptions {
+  /** Decides the workload and the random schedules. */
+  readonly seed: number;
+  /** How long each random scenario draws new schedules. Unit: seconds. */
+  readonly seconds: number;
+  /** How long a failure on real servers is shrunk and repeated; absent: no failure is. Unit: seconds. */
+  readonly shrinkSeconds?: number | undefined;
+  /** True to leave the protocol events of an adapter unchecked. */
+  readonly valuesOnly?: boolean | undefined;
+  /** Where runs are kept; absent: nowhere. */
+  readonly out?: string | undefined;
+  /** True to keep the last run of every scenario, and not only failures. */
+  readonly keep?: boolean | undefined;
+  /** The command line that replays the run in a folder. */
+  readonly replayOf?: (folder: string) => string;
+  /** Stops the suite with an `Interrupted`. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called before each run. */
+  readonly onProgress?: (text: string) => void;
+}
+
+/** The run that failed a scenario. */
+export interface Failure extends Plan {
+  /** The names of the violated rules: those of values first, then those of the protocol. */
+  readonly rules: readonly string[];
+  /** The verdicts on the history. */
+  readonly values: FileReport;
+  /** The verdicts on the protocol events, if the adapter passed them along. */
+  readonly protocol?: FileReport;
+  /** Present if the run was shrunk or repeated. */
+  readonly shrunk?: Shrunk;
+}
+
+/** The result of a scenario. It is plain JSON. */
+export interface ScenarioResult {
+  /** The name of the scenario. */
+  readonly name: string;
+  /** The name of the store. */
+  readonly store: string;
+  /** The mechanisms that it has tested. */
+  readonly mechanisms: readonly Mechanism[];
+  /** `unknown` if nothing committed, or a fault did not happen. */
+  readonly verdict: "passed" | "failed" | "unknown" | "skipped";
+  /** Why it is unknown or skipped. */
+  readonly reason?: string;
+  /** How many runs count. */
+  readonly runs: number;
+  /** How many commits those runs have acknowledged. */
+  readonly commits: number;
+  /** Present if it failed. */
+  readonly failure?: Failure;
+  /** Where its run is kept. */
+  readonly folder?: string;
+}
+
+type Judgement = Pick<ScenarioResult, "verdict" | "reason">;
+
+/** An adapter under test. */
+export class Suite implements AsyncDisposable {
+  readonly #connection: Connection;
+  readonly #options: SuiteOptions;
+  readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
+  #runs = 0;
+  #hasShrunk = false;
+
+  private constructor(
+    connection: Connection,
+    options: SuiteOptions,
+    scratch: Awaited<ReturnType<typeof temporaryFolder>>,
+  ) {
+    this.#connection = connection;
+    this.#options = options;
+    this.#scratch = scratch;
+  }
+
+  /** @throws {AdapterError} If the adapter does not start, or its hello is wrong. */
+  static async open(target: Target, options: SuiteOptions): Promise<Suite> {
+    await using stack = new AsyncDisposableStack();
+    const scratch = stack.use(await temporaryFolder());
+    const suite = new Suite(await Connection.open(target, options.signal), options, scratch);
+    stack.move();
+    return suite;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await using _scratch = this.#scratch;
+    await using _connection = this.#connection;
+  }
+
+  /** Why a scenario does not apply to the store, if its hello says so. */
+  whySkipped(scenario: Scenario): string | undefined {
+    const { store } = this.#connection;
+    const schedules = scenario.steps ? undefined : schedulesOf(scenario, store);
+    return typeof schedules === "string" ? schedules : whySkipped(scenario, store);
+  }
+
+  /**
+   * Runs a scenario.
+   *
+   * @param plan Replaces the plans of the scenario, to replay a run.
+   * @throws {AdapterError} If the adapter is at fault. The history so far is kept.
+   */
+  async test(scenario: Scenario, plan?: Plan): Promise<ScenarioResult> {
+    const { name, mechanisms } = scenario;
+    const result = { name, store: this.#connection.store.name, mechanisms, runs: 0, commits: 0 };
+    const reason = this.whySkipped(scenario);
+    if (reason !== undefined) return { ...result, verdict: "skipped", reason };
+    let [last, best]: [Run?, Judgement?] = [];
+    for (const one of plan ? [plan] : this.#plans(scenario)) {
+      this.#options.onProgress?.(scenario.steps ? name : `${name}, run ${result.runs + 1}`);
+      last = await this.#run(scenario, one);
+      const judgement = judge(scenario, last);
+      if (/passed|failed/.test(judgement.verdict)) result.runs++, result.commits += last.commits;
+      if (judgement.verdict === "failed") return { ...result, ...await this.#fail(scenario, last) };
+      if (best?.verdict !== "passed") best = judgement;
+      if (scenario.steps && best.verdict !== "unknown" && !this.#isRepeated(scenario)) break;
+    }
+    const folder = this.#options.keep && await this.#keep(scenario, last!);
+    return { ...result, ...best!, ...folder && { folder } };
+  }
+
+  #isRepeated({ isRace }: Scenario): boolean {
+    return isRace === true && this.#connection.can("tick");
+  }
+
+  *#plans(scenario: Scenario): Iterable<Plan> {
+    const { seed: first, seconds } = this.#options;
+    const { steps } = scenario;
+    const length = this.#isRepeated(scenario) ? SEEDS_OF_A_RACE : ATTEMPTS;
+    if (steps) {
+      return yield* Array.from({ length }, (_, i) => ({ seed: first + 1000 * i, steps }));
+    }
+    const schedules = schedulesOf(scenario, this.#connection.store);
+    const [seeds, deadline] = [new Random(first), performance.now() + seconds * 1000];
+    do {
+      const seed = Math.floor(seeds.fraction() * 2 ** 31);
+      yield { seed, steps: draw(schedules as Exclude<typeof schedules, string>, seed) };
+    } while (performance.now() < deadline);
+  }
+
+  async #run(scenario: Scenario, plan: Plan): Promise<Run> {
+    const run = new Run(plan, join(this.#scratch.path, `${++this.#runs}`));
+    await mkdir(run.logs);
+    try {
+      await run.execute(this.#connection, !this.#options.valuesOnly);
+      return run;
+    } catch (error) {
+      if (!(error instanceof AdapterError)) throw error;
+      const folder = await this.#keep(scenario, run);
+      const kept = folder ? `\n  the history so far is in ${folder}` : "";
+      throw new AdapterError(`in ${scenario.name}, ${error.message}${kept}`);
+    } finally {
+      // The store has closed the logs of the run before this one.
+      const previous = join(this.#scratch.path, `${this.#runs - 1}`);
+      await rm(previous, { recursive: true, force: true });
+    }
+  }
+
+  /** Keeps a failed run. A shorter run that breaks the same rule takes its place. */
+  async #fail(scenario: Scenario, first: Run) {
+    const { shrinkSeconds } = this.#options;
+    let [run, folder] = [first, await this.#keep(scenario, first)];
+    const failsAgain = async (plan: Plan, isKept: boolean) => {
+      this.#options.onProgress?.(`${scenario.name} failed; trying ${plan.steps.length} steps`);
+      const again = await this.#run(scenario, plan);
+      if (again.violated[0]?.id !== first.violated[0]!.id) return false;
+      if (isKept) [run, folder] = [again, await this.#keep(scenario, again, first.plan.seed)];
+      return true;
+    };
+    const limits = { isVirtual: this.#connection.can("tick"), seconds: shrinkSeconds! };
+    const isShrunk = shrinkSeconds !== undefined && !this.#hasShrunk;
+    const outcome = isShrunk && await shrunk(first.plan, failsAgain, limits);
+    this.#hasShrunk = true;
+    const failure: Failure = {
+      ...run.plan,
+      rules: run.violated.map(({ id }) => id),
+      values: run.values!,
+      ...run.protocol && { protocol: run.protocol.report },
+      ...outcome && { shrunk: outcome },
+    };
+    return { verdict: "failed" as const, failure, ...folder && { folder } };
+  }
+
+  async #keep({ name }: Scenario, run: Run, seed = run.plan.seed): Promise<string | undefined> {
+    const { out, replayOf } = this.#options;
+    if (out === undefined) return undefined;
+    const { store, stderr } = this.#connection;
+    const folder = join(out, `${store.name.replace(/\W+/g, "-").slice(0, 40)}-${name}-${seed}`);
+    await keepRun(folder, run, { scenario: name, stderr, replay: replayOf?.(folder) });
+    return folder;
+  }
+}
+
+/** A named scenario needs all its steps. A random one needs a step of the mechanism that it is about. */
+function judge({ steps: fixed, triggers }: Scenario, run: Run): Judgement {
+  if (run.violated.length > 0) return { verdict: "failed" };
+  const actions = run.plan.steps.filter((step) => !/^(commit|wait|clients|heal)\b/.test(step));
+  const misses = fixed ? run.misses : run.misses.filter(({ step }) => actions.includes(step));
+  const miss = misses.find(({ isUnsupported }) => isUnsupported) ?? misses[0];
+  if (miss !== undefined && (fixed || misses.length === actions.length)) {
+    const reason = `"${miss.step}" did not happen: ${miss.reason}`;
+    return { verdict: miss.isUnsupported ? "skipped" : "unknown", reason };
+  }
+  if (run.commits === 0) return { verdict: "unknown", reason: "nothing was committed" };
+  const idle = run.values!.invariants.find(({ id, verdict }) =>
+    verdict !== "holds" && (id === triggers || id === "commit-is-never-lost")
+  );
+  return idle
+    ? { verdict: "unknown", reason: `no read triggered ${idle.id}` }
+    : { verdict: "passed" };
+}

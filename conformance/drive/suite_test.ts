@@ -1,0 +1,144 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { Ajv } from "ajv";
+import { temporaryFolder } from "../file_system.ts";
+import { majorityStore } from "../testing/stores.ts";
+import schema from "./adapter.schema.json" with { type: "json" };
+import { open } from "./adapters/model.ts";
+import { CATCHES } from "./adapters/model/catches.ts";
+import { Layout } from "./nodes.ts";
+import type { Adapter } from "./protocol.ts";
+import { isStep } from "./schedule.ts";
+import { MECHANISMS, NAMED } from "./scenarios.ts";
+import { selectScenarios } from "./select.ts";
+import { Suite, type SuiteOptions } from "./suite.ts";
+import { scenarioSteps } from "./test_store.ts";
+
+async function resultOf(adapter: Adapter, name: string, options: Partial<SuiteOptions> = {}) {
+  await using suite = await Suite.open(adapter, { seed: 1, seconds: 0, ...options });
+  return await suite.test(selectScenarios([name])[0]!);
+}
+
+const failing = () => ({ outcome: "failed" }) as const;
+
+describe("a scenario", () => {
+  it("passes on a correct store, and is skipped where the adapter lacks a request", async () => {
+    for (const name of ["az-down", "no-commit-without-quorum", "random-node-faults"]) {
+      assertEquals((await resultOf(majorityStore(), name)).verdict, "passed", name);
+    }
+    const { verdict, reason } = await resultOf(majorityStore(), "clone-diverges");
+    assertEquals([verdict, reason], ["skipped", "the adapter has no clone"]);
+  });
+
+  it("is unknown if its fault does not happen", async () => {
+    assertEquals(
+      (await resultOf({ ...majorityStore(), crash: failing }, "az-down")).verdict,
+      "unknown",
+    );
+  });
+
+  it("fails if the store stalls under a fault that it claims to tolerate, or commits nothing", async () => {
+    const nodes = ["a", "b", "c"].map((name) => ({ name, az: name === "a" ? "x" : "y" }));
+    for (const store of [majorityStore({ nodes }), { ...majorityStore(), transact: failing }]) {
+      assertEquals((await resultOf(store, "az-down")).failure?.rules, ["store-makes-progress"]);
+    }
+  });
+
+  it("fails if the store commits without a quorum", async () => {
+    const store = { ...majorityStore(), crash: () => ({ outcome: "ok" }) as const };
+    const { failure } = await resultOf(store, "no-commit-without-quorum");
+    assertEquals(failure?.rules, ["commit-needs-quorum"]);
+  });
+
+  it("has well-formed steps, and every mechanism and every pair has one", () => {
+    assertEquals(NAMED.flatMap(({ steps }) => steps!).filter((step) => !isStep(step)), []);
+    const covered = new Set(NAMED.map(({ mechanisms }) => mechanisms.toSorted().join()));
+    assertEquals(covered.size, MECHANISMS.length * (MECHANISMS.length + 1) / 2);
+  });
+});
+
+describe("sets of nodes", () => {
+  const nodes = ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({ name, az: name[0]! }));
+  const layout = new Layout(nodes, "b2");
+
+  it("are numbered from the writer on", () => {
+    assertEquals(layout.select("az1+1"), ["b2", "b1", "a1"]);
+    assertEquals(layout.select("all-but-az4"), ["a1", "a2", "c1", "c2"]);
+  });
+
+  it("are within a tolerance up to its size", () => {
+    assert(layout.isWithin(["a1", "a2", "w1"], "az") && !layout.isWithin(["a1", "b1"], "az"));
+    assert(layout.isWithin(["a1", "b1"], "az+1") && !layout.isWithin(["a1", "b1", "c1"], "az+1"));
+  });
+});
+
+describe("the model", () => {
+  it("passes every named scenario but the forward backtrack, also under the monitor", async () => {
+    await using suite = await Suite.open(open({}), { seed: 1, seconds: 0 });
+    for (const scenario of NAMED) {
+      const { verdict } = await suite.test(scenario, { seed: 1, steps: scenario.steps! });
+      assertEquals(
+        verdict,
+        scenario.name === "backtrack-forward" ? "skipped" : "passed",
+        scenario.name,
+      );
+    }
+  });
+
+  it("gets only requests that fit the schema", async () => {
+    const isLine = new Ajv({ strict: false }).compile(schema);
+    const seen = new Set<string>();
+    const spied = Object.entries(open({})).map(([op, handler]) => [op, (fields: object) => {
+      assert(op === "hello" || isLine({ id: 1, op, ...fields }), op);
+      seen.add(op);
+      return (handler as (fields: object) => unknown)(fields);
+    }]);
+    for (const name of ["clone-backtracks", "old-writer-returns", "disks-wiped"]) {
+      await resultOf(Object.fromEntries(spied), name);
+    }
+    assert(seen.size >= 13 && !isLine({ id: 1, op: "crash" }), [...seen].join());
+  });
+
+  it("shrinks a failure, names the broken rule beside the harm, and replays it exactly", async () => {
+    await using out = await temporaryFolder();
+    const options = { seed: 1, seconds: 0, out: out.path, shrinkSeconds: 0 };
+    await using suite = await Suite.open(open({ misconfig: "backtrack-cuts-nothing" }), options);
+    const [scenario] = selectScenarios(["backtrack-to-a-mark"]);
+    const { failure, folder } = await suite.test(scenario!);
+    const history = () => Deno.readTextFileSync(`${folder}/history.jsonl`);
+    const first = history();
+    assertEquals(failure!.rules[0], "backtrack-restores-mark");
+    assertEquals(failure!.protocol?.verdict, "violated");
+    assert(failure!.shrunk?.isMinimal && failure!.steps.length < scenario!.steps!.length);
+    const again = await suite.test(scenario!, { seed: failure!.seed, steps: failure!.steps });
+    assertEquals(Deno.readTextFileSync(`${again.folder}/history.jsonl`), first);
+  });
+
+  it("is caught with a mutant by the scenario on record", async () => {
+    for (const misconfig of ["fire-and-forget", "ack-at-three", "backtrack-loses-its-target"]) {
+      const { scenario, rule } = CATCHES[misconfig]!;
+      const { failure } = await resultOf(open({ misconfig }), scenario!, { valuesOnly: true });
+      assertEquals(failure?.rules[0], rule, misconfig);
+    }
+  });
+});
+
+describe("the steps of a test", () => {
+  it("pass, are ignored or throw, as the scenarios do", async () => {
+    await using out = await temporaryFolder();
+    const options = { only: ["az-down", "clone-diverges"], out: out.path, seconds: 0 };
+    const [passing, skipped] = await scenarioSteps(majorityStore, options);
+    await passing!.fn();
+    assertEquals([passing!.ignore, skipped!.ignore], [false, true]);
+    const [stalling] = await scenarioSteps(
+      () => ({ ...majorityStore(), transact: failing }),
+      options,
+    );
+    await assertRejects(stalling!.fn, Error, "store-makes-progress");
+    await assertRejects(
+      () => scenarioSteps(majorityStore, { only: ["clones"] }),
+      Error,
+      "No scenario",
+    );
+  });
+});

@@ -1,0 +1,140 @@
+/**
+ * How requests reach an adapter: as calls of an object, or as JSON Lines on the pipes of a program.
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+import { reasonOf } from "../command.ts";
+import { runToEnd } from "../processes.ts";
+import type { Adapter, Reply } from "./protocol.ts";
+
+/** A request with its id and the name of its operation. */
+export type Request = Readonly<Record<string, unknown>> & {
+  readonly id: number;
+  readonly op: string;
+};
+
+/** Hears what an adapter does. */
+export interface Listener {
+  /** A reply that is not validated yet, and for a program its line. */
+  onReply(id: unknown, reply: unknown, line?: string): void;
+  /** The adapter cannot go on. The message completes the sentence "The adapter ...". */
+  onFault(message: string, line?: string): void;
+}
+
+/** The way to one adapter. */
+export interface Transport {
+  send(request: Request): void;
+  /** The end of what the adapter has written to its standard error. */
+  stderr(): string;
+  /** Stops the adapter and all that it has started. */
+  close(): Promise<void>;
+}
+
+/** The requests that an adapter need not answer. */
+const OPTIONAL = "writer crash wipe restart pause isolate heal failover mark backtrack clone " +
+  "delete tick events";
+
+/** Calls the methods of an object. */
+export function objectTransport(adapter: Adapter, listener: Listener): Transport {
+  const methods = adapter as unknown as Record<string, (fields: object) => Reply | Promise<Reply>>;
+  const hello = async () => ({
+    capabilities: OPTIONAL.split(" ").filter((name) => methods[name] !== undefined),
+    ...await adapter.hello(),
+  });
+  const send = async ({ id, op, ...fields }: Request) => {
+    try {
+      listener.onReply(id, await (op === "hello" ? hello() : methods[op]!(fields)));
+    } catch (error) {
+      listener.onFault(`failed in ${op}: ${error instanceof Error ? error.message : error}`);
+    }
+  };
+  return { send, stderr: () => "", close: async () => await adapter.close?.() };
+}
+
+/** Unit: characters. */
+const [MAX_LINE, STDERR_KEPT] = [64 * 2 ** 20, 2 ** 20];
+
+/** How long a program gets to stop its servers: at the end of its input, and after SIGTERM. */
+const [END_MS, TERMINATE_MS] = [5000, 2000];
+
+/** Starts a program in a process group of its own, so that a Ctrl-C reaches it only through us. */
+export function programTransport(command: readonly string[], listener: Listener): Transport {
+  const marker = randomUUID();
+  const env = { ...process.env, REDOUBT_RUN: marker };
+  const child = spawn(command[0]!, command.slice(1), { detached: true, env });
+  let [stderr, rest, unsent] = ["", "", ""];
+  const exited = new Promise<string>((resolve) => {
+    child.on("error", (error) => resolve(`cannot be started: ${command[0]}: ${startError(error)}`));
+    child.on("exit", (code, signal) => resolve(`ended with ${signal ?? `exit code ${code}`}`));
+  });
+  // Its last output may arrive after its exit, and its servers may keep the pipes open.
+  const isReported = exited.then(async (how) => listener.onFault(await sleep(50, how)));
+  child.stdin?.on("error", () => {}); // The exit is reported.
+  child.stderr?.setEncoding("utf8").on("data", (text) => {
+    stderr += text;
+    if (stderr.length > 2 * STDERR_KEPT) stderr = stderr.slice(-STDERR_KEPT);
+  });
+  child.stdout?.setEncoding("utf8").on("data", (text: string) => {
+    const lines = text.split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop()!;
+    for (const line of lines) takeLine(line, listener);
+    if (rest.length <= MAX_LINE) return;
+    listener.onFault(`floods its output: a line has more than ${MAX_LINE} characters`, rest);
+    child.stdout.destroy();
+  });
+  return {
+    send(request) {
+      if (unsent === "") queueMicrotask(() => (child.stdin?.write(unsent), unsent = ""));
+      unsent += `${JSON.stringify(request)}\n`;
+    },
+    stderr: () => stderr,
+    async close() {
+      child.stdin?.end();
+      if (!await endsWithin(exited, END_MS)) signalGroup(child.pid, "SIGTERM");
+      await endsWithin(exited, TERMINATE_MS);
+      signalGroup(child.pid, "SIGKILL");
+      await killMarked(marker);
+      await isReported;
+      for (const stream of [child.stdin, child.stdout, child.stderr]) stream?.destroy();
+    },
+  };
+}
+
+function startError(error: NodeJS.ErrnoException): string {
+  return { ENOENT: "no such program", EACCES: "not executable" }[error.code!] ?? reasonOf(error);
+}
+
+function takeLine(line: string, listener: Listener): void {
+  let reply: { id?: unknown } | null;
+  try {
+    reply = JSON.parse(line);
+  } catch {
+    return listener.onFault("wrote a line that is not JSON; logs belong on standard error", line);
+  }
+  listener.onReply(reply?.id, reply, line);
+}
+
+async function endsWithin(exited: Promise<unknown>, ms: number): Promise<boolean> {
+  const timer = new AbortController();
+  const late = sleep(ms, false, { signal: timer.signal }).catch(() => false);
+  return await Promise.race([exited.then(() => true), late]).finally(() => timer.abort());
+}
+
+function signalGroup(leader: number | undefined, signal: NodeJS.Signals): void {
+  try {
+    if (leader !== undefined) process.kill(-leader, signal);
+  } catch {
+    // No process of the group is left.
+  }
+}
+
+/** A daemon leaves the process group, but keeps its environment. Only Linux shows that. */
+async function killMarked(marker: string): Promise<void> {
+  const pids = `grep -ls "$1" /proc/[0-9]*/environ | cut -d/ -f3`;
+  await runToEnd("sh", ["-c", `kill -9 $(${pids})`, "sh", marker]);
+}

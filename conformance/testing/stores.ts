@@ -1,0 +1,43 @@
+/**
+ * Stores in memory for the tests of `drive`: a correct one, and a program that misbehaves on demand.
+ *
+ * @module
+ */
+import type { Adapter, Hello, Reply } from "../drive/protocol.ts";
+
+const OK: Reply = { outcome: "ok" };
+
+/** A correct store of one volume on three nodes, in virtual time. It commits while two of them run. */
+export function majorityStore(hello: Partial<Hello> = {}): Adapter {
+  const [lists, down] = [new Map<number, number[]>(), new Set<string>()];
+  return {
+    hello: () => ({
+      name: "majority",
+      nodes: ["a", "b", "c"].map((name) => ({ name, az: name })),
+      tolerates: { down: "az", wiped: "az" },
+      recoverySeconds: 2,
+      ...hello,
+    }),
+    reset: () => (lists.clear(), down.clear(), OK),
+    tick: () => OK,
+    crash: ({ node }) => (down.add(node), OK),
+    restart: ({ node }) => (down.delete(node), OK),
+    transact({ operations }) {
+      if (down.size > 1) return { outcome: "failed" };
+      const reads = operations.flatMap(([kind, key, value]) => {
+        if (kind === "append") lists.set(key, [...lists.get(key) ?? [], value]);
+        return kind === "read" ? [lists.get(key) ?? []] : [];
+      });
+      return { outcome: "ok", reads };
+    },
+  };
+}
+
+/** A program that says hello, resets, starts two children, and runs `code` on its first transaction. */
+export function programThat(code: string): string[] {
+  const hello = { name: "shell", nodes: [], capabilities: [], recoverySeconds: 0.2 };
+  const reply = JSON.stringify({ id: 1, ...hello, tolerates: { down: "none", wiped: "none" } });
+  const children = "sleep 7071 & setsid sleep 7071 &";
+  const start = `read l; echo '${reply}'; read l; echo '{"id":2,"outcome":"ok"}'; ${children}`;
+  return ["sh", "-c", `${start} echo last words >&2; read l; ${code}; cat >/dev/null`];
+}

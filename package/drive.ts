@@ -1,0 +1,21 @@
+/**
+ * The conformance suite: runs your store through workloads and faults, and checks what its clients
+ * read. See `docs/library/drive.md`.
+ *
+ * @module
+ */
+export type {
+  Adapter,
+  Handler,
+  Hello,
+  ListOperation,
+  Reply,
+  Requests,
+  StorageNode,
+  Tolerance,
+} from "../conformance/drive/protocol.ts";
+export {
+  type DriveOptions,
+  type ScenarioStep,
+  scenarioSteps,
+} from "../conformance/drive/test_store.ts";

@@ -1,0 +1,161 @@
+import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { checkHistory, History, HistoryError, type HistoryEvent, RULES } from "./mod.ts";
+import { historyOf, isExplained, randomHistory } from "./testing/histories.ts";
+
+function verdictsOn(events: readonly HistoryEvent[]) {
+  const history = new History();
+  events.forEach((event, i) => history.add(event, i + 1));
+  return checkHistory(history);
+}
+
+const anomaliesIn = (text: string) =>
+  verdictsOn(historyOf(text)).flatMap(({ anomaly }) => anomaly ?? []);
+
+const CORRECT: Readonly<Record<string, string>> = {
+  "appends in sequence": "x+1; x+2 x=1,2; x=1,2",
+  "a concurrent read misses an append": "A< x+1; x=; A>; x=1",
+  "an unknown transaction never takes effect": "unknown x+1; x+2; x=2",
+  "an unknown transaction takes effect late": "unknown x+1; x=; x+2; x=2,1",
+  "a transaction never ends": "A< x+1; x=1",
+  "a replica lags": "x+1; y+2; replica x=1 y=; replica x= y=",
+  "a backtrack undoes a commit": "x+1; mark v1 m1; x+2; x=1,2; backtrack v1 m1; x+3; x=1,3",
+  "a mark has a concurrent commit": "A< x+1; mark v1 m1; A>; backtrack v1 m1; x=1",
+  "a mark lacks a concurrent commit": "A< x+1; mark v1 m1; A>; backtrack v1 m1; x=",
+  "a backtrack goes forward":
+    "mark v1 m1; x+1; mark v1 m2; backtrack v1 m1; x+2; x=2; backtrack v1 m2; x=1",
+  "a failed backtrack changes nothing": "mark v1 m1; x+1; failed backtrack v1 m1; x=1",
+  "a replica is still before the mark": "x+1; x+2; mark v1 m1; backtrack v1 m1; replica x=1",
+  "a clone and its source diverge": "x+1; clone v1 v2; x+2; v2 x+3; x=1,2; delete v1; v2 x=1,3",
+};
+
+const WRONG: readonly (readonly [rule: keyof typeof RULES, name: string, history: string])[] = [
+  ["values-appear-once", "garbage read", "x+1; x=1,7"],
+  ["values-appear-once", "garbage read", "y+1; x=1"],
+  ["values-appear-once", "duplicate write", "x+1; x=1,1"],
+  ["failed-never-appears", "G1a (aborted read)", "failed x+1; x=1"],
+  ["commit-is-never-lost", "lost commit", "x+1; x="],
+  ["commit-is-never-lost", "lost commit", "x+1; x=1; x+2; x=2"],
+  ["transactions-are-atomic", "G-single (fractured read)", "A< x+1 y+2; x=1 y=; A>"],
+  ["transactions-are-atomic", "G-single (fractured read)", "unknown x+1 y+2; x=1 y="],
+  ["transactions-are-atomic", "G1b (intermediate read)", "A< x+1 x+2; x=1; A>"],
+  ["transactions-are-atomic", "internal inconsistency", "x+1 x="],
+  ["transactions-are-atomic", "internal inconsistency", "x=1 x+1"],
+  ["transactions-are-atomic", "reordered appends", "x+1 x+2; x=2,1"],
+  ["writer-is-strictly-serializable", "G0", "A< x+1 y+1; x+2 y+2; A>; x=1,2 y=2,1"],
+  ["writer-is-strictly-serializable", "G1c", "A< x+1 y=2; y+2 x=1; A>"],
+  ["writer-is-strictly-serializable", "G2-item", "A< x= y+1; y= x+2; A>"],
+  ["writer-is-strictly-serializable", "G2-item", "A< x= x+1; x= x+2; A>"],
+  ["writer-is-strictly-serializable", "G-single", "A< x= x+1; x= x+2; A>; x=1,2"],
+  ["writer-is-strictly-serializable", "G-single-realtime", "x+1; x=; x=1"],
+  ["writer-is-strictly-serializable", "G0-realtime", "x+1; x+2; x=2,1"],
+  ["writer-is-strictly-serializable", "incompatible order", "A< x+1; B< x+2; x=1,2; x=2,1"],
+  ["replica-shows-a-prefix", "G2-item", "A< x+1; B< y+2; replica x=1 y=; replica x= y=2"],
+  ["replica-shows-a-prefix", "G-single-realtime", "x+1; y+2; replica x= y=2"],
+  ["replica-shows-a-prefix", "G-single-realtime", "unknown x+1; replica x=1; x="],
+  ["backtrack-restores-mark", "G1c-realtime", "mark v1 m1; x+1; backtrack v1 m1; x=1"],
+  ["backtrack-restores-mark", "G-single-realtime", "x+1; mark v1 m1; backtrack v1 m1; x="],
+  ["backtrack-restores-mark", "undone commit", "mark v1 m1; x+1; backtrack v1 m1; x+2; x=2,1"],
+  [
+    "backtrack-restores-mark",
+    "undone commit",
+    "mark v1 m1; x+1; mark v1 m2; backtrack v1 m1; x+2; backtrack v1 m2; x=2",
+  ],
+  [
+    "backtrack-restores-mark",
+    "G-single (fractured read)",
+    "A< x+1; mark v1 m1; A>; clone v1 v2 m1; v2 x=1; backtrack v1 m1; x=",
+  ],
+  ["clones-are-isolated", "leak between volumes", "clone v1 v2; v2 x+1; x=1"],
+  ["clones-are-isolated", "leak between volumes", "clone v1 v2; clone v1 v3; v2 x+1; v3 x=1"],
+  ["clones-are-isolated", "G1c-realtime", "clone v1 v2; x+1; v2 x=1"],
+  [
+    "clone-keeps-fork-state",
+    "G-single (fractured read)",
+    "A< x+1 y+2; clone v1 v2; A>; v2 x=1; v2 y=",
+  ],
+  ["clone-keeps-fork-state", "G-single-realtime", "x+1; clone v1 v2; v2 x=1; delete v1; v2 x="],
+];
+
+describe("a client history", () => {
+  for (const [name, text] of Object.entries(CORRECT)) {
+    it(`has no anomaly where ${name}`, () => assertEquals(anomaliesIn(text), []));
+  }
+
+  for (const [rule, name, text] of WRONG) {
+    it(`violates ${rule} by ${name}: ${text}`, () => {
+      const [first] = anomaliesIn(text);
+      assertEquals([first?.rule, first?.name], [rule, name]);
+    });
+  }
+
+  it("can violate every rule", () => {
+    assertEquals(new Set(WRONG.map(([rule]) => rule as string)), new Set(Object.keys(RULES)));
+  });
+
+  it("is explained by the few operations involved", () => {
+    const [{ operations, given, so } = {}] = anomaliesIn("z+9; x+1; z=9; y+2; replica x= y=2; z=9");
+    assertEquals(operations, [
+      { line: 4, text: "T4 ok on v1: append(x, 1)" },
+      { line: 8, text: "T8 ok on v1: append(y, 2)" },
+      { line: 10, text: "T10 ok on a replica of v1: read(x) = [] read(y) = [2]" },
+    ]);
+    assertEquals(given, [
+      "T4 is before T8 (realtime): T4 ended before T8 began",
+      "T8 is before T10 (wr): T10 read key y as [2], with 2 of T8",
+      "T10 is before T4 (rw): T10 read key x as [], without 1 of T4",
+    ]);
+    assertEquals(so, ["T4 would come before itself"]);
+  });
+
+  it("triggers no rule without a read, and leaves the commit order unknown after an anomaly", () => {
+    const verdicts = (text: string) =>
+      new Set(verdictsOn(historyOf(text)).map((one) => one.verdict));
+    assertEquals(verdicts("x+1; x+2"), new Set(["not-applicable"]));
+    assert(verdicts("x+1; x=1; x=1,7").has("unknown"));
+  });
+
+  it("has an anomaly exactly if no order of its operations explains it", () => {
+    const counts = [0, 0];
+    for (let seed = 1; seed <= 6000; seed++) {
+      const { events, operations } = randomHistory(seed, seed % 4 === 0 ? 0 : 0.15);
+      const isCorrect = verdictsOn(events).every(({ anomaly }) => anomaly === undefined);
+      assertEquals(isCorrect, seed % 4 === 0 || isExplained(operations), `seed ${seed}`);
+      counts[Number(isCorrect)]!++;
+    }
+    assert(Math.min(...counts) > 500, `${counts}`);
+  });
+});
+
+describe("a history is rejected", () => {
+  const txn = (type: string, value: unknown) => ({ type, process: 0, value });
+  const cases: readonly (readonly [string, string | readonly unknown[], number])[] = [
+    ["must be unique", "x+1; x+1", 3],
+    ["before that of line 1 ends", "A< x+1; A< x+2", 2],
+    ["no clone has made it", "v2 x+1", 1],
+    ["has no mark m1", "backtrack v1 m1", 1],
+    ["has no mark m1", "clone v1 v2; mark v2 m1; backtrack v1 m1", 5],
+    ["has not succeeded or failed", "mark v1 m1; A< backtrack v1 m1; x+1", 4],
+    ["has not succeeded or failed", "mark v1 m1; unknown backtrack v1 m1; x+1", 5],
+    ["has not succeeded", "unknown clone v1 v2; v2 x=", 3],
+    ["a new name", "mark v1 m1; mark v1 m1", 3],
+    ["a new volume", "clone v1 v1", 1],
+    ["cannot append", "replica x+1", 1],
+    ["has begun no txn", [txn("ok", [])], 1],
+    ["not done", [txn("invoke", []), txn("done", [])], 2],
+    ["not invoked on line 1", [txn("invoke", [["r", 1]]), txn("ok", [["r", 2, []]])], 2],
+    ["lacks the list", [txn("invoke", [["r", 1]]), txn("ok", [["r", 1]])], 2],
+    ["below 2^53", [txn("invoke", [["append", 1, 2 ** 53]])], 1],
+    ["use Elle", [txn("invoke", [["w", 1, 2]])], 1],
+    ["Porcupine", [{ type: "invoke", process: 0, f: "cas", value: [1, 2] }], 1],
+    ['"type" and "process"', [null], 1],
+  ];
+  for (const [message, input, line] of cases) {
+    it(`with "${message}": ${JSON.stringify(input)}`, () => {
+      const events = typeof input === "string" ? historyOf(input) : input as HistoryEvent[];
+      const error = assertThrows(() => verdictsOn(events), HistoryError);
+      assertStringIncludes(error.message, message);
+      assertEquals(error.line, line);
+    });
+  }
+});

@@ -1,0 +1,55 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { HistoryError, readEvents, toJepsen } from "./mod.ts";
+import { historyOf } from "./testing/histories.ts";
+
+function read(text: string): unknown[] {
+  const all: unknown[] = [];
+  readEvents(text, (event, line) => all.push([line, event]));
+  return all;
+}
+
+describe("the reader of histories", () => {
+  const event = { type: "ok", value: [["r", 1, null]] };
+  const [edn, json] = ["{:type :ok, :value [[:r 1 nil]]}", JSON.stringify(event)];
+  const forms = {
+    "one EDN map a line": `${edn}\n\n${edn}`,
+    "tagged maps with comments": `#jepsen.history.Op${edn} ; one\n;\n#jepsen.history.Op ${edn}\n`,
+    "an EDN vector": `[${edn}\n\n ${edn}]`,
+    "an EDN list": `(${edn}\n\n ${edn})\n`,
+    "JSON Lines": `${json}\n\n${json}\n`,
+    "JSON Lines with carriage returns": `${json}\r\n\r\n${json}\r\n`,
+    "a JSON array": `[${json},\n\n{ "type" : "ok",\n"value": [["r", 1, null]] }]`,
+  };
+  for (const [name, text] of Object.entries(forms)) {
+    it(`takes ${name}`, () => assertEquals(read(text), [[1, event], [3, event]]));
+  }
+
+  it("keeps keys and values apart in the errors that Jepsen records", () => {
+    const text = '{:a ##Inf :b #{1 2} :c #object[X 0x1f "}\n"] :d \\} :e 3N :f -1.5 :g a/b}';
+    const fields = { a: "##Inf", b: [1, 2], c: ["X", "0x1f", "}\n"], d: "\\}", e: 3, f: -1.5 };
+    assertEquals(read(text), [[1, { ...fields, g: "a/b" }]]);
+  });
+
+  it("rejects what is cut off or malformed, with its line", () => {
+    for (const rest of ["{:type :ok", '{"type":"o', "{:type}", "}", "[".repeat(10_000)]) {
+      assertEquals(assertThrows(() => read(`${edn}\n${rest}`), HistoryError).line, 2, rest);
+    }
+    assertThrows(() => read(`[${edn}`), HistoryError, "cut off");
+    assertThrows(() => read(`[${edn}] ${edn}`), HistoryError, "nothing after");
+  });
+});
+
+describe("a history for Jepsen", () => {
+  it("has the writer of the first branch, and the operator as the nemesis", () => {
+    const history = "unknown 1+1; replica 1=; mark v1 m1; A< 1=1; backtrack v1 m1; A>; 1+2";
+    assertEquals([...toJepsen(historyOf(history))], [
+      "{:index 0, :time 0, :f :txn, :type :invoke, :process p, :value [[:append 1 1]]}\n",
+      "{:index 1, :time 0, :f :txn, :type :info, :process p, :value [[:append 1 1]]}\n",
+      "{:index 2, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
+      "{:index 3, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
+      "{:index 4, :time 0, :f :txn, :type :invoke, :process A, :value [[:r 1 nil]]}\n",
+      "{:index 5, :time 0, :f :txn, :type :ok, :process A, :value [[:r 1 [1]]]}\n",
+    ]);
+  });
+});

@@ -1,0 +1,105 @@
+/**
+ * The events of a client history. The format is that of Jepsen's list-append workload, with
+ * volumes, replicas and the actions of an operator added.
+ *
+ * @module
+ */
+
+/** The key of a list, or one of its elements. */
+export type Scalar = number | string;
+
+/** One operation of a transaction. A read has its list once the transaction is `ok`. */
+export type Step =
+  | readonly [kind: "append", key: Scalar, value: Scalar]
+  | readonly [kind: "read" | "r", key: Scalar, list?: readonly Scalar[] | null];
+
+/** How an operation ended: it took effect, it never will, or it may at any later time. */
+export type Outcome = "ok" | "failed" | "unknown";
+
+/** The beginning or the end of an operation. Events stand in the order of real time. */
+export interface HistoryEvent {
+  /** `fail` and `info` are Jepsen's words for `failed` and `unknown`. */
+  readonly type: "invoke" | Outcome | "fail" | "info";
+  /** The client or operator. A process runs one operation at a time. */
+  readonly process: Scalar;
+  /** `txn` (the default), `mark`, `backtrack`, `clone`, `delete`, or one of the {@link FAULTS}. */
+  readonly f?: string;
+  /** The operations of a transaction. */
+  readonly value?: readonly Step[];
+  /** Default: {@link FIRST_VOLUME}. */
+  readonly volume?: string;
+  /** True for a transaction on a replica, which may lag. */
+  readonly replica?: boolean;
+  /** The mark that is set, or that a backtrack or a clone goes back to. */
+  readonly mark?: string;
+  /** The name of a new clone. */
+  readonly as?: string;
+  /** The target of a fault or of a transaction. It is not checked. */
+  readonly node?: string;
+  /** Why the outcome is not `ok`. It is not checked. */
+  readonly error?: string;
+  /** The time since the run began. It is not checked. Unit: nanoseconds. */
+  readonly time?: number;
+}
+
+/** The volume that exists when a history begins. It is empty. */
+export const FIRST_VOLUME = "v1";
+
+/** The operations that change nothing that a client may see. */
+export const FAULTS: readonly string[] = [
+  "crash",
+  "wipe",
+  "restart",
+  "pause",
+  "isolate",
+  "heal",
+  "failover",
+];
+
+/** A history is malformed or ambiguous. */
+export class HistoryError extends Error {
+  /** The name of this class. */
+  override readonly name = "HistoryError";
+
+  /** An error on a line, counted from 1. */
+  constructor(readonly line: number, message: string) {
+    super(message);
+  }
+}
+
+/** The end of the message for a history of another workload. */
+export const OTHER_WORKLOADS = "only list-append histories are checked here; for other Jepsen " +
+  "workloads use Elle (github.com/jepsen-io/elle) or Porcupine (github.com/anishathalye/porcupine)";
+
+/** Is this a string, or a number that is exact? */
+export function isScalar(value: unknown): value is Scalar {
+  return Number.isSafeInteger(value) || typeof value === "string";
+}
+
+/**
+ * The operations of a transaction.
+ *
+ * @throws {HistoryError} If `value` is not a list of appends and reads.
+ */
+export function stepsOf({ value, type }: HistoryEvent, line: number): readonly Step[] {
+  if (!Array.isArray(value)) {
+    throw new HistoryError(line, `"value" is not a list of appends and reads: ${OTHER_WORKLOADS}`);
+  }
+  for (const step of value) {
+    const [kind, key, operand] = Array.isArray(step) ? step : [];
+    const isRead = kind === "read" || kind === "r";
+    if (kind === "append" ? !isScalar(key) || !isScalar(operand) : isRead && !isScalar(key)) {
+      const expected = "keys and values are strings, or whole numbers below 2^53";
+      throw new HistoryError(line, `in ${JSON.stringify(step)}: ${expected}`);
+    }
+    if (kind === "append") continue;
+    if (!isRead || operand !== undefined && operand !== null && !Array.isArray(operand)) {
+      const found = `${JSON.stringify(step)} is no append and no read of a list`;
+      throw new HistoryError(line, `${found}: ${OTHER_WORKLOADS}`);
+    }
+    if (type === "ok" && operand === undefined) {
+      throw new HistoryError(line, `${JSON.stringify(step)} lacks the list that was read`);
+    }
+  }
+  return value;
+}

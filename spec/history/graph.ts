@@ -1,0 +1,144 @@
+/**
+ * The dependency graph: an edge says that one operation must come before another. A history is
+ * strictly serializable exactly if the graph has no cycle. Sources: Adya, "Weak Consistency", 1999,
+ * section 3.1; Kingsbury and Alvaro, "Elle", VLDB 2020, section 4.
+ *
+ * @module
+ */
+import type { List, Operation } from "./tree.ts";
+
+/**
+ * Why one operation is before another: the other overwrote it (`ww`), read it (`wr`), wrote what it
+ * did not read (`rw`), or began after it had ended (`realtime`).
+ */
+export type Dependency = "ww" | "wr" | "rw" | "realtime";
+
+/** One edge of a cycle. */
+export interface Edge {
+  readonly from: Operation;
+  readonly to: Operation;
+  readonly kind: Dependency;
+  /** The list that shows the dependency; absent for real time. */
+  readonly list: List | undefined;
+}
+
+const NONE = -1;
+
+/** A short cycle is looked for in so many components, from so many operations of each. */
+const [MAX_COMPONENTS, MAX_STARTS] = [40, 25];
+
+/**
+ * The nodes are operations and junctions. A junction, such as a point in time, orders many
+ * operations before many others with a linear number of edges.
+ */
+export class Graph {
+  readonly #operations: (Operation | undefined)[] = [];
+  /** The latest edge that leaves each node, and for each edge the one before it. */
+  readonly #latest: number[] = [];
+  readonly #previous: number[] = [];
+  readonly #targets: number[] = [];
+  readonly #kinds: Dependency[] = [];
+  readonly #lists: (List | undefined)[] = [];
+
+  /** The id of the next node. */
+  get size(): number {
+    return this.#latest.length;
+  }
+
+  /** Adds an operation, or without one a junction, and gives its id. */
+  add(operation?: Operation): number {
+    this.#operations.push(operation);
+    return this.#latest.push(NONE) - 1;
+  }
+
+  /** Adds an edge, unless it would be a loop. */
+  link(from: number, to: number, kind: Dependency, list?: List): void {
+    if (from === to) return;
+    this.#previous.push(this.#latest[from]!);
+    this.#latest[from] = this.#targets.push(to) - 1;
+    this.#kinds.push(kind);
+    this.#lists.push(list);
+  }
+
+  /** A short cycle of each of the first strongly connected components. */
+  cycles(): Edge[][] {
+    const components = this.#components().map((nodes) => nodes.sort((a, b) => a - b));
+    return components.sort((a, b) => a[0]! - b[0]!).slice(0, MAX_COMPONENTS).map((nodes) => {
+      const component = new Set(nodes);
+      return nodes.filter((node) => this.#operations[node]).slice(0, MAX_STARTS)
+        .map((start) => this.#shortestCycle(start, component))
+        .reduce((best, cycle) => cycle.length < best.length ? cycle : best);
+    });
+  }
+
+  /** The components of more than one node, by Tarjan's algorithm with an explicit stack. */
+  #components(): number[][] {
+    const { size } = this;
+    const [order, lowest] = [new Int32Array(size), new Int32Array(size)];
+    const unvisited = Int32Array.from(this.#latest);
+    const [path, open, found]: [number[], number[], number[][]] = [[], [], []];
+    let count = 0;
+    const enter = (node: number) => {
+      order[node] = lowest[node] = ++count;
+      path.push(node);
+      open.push(node);
+    };
+    // Most edges lead to later nodes, so a start from the end keeps the path short.
+    for (let root = size - 1; root >= 0; root--) {
+      if (order[root] === 0) enter(root);
+      while (path.length > 0) {
+        const node = path[path.length - 1]!;
+        const edge = unvisited[node]!;
+        if (edge !== NONE) {
+          const target = this.#targets[edge]!;
+          if (order[target] === 0) enter(target);
+          else {
+            lowest[node] = Math.min(lowest[node]!, lowest[target]!);
+            unvisited[node] = this.#previous[edge]!;
+          }
+          continue;
+        }
+        path.pop();
+        if (lowest[node] !== order[node]) continue;
+        if (open[open.length - 1] === node) lowest[open.pop()!] = size + 1;
+        else {
+          found.push(open.splice(open.lastIndexOf(node)));
+          for (const member of found.at(-1)!) lowest[member] = size + 1;
+        }
+      }
+    }
+    return found;
+  }
+
+  /** A breadth-first search over operations. An edge through junctions counts as one. */
+  #shortestCycle(start: number, component: ReadonlySet<number>): Edge[] {
+    const reachedBy = new Map<number, Edge>();
+    const passed = new Set<number>();
+    const queue = [start];
+    for (let i = 0; !reachedBy.has(start); i++) {
+      const from = this.#operations[queue[i]!]!;
+      for (const edge of this.#edgesFrom(from.id)) {
+        const targets = [this.#targets[edge]!];
+        for (const target of targets) {
+          if (!component.has(target) || passed.has(target)) continue;
+          passed.add(target);
+          const to = this.#operations[target];
+          if (to === undefined) {
+            for (const next of this.#edgesFrom(target)) targets.push(this.#targets[next]!);
+            continue;
+          }
+          reachedBy.set(target, { from, to, kind: this.#kinds[edge]!, list: this.#lists[edge] });
+          queue.push(target);
+        }
+      }
+    }
+    const cycle = [reachedBy.get(start)!];
+    while (cycle[0]!.from.id !== start) cycle.unshift(reachedBy.get(cycle[0]!.from.id)!);
+    return cycle;
+  }
+
+  /** The latest first, so that a dependency of data is preferred to one of real time. */
+  *#edgesFrom(node: number): Iterable<number> {
+    for (let edge = this.#latest[node]!; edge !== NONE; edge = this.#previous[edge]!) yield edge;
+  }
+}

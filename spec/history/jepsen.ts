@@ -1,0 +1,35 @@
+/**
+ * Writes a history as Jepsen's list-append history, for Elle.
+ *
+ * @module
+ */
+import { FIRST_VOLUME, type HistoryEvent, type Scalar, type Step } from "./event.ts";
+
+const TYPES: Readonly<Record<string, string>> = { failed: "fail", unknown: "info" };
+
+function stepText([kind, key, operand]: Step): string {
+  const value = Array.isArray(operand) ? `[${operand.join(" ")}]` : operand ?? "nil";
+  return `[:${kind === "append" ? kind : "r"} ${key} ${value}]`;
+}
+
+/**
+ * The lines of an EDN history. Jepsen knows no branches and no stale replicas, so it has the
+ * transactions on the writer of the first volume that begin before the first backtrack. The actions
+ * of the operator become those of the nemesis. Keys and values must be numbers.
+ */
+export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
+  const running = new Set<Scalar>();
+  let [index, isOnFirstBranch] = [0, true];
+  for (const { type, process, f = "txn", value, volume, replica, node, time = 0 } of events) {
+    const isOnFirstVolume = (volume ?? FIRST_VOLUME) === FIRST_VOLUME;
+    if (f === "backtrack" && isOnFirstVolume) isOnFirstBranch = false;
+    if (type === "invoke" && isOnFirstBranch && isOnFirstVolume && !replica) running.add(process);
+    else if (type === "invoke" || !running.delete(process)) continue;
+    const fields = f === "txn"
+      ? `:type :${TYPES[type] ?? type}, :process ${process}, :value [${
+        value!.map(stepText).join(" ")
+      }]`
+      : `:type :info, :process :nemesis, :value ${node ? JSON.stringify(node) : "nil"}`;
+    yield `{:index ${index++}, :time ${time}, :f :${f}, ${fields}}\n`;
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * What a store promises its clients. Each rule is checked by value, on a client history.
+ *
+ * @module
+ */
+
+/** A rule of client histories. */
+export interface Rule {
+  /** The rule in one sentence. */
+  readonly statement: string;
+  /** Where the rule comes from. */
+  readonly source: string;
+}
+
+const ADYA = 'Adya, "Weak Consistency", 1999';
+const AURORA = "Verbitski et al., SIGMOD 2017";
+
+/** The rules by name. Of several violations, the one whose rule stands first is explained. */
+export const RULES = {
+  "values-appear-once": {
+    statement: "A list holds only values that were appended to it, each at most once.",
+    source: 'Kingsbury and Alvaro, "Elle", VLDB 2020, section 6.1',
+  },
+  "failed-never-appears": {
+    statement: "No read shows a value of a transaction that failed.",
+    source: `${ADYA}, section 3.2.2 (G1a)`,
+  },
+  "backtrack-restores-mark": {
+    statement: "After a backtrack or a restore, a volume has exactly the state of the mark, " +
+      "and then only its own commits.",
+    source: "Amazon Aurora User Guide, Backtracking an Aurora DB cluster",
+  },
+  "clones-are-isolated": {
+    statement: "After a clone is made, it and its source see no commits of each other.",
+    source: "Amazon Aurora User Guide, Cloning a volume",
+  },
+  "clone-keeps-fork-state": {
+    statement: "A clone starts with a state that its source had while it was made, and keeps " +
+      "that state whatever becomes of the source.",
+    source: "Amazon Aurora User Guide, Cloning a volume",
+  },
+  "commit-is-never-lost": {
+    statement: "Every later read on the writer shows an acknowledged commit.",
+    source: `${AURORA}, section 4.2.2`,
+  },
+  "transactions-are-atomic": {
+    statement:
+      "A transaction sees its own appends, and of another transaction all appends or none.",
+    source: `${ADYA}, section 3.2.2 (G1b)`,
+  },
+  "writer-is-strictly-serializable": {
+    statement: "Transactions on the writer take effect one at a time, each between its " +
+      "beginning and its end.",
+    source: `Herlihy and Wing, "Linearizability", 1990, section 3.3; ${ADYA}, section 3.2`,
+  },
+  "replica-shows-a-prefix": {
+    statement: "A read on a replica shows a prefix of the one commit order.",
+    source: `${AURORA}, section 4.2.4`,
+  },
+} as const satisfies Readonly<Record<string, Rule>>;
+
+/** The name of one of the {@link RULES}. */
+export type RuleName = keyof typeof RULES;
