@@ -21,6 +21,9 @@ const DEFINITION = /(invariants|liveness_properties)\.ts:\d+: code: "\w+",$/;
 /** The model names its transactions T1, T2 and T3, which are also codes. */
 const TRANSACTION_NAME = /\/(witnesses|contenders)\.ts:\d+: .*"T[1-3]"/;
 
+/** Adya's names of anomalies look like codes. */
+const ANOMALY_NAME = /^spec\/history\/anomalies\.ts:\d+: .*"G1c"/;
+
 /** What tells whether a kind of event is declared. */
 const DECLARATIONS =
   /\b(recording|isComplete|isUndeclared|undeclared|unlisted)\b|\.(declares|gap)\(/;
@@ -45,7 +48,9 @@ describe("the monitor", () => {
   it("names the code of an invariant only where that invariant is defined", () => {
     const naming = code.filter(({ path }) => !EXPECTATIONS.test(path))
       .flatMap((file) => linesWith(CODE_IN_A_STRING, file))
-      .filter((line) => !DEFINITION.test(line) && !TRANSACTION_NAME.test(line));
+      .filter((line) =>
+        ![DEFINITION, TRANSACTION_NAME, ANOMALY_NAME].some((one) => one.test(line))
+      );
     assertEquals(naming, []);
   });
 

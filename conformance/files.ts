@@ -31,7 +31,7 @@ export const MERGED = "merged logs";
 /** How a command line names standard input. */
 export const STDIN_NAMES: readonly string[] = ["-", "/dev/stdin", "/dev/fd/0"];
 
-const TRACE_FILE_NAME = /\.(trace|jsonl|edn)(\.gz)?$/;
+const TRACE_FILE_NAME = /\.(trace|jsonl)(\.gz)?$/;
 const LOG_FILE_NAME = /^(?!\.|.*\.(sql|md|trace(\.gz)?)$)/;
 
 /**
@@ -77,7 +77,7 @@ export async function tracesAt(path: string): Promise<InputTrace[]> {
   const names = isFolder ? await readable(path, filesIn(path, TRACE_FILE_NAME)) : [path];
   if (names.length === 0) {
     throw new UsageError(
-      `${path} holds no trace: no file in it ends in .trace, .jsonl or .edn (or .gz)\n` +
+      `${path} holds no trace: no file in it ends in .trace or .jsonl (or .gz)\n` +
         `  other logs become a trace with ${redoubt("import")}`,
     );
   }

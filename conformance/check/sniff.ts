@@ -4,12 +4,14 @@
  * @module
  */
 import { inflated } from "../../traces/mod.ts";
+import { UsageError } from "../command.ts";
+import type { InputTrace } from "../files.ts";
 
 /** The first event of a history stands within so many bytes. */
 const HEAD_BYTES = 4096;
 
-const TRACE = /^(\s|#.*\n)*(trace |\{[^\n]*"kind")/;
-const HISTORY = /[{,\s](:process\s|"process"\s*:)/;
+const TRACE = /^(\s|#.*\n)*(trace |\{[^\n]*"kind"\s*:\s*"trace")/;
+const HISTORY = /[{,\s](:type\s+:invoke|:process\s|"process"\s*:)/;
 
 /** Looks at the first bytes of a file, and gives all of them again. */
 export async function sniffed(
@@ -30,4 +32,19 @@ export async function sniffed(
   // One copy of a stream counts as cancelled only once both are, so this must not be awaited.
   chunks.return(undefined).catch(() => {});
   return { bytes, isHistory: !TRACE.test(head) && HISTORY.test(head) };
+}
+
+/**
+ * The bytes of a file that must be a trace.
+ *
+ * @throws {UsageError} If it is a client history. The message says that `user` takes no such file.
+ */
+export async function traceBytes(
+  { name, open }: InputTrace,
+  user: string,
+): Promise<ReadableStream<Uint8Array>> {
+  const { bytes, isHistory } = await sniffed(await open());
+  if (!isHistory) return bytes;
+  await bytes.cancel();
+  throw new UsageError(`${user} takes a trace, and ${name} is a client history`);
 }

@@ -9,7 +9,7 @@ import { areLogsOfOneRun, mergedTrace } from "../check/merge.ts";
 import { type FileReport, type Report, reportOf } from "../check/report.ts";
 import { type InvariantSelection, selectInvariants } from "../check/selection.ts";
 import { shrink } from "../check/shrink.ts";
-import { sniffed } from "../check/sniff.ts";
+import { traceBytes } from "../check/sniff.ts";
 import {
   EXIT,
   type ExitCode,
@@ -269,12 +269,9 @@ async function printShrunk(
 }
 
 /** Checks a whole trace, and keeps its lines until a violation is found. */
-async function readUpToViolation({ name, open, placed }: InputTrace, how: CheckOptions) {
-  const { bytes, isHistory } = await sniffed(await open());
-  if (isHistory) {
-    await bytes.cancel();
-    throw new UsageError(`--shrink takes a trace, and ${name} is a client history`);
-  }
+async function readUpToViolation(trace: InputTrace, how: CheckOptions) {
+  const { name, placed } = trace;
+  const bytes = await traceBytes(trace, "--shrink");
   const lines: Located[] = [];
   let isViolated = false;
   async function* batches() {

@@ -151,7 +151,7 @@ async function chosenAdapter(
   if (misconfig !== undefined && (name === undefined || name === "model")) {
     throw new UsageError("--misconfig is for the real stores that ship");
   }
-  if (name === undefined && program.length > 0) {
+  if (name === undefined && program[0]) {
     return { open: () => Promise.resolve(program), args: [...flags, "--", ...program] };
   }
   if (name === undefined || stray !== undefined || program.length > 0) {
@@ -199,32 +199,23 @@ interface Driving {
   readonly onResult: ((result: ScenarioResult) => void) | undefined;
 }
 
-/** Starts the adapter, runs scenarios, and stops it, also after a signal. */
+/** Starts the adapter, runs scenarios, and stops it. */
 async function driveAll(
   adapter: Chosen,
   scenarios: readonly Scenario[],
   { values, seconds, plan, replayOf, signal, onResult }: Driving,
   io: Io,
 ): Promise<ScenarioResult[]> {
-  await using stack = new AsyncDisposableStack();
   const status = statusLine(io);
-  stack.defer(status.done);
   const results: ScenarioResult[] = [];
-  const suite = stack.use(
-    await Suite.open(await adapter.open(), {
-      ...{ seed: values.seed ?? 1, seconds, replayOf, signal },
-      ...{
-        valuesOnly: values["values-only"],
-        out: values.out ?? "counterexamples",
-        keep: values.keep,
-      },
-      shrinkSeconds: plan ? undefined : values.seconds ?? DEFAULT_SECONDS,
-      onProgress: (text) => status.show(() => `${results.length + 1}/${scenarios.length}  ${text}`),
-    }),
-  );
+  await using suite = await Suite.open(await adapter.open(), {
+    ...{ seed: values.seed ?? 1, seconds, replayOf, signal, valuesOnly: values["values-only"] },
+    ...{ out: values.out ?? "counterexamples", keep: values.keep },
+    shrinkSeconds: plan ? undefined : values.seconds ?? DEFAULT_SECONDS,
+    onProgress: (text) => status.show(() => `${results.length + 1}/${scenarios.length}  ${text}`),
+  });
   for (const scenario of scenarios) {
-    results.push(await suite.test(scenario, plan));
-    status.done();
+    results.push(await suite.test(scenario, plan).finally(status.done));
     onResult?.(results.at(-1)!);
   }
   return results;
@@ -239,14 +230,21 @@ async function printReport(
 ): Promise<void> {
   const { scenarios } = report;
   const page = pageFor(io);
-  const [first, ...others] = scenarios.filter(({ verdict }) => verdict === "failed");
+  const failed = scenarios.filter(({ verdict }) => verdict === "failed");
+  const explained = [...Map.groupBy(failed, ({ failure }) => failure!.rules[0]).values()].map((
+    [first],
+  ) => first!);
   const fixed = scenarios.filter(({ name, verdict }) =>
     verdict === "passed" && expected.includes(name)
   );
-  const kept = scenarios.filter((one) => one !== first).flatMap(({ folder }) => folder ?? []);
+  const kept = scenarios.filter((one) => !explained.includes(one)).flatMap(({ folder }) =>
+    folder ?? []
+  );
   const lines = [
-    ...first ? ["", ...failureLines(first, page, replayOf)] : [],
-    ...kept.length > 0 ? ["", `${others.length > 0 ? "Other runs" : "Runs"} that are kept:`] : [],
+    ...explained.flatMap((one) => ["", ...failureLines(one, page, replayOf)]),
+    ...kept.length > 0
+      ? ["", `${explained.length > 0 ? "Other runs" : "Runs"} that are kept:`]
+      : [],
     ...kept.map((folder) => `  ${folder}`),
     ...fixed.length > 0
       ? ["", `Expected to fail, but passed: ${fixed.map(({ name }) => name)}`]

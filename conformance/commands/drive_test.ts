@@ -39,7 +39,9 @@ describe("drive", () => {
       const result = await redoubt("drive", "--out", out.path, "--", ...program);
       assertEquals(result.code, 3);
       for (const part of [message, "last words"]) assertStringIncludes(result.err, part);
-      const history = Deno.readTextFileSync(`${out.path}/shell-concurrent-commits-1/history.jsonl`);
+      const history = Deno.readTextFileSync(
+        `${out.path}/shell-concurrent-commits-1-unfinished/history.jsonl`,
+      );
       assertStringIncludes(history, '"invoke"');
       assertEquals(await childrenLeft(), "");
     });
@@ -68,7 +70,13 @@ describe("drive", () => {
       out.path,
     );
     assertEquals(replay.code, 1);
+    assertStringIncludes(replay.out, "backtrack-to-a-mark-replay-");
     assertEquals((await redoubt("check", `${folder}/history.jsonl`)).code, 1);
+    const page = ["--html", `${out.path}/page.html`];
+    assertStringIncludes(
+      (await redoubt("check", `${folder}/history.jsonl`, ...page)).err,
+      "is a client history",
+    );
     assert((await redoubt("check", `${folder}/jepsen.edn`)).code !== 3);
   });
 
@@ -89,8 +97,8 @@ describe("drive", () => {
     for (
       const args of [[], ["modle"], ["model", "--only", "az"], ["model", "--mutant", "x"], [
         "--",
-        "./none",
-      ]]
+        "",
+      ], ["--", "./none"]]
     ) {
       assertEquals((await redoubt("drive", ...args)).code, 3, args.join(" "));
     }

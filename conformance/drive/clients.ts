@@ -14,8 +14,8 @@ const [ACTIVE_KEYS, APPENDS_PER_KEY] = [4, 24];
 /** The shares of reads among operations, and of replica reads among transactions. */
 const [READ_SHARE, REPLICA_SHARE] = [0.4, 0.2];
 
-/** No more transactions are open at once, however slow the store is. */
-const MAX_OPEN = 128;
+/** However slow the store is, no more transactions are open for each client that it asks for. */
+const MAX_OPEN = 12;
 
 /** After a transaction that is not `ok`, a client rests for this part of its timeout. */
 const REST = 0.1;
@@ -124,8 +124,8 @@ export class Clients {
   }
 
   #offer(client: Client, now: number): void {
-    if (client.due > now || this.allowance <= 0 || this.#open.size >= MAX_OPEN) return;
-    const { replicas, timeoutSeconds } = this.#connection.store;
+    const { replicas, timeoutSeconds, clients } = this.#connection.store;
+    if (client.due > now || this.allowance <= 0 || this.#open.size >= MAX_OPEN * clients) return;
     const { volume, node } = client;
     const isOnReplica = replicas && node === undefined && this.#random.fraction() < REPLICA_SHARE;
     const operations = this.#operations(isOnReplica ? 1 : READ_SHARE);

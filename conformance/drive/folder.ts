@@ -43,7 +43,8 @@ export async function keepRun(
 export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
   const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
   const text = await readable(path, readFile(path, "utf8"));
-  const { scenario, seed, steps } = await Promise.try(JSON.parse, text).catch(() => ({})) ?? {};
+  const { scenario, seed, steps } =
+    await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
   if (!Number.isSafeInteger(seed) || !Array.isArray(steps)) {
     throw new UsageError(`${path} is no run: expected JSON with "seed" and "steps"`);
   }

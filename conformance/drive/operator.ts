@@ -52,6 +52,8 @@ function missOf({ outcome, error }: Reply): Miss | undefined {
 export class Operator {
   readonly clients: Clients;
   readonly brokenClaims = new Map<BrokenClaim["rule"], BrokenClaim>();
+  /** The nodes that were seen as the writer. */
+  readonly writers = new Set<string>();
   readonly #connection: Connection;
   /** The nodes that are out of service. */
   readonly #faulty = new Map<string, NodeFault>();
@@ -102,6 +104,9 @@ export class Operator {
     await this.#heal([...this.#faulty.keys()]);
     if (!hasStalled()) await this.#commit(1);
     this.clients.active = 0;
+    // On a slow store, the reads would time out behind the transactions that are still open.
+    await this.#work(Infinity, () => !this.clients.isBusy());
+    if (this.clients.volumes.includes(FIRST_VOLUME)) await this.#writer();
     for (const volume of this.clients.volumes) {
       if (await this.#readAll(volume, hasStalled() ? this.#timeout : this.#recovery)) continue;
       this.#stall(`${volume} answered no read`);
@@ -153,7 +158,10 @@ export class Operator {
   }
 
   get #isTolerated(): boolean {
-    return this.#layout.isWithin(this.#faulty.keys(), this.#connection.store.tolerates.down);
+    const { down } = this.#connection.store.tolerates;
+    // The writer need not be a storage node, and its fault is a fault all the same.
+    if (down === "none") return this.#faulty.size === 0;
+    return this.#layout.isWithin(this.#faulty.keys(), down);
   }
 
   // Requests.
@@ -207,6 +215,7 @@ export class Operator {
   async #writer(): Promise<string | false | undefined> {
     if (!this.#connection.can("writer")) return undefined;
     const { outcome, node } = await this.#ask("writer", { volume: FIRST_VOLUME });
+    if (outcome === "ok") this.writers.add(node!);
     return outcome === "ok" && node!;
   }
 

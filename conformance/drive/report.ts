@@ -127,7 +127,7 @@ export function tableText({ store, mechanisms, scenarios }: DriveReport, { style
       const { length } = own.filter(({ verdict }) => verdict === wanted);
       return length === 0 ? [] : `${length} ${wanted === "expected" ? "expected to fail" : wanted}`;
     });
-    const detail = counts.join(", ") || "no scenario was selected";
+    const detail = counts.join(", ") || "no scenario has exercised it";
     return `  ${name.padEnd(14)}  ${verdictWord(verdict, style)}  ${style.faint(detail)}\n`;
   });
   const sum = (field: "runs" | "commits") => scenarios.reduce((all, one) => all + one[field], 0);

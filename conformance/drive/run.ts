@@ -8,7 +8,8 @@ import { historyReport, violationOf } from "../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../check/report.ts";
 import type { Connection } from "./connection.ts";
 import { CLAIMED_RULES, type Miss, Operator } from "./operator.ts";
-import { type Schedule, whyUnsupported } from "./schedule.ts";
+import { type Mechanism, MECHANISMS } from "./scenarios.ts";
+import { NODE_FAULTS, type Schedule, whyUnsupported } from "./schedule.ts";
 
 /** All that decides a run in virtual time. */
 export interface Plan {
@@ -26,6 +27,8 @@ export class Run {
   readonly misses: (Miss & { readonly step: string })[] = [];
   /** How many transactions with an append were acknowledged. */
   commits = 0;
+  /** The mechanisms that were at work. A failover counts only if the writer has changed. */
+  exercised: readonly Mechanism[] = [];
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
@@ -66,9 +69,23 @@ export class Run {
     }
     await operator.finish();
     this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
+    this.exercised = exercisedBy(operator);
     this.values = valuesReport(operator);
     if (events) this.protocol = await monitored(connection);
   }
+}
+
+function exercisedBy({ clients: { history }, writers }: Operator): Mechanism[] {
+  const done = history.filter(({ type, f }) => type === "ok" && f !== "txn");
+  const has = (...verbs: readonly string[]) => done.some(({ f }) => verbs.includes(f!));
+  const evidence: Record<Mechanism, boolean> = {
+    "quorum writes": has(...NODE_FAULTS),
+    "ordered commit": true,
+    failover: has("failover") || writers.size > 1,
+    backtrack: has("backtrack") || done.some(({ f, mark }) => f === "clone" && mark),
+    clones: has("clone"),
+  };
+  return MECHANISMS.filter((mechanism) => evidence[mechanism]);
 }
 
 function valuesReport({ clients, brokenClaims }: Operator): FileReport {

@@ -350,12 +350,14 @@ export const NAMED: readonly Scenario[] = [
 
 /** Why a scenario does not apply to a store, if it does not. */
 export function whySkipped(
-  { steps = [], down = "none", triggers }: Scenario,
+  { steps = [], mechanisms, down = "none", triggers }: Scenario,
   store: Store,
 ): string | undefined {
   const unsupported = steps.map((step) => whyUnsupported(step, store)).find(Boolean);
   if (unsupported !== undefined) return unsupported;
   if (triggers === "replica-shows-a-prefix" && !store.replicas) return "the store has no replicas";
+  const isWriterFixed = store.tolerates.down === "none" && !store.capabilities.includes("failover");
+  if (isWriterFixed && mechanisms.join() === FAILOVER) return "the store has no failover";
   const isClaimed = TOLERANCES.indexOf(store.tolerates.down) >= TOLERANCES.indexOf(down);
-  return isClaimed ? undefined : `the store does not claim to commit with any ${down} down`;
+  return isClaimed ? undefined : `the store does not claim to commit with "${down}" down`;
 }

@@ -56,5 +56,5 @@ export function whyUnsupported(step: string, store: Store): string | undefined {
   const layout = new Layout(nodes);
   if (layout.select(set).length === 0) return "the store has too few nodes";
   if (verb !== "wipe" || layout.isWithin(layout.select(set), tolerates.wiped)) return undefined;
-  return `the store does not claim to survive the loss of ${set.replace(/(?<=[a-z])\d+/, "")}`;
+  return `the store does not claim to survive "${set.replace(/(?<=[a-z])\d+/, "")}" wiped`;
 }

@@ -22,8 +22,8 @@ export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
 /** How long the random scenarios run together, unless told otherwise. Unit: seconds. */
 export const DEFAULT_SECONDS = 30;
 
-/** A named scenario whose verdict is unknown is tried so often, each time with the next seed. */
-const ATTEMPTS = 3;
+/** A named and a random scenario whose verdict is unknown are tried so often, with other seeds. */
+const [ATTEMPTS, RANDOM_ATTEMPTS] = [3, 12];
 
 /** In virtual time, a scenario that hunts a race runs with so many seeds. */
 const SEEDS_OF_A_RACE = 16;
@@ -68,7 +68,7 @@ export interface ScenarioResult {
   readonly name: string;
   /** The name of the store. */
   readonly store: string;
-  /** The mechanisms that it has tested. */
+  /** Its mechanisms. If it has passed, only those that a run has exercised. */
   readonly mechanisms: readonly Mechanism[];
   /** `unknown` if nothing committed, or a fault did not happen. */
   readonly verdict: "passed" | "failed" | "unknown" | "skipped";
@@ -106,11 +106,13 @@ export class Suite implements AsyncDisposable {
 
   /** @throws {AdapterError} If the adapter does not start, or its hello is wrong. */
   static async open(target: Target, options: SuiteOptions): Promise<Suite> {
-    await using stack = new AsyncDisposableStack();
-    const scratch = stack.use(await temporaryFolder());
-    const suite = new Suite(await Connection.open(target, options.signal), options, scratch);
-    stack.move();
-    return suite;
+    const scratch = await temporaryFolder();
+    try {
+      return new Suite(await Connection.open(target, options.signal), options, scratch);
+    } catch (error) {
+      await scratch[Symbol.asyncDispose]();
+      throw error;
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -137,36 +139,38 @@ export class Suite implements AsyncDisposable {
     const reason = this.whySkipped(scenario);
     if (reason !== undefined) return { ...result, verdict: "skipped", reason };
     let [last, best]: [Run?, Judgement?] = [];
-    for (const one of plan ? [plan] : this.#plans(scenario)) {
+    const tested = new Set<Mechanism>();
+    const label = plan ? `${name}-replay` : name;
+    for (const one of plan ? [plan] : this.#plans(scenario, () => best?.verdict)) {
       this.#options.onProgress?.(scenario.steps ? name : `${name}, run ${result.runs + 1}`);
       last = await this.#run(scenario, one);
       const judgement = judge(scenario, last);
       if (/passed|failed/.test(judgement.verdict)) result.runs++, result.commits += last.commits;
-      if (judgement.verdict === "failed") return { ...result, ...await this.#fail(scenario, last) };
+      if (judgement.verdict === "failed") {
+        return { ...result, ...await this.#fail(scenario, last, label) };
+      }
+      if (judgement.verdict === "passed") last.exercised.forEach((one) => tested.add(one));
       if (best?.verdict !== "passed") best = judgement;
-      if (scenario.steps && best.verdict !== "unknown" && !this.#isRepeated(scenario)) break;
     }
-    const folder = this.#options.keep && await this.#keep(scenario, last!);
+    if (best!.verdict === "passed") result.mechanisms = mechanisms.filter((one) => tested.has(one));
+    const folder = this.#options.keep &&
+      await this.#keep(scenario, last!, `${label}-${last!.plan.seed}`);
     return { ...result, ...best!, ...folder && { folder } };
   }
 
-  #isRepeated({ isRace }: Scenario): boolean {
-    return isRace === true && this.#connection.can("tick");
-  }
-
-  *#plans(scenario: Scenario): Iterable<Plan> {
+  /** The plans of a scenario. More follow while its verdict so far is unknown. */
+  *#plans(scenario: Scenario, verdict: () => Judgement["verdict"] | undefined): Iterable<Plan> {
     const { seed: first, seconds } = this.#options;
-    const { steps } = scenario;
-    const length = this.#isRepeated(scenario) ? SEEDS_OF_A_RACE : ATTEMPTS;
-    if (steps) {
-      return yield* Array.from({ length }, (_, i) => ({ seed: first + 1000 * i, steps }));
+    const { steps, isRace } = scenario;
+    const least = isRace && this.#connection.can("tick") ? SEEDS_OF_A_RACE : 1;
+    const schedules = !steps && schedulesOf(scenario, this.#connection.store);
+    const [seeds, deadline] = [new Random(first), performance.now() + (steps ? 0 : seconds * 1000)];
+    const attempts = steps ? ATTEMPTS : RANDOM_ATTEMPTS;
+    const isOpen = (runs: number) => runs < (verdict() === "unknown" ? attempts : 0);
+    for (let runs = 0; runs < least || isOpen(runs) || performance.now() < deadline; runs++) {
+      const seed = steps ? first + 1000 * runs : Math.floor(seeds.fraction() * 2 ** 31);
+      yield { seed, steps: steps ?? draw(schedules as Parameters<typeof draw>[0], seed) };
     }
-    const schedules = schedulesOf(scenario, this.#connection.store);
-    const [seeds, deadline] = [new Random(first), performance.now() + seconds * 1000];
-    do {
-      const seed = Math.floor(seeds.fraction() * 2 ** 31);
-      yield { seed, steps: draw(schedules as Exclude<typeof schedules, string>, seed) };
-    } while (performance.now() < deadline);
   }
 
   async #run(scenario: Scenario, plan: Plan): Promise<Run> {
@@ -177,7 +181,7 @@ export class Suite implements AsyncDisposable {
       return run;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
-      const folder = await this.#keep(scenario, run);
+      const folder = await this.#keep(scenario, run, `${scenario.name}-${plan.seed}-unfinished`);
       const kept = folder ? `\n  the history so far is in ${folder}` : "";
       throw new AdapterError(`in ${scenario.name}, ${error.message}${kept}`);
     } finally {
@@ -188,19 +192,25 @@ export class Suite implements AsyncDisposable {
   }
 
   /** Keeps a failed run. A shorter run that breaks the same rule takes its place. */
-  async #fail(scenario: Scenario, first: Run) {
+  async #fail(scenario: Scenario, first: Run, label: string) {
     const { shrinkSeconds } = this.#options;
-    let [run, folder] = [first, await this.#keep(scenario, first)];
+    const keep = (run: Run) => this.#keep(scenario, run, `${label}-${first.plan.seed}`);
+    const folder = await keep(first);
+    let run = first;
     const failsAgain = async (plan: Plan, isKept: boolean) => {
       this.#options.onProgress?.(`${scenario.name} failed; trying ${plan.steps.length} steps`);
       const again = await this.#run(scenario, plan);
       if (again.violated[0]?.id !== first.violated[0]!.id) return false;
-      if (isKept) [run, folder] = [again, await this.#keep(scenario, again, first.plan.seed)];
+      if (isKept) await keep(run = again);
       return true;
     };
     const limits = { isVirtual: this.#connection.can("tick"), seconds: shrinkSeconds! };
     const isShrunk = shrinkSeconds !== undefined && !this.#hasShrunk;
-    const outcome = isShrunk && await shrunk(first.plan, failsAgain, limits);
+    const outcome = isShrunk && await shrunk(first.plan, failsAgain, limits).catch((error) => {
+      if (!(error instanceof AdapterError)) throw error;
+      const found = `${scenario.name} had violated ${first.violated[0]!.id} before that`;
+      throw new AdapterError(`${error.message}\n  ${found}${folder ? `: see ${folder}` : ""}`);
+    });
     this.#hasShrunk = true;
     const failure: Failure = {
       ...run.plan,
@@ -212,25 +222,26 @@ export class Suite implements AsyncDisposable {
     return { verdict: "failed" as const, failure, ...folder && { folder } };
   }
 
-  async #keep({ name }: Scenario, run: Run, seed = run.plan.seed): Promise<string | undefined> {
+  async #keep({ name }: Scenario, run: Run, label: string): Promise<string | undefined> {
     const { out, replayOf } = this.#options;
     if (out === undefined) return undefined;
     const { store, stderr } = this.#connection;
-    const folder = join(out, `${store.name.replace(/\W+/g, "-").slice(0, 40)}-${name}-${seed}`);
+    const folder = join(out, `${store.name.replace(/\W+/g, "-").slice(0, 40)}-${label}`);
     await keepRun(folder, run, { scenario: name, stderr, replay: replayOf?.(folder) });
     return folder;
   }
 }
 
-/** A named scenario needs all its steps. A random one needs a step of the mechanism that it is about. */
-function judge({ steps: fixed, triggers }: Scenario, run: Run): Judgement {
+/** A named scenario needs all its steps, and a random one must exercise its mechanism. */
+function judge({ steps, mechanisms: [own], triggers }: Scenario, run: Run): Judgement {
   if (run.violated.length > 0) return { verdict: "failed" };
-  const actions = run.plan.steps.filter((step) => !/^(commit|wait|clients|heal)\b/.test(step));
-  const misses = fixed ? run.misses : run.misses.filter(({ step }) => actions.includes(step));
-  const miss = misses.find(({ isUnsupported }) => isUnsupported) ?? misses[0];
-  if (miss !== undefined && (fixed || misses.length === actions.length)) {
+  const miss = run.misses.find(({ isUnsupported }) => isUnsupported) ?? run.misses[0];
+  if (steps && miss !== undefined) {
     const reason = `"${miss.step}" did not happen: ${miss.reason}`;
     return { verdict: miss.isUnsupported ? "skipped" : "unknown", reason };
+  }
+  if (!steps && !run.exercised.includes(own!)) {
+    return { verdict: "unknown", reason: `no run has exercised ${own}` };
   }
   if (run.commits === 0) return { verdict: "unknown", reason: "nothing was committed" };
   const idle = run.values!.invariants.find(({ id, verdict }) =>

@@ -44,6 +44,29 @@ describe("a scenario", () => {
     }
   });
 
+  it("credits a mechanism only if a run has exercised it", async () => {
+    const ok = () => ({ outcome: "ok", node: "a" }) as const;
+    const refusing = { ...majorityStore(), mark: ok, backtrack: failing };
+    assertEquals((await resultOf(refusing, "random-backtracks")).verdict, "unknown");
+    const { verdict, mechanisms } = await resultOf(
+      { ...majorityStore(), writer: ok },
+      "writer-az-down",
+    );
+    assertEquals([verdict, mechanisms], ["passed", ["quorum writes"]]);
+  });
+
+  it("expects no commit while the only server is down, even if that is not a storage node", async () => {
+    const single = majorityStore({ nodes: [], tolerates: { down: "none", wiped: "none" } });
+    const crash = () => (single.crash!({ node: "a" }), single.crash!({ node: "b" }));
+    const writer = () => ({ outcome: "ok", node: "a" }) as const;
+    await using suite = await Suite.open({ ...single, crash, writer }, { seed: 1, seconds: 0 });
+    const steps = ["crash writer", "commit 1"];
+    assertEquals(
+      (await suite.test({ name: "own", summary: "", mechanisms: [], steps })).verdict,
+      "passed",
+    );
+  });
+
   it("fails if the store commits without a quorum", async () => {
     const store = { ...majorityStore(), crash: () => ({ outcome: "ok" }) as const };
     const { failure } = await resultOf(store, "no-commit-without-quorum");

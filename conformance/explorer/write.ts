@@ -6,6 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { brotliDecompressSync } from "node:zlib";
 import { inflated } from "../../traces/mod.ts";
+import { traceBytes } from "../check/sniff.ts";
 import { UsageError } from "../command.ts";
 import { type InputTrace, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { redoubt, ROOT } from "../installation.ts";
@@ -90,7 +91,7 @@ async function inMemory(traces: readonly InputTrace[]): Promise<(InputTrace & Te
   let length = 0;
   for (const trace of traces) {
     const chunks: Uint8Array<ArrayBuffer>[] = [];
-    for await (const chunk of inflated(await trace.open())) {
+    for await (const chunk of inflated(await traceBytes(trace, "the explorer"))) {
       if ((length += chunk.length) > MAX_TEXT) {
         throw new UsageError("a page holds 100 MB of traces at most; --shrink makes a short one");
       }
