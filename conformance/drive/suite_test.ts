@@ -138,7 +138,7 @@ describe("the model", () => {
   });
 
   it("is caught with a mutant by the scenario on record", async () => {
-    for (const misconfig of ["fire-and-forget", "ack-at-three", "backtrack-loses-its-target"]) {
+    for (const misconfig of ["fire-and-forget", "ack-at-three", "backtrack-cuts-nothing"]) {
       const { scenario, rule } = CATCHES[misconfig]!;
       const { failure } = await resultOf(open({ misconfig }), scenario!, { valuesOnly: true });
       assertEquals(failure?.rules[0], rule, misconfig);
