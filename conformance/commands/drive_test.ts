@@ -25,7 +25,7 @@ describe("drive", () => {
   const faults = {
     "not JSON; logs belong on standard error\n    ready": "echo ready",
     "ended with exit code 7": "exit 7",
-    "hangs: it has not answered this request in 0.4 s": ":",
+    "hangs: it has not answered this request in 2 s": ":",
     "is not that of an open request": `yes '{"id":99}' | head -100000`,
     "floods its output": "head -c 70000000 /dev/zero",
     "outcome must be equal to one of the allowed values": `echo '{"id":3,"outcome":"yes"}'`,
@@ -33,9 +33,7 @@ describe("drive", () => {
   for (const [message, code] of Object.entries(faults)) {
     it(`exits with 3, keeps the history and leaves no child: ${message.split("\n")[0]}`, async () => {
       await using out = await temporaryFolder();
-      const program = programThat(code).map((word) =>
-        code.startsWith("head") ? word.replace("0.2", "20") : word
-      );
+      const program = programThat(code, message.startsWith("hangs") ? 1 : 20);
       const result = await redoubt("drive", "--out", out.path, "--", ...program);
       assertEquals(result.code, 3);
       for (const part of [message, "last words"]) assertStringIncludes(result.err, part);
@@ -48,7 +46,7 @@ describe("drive", () => {
   }
 
   it("stops the adapter and its children on Ctrl-C", async () => {
-    const program = programThat("kill -INT $PPID").map((word) => word.replace("0.2", "20"));
+    const program = programThat("kill -INT $PPID");
     const args = ["run", "-A", "--no-check", "conformance/cli.ts", "drive", "--", ...program];
     assertEquals((await new Deno.Command(Deno.execPath(), { args }).output()).code, 130);
     assertEquals(await childrenLeft(), "");

@@ -6,7 +6,7 @@
  */
 import { Ajv, type ValidateFunction } from "ajv";
 import { setImmediate as yieldToEvents } from "node:timers/promises";
-import { Interrupted } from "../processes.ts";
+import { Interrupted, sleep } from "../processes.ts";
 import schema from "./adapter.schema.json" with { type: "json" };
 import { type Adapter, AdapterError, type Hello, type Reply, type Requests } from "./protocol.ts";
 import { objectTransport, programTransport, type Request, type Transport } from "./transport.ts";
@@ -44,6 +44,9 @@ const TICKS_PER_TIMEOUT = 50;
 
 /** So much of a line, and so many lines of standard error, are shown in an error. */
 const [LINE_SHOWN, STDERR_SHOWN] = [300, 12];
+
+/** Standard error is another pipe, so its last lines may arrive after the line that is at fault. */
+const STDERR_LAG_MS = 50;
 
 interface Pending {
   readonly request: Request;
@@ -174,7 +177,9 @@ export class Connection implements AsyncDisposable {
     this.#inbox = [];
     for (const handOver of inbox) handOver();
     if (this.#signal?.aborted) throw new Interrupted("interrupted");
-    if (this.#fault !== undefined) throw this.error(this.#fault);
+    if (this.#fault === undefined) return;
+    await sleep(STDERR_LAG_MS);
+    throw this.error(this.#fault);
   }
 
   #assertPatient(request: Request, waited: number): void {

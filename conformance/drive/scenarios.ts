@@ -1,6 +1,6 @@
 /**
- * The named scenarios of the suite. Most are the counterexample of a mutant of the model, reduced to
- * what a client and an operator do. Every run ends by healing all nodes and reading all keys, so no
+ * The named scenarios of the suite. Many are written after a mutant of the model, with only what a
+ * client and an operator do. Every run ends by healing all nodes and reading all keys, so no
  * scenario says so.
  *
  * @module

@@ -34,8 +34,8 @@ export function majorityStore(hello: Partial<Hello> = {}): Adapter {
 }
 
 /** A program that says hello, resets, starts two children, and runs `code` on its first transaction. */
-export function programThat(code: string): string[] {
-  const hello = { name: "shell", nodes: [], capabilities: [], recoverySeconds: 0.2 };
+export function programThat(code: string, recoverySeconds = 20): string[] {
+  const hello = { name: "shell", nodes: [], capabilities: [], recoverySeconds };
   const reply = JSON.stringify({ id: 1, ...hello, tolerates: { down: "none", wiped: "none" } });
   const children = "sleep 7071 & setsid sleep 7071 &";
   const start = `read l; echo '${reply}'; read l; echo '{"id":2,"outcome":"ok"}'; ${children}`;
