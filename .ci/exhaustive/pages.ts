@@ -40,9 +40,10 @@ Deno.test("every example of a test passes", async () => {
   const files = examples.map(() =>
     Deno.makeTempFileSync({ dir: ROOT.pathname, suffix: "_test.ts" })
   );
+  const allowed = ["--allow-read", "--allow-write", "--allow-env"];
   try {
     examples.forEach(({ lines }, nth) => Deno.writeTextFileSync(files[nth]!, lines.join("\n")));
-    const { status, out, err } = await runDeno(["test", "--allow-read", ...files]);
+    const { status, out, err } = await runDeno(["test", ...allowed, ...files]);
     assertEquals(status, 0, out + err);
     assertEquals(out.match(/^running [1-9]/gm)?.length, files.length, out);
   } finally {
