@@ -84,7 +84,7 @@ export interface ScenarioResult {
   readonly folder?: string;
 }
 
-type Judgement = Pick<ScenarioResult, "verdict" | "reason">;
+type RunVerdict = Pick<ScenarioResult, "verdict" | "reason">;
 
 /** An adapter under test. */
 export class Suite implements AsyncDisposable {
@@ -138,19 +138,19 @@ export class Suite implements AsyncDisposable {
     const result = { name, store: this.#connection.store.name, mechanisms, runs: 0, commits: 0 };
     const reason = this.whySkipped(scenario);
     if (reason !== undefined) return { ...result, verdict: "skipped", reason };
-    let [last, best]: [Run?, Judgement?] = [];
+    let [last, best]: [Run?, RunVerdict?] = [];
     const tested = new Set<Mechanism>();
     const label = plan ? `${name}-replay` : name;
     for (const one of plan ? [plan] : this.#plans(scenario, () => best?.verdict)) {
       this.#options.onProgress?.(scenario.steps ? name : `${name}, run ${result.runs + 1}`);
       last = await this.#run(scenario, one);
-      const judgement = judge(scenario, last);
-      if (/passed|failed/.test(judgement.verdict)) result.runs++, result.commits += last.commits;
-      if (judgement.verdict === "failed") {
+      const ofRun = verdictOf(scenario, last);
+      if (/passed|failed/.test(ofRun.verdict)) result.runs++, result.commits += last.commits;
+      if (ofRun.verdict === "failed") {
         return { ...result, ...await this.#fail(scenario, last, label) };
       }
-      if (judgement.verdict === "passed") last.exercised.forEach((one) => tested.add(one));
-      if (best?.verdict !== "passed") best = judgement;
+      if (ofRun.verdict === "passed") last.exercised.forEach((one) => tested.add(one));
+      if (best?.verdict !== "passed") best = ofRun;
     }
     if (best!.verdict === "passed") result.mechanisms = mechanisms.filter((one) => tested.has(one));
     const folder = this.#options.keep &&
@@ -159,7 +159,7 @@ export class Suite implements AsyncDisposable {
   }
 
   /** The plans of a scenario. More follow while its verdict so far is unknown. */
-  *#plans(scenario: Scenario, verdict: () => Judgement["verdict"] | undefined): Iterable<Plan> {
+  *#plans(scenario: Scenario, verdict: () => RunVerdict["verdict"] | undefined): Iterable<Plan> {
     const { seed: first, seconds } = this.#options;
     const { steps, isRace } = scenario;
     const least = isRace && this.#connection.can("tick") ? SEEDS_OF_A_RACE : 1;
@@ -233,7 +233,7 @@ export class Suite implements AsyncDisposable {
 }
 
 /** A named scenario needs all its steps, and a random one must exercise its mechanism. */
-function judge({ steps, mechanisms: [own], triggers }: Scenario, run: Run): Judgement {
+function verdictOf({ steps, mechanisms: [own], triggers }: Scenario, run: Run): RunVerdict {
   if (run.violated.length > 0) return { verdict: "failed" };
   const miss = run.misses.find(({ isUnsupported }) => isUnsupported) ?? run.misses[0];
   if (steps && miss !== undefined) {

@@ -137,7 +137,7 @@ export class Graph {
     return cycle;
   }
 
-  /** The latest first, so that a dependency of data is preferred to one of real time. */
+  /** The edges that leave a node, newest first: a cycle then prefers data edges to real time. */
   *#edgesFrom(node: number): Iterable<number> {
     for (let edge = this.#latest[node]!; edge !== NONE; edge = this.#previous[edge]!) yield edge;
   }

@@ -22,7 +22,7 @@ export const CATCHES: Readonly<Record<string, Catch>> = recorded;
 const PLACEMENT = "it chooses another instance, which has the same data";
 const BILLING = "it changes only how much space is used or charged";
 
-/** The mutants that cannot harm a client, each with the reason. A mutant in doubt is not listed. */
+/** The mutants that cannot harm a client, each with the reason. Any other counts as harmful. */
 export const HARMLESS: Readonly<Record<string, string>> = {
   "acknowledged-again": "a client takes the first answer, which is right",
   "highest-tier-promoted": PLACEMENT,

@@ -47,12 +47,13 @@ const MAX_WAITING = 4;
 export class Engine {
   readonly volume: SimulatedVolume;
   readonly #site: Site;
-  /** By page and LSN. */
+  /** The payload of each redo record, by `PAGE LSN`. */
   readonly #payloads: Map<string, Payload>;
-  /** By instance and page: the records that a writer has made, and the last block that came. */
+  /** The LSNs that each writer has written to each page, by `WRITER PAGE`. */
   readonly #written = new Map<string, Lsn[]>();
+  /** The last block that each instance has received of each page, by `INSTANCE PAGE`. */
   readonly #fetched = new Map<string, Fetched>();
-  /** The last record of each writer that takes a change back, once there is none left to. */
+  /** The VDL at which each writer has finished its undo. A writer that is absent has not. */
   readonly #undone = new Map<string, Lsn>();
   /** The transaction that each writer has begun and not committed yet. */
   readonly #holders = new Map<string, object>();
