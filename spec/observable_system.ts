@@ -21,7 +21,6 @@ import {
   type Lsn,
   NO_LSN,
   type PageAnswer,
-  type PageId,
   type PgId,
   type SegmentId,
   type StorageMove,
@@ -176,18 +175,6 @@ export function threeCopyGroups(names: readonly PgId[]): Readonly<Record<PgId, G
 /** The events that describe groups. */
 export function groupEvents(groups: Readonly<Record<PgId, Group>>): TraceEvent[] {
   return Object.entries(groups).map(([pg, group]) => ({ kind: "group", pg, ...group }));
-}
-
-/** Adds to each record the one before it of the same page. */
-export function withPagePredecessors<R extends { readonly lsn: Lsn; readonly page: PageId }>(
-  records: readonly R[],
-): (R & { readonly pprev: Lsn })[] {
-  const last = new Map<PageId, Lsn>();
-  return records.map((record) => {
-    const pprev = last.get(record.page) ?? NO_LSN;
-    last.set(record.page, record.lsn);
-    return { ...record, pprev };
-  });
 }
 
 // A step of the storage, as its refinement mappings read it.
