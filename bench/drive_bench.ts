@@ -2,7 +2,7 @@
  * How fast a client history is checked, beside `JSON.parse` of its lines, and how fast `drive` talks
  * to a trivial adapter, beside a bare request loop over the same pipe.
  *
- *     deno run -A bench/drive_bench.ts [TRANSACTIONS]
+ *     deno run -A --v8-flags=--expose-gc bench/drive_bench.ts [TRANSACTIONS]
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { Connection } from "../conformance/drive/connection.ts";
 import { Run } from "../conformance/drive/run.ts";
 import { checkHistory, History, readEvents } from "../spec/history/mod.ts";
 
-const [ROUNDS, CLIENTS, COMMITS] = [3, 8, 40_000];
+const [ROUNDS, CLIENTS, COMMITS] = [5, 8, 40_000];
 
 /** Transactions of one to four operations on 16 keys, eight at once. A list has 32 values at most. */
 function historyText(transactions: number): string {
@@ -41,31 +41,40 @@ function historyText(transactions: number): string {
   return [...lines, ...open, ""].join("\n");
 }
 
-/** The shortest time of some rounds. Unit: milliseconds. */
-async function best(work: () => unknown): Promise<number> {
-  const times = [];
+/** The shortest time of each job. They take turns, so a slow spell hits all. Unit: milliseconds. */
+async function best<const Jobs extends (() => unknown)[]>(...jobs: Jobs) {
+  const times = jobs.map(() => Infinity);
   for (let round = 0; round < ROUNDS; round++) {
-    const began = performance.now();
-    await work();
-    times.push(performance.now() - began);
+    for (const [i, job] of jobs.entries()) {
+      // A job must not pay for collecting the garbage of the job before it.
+      (globalThis as { gc?: () => void }).gc?.();
+      const began = performance.now();
+      await job();
+      times[i] = Math.min(times[i]!, performance.now() - began);
+    }
   }
-  return Math.min(...times);
+  return times as { [Index in keyof Jobs]: number };
 }
 
-async function timeCheck(transactions: number): Promise<number> {
-  const text = historyText(transactions);
+function check(text: string): void {
+  const history = new History();
+  readEvents(text, (event, line) => history.add(event, line));
+  if (checkHistory(history).some(({ anomaly }) => anomaly)) throw new Error("a false alarm");
+}
+
+async function timeCheck(transactions: number): Promise<void> {
+  const [text, longText] = [historyText(transactions), historyText(3 * transactions)];
   const lines = text.trimEnd().split("\n");
-  const parsing = await best(() => lines.forEach((line) => JSON.parse(line)));
-  const checking = await best(() => {
-    const history = new History();
-    readEvents(text, (event, line) => history.add(event, line));
-    if (checkHistory(history).some(({ anomaly }) => anomaly)) throw new Error("a false alarm");
-  });
+  const [parsing, checking, checkingLong] = await best(
+    () => lines.forEach((line) => JSON.parse(line)),
+    () => check(text),
+    () => check(longText),
+  );
   const rate = Math.round(1000 * transactions / checking);
   console.log(
     `${transactions} transactions: ${(checking / parsing).toFixed(2)}x JSON.parse, ${rate}/s`,
   );
-  return checking;
+  console.log(`three times the length takes ${(checkingLong / checking).toFixed(2)} times as long`);
 }
 
 const ADAPTER = [
@@ -103,19 +112,18 @@ async function bareLoop(requests: readonly object[]): Promise<void> {
 
 async function timeDrive(): Promise<void> {
   const run = new Run({ seed: 1, steps: [`commit ${COMMITS}`] }, "");
-  const driving = await best(async () => {
+  const drive = async () => {
     await using connection = await Connection.open(ADAPTER);
     await run.execute(connection, false);
     if (run.violated.length > 0) throw new Error("a false alarm");
-  });
+  };
+  await drive();
   const requests = run.history.filter(({ type }) => type === "invoke")
     .map(({ volume, value }) => ({ op: "transact", volume, operations: value }));
-  const share = await best(() => bareLoop(requests)) / driving;
-  const rate = Math.round(1000 * requests.length / driving);
+  const [driving, looping] = await best(drive, () => bareLoop(requests));
+  const [share, rate] = [looping / driving, Math.round(1000 * requests.length / driving)];
   console.log(`drive, with its check: ${share.toFixed(2)} of the rate of a bare loop, ${rate}/s`);
 }
 
-const transactions = Number(Deno.args[0] ?? 300_000);
-const growth = await timeCheck(3 * transactions) / await timeCheck(transactions);
-console.log(`three times the length takes ${growth.toFixed(2)} times as long`);
+await timeCheck(Number(Deno.args[0] ?? 300_000));
 await timeDrive();

@@ -24,6 +24,23 @@ export interface Edge {
 
 const NONE = -1;
 
+const DEPENDENCIES: readonly Dependency[] = ["ww", "wr", "rw", "realtime"];
+
+/** A list of integers outside the heap, which the garbage collector neither scans nor copies. */
+class Integers {
+  items = new Int32Array(1024);
+  length = 0;
+
+  /** Appends an integer, and gives its index. */
+  push(item: number): number {
+    if (this.length === this.items.length) {
+      this.items = new Int32Array(this.items.buffer.transfer(2 * this.items.byteLength));
+    }
+    this.items[this.length] = item;
+    return this.length++;
+  }
+}
+
 /** A short cycle is looked for in so many components, from so many operations of each. */
 const [MAX_COMPONENTS, MAX_STARTS] = [40, 25];
 
@@ -34,11 +51,12 @@ const [MAX_COMPONENTS, MAX_STARTS] = [40, 25];
 export class Graph {
   readonly #operations: (Operation | undefined)[] = [];
   /** The latest edge that leaves each node, and for each edge the one before it. */
-  readonly #latest: number[] = [];
-  readonly #previous: number[] = [];
-  readonly #targets: number[] = [];
-  readonly #kinds: Dependency[] = [];
-  readonly #lists: (List | undefined)[] = [];
+  readonly #latest = new Integers();
+  readonly #previous = new Integers();
+  readonly #targets = new Integers();
+  /** For each edge: four times the index of its list in `#lists`, plus that of its dependency. */
+  readonly #reasons = new Integers();
+  readonly #lists: (List | undefined)[] = [undefined];
 
   /** The id of the next node. */
   get size(): number {
@@ -48,16 +66,16 @@ export class Graph {
   /** Adds an operation, or without one a junction, and gives its id. */
   add(operation?: Operation): number {
     this.#operations.push(operation);
-    return this.#latest.push(NONE) - 1;
+    return this.#latest.push(NONE);
   }
 
   /** Adds an edge, unless it would be a loop. */
   link(from: number, to: number, kind: Dependency, list?: List): void {
     if (from === to) return;
-    this.#previous.push(this.#latest[from]!);
-    this.#latest[from] = this.#targets.push(to) - 1;
-    this.#kinds.push(kind);
-    this.#lists.push(list);
+    this.#previous.push(this.#latest.items[from]!);
+    this.#latest.items[from] = this.#targets.push(to);
+    if (list !== this.#lists.at(-1)) this.#lists.push(list);
+    this.#reasons.push(4 * (this.#lists.length - 1) + DEPENDENCIES.indexOf(kind));
   }
 
   /** A short cycle of each of the first strongly connected components. */
@@ -75,7 +93,7 @@ export class Graph {
   #components(): number[][] {
     const { size } = this;
     const [order, lowest] = [new Int32Array(size), new Int32Array(size)];
-    const unvisited = Int32Array.from(this.#latest);
+    const unvisited = this.#latest.items.slice(0, size);
     const [path, open, found]: [number[], number[], number[][]] = [[], [], []];
     let count = 0;
     const enter = (node: number) => {
@@ -90,11 +108,11 @@ export class Graph {
         const node = path[path.length - 1]!;
         const edge = unvisited[node]!;
         if (edge !== NONE) {
-          const target = this.#targets[edge]!;
+          const target = this.#targets.items[edge]!;
           if (order[target] === 0) enter(target);
           else {
             lowest[node] = Math.min(lowest[node]!, lowest[target]!);
-            unvisited[node] = this.#previous[edge]!;
+            unvisited[node] = this.#previous.items[edge]!;
           }
           continue;
         }
@@ -118,16 +136,18 @@ export class Graph {
     for (let i = 0; !reachedBy.has(start); i++) {
       const from = this.#operations[queue[i]!]!;
       for (const edge of this.#edgesFrom(from.id)) {
-        const targets = [this.#targets[edge]!];
+        const targets = [this.#targets.items[edge]!];
         for (const target of targets) {
           if (!component.has(target) || passed.has(target)) continue;
           passed.add(target);
           const to = this.#operations[target];
           if (to === undefined) {
-            for (const next of this.#edgesFrom(target)) targets.push(this.#targets[next]!);
+            for (const next of this.#edgesFrom(target)) targets.push(this.#targets.items[next]!);
             continue;
           }
-          reachedBy.set(target, { from, to, kind: this.#kinds[edge]!, list: this.#lists[edge] });
+          const reason = this.#reasons.items[edge]!;
+          const [kind, list] = [DEPENDENCIES[reason % 4]!, this.#lists[Math.floor(reason / 4)]];
+          reachedBy.set(target, { from, to, kind, list });
           queue.push(target);
         }
       }
@@ -139,6 +159,8 @@ export class Graph {
 
   /** The edges that leave a node, newest first: a cycle then prefers data edges to real time. */
   *#edgesFrom(node: number): Iterable<number> {
-    for (let edge = this.#latest[node]!; edge !== NONE; edge = this.#previous[edge]!) yield edge;
+    for (let edge = this.#latest.items[node]!; edge !== NONE; edge = this.#previous.items[edge]!) {
+      yield edge;
+    }
   }
 }
