@@ -33,8 +33,8 @@ export interface Scenario {
   readonly steps?: Schedule;
   /** What the store must claim about nodes that are down, for the scenario to apply. */
   readonly down?: Tolerance;
-  /** True if it hunts a race. On a store with virtual time it then runs with many seeds. */
-  readonly isRace?: true;
+  /** How many seeds it runs with on a store with virtual time. Default: one. */
+  readonly seeds?: number;
   /** The rule that the run must trigger, besides `commit-is-never-lost`. */
   readonly triggers?: RuleName;
 }
@@ -46,10 +46,13 @@ function scenario(
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  more: Pick<Scenario, "down" | "triggers" | "isRace"> = {},
+  more: Pick<Scenario, "down" | "triggers" | "seeds"> = {},
 ): Scenario {
   return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
 }
+
+/** The seeds of a scenario that hunts a race, and of one that needs pages to stay shared. */
+const [RACE, SHARING] = [32, 6];
 
 const times = (count: number, steps: string) => Array(count).fill(steps).join("; ");
 
@@ -132,8 +135,22 @@ export const NAMED: readonly Scenario[] = [
     "healthy-writer-replaced",
     [FAILOVER],
     "A failover fences a writer that is alive and busy.",
-    times(3, "commit 2; failover"),
-    { isRace: true },
+    times(6, "commit 1; failover"),
+    { seeds: RACE },
+  ),
+  scenario(
+    "writers-crash-in-turn",
+    [FAILOVER],
+    "Each writer dies after its first commit, and the next keeps what the last has recovered.",
+    times(6, "crash writer; commit 1; heal all"),
+    { seeds: RACE, down: "node" },
+  ),
+  scenario(
+    "failovers-overtake-each-other",
+    [FAILOVER],
+    "A writer dies during its recovery or just after it, and the next must agree with it.",
+    times(8, "crash writer; failover; wait 35; heal all"),
+    { seeds: RACE, down: "node" },
   ),
   scenario(
     "failovers-in-a-row",
@@ -172,24 +189,28 @@ export const NAMED: readonly Scenario[] = [
     [CLONES],
     "A source and a clone commit, and the clones that share their pages do not change.",
     "commit 10; clients 0; clone v1 v2; idle v2; clone v1 v3; commit 3; clone v3 v4; idle v4; commit 5",
+    { seeds: SHARING },
   ),
   scenario(
     "idle-source",
     [CLONES],
     "A clone commits, and the source that shares its pages does not change.",
     "commit 10; idle v1; clone v1 v2; commit 10",
+    { seeds: SHARING },
   ),
   scenario(
     "clone-of-a-clone",
     [CLONES],
     "A clone of a clone inherits from both, and all three stay apart.",
     "commit 10; clone v1 v2; commit 5; clone v2 v3; commit 10",
+    { seeds: SHARING },
   ),
   scenario(
     "clone-outlives-source",
     [CLONES],
     "A clone keeps its data when its source is deleted.",
     "commit 40; clone v1 v2; commit 5; delete v1; commit 10",
+    { seeds: SHARING },
   ),
   scenario(
     "source-outlives-clone",
@@ -243,7 +264,7 @@ export const NAMED: readonly Scenario[] = [
     [ORDER, FAILOVER],
     "Transactions that have reached only some nodes are kept whole and in order, or dropped.",
     times(3, "commit 2; crash writer; crash all; heal all"),
-    { isRace: true },
+    { seeds: RACE },
   ),
   scenario(
     "commit-behind-a-gap",
@@ -253,7 +274,7 @@ export const NAMED: readonly Scenario[] = [
       2,
       "commit 1; clients 0; wait 20; isolate all; clients 1; wait 5; heal all; clients 4; wait 15; crash writer",
     ),
-    { isRace: true, down: "node" },
+    { seeds: RACE, down: "node" },
   ),
   scenario(
     "dropped-tail-returns",
@@ -261,7 +282,7 @@ export const NAMED: readonly Scenario[] = [
     "Records on one AZ are dropped by a failover without it. They stay dropped when the AZ is back.",
     "commit 2; isolate all-but-az1; wait 25; crash writer; crash az1; heal all-but-az1; commit 1; " +
       "crash writer; heal all; commit 1; crash az2; crash writer; commit 1",
-    { isRace: true, down: "az" },
+    { seeds: RACE, down: "az" },
   ),
   scenario(
     "recovered-tail-is-wiped",
@@ -269,14 +290,22 @@ export const NAMED: readonly Scenario[] = [
     "Records on one AZ are kept by a failover. Later commits survive when that AZ is wiped.",
     "commit 2; isolate all-but-az1; wait 25; crash writer; heal az2; heal writer; commit 1; " +
       "crash writer; wipe losable1",
-    { isRace: true, down: "az" },
+    { seeds: RACE, down: "az" },
+  ),
+  scenario(
+    "overruled-failover-returns",
+    [QUORUM, FAILOVER],
+    "A failover that drops records dies, and the next keeps them. A third must follow the second.",
+    "commit 1; isolate all-but-az1; wait 25; crash writer; crash az1; heal all-but-az1; failover; " +
+      "wait 25; crash writer; crash az3; heal az1; commit 1; crash writer; crash az1; heal az3; commit 1",
+    { seeds: RACE, down: "az" },
   ),
   scenario(
     "disks-wiped-under-load",
     [QUORUM, ORDER],
     "The writer dies and disks are wiped at the moment of an acknowledgement.",
     "commit 3; crash writer; wipe losable1; heal all; commit 1; crash writer; wipe losable2",
-    { isRace: true },
+    { seeds: RACE },
   ),
   scenario(
     "backtrack-with-a-node-down",
@@ -325,6 +354,7 @@ export const NAMED: readonly Scenario[] = [
     [BACKTRACK, CLONES],
     "A source goes back to before its clone was made, and the clone does not.",
     "commit 5; mark v1 m1; commit 10; clone v1 v2; commit 5; backtrack v1 m1; commit 10",
+    { seeds: SHARING },
   ),
   scenario(
     "source-backtracks-under-idle-clones",
@@ -332,6 +362,7 @@ export const NAMED: readonly Scenario[] = [
     "A source goes back while only a clone of its deleted clone shares its pages.",
     "commit 3; mark v1 m1; commit 10; clients 0; clone v1 v2; clone v2 v3; delete v2; idle v3; " +
       "backtrack v1 m1",
+    { seeds: SHARING },
   ),
   scenario(
     "clone-backtracks",

@@ -25,9 +25,6 @@ export const DEFAULT_SECONDS = 30;
 /** A named and a random scenario whose verdict is unknown are tried so often, with other seeds. */
 const [ATTEMPTS, RANDOM_ATTEMPTS] = [3, 12];
 
-/** In virtual time, a scenario that hunts a race runs with so many seeds. */
-const SEEDS_OF_A_RACE = 16;
-
 /** How scenarios are run. */
 export interface SuiteOptions {
   /** Decides the workload and the random schedules. */
@@ -161,8 +158,8 @@ export class Suite implements AsyncDisposable {
   /** The plans of a scenario. More follow while its verdict so far is unknown. */
   *#plans(scenario: Scenario, verdict: () => RunVerdict["verdict"] | undefined): Iterable<Plan> {
     const { seed: first, seconds } = this.#options;
-    const { steps, isRace } = scenario;
-    const least = isRace && this.#connection.can("tick") ? SEEDS_OF_A_RACE : 1;
+    const { steps } = scenario;
+    const least = this.#connection.can("tick") ? scenario.seeds ?? 1 : 1;
     const schedules = !steps && schedulesOf(scenario, this.#connection.store);
     const [seeds, deadline] = [new Random(first), performance.now() + (steps ? 0 : seconds * 1000)];
     const attempts = steps ? ATTEMPTS : RANDOM_ATTEMPTS;

@@ -136,12 +136,15 @@ export class SimulatedCluster {
 
   /** A commit of a writer that a backtrack has replaced may be undone, so it is no target. */
   #noteCommits(volume: SimulatedVolume, { before, after }: ActorStep): void {
-    const { commitQueue, start }: WriterContext = before.context;
+    const { commitQueue, start, log }: WriterContext = before.context;
     const done = commitQueue.slice(0, commitQueue.length - after.context.commitQueue.length);
     const { keepFrom } = volume.context<VolumeContext>("volume");
     this.commits += done.length;
     if (keepFrom === undefined || volume.isRewoundSince(start.epoch)) return;
-    for (const { scn } of done) if (scn > (volume.marks.at(-1) ?? keepFrom)) volume.marks.push(scn);
+    for (const { scn } of done) {
+      const end = log.find(({ lsn, cpl }) => cpl && lsn >= scn)?.lsn ?? scn;
+      if (end > (volume.marks.at(-1) ?? keepFrom)) volume.marks.push(end);
+    }
   }
 
   // Clients.

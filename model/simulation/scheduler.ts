@@ -85,6 +85,18 @@ export class Scheduler {
     return undefined;
   }
 
+  /** One message of a volume arrives or is lost, if more than so many can arrive. */
+  relieve(volume: SimulatedVolume, backlog: number): boolean {
+    const open = this.#openMessages(volume);
+    return open.length > backlog &&
+      takeStep(this.#cluster, this.#arrival(volume, this.#pick(open)!));
+  }
+
+  #openMessages({ inFlight }: SimulatedVolume): readonly Envelope[] {
+    const cluster = this.#cluster;
+    return cluster.cuts.size === 0 ? inFlight : inFlight.filter((one) => cluster.isOpen(one));
+  }
+
   /** In a lull, the cluster finishes what the faults before it have interrupted. */
   get #isCalm(): boolean {
     const { storm = Infinity } = this.#plan;
@@ -115,7 +127,7 @@ export class Scheduler {
     const { inFlight, name } = volume;
     if (inFlight.length > MAX_IN_FLIGHT) return `drop ${name} ${this.#pick(inFlight)!.name}`;
     if (this.#chance(DELIVERY_SHARE)) {
-      const open = cuts.size === 0 ? inFlight : inFlight.filter((one) => this.#cluster.isOpen(one));
+      const open = this.#openMessages(volume);
       if (open.length > 0) return this.#arrival(volume, this.#pick(open)!);
     }
     const routine = this.#pick(this.#routines)!(volume);
@@ -123,7 +135,7 @@ export class Scheduler {
     return (!isSlow || this.#chance(0.1)) && routine;
   }
 
-  #arrival(volume: SimulatedVolume, { name, event: { type } }: Envelope): Proposal {
+  #arrival(volume: SimulatedVolume, { name, event: { type } }: Envelope): string {
     const { lossy, trigger } = this.#plan;
     const isLost = !this.#isCalm && this.#chance((lossy?.[type] ?? 0) / 100);
     this.#isTriggered = !isLost && type === trigger;

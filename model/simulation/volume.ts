@@ -87,7 +87,7 @@ export class SimulatedVolume {
   replicas: string[] = [];
   /** The segments that exist, each with its group. */
   readonly segments = new Map<SegmentId, PgId>();
-  /** The SCNs of the acknowledged commits that a backtrack may go to, oldest first. */
+  /** Where a backtrack may go: the ends of the MTRs of acknowledged commits, oldest first. */
   marks: Lsn[] = [];
   origin: Origin | undefined;
   readonly #machines: Readonly<Record<"segment" | "writer" | "recovery" | "replica", Machine>>;

@@ -40,9 +40,6 @@ export interface Site {
 /** A request for a page is sent again after so many ticks. */
 const RETRY_TICKS = 3;
 
-/** With more commits waiting, a writer begins no transaction: resends would swamp the network. */
-const MAX_WAITING = 4;
-
 /** Runs transactions on the instances of a volume. */
 export class Engine {
   readonly volume: SimulatedVolume;
@@ -163,7 +160,7 @@ export class Engine {
     const pages = operations.flatMap(([kind, key]) => kind === "read" ? this.#pageOf(key) : []);
     for (const page of pages) this.#fetched.delete(`${writer} ${page}`);
     const fetchedOf = (page: PageId) =>
-      pageTable && writer === this.writer
+      pageTable?.hasShared && writer === this.writer
         ? pageTable.read(this.volume.name, page)
         : this.#fetched.get(`${writer} ${page}`);
     const blocks = new Map<PageId, Fetched>();
@@ -171,8 +168,7 @@ export class Engine {
       const fetched = blocks.get(page) ?? fetchedOf(page);
       return fetched !== undefined && blocks.set(page, fetched).has(page);
     });
-    const isBusy = () => this.volume.writer(writer)!.commitQueue.length >= MAX_WAITING;
-    while (this.#holders.has(writer) || isBusy()) yield;
+    while (this.#holders.has(writer)) yield;
     const own = new Map<PageId, number[]>();
     const reads = operations.flatMap(([kind, key, value]) => {
       const page = this.#pageOf(key);
@@ -197,9 +193,11 @@ export class Engine {
       ...hasUndo && { txn },
     }));
     const commit = { ...draft(`${this.#site.pick(this.volume.groups)}.0`), commits: txn };
-    const mtrs = hasUndo
+    // Any record of a mini-transaction may be its commit record.
+    const committing = this.#site.pick(changes);
+    const mtrs = hasUndo || changes.length === 0
       ? [...changes.map((change) => [change]), [commit]]
-      : [[...changes.slice(0, -1), { ...commit, ...changes.at(-1) }]];
+      : [changes.map((change) => change === committing ? { ...commit, ...change } : change)];
     const payloads = appends.map(([, , value]) => ({ value, scn: 2n ** 64n }));
     const records: RedoRecord[] = [];
     this.#holders.set(writer, payloads);

@@ -22,6 +22,7 @@ const MAX_REPLACEMENTS = 6;
 /** Applies faults to nodes and to the instances of the first volume. */
 export class Nodes {
   readonly #cluster: SimulatedCluster;
+  readonly #names: readonly string[];
   /** The node of each segment. */
   readonly #nodes = new Map<SegmentId, string>();
   readonly #faults = new Map<string, Fault>();
@@ -30,7 +31,7 @@ export class Nodes {
 
   constructor(cluster: SimulatedCluster, first: SimulatedVolume) {
     this.#cluster = cluster;
-    const names = first.membersOf(first.groups[0]!);
+    const names = this.#names = first.membersOf(first.groups[0]!);
     for (const pg of first.groups) {
       first.membersOf(pg).forEach((segment, i) => this.#nodes.set(segment, names[i]!));
     }
@@ -72,6 +73,13 @@ export class Nodes {
 
   #faultOfActor(actor: string): Fault | undefined {
     return this.#faults.get(this.#nodes.get(actor) ?? instanceOf(actor));
+  }
+
+  /** The segments of each node that is in service. */
+  get inService(): SegmentId[][] {
+    return this.#names.filter((node) => !this.#faults.has(node)).map((one) =>
+      this.#segmentsOn(one)
+    );
   }
 
   /** Messages from and to a paused node are held until it goes on. Those of an isolated one are lost. */

@@ -12,6 +12,8 @@ const SHARING = 15;
 
 /** Holds the durable records of every volume, applied to pages. */
 export class PageTable {
+  /** True once a volume was cloned. Until then the table can hold nothing that segments do not. */
+  hasShared = false;
   readonly #actors = new ActorNetwork(() => {});
   /** The last record that is applied to each volume. */
   readonly #applied = new Map<VolumeId, Lsn>();
@@ -55,6 +57,7 @@ export class PageTable {
   }
 
   clone(of: VolumeId, from: VolumeId, at: Lsn): void {
+    this.hasShared = true;
     this.#send({ type: "clone", of, from });
     this.#applied.set(from, this.#applied.get(of)!);
     this.rewind(from, at);

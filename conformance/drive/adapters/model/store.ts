@@ -16,6 +16,7 @@ import { mutating, Recorder } from "../../../../spec/simulation/mod.ts";
 import { print } from "../../../../traces/mod.ts";
 import type { Reply, Requests } from "../../protocol.ts";
 import { Engine, type Site, type Task } from "./engine.ts";
+import { Latencies } from "./latencies.ts";
 import { Nodes } from "./nodes.ts";
 import { PageTable } from "./page_table.ts";
 import { weatherOf } from "./weather.ts";
@@ -32,8 +33,8 @@ const LONGEST_STORM_MS = 600;
 /** The scheduler gives up after so many proposals that cannot happen: the cluster is idle. */
 const TRIES = 20;
 
-/** With more messages in flight, the network loses repeated ones, and all beyond thrice that. */
-const CONGESTED = 40;
+/** So many messages of a volume wait for their step. More take no time: bandwidth has no limit. */
+const BACKLOG = 24;
 
 /** During a repair, transactions begin only so often. Unit: milliseconds. */
 const THROTTLE_MS = 256;
@@ -56,6 +57,7 @@ export class SimulatedStore {
   readonly #scheduler: Scheduler;
   readonly #site: Site;
   readonly #nodes: Nodes;
+  readonly #latencies: Latencies | undefined;
   /** By the name that `drive` gives to a volume, and by the volume. */
   readonly #named = new Map<string, Engine>();
   readonly #engines = new Map<SimulatedVolume, Engine>();
@@ -87,6 +89,7 @@ export class SimulatedStore {
       pick: (items) => items[Math.floor(random.fraction() * items.length)]!,
     };
     this.#nodes = new Nodes(cluster, volume!);
+    this.#latencies = weather.hasLatencies ? new Latencies(this.#site.pick) : undefined;
     this.#scheduler = new Scheduler(
       cluster,
       weather,
@@ -128,7 +131,19 @@ export class SimulatedStore {
     this.#scheduler.isSettling = this.#wipesDue > 0 || this.#now - since > LONGEST_STORM_MS;
     for (const engine of this.#engines.values()) this.#tend(engine);
     this.#running = this.#running.filter((running) => this.#advance(running));
-    for (let i = 0; i < ms * this.#engines.size; i++) {
+    this.#step(ms * this.#engines.size);
+  }
+
+  #step(steps: number): void {
+    // A newcomer is filled by gossip, so there are no latencies during a repair.
+    const [{ inFlight }, row] = [this.#first.volume, this.#nodes.inService];
+    const isRepairing = this.#wipesDue + this.#repairs.size > 0;
+    const delay = () => isRepairing || this.#latencies?.hold(inFlight, row, this.#now);
+    this.#latencies?.release(inFlight, isRepairing ? Infinity : this.#now);
+    for (let i = 0; i < steps; i++) {
+      for (const volume of this.#cluster.volumes.values()) {
+        do delay(); while (this.#scheduler.relieve(volume, BACKLOG));
+      }
       const [verb, name, , suspects] = this.#scheduler.step(TRIES)?.split(" ") ?? [];
       if (verb === undefined) break;
       if (verb !== "replace") continue;
@@ -153,10 +168,6 @@ export class SimulatedStore {
     const { volume, writer } = engine;
     if (!this.#cluster.volumes.has(volume.name)) return void this.#engines.delete(volume);
     this.#nodes.holdMessages(volume);
-    if (volume.inFlight.length > CONGESTED) {
-      const distinct = new Map(volume.inFlight.map((message) => [message.name, message]));
-      volume.inFlight.splice(0, Infinity, ...distinct.values().take(3 * CONGESTED));
-    }
     engine.undo();
     const marked = this.#marks.values().filter((mark) => mark.engine === engine).toArray();
     const kept = volume.marks.filter((scn) => marked.some((mark) => mark.scn <= scn)).length;
@@ -244,12 +255,14 @@ export class SimulatedStore {
 
   // Volumes.
 
-  /** A mark is the commit of an empty transaction. */
+  /** A mark is the commit of an empty transaction, or the commit before it, which has the same state. */
   *mark({ volume, mark }: Requests["mark"]): Task {
     const engine = this.#named.get(volume)!;
-    const marks = this.#marks;
+    const [marks, { pick }] = [this.#marks, this.#site];
     return yield* this.#onWriter(engine, undefined, function* (writer) {
-      marks.set(mark, { engine, scn: (yield* engine.transact(writer, [])).scn });
+      const { scn } = yield* engine.transact(writer, []);
+      const previous = engine.volume.marks.filter((one) => one === scn - 1n);
+      marks.set(mark, { engine, scn: pick([scn, ...previous]) });
       return OK;
     }, () => "failed");
   }
@@ -292,7 +305,11 @@ export class SimulatedStore {
 
   delete(name: string): Reply {
     const { volume } = this.#named.get(name)!;
-    if (!this.#cluster.delete(volume)) return failed("it is still being cloned");
+    if (!this.#cluster.delete(volume)) {
+      // A node that is down has not made its segment of a clone, and asking again does not help.
+      const outcome = this.#nodes.down > 0 ? "unsupported" : "failed";
+      return { outcome, error: "it is still being cloned" };
+    }
     this.#named.delete(name);
     this.#site.pageTable?.delete(volume.name);
     this.#site.pageTable?.free();

@@ -13,8 +13,10 @@ export interface Weather extends Plan {
   readonly hasQueues: boolean;
   /** Whether the changes of a transaction precede its commit record, so that undo is needed. */
   readonly hasUndo: boolean;
-  /** Whether the writer reads from the copy-on-write page table, and not from segments. */
+  /** Whether writers read from the copy-on-write page table after a clone, and not from segments. */
   readonly hasPageTable: boolean;
+  /** Whether some nodes are far from each sender. See `latencies.ts`. */
+  readonly hasLatencies: boolean;
 }
 
 /** The steps that end an unusual state. Where they are slow, faults meet such states more often. */
@@ -28,7 +30,7 @@ export function weatherOf(seed: number): Weather {
   const random = new Random(seed);
   const oneOf = <T>(...items: T[]) => items[Math.floor(random.fraction() * items.length)]!;
   const stores = oneOf(0, 30, 50, 60);
-  return {
+  const weather: Weather = {
     groups: oneOf(1, 2),
     copies: 6,
     lal: oneOf(5, 8, 20),
@@ -55,6 +57,9 @@ export function weatherOf(seed: number): Weather {
     trigger: oneOf(undefined, undefined, undefined, "fence", "truncate", "enter"),
     hasQueues: oneOf(false, true),
     hasUndo: oneOf(false, false, true),
-    hasPageTable: oneOf(false, false, false, true),
+    hasPageTable: oneOf(false, true),
+    hasLatencies: oneOf(false, true),
   };
+  // Other trouble would only blur the order in which the latencies let messages arrive.
+  return weather.hasLatencies ? { ...weather, rates: {}, lossy: {}, slow: [] } : weather;
 }

@@ -1,0 +1,82 @@
+/**
+ * Latencies under which quorums overlap as little as they can. Random delays rarely do that, because
+ * nearly every message soon reaches all six segments. Here the nodes stand in a row and each instance
+ * at one of its ends, so a request reaches some nodes at once, the rest of a write quorum later, and
+ * the others much later.
+ *
+ * @module
+ */
+import { type Envelope, instanceOf } from "../../../../model/simulation/mod.ts";
+
+/** The latency of the rest of a write quorum, and of all other nodes. Unit: milliseconds. */
+const [SLOW, FAR] = [120, 600];
+
+const WRITE_QUORUM = 4;
+
+/** How many nodes a request of each type may reach at once. Other messages have no latency. */
+const NEAR: Readonly<Record<string, readonly number[]>> = {
+  store: [2, 3, 4, 4, 4],
+  receive: [2, 3, 4, 4, 4],
+  fence: [4],
+  report: [3],
+  writeBack: [3, 4, 4],
+  truncate: [2, 3],
+};
+
+/** The segments of each node that is in service. */
+type Row = readonly (readonly string[])[];
+
+/** Delays the messages to the segments of one volume. */
+export class Latencies {
+  readonly #pick: <T>(items: readonly T[]) => T;
+  readonly #drawn = new Map<string, unknown>();
+  /** When each message arrives, by name. A copy that is sent again arrives no sooner. */
+  readonly #due = new Map<string, number>();
+  readonly #held = new Map<string, Envelope>();
+
+  /** @param pick Gives one of some items, at random. */
+  constructor(pick: <T>(items: readonly T[]) => T) {
+    this.#pick = pick;
+  }
+
+  /** Takes the messages out of flight that are not due yet. */
+  hold(inFlight: Envelope[], row: Row, now: number): void {
+    const flying = inFlight.filter((message) => {
+      const due = this.#due.get(message.name) ?? now + this.#latencyOf(message, row);
+      this.#due.set(message.name, due);
+      if (due > now) this.#held.set(message.name, message);
+      return due <= now;
+    });
+    inFlight.splice(0, Infinity, ...flying);
+  }
+
+  /** Puts the messages that are due in flight again. */
+  release(inFlight: Envelope[], now: number): void {
+    for (const [name, message] of this.#held) {
+      if (this.#due.get(name)! > now) continue;
+      this.#held.delete(name);
+      this.#due.set(name, 0);
+      inFlight.push(message);
+    }
+  }
+
+  #latencyOf({ from, to, name, event: { type } }: Envelope, row: Row): number {
+    const index = row.findIndex((segments) => segments.includes(to));
+    if (index === -1 || from === to) return 0;
+    // Nodes are far from each other, or gossip would fill the gaps.
+    if (row.flat().includes(from)) return FAR;
+    if (!(type in NEAR)) return 0;
+    // A recovery may read from the other end than the one that it has fenced.
+    const turns = type === "report" && this.#draw(`${from} turns`, [false, false, true]);
+    const isReversed = this.#draw(instanceOf(from), [false, true]) !== turns;
+    const rank = isReversed ? row.length - 1 - index : index;
+    const request = name.replace(`>${to}`, "");
+    return rank < this.#draw(request, NEAR[type]!) ? 0 : rank < WRITE_QUORUM ? SLOW : FAR;
+  }
+
+  /** One of some items, and the same one whenever it is drawn again under that name. */
+  #draw<T>(name: string, items: readonly T[]): T {
+    if (!this.#drawn.has(name)) this.#drawn.set(name, this.#pick(items));
+    return this.#drawn.get(name) as T;
+  }
+}
