@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { mkdir, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
+import { mkdir, mkdtemp, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
 import { reasonOf, UsageError } from "./command.ts";
 import { openStream } from "./file_system.ts";
 import { redoubt } from "./installation.ts";
@@ -176,6 +176,14 @@ export async function tryOutput(path: string, kind: OutputKind): Promise<void> {
   if (isStandardOutput(path)) return;
   await writable(path, async () => {
     await using _ = await replacementOf(path, kind);
+  });
+}
+
+/** @throws {UsageError} If the folder cannot be made, or takes no new entries. */
+export async function tryFolder(path: string): Promise<void> {
+  await writable(path, async () => {
+    await mkdir(path, { recursive: true });
+    await rm(await mkdtemp(`${path}/.try`), { recursive: true });
   });
 }
 

@@ -31,7 +31,14 @@ import type { Plan } from "../drive/run.ts";
 import { MECHANISMS, type Scenario } from "../drive/scenarios.ts";
 import { secondsOfEach, selectScenarios } from "../drive/select.ts";
 import { DEFAULT_SECONDS, type ScenarioResult, SCENARIOS, Suite } from "../drive/suite.ts";
-import { readable, reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
+import {
+  readable,
+  reportingBeside,
+  reportWritten,
+  tryFolder,
+  tryOutput,
+  writeOutput,
+} from "../files.ts";
 import { redoubt, shipped } from "../installation.ts";
 import { untilInterrupted } from "../interrupts.ts";
 import { shellQuoted } from "../reports/explain.ts";
@@ -99,6 +106,7 @@ export async function run(args: string[], terminal: Io): Promise<number> {
   const scenarios = plan ? [replayed(plan)] : selectScenarios(values.only);
   const expected = await expectedFailures(values.expect);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
+  if (values.out !== undefined) await tryFolder(values.out);
   const replayOf = (folder: string) =>
     redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
   const print = (result: ScenarioResult) => {

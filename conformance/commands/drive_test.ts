@@ -29,6 +29,7 @@ describe("drive", () => {
     "is not that of an open request": `yes '{"id":99}' | head -100000`,
     "floods its output": "head -c 70000000 /dev/zero",
     "outcome must be equal to one of the allowed values": `echo '{"id":3,"outcome":"yes"}'`,
+    "must be supported": `echo '{"id":3,"outcome":"unsupported"}'`,
   };
   for (const [message, code] of Object.entries(faults)) {
     it(`exits with 3, keeps the history and leaves no child: ${message.split("\n")[0]}`, async () => {
@@ -92,11 +93,12 @@ describe("drive", () => {
 
   it("does not pass if every scenario is skipped, and rejects wrong names", async () => {
     assertEquals((await redoubt("drive", "--only", "clones", "--", ...programThat(":"))).code, 2);
+    const wrong = ["modle", "model --only az", "model --mutant x", "-- ", "-- ./none"];
     for (
-      const args of [[], ["modle"], ["model", "--only", "az"], ["model", "--mutant", "x"], [
-        "--",
-        "",
-      ], ["--", "./none"]]
+      const args of [
+        [],
+        ...[...wrong, "model --out /dev/null/x"].map((one) => one.split(" ")),
+      ]
     ) {
       assertEquals((await redoubt("drive", ...args)).code, 3, args.join(" "));
     }

@@ -232,7 +232,7 @@ function mistakeIn(reply: unknown, request: Request): string | undefined {
     ? schemaError(validate as ValidateFunction)
     : request.op === "hello"
     ? mistakeInHello(reply as Store)
-    : missingField(reply as Reply, request);
+    : mistakeInFields(reply as Reply, request);
   return mistake && `sent a wrong reply to ${request.op}: ${mistake}`;
 }
 
@@ -243,7 +243,10 @@ function mistakeInHello({ capabilities, nodes }: Store): string | undefined {
   return isUnique ? undefined : "two nodes have the same name";
 }
 
-function missingField(reply: Reply, { op, operations }: Request): string | undefined {
+function mistakeInFields(reply: Reply, { op, operations }: Request): string | undefined {
+  if (op === "transact" && reply.outcome === "unsupported") {
+    return "every transaction that the hello allows must be supported";
+  }
   if (reply.outcome !== "ok") return undefined;
   if (op === "writer" && reply.node === undefined) return '"node" is missing';
   if (op === "events" && reply.events === undefined) return '"events" is missing';

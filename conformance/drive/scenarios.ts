@@ -51,8 +51,8 @@ function scenario(
   return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
 }
 
-/** The seeds of a scenario that hunts a race, and of one that needs pages to stay shared. */
-const [RACE, SHARING] = [32, 6];
+/** The seeds of a scenario that hunts a rare race, and of one that needs only a little luck. */
+const [RACE, FEW] = [32, 6];
 
 const times = (count: number, steps: string) => Array(count).fill(steps).join("; ");
 
@@ -77,6 +77,7 @@ export const NAMED: readonly Scenario[] = [
     [QUORUM],
     "No commit is acknowledged while only nodes run that may all be lost: for Aurora, with AZ+1 down.",
     "commit 5; crash all-but-losable1; commit 5",
+    { seeds: FEW },
   ),
   scenario(
     "disks-wiped",
@@ -189,28 +190,28 @@ export const NAMED: readonly Scenario[] = [
     [CLONES],
     "A source and a clone commit, and the clones that share their pages do not change.",
     "commit 10; clients 0; clone v1 v2; idle v2; clone v1 v3; commit 3; clone v3 v4; idle v4; commit 5",
-    { seeds: SHARING },
+    { seeds: FEW },
   ),
   scenario(
     "idle-source",
     [CLONES],
     "A clone commits, and the source that shares its pages does not change.",
     "commit 10; idle v1; clone v1 v2; commit 10",
-    { seeds: SHARING },
+    { seeds: FEW },
   ),
   scenario(
     "clone-of-a-clone",
     [CLONES],
     "A clone of a clone inherits from both, and all three stay apart.",
     "commit 10; clone v1 v2; commit 5; clone v2 v3; commit 10",
-    { seeds: SHARING },
+    { seeds: FEW },
   ),
   scenario(
     "clone-outlives-source",
     [CLONES],
     "A clone keeps its data when its source is deleted.",
     "commit 40; clone v1 v2; commit 5; delete v1; commit 10",
-    { seeds: SHARING },
+    { seeds: FEW },
   ),
   scenario(
     "source-outlives-clone",
@@ -354,7 +355,7 @@ export const NAMED: readonly Scenario[] = [
     [BACKTRACK, CLONES],
     "A source goes back to before its clone was made, and the clone does not.",
     "commit 5; mark v1 m1; commit 10; clone v1 v2; commit 5; backtrack v1 m1; commit 10",
-    { seeds: SHARING },
+    { seeds: FEW },
   ),
   scenario(
     "source-backtracks-under-idle-clones",
@@ -362,7 +363,7 @@ export const NAMED: readonly Scenario[] = [
     "A source goes back while only a clone of its deleted clone shares its pages.",
     "commit 3; mark v1 m1; commit 10; clients 0; clone v1 v2; clone v2 v3; delete v2; idle v3; " +
       "backtrack v1 m1",
-    { seeds: SHARING },
+    { seeds: FEW },
   ),
   scenario(
     "clone-backtracks",

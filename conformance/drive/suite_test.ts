@@ -108,6 +108,13 @@ describe("the model", () => {
     }
   });
 
+  it("writes a long log back to a quorum while an AZ is down", async () => {
+    await using suite = await Suite.open(open({}), { seed: 1, seconds: 0, valuesOnly: true });
+    const steps = ["crash az1", "commit 150", "heal all", "crash az3", "crash writer", "commit 1"];
+    const { verdict } = await suite.test({ name: "own", summary: "", mechanisms: [], steps });
+    assertEquals(verdict, "passed");
+  });
+
   it("gets only requests that fit the schema", async () => {
     const isLine = new Ajv({ strict: false }).compile(schema);
     const seen = new Set<string>();

@@ -21,6 +21,28 @@ describe("the full system", () => {
     assert(run.cluster.commits > 50);
   });
 
+  it("ends a recovery whose fenced quorum has gone down", () => {
+    const run = new CheckedRun({ ...FULL, groups: 1, rates: {} });
+    const deliveries = ["a1", "a2", "b1", "b2"].flatMap((one) => [
+      `deliver v1 recovery2>${one}:fence2`,
+      `deliver v1 ${one}>recovery2:fenced2`,
+    ]);
+    const drops = ["c1", "c2"].map((one) => `drop v1 recovery2>${one}:fence2`);
+    for (
+      const step of [
+        "fail-over v1",
+        ...deliveries,
+        ...drops,
+        "destroy a1,a2",
+        "recover v1 recovery2",
+      ]
+    ) {
+      assert(run.take(step), step);
+    }
+    const { inFlight } = run.cluster.volumes.get("v1")!;
+    assert(inFlight.some(({ name }) => name === "recovery2>c1:fence2"));
+  });
+
   it("gives the same path for the same seed, and the same trace for the same path", () => {
     const [first, second] = [1, 2].map(() => {
       const lines: string[] = [];

@@ -33,6 +33,7 @@ export function open({ misconfig }: { misconfig?: string }): Adapter {
     transactionSize: 3,
     clients: 3,
     timeoutSeconds: 0.4,
+    recoverySeconds: 10,
   };
   let store: SimulatedStore;
   const act = (task: Task, outcome: Reply["outcome"]) =>
