@@ -13,14 +13,14 @@ const PURE_PACKAGES: readonly string[] = PACKAGES.slice(0, 4);
 
 /** The files by which a package is entered from others. */
 const DOORS =
-  /^([a-z]+(\/simulation|\/history)?\/mod|checker\/tables|model\/basics|spec\/(verification|trial))\.ts$/;
+  /^([a-z]+(\/simulation|\/history|\/proof)?\/mod|checker\/tables|model\/basics|spec\/(verification|trial))\.ts$/;
 
 /** The npm packages and Node modules that a pure package may import. */
 const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {
   checker: /^xstate$/,
   model: /^xstate$/,
   traces: /^(ohm-js(\/.*)?|node:(stream|zlib))$/,
-  spec: /^(xstate|fast-check)$/,
+  spec: /^(xstate|fast-check|ohm-js)$/,
 };
 
 /** What tests may import besides. */

@@ -103,6 +103,7 @@ export {
   type Transition,
 } from "./properties.ts";
 export {
+  actorStepsOf,
   decodePath,
   decodeTrail,
   emittedBy,

@@ -11,6 +11,7 @@ import {
   initialTransition,
   transition,
 } from "xstate";
+import type { ActorStep } from "./actor_network.ts";
 import { messageName } from "./message_set.ts";
 import { ModelError } from "./model_error.ts";
 import { keyOf } from "./plain_values.ts";
@@ -287,6 +288,22 @@ function emittedIn(actions: Actions): Event[] {
 export function emittedBy(state: LocalState, event: Event): Event[] {
   const snapshot = state as AnyMachineSnapshot;
   return emittedIn(transition(snapshot.machine, snapshot, event)[1]);
+}
+
+/** What the actors do in a transition, in order. Of the state, it reads only those actors. */
+export function actorStepsOf({ move, before }: Transition): ActorStep[] {
+  const steps: ActorStep[] = [];
+  const waiting = [...move.plan(before) ?? []];
+  for (let delivery = waiting.shift(); delivery !== undefined; delivery = waiting.shift()) {
+    const { to: actor, event } = delivery;
+    const state = steps.findLast((step) => step.actor === actor)?.after ?? before.local(actor);
+    const [after, actions] = respond(state as AnyMachineSnapshot, event) ?? [];
+    if (after === undefined) continue;
+    const sent = emittedIn(actions!);
+    steps.push({ actor, machine: after.machine.id, event, before: state, after, sent });
+    waiting.unshift(...sent.flatMap((message) => routed(delivery!, message)));
+  }
+  return steps;
 }
 
 function* possibleSteps(

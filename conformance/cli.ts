@@ -53,6 +53,14 @@ export const commands: readonly Command[] = [
     load: () => import("./commands/simulate.ts"),
   },
   {
+    name: "prove",
+    summary:
+      "Proves with a solver, for any size, that the rules of the protocol lose no acknowledged commit.",
+    usage: "[options]",
+    example: "prove --without quorums-meet",
+    load: () => import("./commands/prove.ts"),
+  },
+  {
     name: "mutants",
     summary: "Breaks the model, one rule at a time, and shows which invariant catches it.",
     usage: "[NAME...|PATH...] [options]",

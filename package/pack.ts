@@ -44,9 +44,9 @@ const npmManifest = {
     "pg",
     "xstate",
   ),
-  // Any version, so that a project with a DuckDB of its own can still install the package.
-  peerDependencies: { "@duckdb/node-api": "*" },
-  peerDependenciesMeta: { "@duckdb/node-api": { optional: true } },
+  // Any version, so that a project with a DuckDB or a Z3 of its own can still install the package.
+  peerDependencies: { "@duckdb/node-api": "*", "z3-solver": "*" },
+  peerDependenciesMeta: { "@duckdb/node-api": { optional: true }, "z3-solver": { optional: true } },
 };
 
 /** Writes the entry points and their shared parts into one folder, with the grammars inside. */

@@ -3,7 +3,12 @@
  *
  * @module
  */
-import { estimateSize, type SimulationProgress, type SizeEstimate } from "../../checker/mod.ts";
+import {
+  estimateSize,
+  type SimulateOptions,
+  type SimulationProgress,
+  type SizeEstimate,
+} from "../../checker/mod.ts";
 import type { Mutant } from "../../spec/mod.ts";
 import {
   simulateScope,
@@ -36,6 +41,7 @@ import {
   statusLine,
   wrap,
 } from "../terminal.ts";
+import { simulateRules } from "./proof_rules.ts";
 import { type CheckedCounterexample, writeCounterexamples } from "./replay.ts";
 import {
   invariantsAsked,
@@ -59,6 +65,12 @@ export const options = {
     summary: "Walks through a mutant: one rule is replaced",
   },
   only: { type: "list", value: "NAME,...", summary: "Checks only these invariants" },
+  rules: {
+    type: "boolean",
+    summary:
+      "Checks every step against the rules that `prove` rests on, in place of the invariants",
+    besides: ["seed", "steps", "seconds", "depth", "mutant", "all", "swarm", "runs", "out", "json"],
+  },
   all: { type: "boolean", summary: "Lists every invariant and chart" },
   out: {
     type: "string",
@@ -75,7 +87,7 @@ export const options = {
     type: "boolean",
     summary:
       "Runs the simulated cluster many times, each seed with other bounds, features and faults",
-    besides: ["seed", "runs", "seconds", "mutant", "only", "all", "out", "json", ...SHARDING],
+    besides: [..."seed runs seconds mutant only rules all out json".split(" "), ...SHARDING],
   },
   runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
   replay: {
@@ -106,19 +118,14 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
   const scopes = scopesNamed(positionals, mutant);
   if (values.size) return printSizeEstimates(scopes, mutant, values, io);
-  const { seed, depth, seconds, steps = seconds === undefined ? undefined : Infinity } = values;
+  if (values.rules && values.out) throw new UsageError("--rules writes no file for a scope");
+  if (values.rules) return simulateRules(positionals, values, () => limitsOf(values), io);
   const invariants = invariantsAsked(values);
-  const walks = {
-    ...invariants && { invariants },
-    ...mutant && { mutant },
-    ...seed !== undefined && { seed },
-    ...depth !== undefined && { depth },
-    ...steps !== undefined && { steps },
-  };
+  const checked = { ...invariants && { invariants }, ...mutant && { mutant } };
   const runs: TimedWalks[] = [];
   const written: string[] = [];
   for (const scope of scopes) {
-    const run = walkScope(scope, walks, seconds, io);
+    const run = walkScope(scope, { ...checked, ...limitsOf(values) }, io);
     runs.push(run);
     const found = await writeViolation(run, values, io);
     written.push(...found?.files ?? []);
@@ -129,6 +136,18 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   if (values.json) io.out(resultsAsJson(runs.map(simulationToJson)));
   reportWritten(written, io);
   return simulateExitCode(runs);
+}
+
+/** How long the walks through one scope go on, from now. */
+function limitsOf(values: SimulateValues): SimulateOptions {
+  const { seed, depth, seconds, steps = seconds === undefined ? undefined : Infinity } = values;
+  const start = performance.now();
+  return {
+    ...seed !== undefined && { seed },
+    ...depth !== undefined && { depth },
+    ...steps !== undefined && { steps },
+    ...seconds !== undefined && { keepGoing: () => performance.now() - start < seconds * 1000 },
+  };
 }
 
 /** The simulated cluster is loaded only when it is asked for. */
@@ -174,7 +193,6 @@ async function writeViolation(
 function walkScope(
   scope: string,
   options: SimulateScopeOptions,
-  seconds: number | undefined,
   io: Io,
 ): TimedWalks {
   const progress = statusLine(io);
@@ -183,7 +201,6 @@ function walkScope(
   try {
     const found = simulateScope(scope, {
       ...options,
-      ...seconds !== undefined && { keepGoing: () => passed() < seconds },
       onProgress: (walked) => progress.show(() => progressText(scope, walked, passed())),
     });
     return { ...found, seconds: passed() };

@@ -35,6 +35,7 @@ import {
   statusLine,
   wrap,
 } from "../terminal.ts";
+import { brokenRuleLines, isRule, obeyedLines, sumOfChecks } from "./proof_rules.ts";
 import { invariantsAsked, mutantNamed, titleOfCode } from "./scopes.ts";
 import { checkRows } from "./search.ts";
 
@@ -53,6 +54,7 @@ interface ClusterValues {
   readonly only?: readonly string[];
   readonly out?: readonly string[];
   readonly swarm?: boolean;
+  readonly rules?: boolean;
   readonly all?: boolean;
   readonly json?: boolean;
 }
@@ -73,6 +75,7 @@ interface SavedRun {
   readonly simulation: Draw;
   readonly mutant?: string;
   readonly only?: readonly string[];
+  readonly rules?: true;
   readonly path: readonly string[];
 }
 
@@ -82,14 +85,16 @@ function optionsOf(values: ClusterValues): RunOptions {
   }
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
   const families = { family: { volumes: {}, sharing: 1 } };
-  const systems: Draw[] = values.swarm ? [{ plan: FULL }, families] : [{ plan: FULL }];
+  const systems: Draw[] = values.swarm && !values.rules
+    ? [{ plan: FULL }, families]
+    : [{ plan: FULL }];
   if (mutant && !systems.some((draw) => hasMachineOf(draw, mutant))) {
     const instead = redoubt(`simulate --mutant ${mutant.name}`);
     throw new UsageError(
       `${mutant.name} changes a machine that is not simulated here; try ${instead}`,
     );
   }
-  return { mutant, invariants: invariantsAsked(values) };
+  return { mutant, invariants: invariantsAsked(values), rules: values.rules };
 }
 
 function stopwatch(): () => number {
@@ -140,7 +145,7 @@ export async function simulateFull(values: ClusterValues, io: Io): Promise<ExitC
 function runsText(first: number, seeds: number, outcomes: readonly Outcome[]): string {
   const skipped = seeds - outcomes.length;
   return `seeds ${first} to ${first + seeds - 1}, ${countOf(stepsOf(outcomes), "step")}` +
-    (skipped > 0 ? `; ${formatCount(skipped)} skipped, without the machine of the mutant` : "");
+    (skipped > 0 ? `; ${formatCount(skipped)} skipped, which lack the machines to check` : "");
 }
 
 /** Many short runs, up to the first that fails. */
@@ -186,8 +191,6 @@ const TITLES: Readonly<Record<string, string>> = {
   swarm: "Each seed draws a system, its features and its faults.",
 };
 
-const PASSED =
-  "No invariant was violated, and every volume committed again once the faults had ended.";
 const NOT_CAUGHT = "The mutant was not caught: no run reached its fault. Try other seeds, or more.";
 
 async function report(
@@ -197,10 +200,7 @@ async function report(
   io: Io,
 ): Promise<ExitCode> {
   const { name, rows, outcomes, failed } = findings;
-  const checks: Record<string, number> = {};
-  for (const [code, count] of outcomes.flatMap((one) => Object.entries(one.checks))) {
-    checks[code] = (checks[code] ?? 0) + count;
-  }
+  const checks = sumOfChecks(outcomes);
   const target = values.out?.[0] ?? `counterexamples/${name}-${failed?.seed}.json`;
   const file = failed && await save(target, failed, values, io);
   const replay = file && redoubt(`simulate --replay ${file}`);
@@ -218,11 +218,7 @@ async function report(
       page.style.strong(name) + title.slice(name.length),
       ...more.map((line) => `  ${line}`),
       ...rows.flatMap(([label, text]) => labelled(label, text, page)),
-      ...failed ? failureLines(failed, replay!, page) : [
-        ...verdictLines(checkRows(checks), page, { all: values.all ?? false, held: "unbroken" }),
-        "",
-        ...wrap(mutant ? NOT_CAUGHT : PASSED, page.width),
-      ],
+      ...failed ? failureLines(failed, replay!, page) : passedLines(checks, values, page),
       "",
     ].join("\n"));
   }
@@ -234,6 +230,22 @@ async function report(
   return mutant ? EXIT.unknown : EXIT.holds;
 }
 
+function passedLines(
+  checks: Readonly<Record<string, number>>,
+  { rules, mutant, all = false }: ClusterValues,
+  page: Page,
+): string[] {
+  const held = rules ? "No rule of the proof was broken" : "No invariant was violated";
+  const passed = `${held}, and every volume committed again once the faults had ended.`;
+  return [
+    ...rules
+      ? obeyedLines(checks, all, page)
+      : verdictLines(checkRows(checks), page, { all, held: "unbroken" }),
+    "",
+    ...wrap(mutant === undefined ? passed : NOT_CAUGHT, page.width),
+  ];
+}
+
 function failureLines(
   { seed, draw, failure }: NonNullable<Findings["failed"]>,
   replay: string,
@@ -242,8 +254,10 @@ function failureLines(
   const { property, why, path } = failure!;
   return [
     "",
-    `${page.style.bad("VIOLATED")}  ${property === STALLED ? STALLED : titleOfCode(property)}`,
-    ...wrap(why, page.width - 2).map((line) => `  ${line}`),
+    ...isRule(property) ? brokenRuleLines(failure!, page) : [
+      `${page.style.bad("VIOLATED")}  ${property === STALLED ? STALLED : titleOfCode(property)}`,
+      ...wrap(why, page.width - 2).map((line) => `  ${line}`),
+    ],
     ...labelled("Seed", `${seed}, shrunk to ${describeDraw(draw)}`, page),
     ...pathLines(path, page),
     `  ${page.style.strong("Replay")}    ${replay}`,
@@ -259,13 +273,14 @@ function pathLines(path: readonly string[], page: Page): string[] {
 async function save(
   file: string,
   { draw, failure }: Outcome,
-  { mutant, only }: ClusterValues,
+  { mutant, only, rules }: ClusterValues,
   io: Io,
 ): Promise<string> {
   const saved: SavedRun = {
     simulation: draw,
     ...mutant !== undefined && { mutant: mutantNamed(mutant).name },
     ...only && { only },
+    ...rules && { rules },
     path: failure!.path,
   };
   await writeOutput(file, "simulated run", `${JSON.stringify(saved, null, 2)}\n`, io);
@@ -283,19 +298,27 @@ export async function replayRun(file: string, { json }: ClusterValues, io: Io): 
     ...saved.only && { only: saved.only },
   });
   const page = pageFor(io);
-  const result = checked.verdict === "violated"
+  const isBroken = failure !== undefined && isRule(failure.property);
+  const result = isBroken
+    ? `${brokenRuleLines(failure, page).join("\n")}\n`
+    : checked.verdict === "violated"
     ? violationsText(checked.files[0]!, page)
     : failure
     ? `${page.style.bad("VIOLATED")}  ${STALLED}: ${failure.why}\n`
     : `No invariant is violated on this path, nor once the faults end: ${checked.verdict}.\n`;
   io.out(
-    json ? resultsAsJson({ ...checked, ...failure && { stalled: failure.why } }) : [
-      ...labelled("Bounds", describeDraw(saved.simulation), page),
-      ...saved.mutant ? labelled("Mutant", saved.mutant, page) : [],
-      ...pathLines(saved.path, page),
-      "",
-      result,
-    ].join("\n"),
+    json
+      ? resultsAsJson({
+        ...checked,
+        ...failure && (isBroken ? { broken: failure } : { stalled: failure.why }),
+      })
+      : [
+        ...labelled("Bounds", describeDraw(saved.simulation), page),
+        ...saved.mutant ? labelled("Mutant", saved.mutant, page) : [],
+        ...pathLines(saved.path, page),
+        "",
+        result,
+      ].join("\n"),
   );
   reportWritten([traceFile], io);
   return failure ? EXIT.violated : EXIT[checked.verdict];
@@ -304,15 +327,12 @@ export async function replayRun(file: string, { json }: ClusterValues, io: Io): 
 function replayed(file: string, text: string): ReturnType<typeof replayDraw> & { saved: SavedRun } {
   try {
     const saved: SavedRun = JSON.parse(text);
-    const { simulation, mutant, path } = saved;
+    const { simulation, mutant, rules, path } = saved;
     if (!(simulation instanceof Object) || !Array.isArray(path)) {
       throw new TypeError("expected the file that a failed run has written");
     }
-    const replay = replayDraw(
-      simulation,
-      path,
-      mutant === undefined ? mutant : mutantNamed(mutant),
-    );
+    const options = { mutant: mutant === undefined ? mutant : mutantNamed(mutant), rules };
+    const replay = replayDraw(simulation, path, options);
     return { saved, ...replay };
   } catch (cause) {
     throw new UsageError(`cannot replay ${file}: ${reasonOf(cause)}`, { cause });

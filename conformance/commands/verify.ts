@@ -78,6 +78,12 @@ export const options = {
       "is a path into a cycle",
     besides: ["json", "max-states", "mutant", "no-symmetry", "only", "speed", ...SHARDING],
   },
+  rules: {
+    type: "boolean",
+    summary:
+      "Checks every step against the rules that `prove` rests on, in place of the invariants",
+    besides: ["all", "json", "max-states", "mutant"],
+  },
   replay: {
     type: "string",
     value: "PATH",
@@ -149,6 +155,7 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   if (areFiles) {
     return await (await import("./verify_machines.ts")).verifyFiles(positionals, values, io);
   }
+  if (values.rules) return (await import("./proof_rules.ts")).verifyRules(positionals, values, io);
   if (values.replay === undefined) return await verifyScopes(args, values, positionals, io);
   return await replayArgument(values.replay, values, positionals, io);
 }

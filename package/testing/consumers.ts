@@ -51,7 +51,7 @@ const FILES: Readonly<Record<string, string>> = {
   "loads.mjs": `
     import { registerHooks } from "node:module";
     registerHooks({ resolve(name, context, next) {
-      if (/^(xstate|pg|elkjs|jiti|@duckdb)/.test(name)) console.log(name);
+      if (/^(xstate|pg|elkjs|jiti|@duckdb|z3)/.test(name)) console.log(name);
       return next(name, context);
     } });
     for (const entry of process.argv.slice(2)) await import("@redoubt/redoubt" + entry);`,
@@ -232,6 +232,10 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
     const line = `${NPX} import ${logs}/mapping.sql ${logs} --out logs.trace.gz`;
     await sh(/npm install .*/.exec(await sh(line, 3))![0]);
     assertMatch(await sh(`${line} && zcat logs.trace.gz`), /^commit-acked /m);
+  });
+  await t.step("Node.js proves the theorems, once the advice on Z3 is followed", async () => {
+    await sh(/npm install .*/.exec(await sh(`${NPX} prove`, 3))![0]);
+    assertMatch(await sh(`${NPX} prove`), /proved all \d+ obligations/);
   });
   await t.step("the explorer is written, with a trace and with a machine", async () => {
     await sh(`${NPX} check ${INSTALLED}/docs/examples/first_broken.trace --html report.html`, 1);

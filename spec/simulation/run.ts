@@ -24,6 +24,7 @@ import { print, type TraceEvent } from "../../traces/mod.ts";
 import { invariants as allOfStorage } from "../invariants.ts";
 import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
 import { type Mutant, withMutant } from "../mutant.ts";
+import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Recorder } from "./recorder.ts";
 
 /** How a run is checked. */
@@ -32,13 +33,15 @@ export interface RunOptions {
   readonly mutant?: Mutant | undefined;
   /** Default: all invariants of a store. */
   readonly invariants?: readonly Invariant[] | undefined;
+  /** True: the steps are checked against the rules of the proof, and not against invariants. */
+  readonly rules?: boolean | undefined;
   /** Gets each line of the trace. */
   readonly onLine?: (event: TraceEvent) => void;
 }
 
 /** What went wrong in a run. */
 export interface Failure {
-  /** The code of the violated invariant, or {@link STALLED}. */
+  /** The code of the violated invariant, the name of a rule of the proof, or {@link STALLED}. */
   readonly property: string;
   /** What is wrong, in one sentence. */
   readonly why: string;
@@ -96,11 +99,12 @@ export class CheckedRun {
   readonly #monitor: Monitor;
   /** The volumes that have acknowledged a commit since the faults ended. */
   readonly #committing = new Set<string>();
+  readonly #tie: ClusterTie | undefined;
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
 
-  constructor(plan: Plan, { mutant, invariants = allOfStorage, onLine }: RunOptions = {}) {
-    const monitor = this.#monitor = new Monitor(invariants);
+  constructor(plan: Plan, { mutant, rules, invariants = allOfStorage, onLine }: RunOptions = {}) {
+    const monitor = this.#monitor = new Monitor(rules ? [] : invariants);
     let line = 0;
     const recorder = new Recorder((event) => {
       onLine?.(event);
@@ -110,13 +114,24 @@ export class CheckedRun {
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
-    this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, recorder);
+    this.#tie = rules ? new ClusterTie(options.lal, recorder) : undefined;
+    this.cluster = new SimulatedCluster(
+      { ...options, ...mutate && { mutate } },
+      this.#tie ?? recorder,
+    );
   }
 
   /** The first violation, if there is one. */
   get failure(): Failure | undefined {
     const [first] = this.#monitor.violations;
-    return first ? { property: first.invariant.code, why: first.violation.why } : this.#stall;
+    if (first) return { property: first.invariant.code, why: first.violation.why };
+    return this.#tie?.broken ?? this.#stall;
+  }
+
+  /** How often each invariant, or each rule of the proof, was triggered. */
+  checks(): Readonly<Record<string, number>> {
+    return this.#tie?.checks ??
+      Object.fromEntries(this.verdicts().map(({ invariant, checks }) => [invariant.code, checks]));
   }
 
   /** The verdicts so far. */
@@ -137,7 +152,7 @@ export class CheckedRun {
   /** Takes random steps, until one fails or `keepGoing` returns false. The first call sets the seed. */
   walk(seed: number, keepGoing: () => boolean): void {
     const scheduler = this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed);
-    while (this.#monitor.violations.length === 0 && keepGoing()) {
+    while (this.#monitor.violations.length === 0 && !this.#tie?.broken && keepGoing()) {
       const step = scheduler.step();
       if (step === undefined) return;
       this.path.push(step);

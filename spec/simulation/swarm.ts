@@ -5,7 +5,7 @@
  * @module
  */
 import { minimized, simulate, walkPath } from "../../checker/mod.ts";
-import { type CloneBounds, cloneMachines, describeCloneBounds } from "../../model/mod.ts";
+import { type CloneBounds, cloneMachines, describeCloneBounds, omit } from "../../model/mod.ts";
 import { describePlan, type Plan } from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { invariants as allOfStorage } from "../invariants.ts";
@@ -44,6 +44,11 @@ export function hasMachineOf(draw: Draw, { rule }: Mutant): boolean {
   return rule.split(".")[0]! in cloneMachines(draw.family);
 }
 
+/** The proof ends where members change, so a run that checks its rules replaces no segment. */
+function withFixedMembers(plan: Plan): Plan {
+  return { ...plan, rates: omit(omit(plan.rates, "replacement"), "disk") };
+}
+
 /** Walks through the cluster of a plan, and then checks that it commits again once the faults end. */
 export function runPlan(
   plan: Plan,
@@ -51,19 +56,17 @@ export function runPlan(
   keepGoing: (run: CheckedRun) => boolean,
   options: RunOptions = {},
 ): Outcome {
+  if (options.rules) plan = withFixedMembers(plan);
   const run = new CheckedRun(plan, options);
   run.walk(seed, () => keepGoing(run));
   const walked = run.path.length;
   if (run.failure === undefined) run.settle();
   const { failure, path } = run;
-  const checks = Object.fromEntries(
-    run.verdicts().map(({ invariant, checks }) => [invariant.code, checks]),
-  );
   const kept = failure?.property === STALLED ? path.slice(0, walked) : path;
   return {
     draw: { plan },
     steps: path.length,
-    checks,
+    checks: run.checks(),
     ...failure && { failure: { ...failure, path: kept } },
   };
 }
@@ -93,19 +96,22 @@ function runDraw(draw: Draw, seed: number, options: RunOptions): Outcome {
   return runPlan(draw.plan, seed, ({ path }) => path.length < STEPS, options);
 }
 
-/** Runs the system of a seed; `undefined` if that lacks the machine of the mutant. */
+/** Does a system have the machines that the mutant changes, and that the rules are about? */
+function canRun(draw: Draw, { mutant, rules }: RunOptions): boolean {
+  return (!mutant || hasMachineOf(draw, mutant)) && (!rules || "plan" in draw);
+}
+
+/** Runs the system of a seed; `undefined` if that lacks the machines that are asked about. */
 export function runSeed(seed: number, options: RunOptions = {}): Outcome | undefined {
   const draw = drawOf(seed);
-  return options.mutant && !hasMachineOf(draw, options.mutant)
-    ? undefined
-    : runDraw(draw, seed, options);
+  return canRun(draw, options) ? runDraw(draw, seed, options) : undefined;
 }
 
 /** The failure of a seed again, in a system with fewer features and faults, and by a shorter path. */
 export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions = {}): Outcome {
   let smallest = outcome;
   shrunkDraw(seed, (draw) => {
-    if (options.mutant && !hasMachineOf(draw, options.mutant)) return false;
+    if (!canRun(draw, options)) return false;
     for (let nth = 0; nth < SEEDS_PER_DRAW; nth++) {
       const again = runDraw(draw, seed + nth, options);
       if (again.failure?.property === outcome.failure!.property) return Boolean(smallest = again);
@@ -133,15 +139,15 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
 }
 
 /**
- * Takes the steps of a path, and gives the lines of its trace. `failure` is set only if the cluster
- * then stalls: violations are for a monitor to find in the lines.
+ * Takes the steps of a path, and gives the lines of its trace. `failure` is set only if a rule of the
+ * proof is broken, or if the cluster then stalls: violations are for a monitor to find in the lines.
  *
  * @throws {Error} If a step is malformed or cannot happen.
  */
 export function replayDraw(
   draw: Draw,
   path: readonly string[],
-  mutant?: Mutant,
+  { mutant, rules }: Pick<RunOptions, "mutant" | "rules"> = {},
 ): { lines: TraceEvent[]; failure?: Failure } {
   if ("family" in draw) {
     const system = buildSystem(cloneKind, "swarm", draw.family, mutant);
@@ -153,10 +159,11 @@ export function replayDraw(
     };
   }
   const lines: TraceEvent[] = [];
-  const run = new CheckedRun(draw.plan, { mutant, onLine: (line) => lines.push(line) });
+  const run = new CheckedRun(draw.plan, { mutant, rules, onLine: (line) => lines.push(line) });
   for (const [nth, step] of path.entries()) {
     if (!run.take(step)) throw new RangeError(`step ${nth + 1}, "${step}", cannot happen there`);
   }
   if (run.failure === undefined) run.settle();
-  return { lines, ...run.failure?.property === STALLED && { failure: run.failure } };
+  const { failure } = run;
+  return { lines, ...failure && (rules || failure.property === STALLED) && { failure } };
 }

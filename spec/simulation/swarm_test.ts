@@ -146,7 +146,7 @@ describe("a swarm", () => {
     const found = runSeed(seed, options)!;
     const { draw, failure } = shrinkSeed(seed, found, options);
     assert(failure!.path.length < Math.min(20, found.failure!.path.length));
-    const { lines } = replayDraw(draw, failure!.path, options.mutant);
+    const { lines } = replayDraw(draw, failure!.path, options);
     assertEquals(
       verdictOn(failure!.property, `${lines.map((line) => print(line)).join("\n")}\n`),
       "violated",

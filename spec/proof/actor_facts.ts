@@ -1,0 +1,128 @@
+/**
+ * The local half of the refinement mapping: the facts in a message, and in the memory of an actor.
+ *
+ * @module
+ */
+import type { ActorStep, Event, LocalState } from "../../checker/mod.ts";
+import {
+  durableRecords,
+  type Epoch,
+  isAnnulled,
+  type Lsn,
+  type RecoveryAnswer,
+  type RecoveryContext,
+  type SegmentContext,
+  type SegmentId,
+  type WriterContext,
+} from "../../model/mod.ts";
+import { FactSet } from "./fact_set.ts";
+import { range, type VolumeHistory } from "./volume_history.ts";
+
+/** The log of a segment, as it keeps it or as it reports it. */
+type Log = Pick<RecoveryAnswer, "records" | "collected" | "annulled">;
+
+/** The test for `holds`. A garbage-collected record counts: it is in the blocks. */
+export function heldIn({ records, collected, annulled }: Log): (x: number) => boolean {
+  const inLog = new Set(records.map(({ lsn }) => Number(lsn)));
+  return (x) => inLog.has(x) || x > 0 && x <= collected && !isAnnulled(annulled, BigInt(x));
+}
+
+export const logOf = (segment: SegmentContext): Log => ({
+  ...segment,
+  records: durableRecords(segment),
+});
+
+/** The segment of a clone starts with what it inherits: that is its first state, and no step. */
+export function stateBefore({ before, event }: ActorStep): LocalState["context"] {
+  return event.type === "inherit" ? { ...before.context, ...event["contents"]! } : before.context;
+}
+
+/** The facts that one actor knows of at one moment. */
+export class ActorFacts extends FactSet {
+  readonly #history: VolumeHistory;
+
+  constructor(history: VolumeHistory) {
+    super();
+    this.#history = history;
+  }
+
+  /** Adds the facts in the context of an actor. */
+  noteState(machine: string, actor: string, context: LocalState["context"]): void {
+    if (machine === "segment") this.#noteSegment(actor, context);
+    if (machine === "writer") this.#noteWriter(context);
+    if (machine === "recovery") this.#noteRecovery(context);
+  }
+
+  /** Adds the facts in a message of a segment. */
+  noteMessage(n: SegmentId, message: Event): void {
+    const { type, epoch, lsn, scl, answer } = message as Event & Ack & { answer?: RecoveryAnswer };
+    if (type === "ack") this.#noteAcks(n, epoch, [{ epoch, lsn, scl }]);
+    if (type === "writtenBack") this.add("voted", [n, epoch], [lsn]);
+    if (type === "truncated") this.add("truncated", [n], [epoch]);
+    if (type === "answer" && answer) this.#noteAnswer(n, epoch, answer);
+  }
+
+  /** Adds the facts that only a step as a whole shows. */
+  noteStep({ actor: n, event, before, sent }: ActorStep): void {
+    if (event.type === "compute") {
+      const { epoch, answers }: RecoveryContext = before.context;
+      const latest = Math.max(...Object.values(answers).map((one) => one.truncationEpoch));
+      if (before.matches("collecting")) this.add("buildsOn", [epoch], [latest]);
+    }
+    if (event.type === "inherit") {
+      const contents = event["contents"] as SegmentContext;
+      this.add("voted", [n, contents.epoch], durableRecords(contents).map(({ lsn }) => lsn));
+    }
+    for (const { contents } of event.type === "fork" ? sent : []) {
+      const [e, isShared] = [event["epoch"] as Epoch, heldIn(logOf(contents as SegmentContext))];
+      const fork = range(1, Number(event["at"])).filter((x) => !this.#history.annuls(e, x));
+      this.add("leftOut", [n, e], fork.filter((x) => this.#history.stores(n, x) && !isShared(x)));
+    }
+  }
+
+  #noteSegment(n: SegmentId, { sentAcks, truncationEpoch }: SegmentContext): void {
+    this.add("truncated", [n], [truncationEpoch]);
+    for (const [e, acks] of Map.groupBy(sentAcks, ({ epoch }) => epoch)) this.#noteAcks(n, e, acks);
+  }
+
+  /**
+   * An acknowledgement is a vote for its record, and for each LSN up to its SCL that the writer may
+   * take for a record of the group: one that is not known to be of another group, or to be annulled.
+   */
+  #noteAcks(n: SegmentId, e: Epoch, acks: readonly Ack[]): void {
+    const history = this.#history;
+    const opened = history.epochs.filter((f) => f <= e && history.facts.has("opened", [f]));
+    const complete = range(1, Math.max(...acks.map(({ scl }) => Number(scl)))).filter((x) =>
+      (history.stores(n, x) || !history.isWritten(x)) && !opened.some((f) => history.annuls(f, x))
+    );
+    this.add("voted", [n, e], [...complete, ...acks.map(({ lsn }) => lsn)]);
+  }
+
+  #noteAnswer(n: SegmentId, f: Epoch, answer: RecoveryAnswer): void {
+    const isHeld = heldIn(answer);
+    const lacking = this.#history.lsns.filter((x) => !isHeld(x));
+    this.add("voted", [n, f], answer.records.map(({ lsn }) => lsn));
+    for (const t of this.#history.epochs.filter((t) => t >= answer.truncationEpoch)) {
+      this.add("answered", [n, f], [t]);
+      this.add("lacked", [n, f, t], lacking);
+    }
+  }
+
+  #noteWriter({ start, log, acks, acknowledged }: WriterContext): void {
+    const isOwn = (lsn: Lsn) => lsn > start.vdl;
+    const answered = new Set(acknowledged);
+    const commits = log.filter(({ lsn, commits }) => isOwn(lsn) && answered.has(commits!));
+    this.add("acked", [start.epoch], commits.map(({ lsn }) => lsn));
+    for (const [n, lsns] of Object.entries(acks)) {
+      this.add("voted", [n, start.epoch], lsns.filter(isOwn));
+    }
+  }
+
+  #noteRecovery({ epoch, answers, recordsBySegment, truncatedSegments }: RecoveryContext): void {
+    for (const [n, answer] of Object.entries(answers)) this.#noteAnswer(n, epoch, answer);
+    for (const [n, lsns] of Object.entries(recordsBySegment)) this.add("voted", [n, epoch], lsns);
+    for (const n of Object.keys(truncatedSegments)) this.add("truncated", [n], [epoch]);
+  }
+}
+
+type Ack = SegmentContext["sentAcks"][number];

@@ -1,0 +1,348 @@
+/**
+ * The inductive invariant, and the lemmas that lead to it.
+ *
+ * The idea is that of Lamport's proof of Paxos. A record is *viable* in an epoch while it is durable
+ * there or can still become so. Viability is never regained. A recovery finds a gap only at a record
+ * that is no longer viable, so no truncation annuls a viable record, and no segment drops one.
+ *
+ * @module
+ */
+import type { Statement } from "./rules.ts";
+
+/** A statement that the solver proves. */
+export interface Proposition extends Omit<Statement, "source"> {
+  /**
+   * An invariant holds in the first state, and every step keeps it. A lemma or a theorem follows from
+   * what it uses, without induction.
+   */
+  readonly kind: "invariant" | "lemma" | "theorem";
+  /**
+   * The rules, assumptions, opaque definitions, invariants and earlier lemmas that its proof uses. A
+   * name with a prime stands for the statement after the step, which must be proved already.
+   */
+  readonly uses: readonly string[];
+}
+
+/** Facts that the rules establish, and that stay true. */
+const BOOKKEEPING: readonly Proposition[] = [
+  {
+    kind: "invariant",
+    name: "speakers-are-fenced",
+    says: "A segment that has spoken in an epoch rejects all earlier epochs.",
+    formula: `
+      voted(n, e, x) -> fenced(n, e);
+      answered(n, f, t) -> fenced(n, f);
+      lacked(n, f, t, x) -> fenced(n, f)`,
+    uses: ["epochs-only-rise", "vote-in-own-epoch", "fence-before-answering"],
+  },
+  {
+    kind: "invariant",
+    name: "truncations-are-known",
+    says: "A segment that has applied a truncation knows that one, or a later one.",
+    formula: "truncated(n, e) -> decided(e) and (knowsAtMost(n, t) -> e <= t)",
+    uses: ["epochs-only-rise", "remember-truncation"],
+  },
+  {
+    kind: "invariant",
+    name: "truncations-are-reported",
+    says: "Such a segment tells every later recovery of that truncation, or of a later one.",
+    formula: "truncated(n, e) and answered(n, f, t) and e < f -> e <= t",
+    uses: [
+      ...["truncations-are-known", "speakers-are-fenced", "epochs-only-rise"],
+      ...["remember-truncation", "answer-in-full", "fence-before-answering"],
+    ],
+  },
+  {
+    kind: "invariant",
+    name: "opened-after-truncation",
+    says: "The truncation of an opened epoch is on a write quorum.",
+    formula: `opened(e) ->
+      decided(e) and exists w: forall n: inWriteQuorum(n, w) -> truncated(n, e)`,
+    uses: ["truncate-before-opening"],
+  },
+  {
+    kind: "invariant",
+    name: "durable-has-quorums",
+    says: "A durable record has a write quorum of votes, or is inherited.",
+    formula: `durable(e, x) ->
+      opened(e) and not annuls(e, x) and (inherits(e, x) or hasQuorum(e, x))`,
+    uses: ["vdl-needs-a-write-quorum"],
+  },
+  {
+    kind: "invariant",
+    name: "durable-is-a-prefix",
+    says: "All that a durable record needs is durable.",
+    formula: "durable(e, x) and needs(x, y) and not annuls(e, y) -> durable(e, y)",
+    uses: ["vdl-passes-in-order"],
+  },
+  {
+    kind: "invariant",
+    name: "acked-is-durable",
+    says: "An acknowledged commit is durable.",
+    formula: "acked(e, x) -> durable(e, x)",
+    uses: ["ack-at-or-below-vdl"],
+  },
+  {
+    kind: "lemma",
+    name: "backtracks-compose",
+    says:
+      "What is undone in a span of epochs is undone in one of its parts, and in any wider span.",
+    formula: `
+      undone(e, t, x) -> e < t;
+      undone(e, f, x) -> undone(e, t, x) or undone(t, f, x);
+      undone(e, t, x) and f <= e and t <= u -> undone(f, u, x)`,
+    uses: ["undone"],
+  },
+  {
+    kind: "invariant",
+    name: "inherited-has-an-origin",
+    says: "An inherited record became durable by votes in an earlier epoch.",
+    formula: `decided(f) and inherits(f, x) and not annuls(f, x) ->
+      exists e: e < f and durable(e, x) and not inherits(e, x) and not undone(e, f, x)`,
+    uses: [
+      ...["inherit-only-durable-records", "durable-has-quorums", "opened-after-truncation"],
+      "backtracks-compose",
+    ],
+  },
+];
+
+/** What it means to be viable. */
+const VIABILITY: readonly Proposition[] = [
+  {
+    kind: "lemma",
+    name: "closed-stays-closed",
+    says: "An epoch that can no longer open never can again.",
+    formula: "canOpen'(e) -> canOpen(e)",
+    uses: ["canOpen", "epochs-only-rise", "remember-truncation"],
+  },
+  {
+    kind: "lemma",
+    name: "viability-is-not-regained",
+    says: "A record that is no longer viable never is again.",
+    formula: "viable'(e, x) -> viable(e, x)",
+    uses: ["viable", "closed-stays-closed", "epochs-only-rise", "vote-in-own-epoch"],
+  },
+  {
+    kind: "lemma",
+    name: "opened-can-open",
+    says: "An opened epoch is one that can open.",
+    formula: "opened(e) -> canOpen(e) and decided(e)",
+    uses: ["canOpen", "opened-after-truncation"],
+  },
+  {
+    kind: "lemma",
+    name: "durable-is-viable",
+    says: "A durable record is viable.",
+    formula: "durable(e, x) -> viable(e, x) and decided(e)",
+    uses: ["viable", "opened-can-open", "durable-has-quorums", "durable-is-a-prefix"],
+  },
+  {
+    kind: "lemma",
+    name: "viable-is-a-prefix",
+    says: "All that a viable record needs is viable.",
+    formula: `
+      viable(e, x) -> canOpen(e) and not annuls(e, x);
+      viable(e, x) and needs(x, y) and not annuls(e, y) -> viable(e, y)`,
+    uses: ["viable"],
+  },
+];
+
+/** No recovery annuls a viable record. */
+const RECOVERY: readonly Proposition[] = [
+  {
+    kind: "lemma",
+    name: "recovery-sees-truncation",
+    says: "If an epoch can open, a later recovery builds on its truncation, or on a later one.",
+    formula: `canOpen(e) and e < f and new decided(f) ->
+      decided(e) and exists t: new buildsOn(f, t) and decided(t) and e <= t and t < f`,
+    uses: [
+      ...["canOpen", "quorums-meet", "ask-a-read-quorum"],
+      ...["truncations-are-reported", "truncations-are-known", "speakers-are-fenced"],
+    ],
+  },
+  {
+    kind: "invariant",
+    name: "ranges-are-kept",
+    says: "If an epoch can open, every later truncation annuls all that its truncation annuls.",
+    formula: `canOpen(e) and e < t and decided(t) ->
+      decided(e) and (annuls(e, x) -> annuls(t, x))`,
+    uses: ["closed-stays-closed", "recovery-sees-truncation", "keep-earlier-ranges"],
+  },
+  {
+    kind: "invariant",
+    name: "voters-hold-viable-records",
+    says: "A segment keeps a viable record that it has voted for, unless a backtrack undoes it.",
+    formula: `viable(e, x) and voted(n, e, x) and not holds(n, x) and not lost(n) ->
+      not stands(e, x) and (knowsAtMost(n, t) -> undone(e, t, x))`,
+    uses: [
+      ...["viable-records-are-spared", "viability-is-not-regained", "viable-is-a-prefix"],
+      ...["speakers-are-fenced", "backtracks-compose", "stands"],
+      ...["only-truncation-drops", "vote-after-storing", "epochs-only-rise"],
+    ],
+  },
+  {
+    kind: "invariant",
+    name: "voters-report-viable-records",
+    says: "Such a segment reports the record to every later recovery.",
+    formula: "viable(e, x) and voted(n, e, x) and lacked(n, f, t, x) and e < f -> undone(e, t, x)",
+    uses: [
+      ...["voters-hold-viable-records", "viability-is-not-regained", "speakers-are-fenced"],
+      ...["answer-in-full", "fence-before-answering", "vote-in-own-epoch", "epochs-only-rise"],
+    ],
+  },
+  {
+    kind: "lemma",
+    name: "read-quorum-meets-voters",
+    says: "No later recovery finds a gap at a viable record that has votes of its own.",
+    formula:
+      "viable(e, x) and not inherits(e, x) and e < f and missing(f, t, x) -> undone(e, t, x)",
+    uses: ["viable", "quorums-meet", "voters-report-viable-records", "speakers-are-fenced"],
+  },
+  {
+    kind: "lemma",
+    name: "viable-is-not-missing",
+    says: "No later recovery finds a gap at a viable record, inherited or not.",
+    formula: "viable(e, x) and decided(e) and e < f and missing(f, t, x) -> undone(e, t, x)",
+    uses: [
+      ...["read-quorum-meets-voters", "inherited-has-an-origin", "durable-is-viable"],
+      ...["viable-is-a-prefix", "backtracks-compose"],
+    ],
+  },
+  {
+    kind: "lemma",
+    name: "no-gap-below-viable",
+    says: "No later recovery finds a gap at anything that a viable record needs.",
+    formula: `viable(e, x) and decided(e) and decided(t) and e <= t and t < f and needs(x, y) ->
+      not missing(f, t, y)`,
+    uses: [
+      ...["viable-is-not-missing", "viable-is-a-prefix", "ranges-are-kept"],
+      ...["undone-is-annulled", "canWrite"],
+    ],
+  },
+  {
+    kind: "invariant",
+    name: "viable-records-are-spared",
+    says: "No later truncation annuls a viable record, unless a backtrack undoes it.",
+    formula: "viable(e, x) and e < t and decided(t) and annuls(t, x) -> undone(e, t, x)",
+    uses: [
+      ...["no-gap-below-viable", "recovery-sees-truncation", "annul-only-behind-a-gap"],
+      ...["viability-is-not-regained", "viable-is-a-prefix", "backtracks-compose"],
+    ],
+  },
+];
+
+/** Every recovery reserves the LSNs that an earlier writer can still use. */
+const ALLOCATION: readonly Proposition[] = [
+  {
+    kind: "invariant",
+    name: "writes-stay-within-the-lal",
+    says: "A written LSN is above the annulled ranges of its epoch, and within the limit.",
+    formula: `
+      wrote(e, x) and f < e -> not reserves(e, x);
+      wrote(e, x) -> opened(e) and exists v: withinLal(x, v) and (reserves(e, v) or durable(e, v))`,
+    uses: ["write-within-the-lal"],
+  },
+  {
+    kind: "lemma",
+    name: "written-is-writable",
+    says: "A writer has used only LSNs that it may use.",
+    formula: "wrote(e, x) -> canWrite(e, x) and decided(e)",
+    uses: ["canWrite", "writes-stay-within-the-lal", "opened-can-open", "durable-is-viable"],
+  },
+  {
+    kind: "lemma",
+    name: "writable-only-shrinks",
+    says: "An LSN that a writer can no longer use stays out of its reach.",
+    formula: "canWrite'(e, x) -> canWrite(e, x) and canOpen(e)",
+    uses: ["canWrite", "closed-stays-closed", "viability-is-not-regained"],
+  },
+  {
+    kind: "lemma",
+    name: "recovery-reserves-writable",
+    says: "A recovery reserves what its predecessor has reserved, and what that writer may use.",
+    formula: `
+      new buildsOn(f, e) and reserves(e, x) -> reserves(f, x);
+      new buildsOn(f, e) and decided(e) and e < f and canWrite(e, x) -> reserves(f, x)`,
+    uses: ["canWrite", "no-gap-below-viable", "reserve-the-lal"],
+  },
+  {
+    kind: "invariant",
+    name: "writable-is-reserved",
+    says: "Every later truncation reaches beyond the LSNs that a writer may use.",
+    formula: "canWrite(e, x) and e < t and decided(t) -> reserves(t, x)",
+    uses: ["writable-only-shrinks", "recovery-sees-truncation", "recovery-reserves-writable"],
+  },
+  {
+    kind: "invariant",
+    name: "undone-is-annulled",
+    says:
+      "Every truncation since a backtrack annuls what earlier writers may put above its target.",
+    formula: "canWrite(e, x) and decided(t) and undone(e, t, x) -> annuls(t, x)",
+    uses: [
+      ...["writable-is-reserved'", "writable-only-shrinks", "recovery-sees-truncation"],
+      ...["backtracks-compose", "cut-at-the-target", "keep-earlier-ranges"],
+    ],
+  },
+];
+
+/** The segments that made a record durable keep it, and pass it on to clones. */
+const HOLDERS: readonly Proposition[] = [
+  {
+    kind: "invariant",
+    name: "votes-are-for-written-records",
+    says: "Every vote is for a record that was written.",
+    formula: "voted(n, e, x) -> exists f: wrote(f, x)",
+    uses: ["vote-for-written-records"],
+  },
+  {
+    kind: "lemma",
+    name: "durable-has-keepers",
+    says: "A durable record that no backtrack undoes has a write quorum that keeps it.",
+    formula: "durable(f, x) and stands(f, x) -> exists w: keeps(w, x)",
+    uses: [
+      ...["keeps", "durable-has-quorums", "inherited-has-an-origin", "opened-can-open"],
+      ...["stands", "backtracks-compose"],
+    ],
+  },
+  {
+    kind: "lemma",
+    name: "keepers-hold",
+    says: "A write quorum that keeps a record has it on each disk that is intact.",
+    formula: "keeps(w, x) and inWriteQuorum(n, w) and stores(n, x) -> holds(n, x) or lost(n)",
+    uses: ["keeps", "durable-is-viable", "voters-hold-viable-records"],
+  },
+  {
+    kind: "lemma",
+    name: "keepers-stay",
+    says: "A write quorum that keeps a record does so for ever.",
+    formula: "keeps(w, x) -> keeps'(w, x)",
+    uses: ["keeps"],
+  },
+  {
+    kind: "invariant",
+    name: "clones-leave-out-durable-only",
+    says: "Only a durable record can be missing from the segment of a clone.",
+    formula: "leftOut(n, e, x) -> durable(e, x)",
+    uses: ["share-the-fork-point"],
+  },
+  {
+    kind: "invariant",
+    name: "keepers-share-with-clones",
+    says: "A write quorum that keeps a durable record passes it on to every clone.",
+    formula: `durable(f, x) and stands(f, x) -> exists w:
+      keeps(w, x) and forall n: inWriteQuorum(n, w) and stores(n, x) -> not leftOut(n, f, x)`,
+    uses: [
+      ...["durable-has-keepers'", "keepers-hold", "keepers-stay"],
+      ...["clones-leave-out-durable-only", "share-the-fork-point"],
+    ],
+  },
+];
+
+/** The invariants and the lemmas, in the order in which they are proved. */
+export const INVARIANT: readonly Proposition[] = [
+  ...BOOKKEEPING,
+  ...VIABILITY,
+  ...RECOVERY,
+  ...ALLOCATION,
+  ...HOLDERS,
+];

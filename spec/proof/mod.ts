@@ -1,0 +1,18 @@
+/**
+ * The proof for any size: its rules and theorems, the questions for a solver, and the tie to the
+ * machines. `docs/proof.md` explains it.
+ *
+ * @module
+ */
+export { type Binding, evaluatorOf, type Value, type World } from "./evaluate.ts";
+export { type Obligation, obligations } from "./obligations.ts";
+export { ASSUMPTIONS, QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
+export {
+  counterexampleIn,
+  type InductionCounterexample,
+  inductionScript,
+  runScript,
+} from "./small_world.ts";
+export { NOT_PROVED, THEOREMS } from "./theorems.ts";
+export { CHECKED, COVERED, PRESUPPOSITIONS, UNCOVERED } from "./tie.ts";
+export { tieOfScope } from "./tie_of_scopes.ts";

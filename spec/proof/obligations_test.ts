@@ -1,0 +1,57 @@
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { type Formula, parseFormula } from "./formula.ts";
+import { INVARIANT, type Proposition } from "./invariant.ts";
+import { assertNotCircular, obligations } from "./obligations.ts";
+import { RULES } from "./rules.ts";
+import { THEOREMS } from "./theorems.ts";
+import { DEFINITIONS, MESSAGES, signatureOf } from "./vocabulary.ts";
+
+/** The relations of which a formula may ask that they are false, other than by `new` in a premise. */
+function negatedIn(formula: Formula, isNegated = false): string[] {
+  if (formula.kind === "not") return negatedIn(formula.body, !isNegated);
+  if (formula.kind === "implies") {
+    return [...negatedIn(formula.premise, !isNegated), ...negatedIn(formula.conclusion, isNegated)];
+  }
+  if ("parts" in formula) return formula.parts.flatMap((part) => negatedIn(part, isNegated));
+  if (formula.kind !== "atom") return negatedIn(formula.body, isNegated);
+  const word = DEFINITIONS.find((one) => signatureOf(one).name === formula.relation);
+  if (word) return negatedIn(parseFormula(word.formula!), isNegated);
+  return isNegated === (formula.time === "new") ? [] : [formula.relation];
+}
+
+describe("the rules", () => {
+  it("never ask that a message was not sent, so one actor's view is enough to check them", () => {
+    const messages = MESSAGES.map((word) => signatureOf(word).name);
+    const asked = (text: string) =>
+      negatedIn(parseFormula(text)).filter((relation) => messages.includes(relation));
+    assertEquals(RULES.flatMap(({ formula }) => asked(formula)), []);
+    assertEquals(asked("new decided(f) -> not missing(f, t, x)"), ["lacked"]);
+  });
+});
+
+describe("the obligations", () => {
+  it("have names of their own, and every lemma and invariant is used", () => {
+    const names = obligations().map(({ name, kind }) => `${name}.${kind}`);
+    assertEquals(names, [...new Set(names)]);
+    const used = [...INVARIANT, ...THEOREMS].flatMap(({ uses }) =>
+      uses.map((use) => use.replace("'", ""))
+    );
+    for (const { name } of [...INVARIANT, ...RULES]) assert(used.includes(name), name);
+  });
+
+  it("reject a circular proof", () => {
+    const make = (kind: Proposition["kind"], name: string, ...uses: string[]) => ({
+      ...{ kind, name, uses },
+      ...{ says: "", formula: "" },
+    });
+    const check = (...all: Proposition[]) => all.forEach((one) => assertNotCircular(one, all));
+    const refused = (...all: Proposition[]) => assertThrows(() => check(...all), RangeError);
+    check(make("lemma", "a", "b"), make("invariant", "b", "a"), make("invariant", "c", "a'"));
+    refused(make("lemma", "a", "a"));
+    refused(make("lemma", "a", "b"), make("lemma", "b"));
+    refused(make("invariant", "a", "a'"));
+    refused(make("lemma", "a", "b"), make("invariant", "b", "a'"));
+    refused(make("invariant", "a"), make("lemma", "b", "a'"));
+  });
+});

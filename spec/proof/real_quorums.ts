@@ -1,0 +1,56 @@
+/**
+ * The quorum axiom for the rules that the model really uses, as questions for a solver.
+ *
+ * @module
+ */
+import {
+  type Group,
+  groupOf,
+  layoutOf,
+  type Member,
+  type QuorumRule,
+  threeOfFour,
+} from "../../model/mod.ts";
+import type { Obligation } from "./obligations.ts";
+
+const SIX = groupOf(layoutOf("sixCopies", 0));
+
+/** Source: S17 §2.1, S18 §4.2, S18 §4.1. */
+const GROUPS: Readonly<Record<string, Group>> = {
+  "four-and-three-of-six": SIX,
+  "full-and-tail": groupOf(layoutOf("fullAndTail", 0)),
+  "three-and-two-of-four": { members: SIX.members.slice(0, 4), ...threeOfFour },
+};
+
+/** A rule as a term over one Boolean for each member. */
+function termOf(rule: QuorumRule, members: readonly Member[], quorum: string): string {
+  const terms = (rules: readonly QuorumRule[]) => rules.map((one) => termOf(one, members, quorum));
+  if ("and" in rule) return `(and ${terms(rule.and).join(" ")})`;
+  if ("or" in rule) return `(or ${terms(rule.or).join(" ")})`;
+  const counted = members.filter(({ kind }) => rule.of === "all" || rule.of === kind);
+  const ones = counted.map(({ segment }) => `(ite ${quorum}.${segment} 1 0)`);
+  return `(>= (+ ${ones.join(" ")}) ${rule.count})`;
+}
+
+/** Asks for a write quorum and a read quorum of a group that have no segment in common. */
+export function quorumObligation(name: string, { members, write, read }: Group): Obligation {
+  const says = "Every write quorum and every read quorum of these rules have a segment in common.";
+  const lines = members.flatMap(({ segment }) => [
+    `(declare-const write.${segment} Bool)`,
+    `(declare-const read.${segment} Bool)`,
+    `(assert (not (and write.${segment} read.${segment})))`,
+  ]);
+  const script = [
+    `; quorums ${name}: ${says}`,
+    "(set-logic QF_LIA)",
+    ...lines,
+    `(assert ${termOf(write, members, "write")})`,
+    `(assert ${termOf(read, members, "read")})`,
+    "(check-sat)\n",
+  ].join("\n");
+  return { name, kind: "quorums", says, script };
+}
+
+export function quorumObligations(): Obligation[] {
+  return Object.entries(GROUPS).map(([name, group]) => quorumObligation(name, group));
+}

@@ -1,0 +1,106 @@
+/**
+ * The theorems, and what they leave out.
+ *
+ * @module
+ */
+import type { Proposition } from "./invariant.ts";
+import type { Statement } from "./rules.ts";
+
+/** Each holds in every state of every run that obeys the rules. */
+export const THEOREMS: readonly (Proposition & Statement)[] = [
+  {
+    kind: "theorem",
+    name: "commit-survives-recovery",
+    says:
+      "No later recovery annuls an acknowledged commit, or any record before it in any group. " +
+      "Only a backtrack to a point below that record does.",
+    source: "S17 §4.1, §4.3",
+    formula: "committed(e, x) and e < t and decided(t) and annuls(t, x) -> undone(e, t, x)",
+    uses: [
+      "acked-is-durable",
+      "durable-is-a-prefix",
+      "durable-is-viable",
+      "viable-records-are-spared",
+    ],
+  },
+  {
+    kind: "theorem",
+    name: "commit-is-on-every-read-quorum",
+    says: "Each of those records is on every read quorum of intact disks, such as the three " +
+      "segments that are left of six after the loss of an AZ and one more.",
+    source: "S17 §2.1",
+    formula: `committed(e, x) and stands(e, x) ->
+      exists n: inReadQuorum(n, r) and stores(n, x) and (holds(n, x) or lost(n))`,
+    uses: [
+      ...["acked-is-durable", "durable-is-a-prefix", "durable-has-keepers"],
+      ...["keepers-hold", "quorums-meet"],
+    ],
+  },
+  {
+    kind: "theorem",
+    name: "writers-share-no-lsn",
+    says: "No two writers use the same LSN, even if they run at the same time.",
+    source: "S17 §4.3",
+    formula: "wrote(e, x) and wrote(f, x) -> e = f",
+    uses: ["written-is-writable", "writable-is-reserved", "writes-stay-within-the-lal"],
+  },
+  {
+    kind: "theorem",
+    name: "annulled-stays-annulled",
+    says: "Once the volume has opened without a record, no later recovery brings it back.",
+    source: "derived from S18 §2.4",
+    formula: "opened(e) and annuls(e, x) and e < t and decided(t) -> annuls(t, x)",
+    uses: ["opened-can-open", "ranges-are-kept"],
+  },
+  {
+    kind: "theorem",
+    name: "backtrack-undoes-all-above-target",
+    says: "Every recovery since a backtrack annuls all that earlier writers have put above its " +
+      "target, even what they write later.",
+    source: "User Guide (Backtracking)",
+    formula: "wrote(e, x) and decided(t) and undone(e, t, x) -> annuls(t, x)",
+    uses: ["written-is-writable", "undone-is-annulled"],
+  },
+  {
+    kind: "theorem",
+    name: "clone-gets-its-fork-point",
+    says: "A clone starts with each record of its fork point on a write quorum. From there on, " +
+      "all theorems hold for the clone as a volume of its own.",
+    source: "User Guide (Cloning a volume)",
+    formula: `durable(e, x) and stands(e, x) -> exists w:
+      forall n: inWriteQuorum(n, w) and stores(n, x) -> not leftOut(n, e, x)`,
+    uses: ["keepers-share-with-clones"],
+  },
+  {
+    kind: "theorem",
+    name: "log-has-only-own-records",
+    says:
+      "Every durable record of a volume is from its fork point, or from one of its own writers.",
+    source: "User Guide (Cloning a volume)",
+    formula: "durable(e, x) -> exists f: wrote(f, x)",
+    uses: [
+      ...["durable-has-quorums", "inherited-has-an-origin", "opened-can-open"],
+      ...["votes-are-for-written-records", "quorums-meet"],
+    ],
+  },
+];
+
+/** What the theorems do not say. */
+export const NOT_PROVED: readonly { readonly name: string; readonly says: string }[] = [
+  {
+    name: "membership",
+    says: "Changes of members, and so the repair after disks are destroyed.",
+  },
+  {
+    name: "pages",
+    says: "The contents of pages. The theorems are about records, and a garbage-collected record " +
+      "counts as held. Reads, replicas, undo and the sharing of pages by clones are not covered.",
+  },
+  { name: "progress", says: "That a commit or a recovery ever ends." },
+  {
+    name: "machines",
+    says:
+      "That the machines obey the rules at every size. `verify --rules` and `simulate --rules` " +
+      "check that on every step that they reach.",
+  },
+];

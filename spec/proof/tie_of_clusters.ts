@@ -1,0 +1,55 @@
+/**
+ * The tie as an observer of the simulated cluster: every step of a run obeys the rules.
+ *
+ * @module
+ */
+import type { ActorStep } from "../../checker/mod.ts";
+import type { Lsn, SegmentEvent } from "../../model/basics.ts";
+import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
+import { type BrokenRule, checkStart, checkStep, COUNTED, type StepResult } from "./tie.ts";
+import { VolumeHistory } from "./volume_history.ts";
+
+/** Checks each volume on its own, and passes all that it observes on to another observer. */
+export class ClusterTie implements ClusterObserver {
+  /** For each rule, the number of steps of actors that have triggered it. */
+  readonly checks = Object.fromEntries(COUNTED.map((name) => [name, 0]));
+  /** The first rule that was broken. */
+  broken: BrokenRule | undefined;
+  readonly #lal: Lsn;
+  readonly #next: ClusterObserver;
+  readonly #histories = new WeakMap<SimulatedVolume, VolumeHistory>();
+
+  constructor(lal: Lsn, next: ClusterObserver) {
+    this.#lal = lal;
+    this.#next = next;
+  }
+
+  onStep(volume: SimulatedVolume, step: ActorStep): void {
+    if (!this.#histories.has(volume)) this.#histories.set(volume, new VolumeHistory(this.#lal));
+    this.#count(checkStep(this.#histories.get(volume)!, step), volume);
+    this.#next.onStep(volume, step);
+  }
+
+  onEvent(event: ClusterEvent): void {
+    if (event.type === "create") this.#start(event.volume);
+    this.#next.onEvent(event);
+  }
+
+  /** A clone starts with its fork point. The theorem about clones says that this is a first state. */
+  #start(volume: SimulatedVolume): void {
+    if (volume.origin) {
+      const { source, request } = volume.origin;
+      const { at, epoch, ranges } = request as unknown as Extract<SegmentEvent, { type: "fork" }>;
+      this.#histories.set(volume, this.#histories.get(source)!.forkAt(at, { epoch, ranges }));
+      return;
+    }
+    const segments = [...volume.segments.keys()]
+      .map((actor) => ({ actor, machine: "segment", state: volume.actors.local(actor)! }));
+    this.#count(checkStart(this.#histories.get(volume)!, segments), volume);
+  }
+
+  #count({ triggered, broken }: StepResult, { name }: SimulatedVolume): void {
+    for (const rule of triggered) this.checks[rule]!++;
+    this.broken ??= broken && { ...broken, why: `in ${name}, ${broken.why}` };
+  }
+}
