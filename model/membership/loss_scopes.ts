@@ -18,6 +18,10 @@ const WITHOUT_A = replacedBy({ a1: "a3", a2: "a4", b1: "b4" });
 const firstRecordTo = (...segments: readonly SegmentId[]) =>
   segments.flatMap((segment) => [`${segment}.stores.1`, `${segment}.learns.1`]);
 
+/** Some moves of each of some segments. */
+const movesOf = (segments: string, ...moves: readonly string[]) =>
+  segments.split(" ").flatMap((segment) => moves.map((move) => `${segment}.${move}`));
+
 /** A change begins and completes. */
 const ONE_CHANGE: MembershipBounds = {
   replacements: [],
@@ -62,6 +66,48 @@ export const lossScopes: Scopes<Bounds> = {
       membership: replacing,
       recovery: { ...ONCE, attempts: 2, missedBy: [["b1", "c2"], ["a1", "c2"]] },
       leftOut: [...firstRecordTo("a1", "c1"), "c2.stores"],
+    },
+  },
+  "replacement-truncated-late": {
+    summary: "A truncation that was overruled reaches a newcomer after it has replaced a segment.",
+    bounds: {
+      ...six,
+      membership: { ...ONE_CHANGE, replacements: replacedBy({ c1: "c3" }) },
+      recovery: {
+        attempts: 2,
+        writer: "dead",
+        workload: [[{ pg: "p1", commits: "T2" }]],
+        missedBy: [["a1", "a2", "c3"], ["c2", "c3"]],
+      },
+      leftOut: [
+        // Only a1 has the first record. c1 takes it back, and passes it on to c3.
+        ...movesOf("a2 b1 b2", "stores.1"),
+        ...movesOf("c1 c2 c3", "stores", "acks"),
+        ...movesOf("a1 a2 b1 b2 c1 c2", "learns", "truncates.like"),
+        ...movesOf("a1 b2 c2 c3", "takes"),
+        ...movesOf("c3", "learns.3", ...movesOf("learns.1.from", "a1", "a2", "b1", "b2", "c2")),
+        // Only c2 has the first truncation, and c1 has none.
+        ...movesOf("b1 b2", "truncates.at.epoch.2"),
+        ...movesOf("c3.truncates.like", "a2", "b1", "b2"),
+        ...movesOf("b1 c3", "answers"),
+        ...["c1.truncates", "b2.enters.epoch.3", "a1.acks.1"],
+        // The next writer goes on only where the first record is kept.
+        ...movesOf("a1 a2 b1 b2", "stores.2"),
+      ],
+    },
+  },
+  "az-given-up-recovery": {
+    summary: "A volume is recovered while its group is about to go on without an AZ.",
+    bounds: {
+      ...six,
+      membership: { ...ONE_CHANGE, az: "C", transitions: 1 },
+      recovery: { ...ONCE, absent: ["c1", "c2"] },
+      leftOut: [
+        ...firstRecordTo("b1", "b2"),
+        ...movesOf("a1 a2 c1 c2", "learns"),
+        ...movesOf("a1 a2 b1 b2", "truncates.like"),
+        "a2.answers",
+      ],
     },
   },
   "repair-by-halves": {

@@ -209,12 +209,13 @@ export type SegmentReportReply =
   | { readonly type: "reported"; readonly report: SegmentReport };
 
 /**
- * Does a segment report that it has a record? One that is annulled is needed no more, but only the
- * truncation of volume epoch `latest` says so: an older one may annul a record that was kept since.
+ * Does a segment report that it has a record, or that the record is annulled? Either counts only once
+ * the segment knows the truncation of volume epoch `latest`. An older truncation may annul a record
+ * that was kept since, and a segment that still accepts that truncation would drop the record.
  */
 export function hasRecord(log: OwnLog, lsn: Lsn, latest: Epoch): boolean {
-  return lsn <= log.scl || log.records.some((record) => record.lsn === lsn) ||
-    log.truncationEpoch >= latest && isAnnulled(log.annulled, lsn);
+  const isHeld = lsn <= log.scl || log.records.some((record) => record.lsn === lsn);
+  return log.truncationEpoch >= latest && (isHeld || isAnnulled(log.annulled, lsn));
 }
 
 /** The log of a segment, as it tells it to the membership or to a recovery. */
@@ -458,7 +459,8 @@ function isHydrated(log: OwnLog, required: NewMembers): boolean {
 
 /**
  * Has a read quorum of some membership answered, not counting newcomers that are not hydrated? A
- * read with such newcomers could miss a durable record, or what an earlier recovery annulled.
+ * read with such newcomers could miss a durable record, or what an earlier recovery annulled. So could
+ * a read of a membership that has given up an AZ, until the records are spread over it.
  * Source: S18 §4.1; that they do not count is derived.
  */
 export function isReadable(
@@ -468,6 +470,8 @@ export function isReadable(
 ): boolean {
   const ready = Object.keys(answers)
     .filter((segment) => newMembers.settled[segment] || isHydrated(answers[segment]!, newMembers));
-  const { read, members } = groupFor(configuration, placement);
+  const memberships = configuration.memberships
+    .filter((one) => Object.keys(one).length >= Object.keys(newMembers.settled).length);
+  const { read, members } = groupFor({ ...configuration, memberships }, placement);
   return meets(read, ready, members);
 }

@@ -31,7 +31,8 @@ describe("random walks", () => {
   // PostgreSQL, which may crash at any step, lives until a page has changed during a checkpoint;
   // VDL reaches a record that the members of a hasty change do not have; three or four
   // recoveries follow each other with writes between them; a recovery follows a backtrack; three
-  // commits are durable before a backtrack; a change follows two recoveries that disagree.
+  // commits are durable before a backtrack; a change follows two recoveries that disagree; a
+  // commit on six segments precedes a recovery that only two of them answer.
   const missed = [
     "recovery-by-highest-scl",
     "gossip-before-the-ranges",
@@ -51,6 +52,8 @@ describe("random walks", () => {
     "backtrack-repeated",
     "undone-lsns-given-again",
     "hydrated-by-an-old-truncation",
+    "hydrated-before-the-truncation",
+    "four-read-before-spreading",
   ];
   for (const mutant of mutants.filter(({ name }) => !missed.includes(name))) {
     it(`find the mutant ${mutant.name}`, () => {

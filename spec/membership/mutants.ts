@@ -85,6 +85,24 @@ export const membershipMutants: readonly StorageMutant[] = [
       }),
   },
   {
+    name: "hydrated-before-the-truncation",
+    summary: "A newcomer counts once it has every record, though an older truncation can drop one.",
+    scope: "replacement-truncated-late",
+    caughtBy: "D1e",
+    rule: "membership.isHydrated",
+    replacement({ context, event }) {
+      const { truncationEpoch } = context.lastKnownRecovery;
+      const reports = Object.entries(context.reports).map(([segment, report]) => [
+        segment,
+        report.truncationEpoch < truncationEpoch
+          ? { ...report, truncationEpoch, annulled: [] }
+          : report,
+      ]);
+      return event.type === "complete" &&
+        areHydrated(event.to, { ...context, reports: Object.fromEntries(reports) });
+    },
+  },
+  {
     name: "hydrated-without-a-baseline",
     summary:
       "A newcomer counts once it has what is left in the logs, whatever was collected before.",

@@ -26,8 +26,8 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
   {
     kind: "theorem",
     name: "commit-is-on-every-read-quorum",
-    says: "Each of those records is on every read quorum of intact disks, such as the three " +
-      "segments that are left of six after the loss of an AZ and one more.",
+    says: "An acknowledged commit, and each record before it, is on every read quorum of intact " +
+      "disks, such as the three that are left of six after the loss of an AZ and one more.",
     source: "S17 §2.1",
     formula: `committed(e, x) and stands(e, x) ->
       exists n: inReadQuorum(n, r) and stores(n, x) and (holds(n, x) or lost(n))`,
@@ -89,7 +89,9 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
 export const NOT_PROVED: readonly { readonly name: string; readonly says: string }[] = [
   {
     name: "membership",
-    says: "Changes of members, and so the repair after disks are destroyed.",
+    says: "Changes of members, and so the repair after disks are destroyed. Quorums of different " +
+      "memberships need not meet, so the lemmas recovery-sees-truncation and " +
+      "read-quorum-meets-voters fail there.",
   },
   {
     name: "pages",

@@ -102,6 +102,14 @@ export const recoveryMutants: readonly StorageMutant[] = [
     replacement: () => true,
   },
   {
+    name: "four-read-before-spreading",
+    summary: "While an AZ is being given up, a recovery reads two of the four other segments.",
+    scope: "az-given-up-recovery",
+    caughtBy: "M3",
+    rule: "recovery.isHydrated",
+    replacement: () => true,
+  },
+  {
     name: "newcomer-read-before-truncation",
     summary: "A recovery counts a newcomer that does not know what an earlier one annulled.",
     scope: "recovery-joint-twice",
