@@ -11,7 +11,7 @@ import {
   type SimulateOptions,
   type System,
 } from "../../checker/mod.ts";
-import { CHECKED, COVERED, tieOfScope, UNCOVERED } from "../../spec/proof/mod.ts";
+import { CHECKED, COVERED, RULES, tieOfScope, UNCOVERED } from "../../spec/proof/mod.ts";
 import { scopes } from "../../spec/verification.ts";
 import { EXIT, type ExitCode, resultsAsJson, UsageError } from "../command.ts";
 import { countOf, formatCount, type Io, labelled, type Page, pageFor, wrap } from "../terminal.ts";
@@ -99,7 +99,7 @@ function checkScopes(
   const isConclusive = !mutant && runs.every(({ complete }) => complete);
   if (values.json) io.out(resultsAsJson(runs.map(runToJson)));
   else if (!isBroken) {
-    const lines = obeyedLines(sumOfChecks(runs), values.all ?? false, page);
+    const lines = obeyedLines(sumOfChecks(runs), "steps", values.all ?? false, page);
     io.out(`${[...lines, "", ...wrap(conclusion(runs), page.width)].join("\n")}\n`);
   }
   return isBroken ? EXIT.violated : isConclusive ? EXIT.holds : EXIT.unknown;
@@ -141,7 +141,12 @@ function scopeLines(run: ScopeVariant & Found, page: Page): string[] {
     "",
     ...brokenRuleLines(violation, page),
     ...labelled("Path", `${countOf(path.length, "step")}: ${path.join(" ")}`, page),
-    `  ${page.style.strong("Replay")}    ${replayCommand(run, path)}`,
+    ...labelled(
+      "Events",
+      "This lists the events of each step; it checks invariants, not rules:",
+      page,
+    ),
+    `${" ".repeat(12)}${replayCommand(run, path)}`,
   ];
 }
 
@@ -161,16 +166,16 @@ export function brokenRuleLines(
 }
 
 /** What was checked where no rule is broken. With `all`, how often each rule was triggered. */
-export function obeyedLines(checks: Checks, all: boolean, page: Page): string[] {
-  const idle = CHECKED.filter(({ name }) => !checks[name]).map(({ name }) => name);
-  const triggered = `${CHECKED.length - idle.length} of ${CHECKED.length} were triggered`;
+export function obeyedLines(checks: Checks, noun: string, all: boolean, page: Page): string[] {
+  const idle = RULES.filter(({ name }) => !checks[name]).map(({ name }) => name);
+  const triggered = `${RULES.length - idle.length} of ${RULES.length} applied to some step`;
   const others = checks[UNCOVERED]
     ? "; paths end where a change of members begins, which the proof does not cover"
     : "";
   return [
     "",
-    ...labelled("Checked", countOf(checks[COVERED] ?? 0, "step") + others, page),
-    ...labelled("Rules", triggered + (idle.length > 0 ? `; never ${idle.join(", ")}` : ""), page),
+    ...labelled("Checked", `${formatCount(checks[COVERED] ?? 0)} ${noun}` + others, page),
+    ...labelled("Rules", triggered + (idle.length > 0 ? `; not ${idle.join(", ")}` : ""), page),
     ...(all ? CHECKED : []).map(({ name }) =>
       `${" ".repeat(12)}${name.padEnd(32)}${formatCount(checks[name] ?? 0).padStart(12)}`
     ),

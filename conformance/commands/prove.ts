@@ -5,9 +5,6 @@
  */
 import {
   ASSUMPTIONS,
-  counterexampleIn,
-  type InductionCounterexample,
-  inductionScript,
   NOT_PROVED,
   type Obligation,
   obligations,
@@ -29,18 +26,23 @@ import {
 } from "../command.ts";
 import { tryFolder, writeOutput } from "../files.ts";
 import { redoubt, shipped } from "../installation.ts";
-import { stateTables, tableLines } from "../proof/counterexample_table.ts";
+import { runLines, runToJson, runWithout } from "../proof/counterexample.ts";
 import { type Answer, Solver } from "../proof/z3.ts";
-import { countOf, type Io, labelled, type Page, pageFor, wrap } from "../terminal.ts";
+import { countOf, type Io, type Page, pageFor, wrap } from "../terminal.ts";
 
 export const options = {
   without: {
     type: "string",
     value: "RULE",
-    summary: "Drops one rule, and shows a step that then breaks the invariant; exit code 1",
+    summary:
+      "Drops one rule, and shows a run that then breaks the invariant and a theorem; exit code 1",
     besides: ["json", "seconds"],
   },
-  out: { type: "string", value: "DIR", summary: "Also writes each obligation as an SMT-LIB file" },
+  out: {
+    type: "string",
+    value: "DIR",
+    summary: "Also writes each obligation of the whole proof as an SMT-LIB file",
+  },
   seconds: {
     type: "number",
     value: "N",
@@ -56,7 +58,7 @@ const DROPPABLE: readonly Statement[] = [QUORUMS_MEET, ...RULES];
 
 /** What the help lists. */
 export const names: NamedArguments = {
-  title: "Rules",
+  title: `The quorum axiom, and the ${RULES.length} rules`,
   rows: DROPPABLE.map(({ name, says }) => [name, says]),
   more: `${shipped("docs/proof.md")} explains the proof.`,
 };
@@ -84,7 +86,9 @@ async function writeObligations(folder: string, io: Io): Promise<void> {
     await writeOutput(`${folder}/${name}.${kind}.smt2`, "proof obligation", script, io);
   }
   io.err(
-    `Wrote ${countOf(all.length, "SMT-LIB file")} to ${folder}. The answer to each is unsat.\n`,
+    `Wrote ${
+      countOf(all.length, "SMT-LIB file")
+    } to ${folder}. A solver proves one by answering unsat.\n`,
   );
 }
 
@@ -176,72 +180,20 @@ function conclusion(results: readonly Result[], solver: string, { style, width }
   return `\n${lines.join("\n")}\n`;
 }
 
-// Without one rule.
-
 async function refute(
   dropped: Statement,
   solver: Solver,
   json: boolean,
   io: Io,
 ): Promise<ExitCode> {
-  const { name: without } = dropped;
-  const model = await solver.optimize(inductionScript(without));
-  if (typeof model === "string") {
-    const why = model === "unknown"
-      ? "The solver gave up; try more --seconds."
-      : "There is none with three segments, three epochs and three LSNs.";
-    io.out(
-      json ? resultsAsJson({ verdict: "unknown", without, why }) : `No counterexample. ${why}\n`,
-    );
+  const without = dropped.name;
+  const run = await runWithout(without, solver);
+  if (run === undefined) {
+    const text = "The solver found no counterexample in time; try more --seconds.\n";
+    io.out(json ? resultsAsJson({ verdict: "unknown", without }) : text);
     return EXIT.unknown;
   }
-  const found = counterexampleIn(model, without);
-  const { world, broken: { name: broken }, values } = found;
-  const [before, after] = [stateTables(world, false), stateTables(world, true)];
-  io.out(
-    json
-      ? resultsAsJson({ verdict: "failed", without, broken, values, before, after })
-      : `${counterexampleLines(dropped, found, pageFor(io)).join("\n")}\n`,
-  );
+  const text = `${runLines(dropped, run, pageFor(io)).join("\n")}\n`;
+  io.out(json ? resultsAsJson({ verdict: "failed", without, ...runToJson(run) }) : text);
   return EXIT.violated;
-}
-
-function counterexampleLines(dropped: Statement, found: InductionCounterexample, page: Page) {
-  const { world, broken, values } = found;
-  const [before, after] = [stateTables(world, false), stateTables(world, true)];
-  const indented = (lines: readonly string[]) => ["", ...lines.map((line) => `  ${line}`)];
-  const said = after.messages.filter((message) => !before.messages.includes(message));
-  const quorums = dropped === QUORUMS_MEET
-    ? "a write needs two, and a read one"
-    : "any two are a quorum";
-  return [
-    page.style.strong(`Without ${dropped.name}`),
-    ...wrap(dropped.says, page.width - 2).map((line) => `  ${line}`),
-    "",
-    ...wrap(
-      `One step on three segments, of which ${quorums}. Every invariant holds before it, and it ` +
-        "obeys all other rules. An arrow marks what the step changes.",
-      page.width,
-    ),
-    ...indented(tableLines(before.segments, after.segments)),
-    ...indented(tableLines(before.epochs, after.epochs)),
-    "",
-    ...labelled("Earlier", before.messages, page),
-    ...labelled("Now", said, page),
-    "",
-    `${page.style.bad("BROKEN")}  ${broken.name}, ${
-      broken.kind === "theorem" ? "a theorem" : "an invariant"
-    }`,
-    ...wrap(broken.says, page.width - 2).map((line) => `  ${line}`),
-    ...labelled(
-      "Formula",
-      broken.formula.split(";").map((one) => one.trim().replace(/\s+/g, " ")),
-      page,
-    ),
-    ...labelled(
-      "False for",
-      Object.entries(values).map((pair) => pair.join(" = ")).join(", "),
-      page,
-    ),
-  ];
 }

@@ -23,7 +23,10 @@ describe("prove", () => {
   it("shows how a commit is lost without the quorum axiom", async () => {
     const { code, out } = await run("prove --without quorums-meet");
     assertEquals(code, 1);
-    assertMatch(out, /epoch +stage[^]*- → decided[^]*BROKEN {2}commit-survives-recovery/);
+    assertMatch(
+      out,
+      /Step 1[^]*NOT INDUCTIVE[^]*epoch +stage[^]*FALSE {2}commit-survives-recovery/,
+    );
   });
 
   it("rejects an unknown rule, and keeps a file that is not its own", () =>

@@ -239,7 +239,7 @@ function passedLines(
   const passed = `${held}, and every volume committed again once the faults had ended.`;
   return [
     ...rules
-      ? obeyedLines(checks, all, page)
+      ? obeyedLines(checks, "events, each taken by one actor", all, page)
       : verdictLines(checkRows(checks), page, { all, held: "unbroken" }),
     "",
     ...wrap(mutant === undefined ? passed : NOT_CAUGHT, page.width),

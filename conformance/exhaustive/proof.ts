@@ -7,8 +7,6 @@ import { groupOf, layoutOf } from "../../model/mod.ts";
 import type { Mutant } from "../../spec/mod.ts";
 import {
   CHECKED,
-  counterexampleIn,
-  inductionScript,
   obligations,
   QUORUMS_MEET,
   RULES,
@@ -21,11 +19,9 @@ import { runSeed } from "../../spec/simulation/mod.ts";
 import { mutants, smallScopes } from "../../spec/verification.ts";
 import { sumOfChecks } from "../commands/proof_rules.ts";
 import { CATCHES } from "../drive/adapters/model/catches.ts";
+import { MAX_STEPS, runWithout } from "../proof/counterexample.ts";
 import { Solver } from "../proof/z3.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
-
-/** Enough steps for a write, two recoveries and a second write: a step may be of many actors. */
-const STEPS = 9;
 
 const ALL_THEOREMS = THEOREMS.map(({ formula }) => formula).join(";");
 
@@ -33,17 +29,14 @@ Deno.test("the proof is not vacuous", async (t) => {
   using solver = await Solver.start(120);
   await t.step("the rules allow a commit, a recovery, and another commit", async () => {
     const never = "not (acked(e, x) and acked(f, y) and e < f and annuls(f, v) and needs(v, x))";
-    assertEquals(await solver.check(runScript(never, 2 * STEPS)), "sat");
+    assertEquals(await solver.check(runScript(never, 2 * MAX_STEPS)), "sat");
   });
-  await t.step("with every rule, no small run or step is a counterexample", async () => {
-    assertEquals(await solver.check(runScript(ALL_THEOREMS, STEPS)), "unsat");
-    assertEquals(await solver.optimize(inductionScript(undefined)), "unsat");
+  await t.step("with every rule, no small run is a counterexample", async () => {
+    assertEquals(await solver.check(runScript(ALL_THEOREMS, MAX_STEPS)), "unsat");
   });
   for (const { name } of [QUORUMS_MEET, ...RULES]) {
-    await t.step(`without ${name}, a run breaks a theorem, and a step the invariant`, async () => {
-      assertEquals(await solver.check(runScript(ALL_THEOREMS, STEPS, name)), "sat");
-      const model = await solver.optimize(inductionScript(name));
-      assert(model instanceof Set && counterexampleIn(model, name).broken);
+    await t.step(`without ${name}, a run breaks the invariant and a theorem`, async () => {
+      assert((await runWithout(name, solver))?.invariant);
     });
   }
   await t.step("quorums of three of six do not meet", async () => {

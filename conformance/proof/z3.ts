@@ -63,8 +63,8 @@ export class Solver implements Disposable {
     });
   }
 
-  /** The true Booleans in a model that meets the most soft constraints, or why there is none. */
-  optimize(script: string): Promise<Set<string> | Exclude<Answer, "sat">> {
+  /** The true Booleans in a model that meets the most soft constraints, if one is found. */
+  optimize(script: string): Promise<Set<string> | undefined> {
     const z3 = this.#z3;
     return this.#inContext(async (context) => {
       const optimizer = z3.mk_optimize(context);
@@ -72,7 +72,7 @@ export class Solver implements Disposable {
       z3.optimize_from_string(context, optimizer, script);
       this.#assertParsed(context);
       const answer = ANSWERS[await z3.optimize_check(context, optimizer, []) + 1]!;
-      if (answer !== "sat") return answer;
+      if (answer !== "sat") return undefined;
       const model = z3.model_to_string(context, z3.optimize_get_model(context, optimizer));
       return new Set(model.match(/^\S+(?= -> true$)/gm));
     });

@@ -8,9 +8,9 @@ import {
   durableRecords,
   type Epoch,
   isAnnulled,
-  type Lsn,
   type RecoveryAnswer,
   type RecoveryContext,
+  type RedoRecord,
   type SegmentContext,
   type SegmentId,
   type WriterContext,
@@ -31,6 +31,12 @@ export const logOf = (segment: SegmentContext): Log => ({
   ...segment,
   records: durableRecords(segment),
 });
+
+/** The records that an actor has from others. */
+export function recordsIn(machine: string, context: LocalState["context"]): readonly RedoRecord[] {
+  if (machine === "segment") return durableRecords(context);
+  return machine === "writer" ? (context as WriterContext).start.records : [];
+}
 
 /** The segment of a clone starts with what it inherits: that is its first state, and no step. */
 export function stateBefore({ before, event }: ActorStep): LocalState["context"] {
@@ -63,7 +69,14 @@ export class ActorFacts extends FactSet {
   }
 
   /** Adds the facts that only a step as a whole shows. */
-  noteStep({ actor: n, event, before, sent }: ActorStep): void {
+  noteStep({ actor: n, machine, event, before, after, sent }: ActorStep): void {
+    if (machine === "writer") {
+      this.#noteWriterStep(
+        before.context,
+        after.context,
+        after.context.start !== before.context.start && event.type === "open",
+      );
+    }
     if (event.type === "compute") {
       const { epoch, answers }: RecoveryContext = before.context;
       const latest = Math.max(...Object.values(answers).map((one) => one.truncationEpoch));
@@ -108,14 +121,27 @@ export class ActorFacts extends FactSet {
     }
   }
 
-  #noteWriter({ start, log, acks, acknowledged }: WriterContext): void {
-    const isOwn = (lsn: Lsn) => lsn > start.vdl;
-    const answered = new Set(acknowledged);
-    const commits = log.filter(({ lsn, commits }) => isOwn(lsn) && answered.has(commits!));
-    this.add("acked", [start.epoch], commits.map(({ lsn }) => lsn));
+  #noteWriter({ start, acks }: WriterContext): void {
     for (const [n, lsns] of Object.entries(acks)) {
-      this.add("voted", [n, start.epoch], lsns.filter(isOwn));
+      this.add("voted", [n, start.epoch], lsns.filter((lsn) => lsn > start.vdl));
     }
+  }
+
+  /** A transaction without a commit record of this writer is acknowledged at LSN 0, which is none. */
+  #noteWriterStep(before: WriterContext, after: WriterContext, isOpening: boolean): void {
+    const { start, log, acknowledged } = after;
+    const commitOf = (txn: string) =>
+      log.findLast(({ lsn, commits }) => commits === txn && lsn > start.vdl)?.lsn ?? 0;
+    this.add("acked", [start.epoch], acknowledged.slice(before.acknowledged.length).map(commitOf));
+    if (!isOpening) return;
+    const isInLog = (x: number) =>
+      x <= (start.collected[this.#history.groupOf(x)] ?? 0) ||
+      log.some(({ lsn }) => Number(lsn) === x);
+    this.add(
+      "omitted",
+      [start.epoch],
+      this.#history.lsns.filter((x) => x > after.vdl || !isInLog(x)),
+    );
   }
 
   #noteRecovery({ epoch, answers, recordsBySegment, truncatedSegments }: RecoveryContext): void {

@@ -62,7 +62,10 @@ function atomTest(atom: Atom): Test {
   if (relation === "<=") return (_, binding) => binding[left]! <= binding[right]!;
   if (relation === "=") return (_, binding) => binding[left] === binding[right];
   if (time === "new") {
-    const [before, then] = [atomTest({ ...atom, time: "before" }), compile(after(atom))];
+    const [before, then] = [
+      atomTest({ ...atom, time: "before" }),
+      atomTest({ ...atom, time: "after" }),
+    ];
     return (world, binding) => then(world, binding) && !before(world, binding);
   }
   const isAfter = time === "after";

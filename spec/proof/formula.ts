@@ -158,9 +158,16 @@ export function conjunctsOf(formula: Formula): readonly Formula[] {
   return formula.kind === "and" ? formula.parts : [formula];
 }
 
-/** A formula about the state before a step, as the same formula about the state after it. */
+/**
+ * A formula about the state before a step, as the same formula about the state after it.
+ *
+ * @throws {RangeError} If the formula is about a step already.
+ */
 export function after(formula: Formula): Formula {
-  if (formula.kind === "atom") return { ...formula, time: "after" };
+  if (formula.kind === "atom") {
+    if (formula.time === "before") return { ...formula, time: "after" };
+    throw new RangeError(`${formula.relation} is read after the step already`);
+  }
   if (formula.kind === "implies") {
     return { ...formula, premise: after(formula.premise), conclusion: after(formula.conclusion) };
   }

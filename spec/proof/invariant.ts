@@ -243,6 +243,13 @@ const ALLOCATION: readonly Proposition[] = [
     uses: ["write-within-the-lal"],
   },
   {
+    kind: "invariant",
+    name: "writers-omit-only-annulled",
+    says: "Up to the end of its annulled range, a writer's first log lacks only what is annulled.",
+    formula: "omitted(e, x) -> decided(e) and (annuls(e, x) or not reserves(e, x))",
+    uses: ["start-with-the-whole-log"],
+  },
+  {
     kind: "lemma",
     name: "written-is-writable",
     says: "A writer has used only LSNs that it may use.",

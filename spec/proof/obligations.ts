@@ -142,6 +142,7 @@ export function assertNotCircular(proposition: Proposition, all = PROPOSITIONS):
   const early = all.slice(all.indexOf(proposition))
     .find((one) => afterStep.has(one.name) || one.kind !== "invariant" && uses.includes(one.name));
   const wrong = early?.name ?? (kind === "invariant" ? undefined : primed[0]);
+  if (uses.includes(START.name)) throw new RangeError(`${name} assumes the first state`);
   if (wrong) throw new RangeError(`${name} uses ${wrong} before that is proved`);
 }
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { type Formula, parseFormula } from "./formula.ts";
+import { after, type Formula, parseFormula } from "./formula.ts";
 import { INVARIANT, type Proposition } from "./invariant.ts";
 import { assertNotCircular, obligations } from "./obligations.ts";
 import { RULES } from "./rules.ts";
@@ -49,6 +49,8 @@ describe("the obligations", () => {
     const refused = (...all: Proposition[]) => assertThrows(() => check(...all), RangeError);
     check(make("lemma", "a", "b"), make("invariant", "b", "a"), make("invariant", "c", "a'"));
     refused(make("lemma", "a", "a"));
+    refused(make("lemma", "a", "start"));
+    assertThrows(() => after(parseFormula(RULES[0]!.formula)), RangeError);
     refused(make("lemma", "a", "b"), make("lemma", "b"));
     refused(make("invariant", "a", "a'"));
     refused(make("lemma", "a", "b"), make("invariant", "b", "a'"));

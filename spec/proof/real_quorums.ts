@@ -11,7 +11,6 @@ import {
   type QuorumRule,
   threeOfFour,
 } from "../../model/mod.ts";
-import type { Obligation } from "./obligations.ts";
 
 const SIX = groupOf(layoutOf("sixCopies", 0));
 
@@ -33,7 +32,7 @@ function termOf(rule: QuorumRule, members: readonly Member[], quorum: string): s
 }
 
 /** Asks for a write quorum and a read quorum of a group that have no segment in common. */
-export function quorumObligation(name: string, { members, write, read }: Group): Obligation {
+export function quorumObligation(name: string, { members, write, read }: Group) {
   const says = "Every write quorum and every read quorum of these rules have a segment in common.";
   const lines = members.flatMap(({ segment }) => [
     `(declare-const write.${segment} Bool)`,
@@ -48,9 +47,10 @@ export function quorumObligation(name: string, { members, write, read }: Group):
     `(assert ${termOf(read, members, "read")})`,
     "(check-sat)\n",
   ].join("\n");
-  return { name, kind: "quorums", says, script };
+  return { name, kind: "quorums" as const, says, script };
 }
 
-export function quorumObligations(): Obligation[] {
+/** The obligations of the published quorum rules. */
+export function quorumObligations() {
   return Object.entries(GROUPS).map(([name, group]) => quorumObligation(name, group));
 }

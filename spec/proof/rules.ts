@@ -50,6 +50,7 @@ export const START: Statement = {
     decided(e) or truncated(n, e) -> opened(e);
     opened(e) -> e <= f and decided(e) and truncated(n, e) and not inherits(e, x);
     not answered(n, f, t) and not lacked(n, f, t, x) and not leftOut(n, f, x);
+    not omitted(e, x);
     voted(n, e, x) -> wrote(e, x) and (holds(n, x) or lost(n));
     wrote(e, x) or acked(e, x) -> durable(e, x);
     durable(e, x) -> opened(e) and not annuls(e, x) and hasQuorum(e, x);
@@ -176,6 +177,12 @@ const RECOVERY_RULES: readonly Statement[] = [
 ];
 
 const WRITER_RULES: readonly Statement[] = [
+  {
+    name: "start-with-the-whole-log",
+    says: "A writer starts with every record that its recovery has not annulled.",
+    source: "S17 §4.3",
+    formula: "new omitted(e, x) -> decided(e) and (annuls(e, x) or not reserves(e, x))",
+  },
   {
     name: "write-within-the-lal",
     says: "A writer uses LSNs above the annulled ranges, and within the allocation limit.",

@@ -1,6 +1,6 @@
 /**
  * The rules in a world of three segments, three epochs and three LSNs. There every formula is
- * propositional, so a solver can find examples: a counterexample to induction, or a whole run.
+ * propositional, so a solver can find whole runs.
  *
  * @module
  */
@@ -9,8 +9,8 @@ import { type Atom, type Formula, parseFormula, type Sort, sortOf } from "./form
 import type { Proposition } from "./invariant.ts";
 import { FACTS_STAY, INVARIANTS, isChanging } from "./obligations.ts";
 import { ASSUMPTIONS, QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
-import { THEOREMS } from "./theorems.ts";
 import { DEFINITIONS, signatureOf } from "./vocabulary.ts";
+import { range } from "./volume_history.ts";
 
 const PAIRS = ["ab", "ac", "bc"];
 
@@ -49,6 +49,22 @@ const NATURAL = `
   knowsAtMost(n, t) and t <= u -> knowsAtMost(n, u);
   rejects(n, t) or knowsAtMost(n, t);
   lacked(n, f, t, x) -> answered(n, f, t)`;
+
+/** Where a small run starts. */
+const NEW_VOLUME = `
+  not durable(e, x) and not holds(n, x) and not rejects(n, e) and not lost(n) and not buildsOn(f, t)`;
+
+/** What the machines would do, where the dropped rule allows it. */
+const PLAUSIBLE = [
+  "holds(n, x) or durable(e, x) or acked(e, x) -> exists f: wrote(f, x)",
+  "acked(e, x) -> wrote(e, x)",
+  "wrote(e, x) and needs(x, y) and not annuls(e, y) -> exists f: f <= e and wrote(f, y)",
+  "annuls(e, x) -> reserves(e, x)",
+  "knowsAtMost(n, t) or exists u: t < u and decided(u)",
+  "not rewinds(b, x)",
+  "not inherits(e, x)",
+  "not lost(n)",
+];
 
 /** The name of the Boolean that stands for a relation of some values, after so many steps. */
 function constantOf(relation: string, values: readonly Value[], step: number): string {
@@ -150,67 +166,93 @@ function stepsWithout(dropped: string | undefined, steps: number): GroundScript 
   return script;
 }
 
-/**
- * Asks for a counterexample to induction: a step from a state with every invariant to a state without
- * some. Z3's soft constraints prefer a step that breaks a theorem, above all the first theorem, and
- * then one that has and changes as little as possible.
- */
-export function inductionScript(dropped: string | undefined): string {
-  const script = stepsWithout(dropped, 1);
-  script.assert(script.all(formulasOf(INVARIANTS), 0));
-  script.assert(negated(script.all(formulasOf(INVARIANTS), 1)));
-  const harms = [THEOREMS, THEOREMS.slice(0, 1)]
-    .map((some) => `(assert-soft ${negated(script.all(formulasOf(some), 1))} :id harm)`);
-  const little = [...script.constants].map((name) =>
-    `(assert-soft ${name.startsWith("knowsAtMost") ? name : negated(name)} :id size)`
-  );
-  const unchanged = [...script.constants].filter((name) => name.endsWith("@1"))
-    .map((name) => `(assert-soft (= ${name} ${name.replace("@1", "@0")}) :id size :weight 3)`);
-  return [...script.lines, ...harms, ...little, ...unchanged].join("\n");
+/** A run from a new volume, at the end of which a formula is false. */
+function runUntilFalse(formula: string, steps: number, dropped: string | undefined): GroundScript {
+  const script = stepsWithout(dropped, steps);
+  script.assert(script.all([START.formula, NEW_VOLUME], 0));
+  script.assert(negated(script.all([formula], steps)));
+  return script;
 }
 
 /** Asks for a run of so many steps from a new volume, at the end of which a formula is false. */
 export function runScript(formula: string, steps: number, dropped?: string): string {
-  const script = stepsWithout(dropped, steps);
-  script.assert(script.all([START.formula, "not durable(e, x) and not holds(n, x)"], 0));
-  script.assert(negated(script.all([formula], steps)));
-  return `(set-logic QF_UF)\n${script.lines.join("\n")}\n(check-sat)\n`;
+  return runUntilFalse(formula, steps, dropped).lines.join("\n");
 }
 
-function worldOfModel(truths: ReadonlySet<string>, dropped: string | undefined): World {
+/**
+ * Asks for the same run as {@link runScript}. Z3's soft constraints prefer one that is plausible, and then
+ * one in which as little as possible happens.
+ */
+export function simplestRunScript(formula: string, steps: number, dropped: string): string {
+  const script = runUntilFalse(formula, steps, dropped);
+  const plausible = PLAUSIBLE.map((wish) => {
+    const always = range(0, steps).map((step) => script.all([wish], step));
+    return `(assert-soft ${connected("and", always)} :id plausible)`;
+  });
+  const quiet = [...script.constants].flatMap((name) => {
+    const [fact, step] = name.split("@");
+    if (step === undefined) return [negated(name)];
+    return step === "0" ? [] : [`(= ${name} ${fact}@${Number(step) - 1})`];
+  });
+  return [...script.lines, ...plausible, ...quiet.map((term) => `(assert-soft ${term} :id quiet)`)]
+    .join("\n");
+}
+
+/** One step of a run, given the names of the Booleans that are true in the solver's model. */
+function worldOfStep(truths: ReadonlySet<string>, step: number, dropped: string): World {
   const isTrue = (relation: string, values: readonly Value[], isAfter: boolean) =>
-    GIVEN[relation]?.(...values as never[]) ?? truths.has(constantOf(relation, values, +isAfter));
+    GIVEN[relation]?.(...values as never[]) ??
+      truths.has(constantOf(relation, values, step + Number(isAfter)));
   const added = (relation: string) =>
-    [...truths].filter((name) => name.startsWith(`${relation}_`) && name.endsWith("@1"))
-      .map((name) => name.split("_").slice(1, -1).map((value) => Number(value) || value))
+    [...truths].filter((name) => name.startsWith(`${relation}_`) && name.endsWith(`@${step + 1}`))
+      .map((name) =>
+        name.split("_").slice(1, -1).map((part) => /\d/.test(part) ? Number(part) : part)
+      )
       .filter((values) => !isTrue(relation, values, false));
   return { domains: domainsWithout(dropped), isTrue, added };
 }
 
-/** A step from a state in which every invariant holds, to one in which some invariant does not. */
-export interface InductionCounterexample {
-  readonly world: World;
-  /** The first theorem that is false after the step, or else the first invariant. */
-  readonly broken: Proposition;
-  /** The values for which it is false. */
+/** A statement that is false after a step of a run. */
+export interface Breach extends Pick<Proposition, "name" | "says"> {
+  /** The number of the step, from 1. */
+  readonly step: number;
+  /** The values for which the statement is false. */
   readonly values: Binding;
 }
 
+/** A run from a new volume that breaks a theorem. */
+export interface SmallRun {
+  readonly steps: readonly World[];
+  /** The first invariant to become false. Its step is a counterexample to induction. */
+  readonly invariant: Breach | undefined;
+  readonly theorem: Breach;
+}
+
+function firstBreach(all: readonly Proposition[], steps: readonly World[]): Breach | undefined {
+  for (const [nth, world] of steps.entries()) {
+    const after: World = { ...world, isTrue: (name, values) => world.isTrue(name, values, true) };
+    for (const { name, says, formula } of all) {
+      const { counterexample: values } = evaluatorOf(formula)(after);
+      if (values) return { name, says, step: nth + 1, values };
+    }
+  }
+  return undefined;
+}
+
 /**
- * Reads the model that a solver has found for {@link inductionScript}.
+ * Reads the model that a solver has found for {@link simplestRunScript}.
  *
  * @param truths The names of the Booleans that are true in the model.
- * @throws {Error} If the evaluator finds every invariant true, so that it contradicts the solver.
+ * @throws {Error} If the evaluator finds the theorem true, so that it contradicts the solver.
  */
-export function counterexampleIn(
+export function runIn(
   truths: ReadonlySet<string>,
-  dropped: string | undefined,
-): InductionCounterexample {
-  const world = worldOfModel(truths, dropped);
-  const afterStep: World = { ...world, isTrue: (name, values) => world.isTrue(name, values, true) };
-  for (const broken of [...THEOREMS, ...INVARIANTS]) {
-    const { counterexample: values } = evaluatorOf(broken.formula)(afterStep);
-    if (values) return { world, broken, values };
-  }
-  throw new Error("the solver's counterexample to induction breaks no invariant");
+  length: number,
+  dropped: string,
+  broken: Proposition,
+): SmallRun {
+  const steps = range(0, length - 1).map((step) => worldOfStep(truths, step, dropped));
+  const theorem = firstBreach([broken], steps);
+  if (theorem === undefined) throw new Error("the solver's run does not break the theorem");
+  return { steps, invariant: firstBreach(INVARIANTS, steps), theorem };
 }

@@ -25,9 +25,24 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
   },
   {
     kind: "theorem",
+    name: "commit-is-in-every-later-log",
+    says:
+      "Every later writer starts with an acknowledged commit in its log, and with each record " +
+      "before it, unless a backtrack has undone that record.",
+    source: "S17 §4.3",
+    formula: "committed(e, x) and e < t and omitted(t, x) -> undone(e, t, x)",
+    uses: [
+      ...["commit-survives-recovery", "writers-omit-only-annulled", "writable-is-reserved"],
+      ...["acked-is-durable", "durable-is-a-prefix", "durable-is-viable", "viable-is-a-prefix"],
+      "canWrite",
+    ],
+  },
+  {
+    kind: "theorem",
     name: "commit-is-on-every-read-quorum",
-    says: "An acknowledged commit, and each record before it, is on every read quorum of intact " +
-      "disks, such as the three that are left of six after the loss of an AZ and one more.",
+    says:
+      "Every read quorum of intact disks, such as the three of six that outlast an AZ and one " +
+      "more, has at least one copy of each record up to an acknowledged commit, unless a backtrack has undone the record.",
     source: "S17 §2.1",
     formula: `committed(e, x) and stands(e, x) ->
       exists n: inReadQuorum(n, r) and stores(n, x) and (holds(n, x) or lost(n))`,
@@ -64,8 +79,9 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
   {
     kind: "theorem",
     name: "clone-gets-its-fork-point",
-    says: "A clone starts with each record of its fork point on a write quorum. From there on, " +
-      "all theorems hold for the clone as a volume of its own.",
+    says:
+      "For each record of a fork point, no segment of some write quorum is cloned without it, " +
+      "unless a backtrack of the source undoes the record.",
     source: "User Guide (Cloning a volume)",
     formula: `durable(e, x) and stands(e, x) -> exists w:
       forall n: inWriteQuorum(n, w) and stores(n, x) -> not leftOut(n, e, x)`,
@@ -98,7 +114,13 @@ export const NOT_PROVED: readonly { readonly name: string; readonly says: string
     says: "The contents of pages. The theorems are about records, and a garbage-collected record " +
       "counts as held. Reads, replicas, undo and the sharing of pages by clones are not covered.",
   },
-  { name: "progress", says: "That a commit or a recovery ever ends." },
+  { name: "progress", says: "Nothing says that a commit or a recovery ever ends." },
+  {
+    name: "clones",
+    says:
+      "That the theorems hold for a clone, from its fork point on, is argued by hand. A segment " +
+      "that is never cloned counts as a lost disk of the clone.",
+  },
   {
     name: "machines",
     says:

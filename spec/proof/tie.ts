@@ -9,7 +9,7 @@
  */
 import type { ActorStep, LocalState } from "../../checker/mod.ts";
 import type { SegmentContext, SegmentId } from "../../model/mod.ts";
-import { ActorFacts, heldIn, logOf, stateBefore } from "./actor_facts.ts";
+import { ActorFacts, heldIn, logOf, recordsIn, stateBefore } from "./actor_facts.ts";
 import { type Binding, evaluatorOf, type Value, type World } from "./evaluate.ts";
 import { FactSet } from "./fact_set.ts";
 import { QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
@@ -20,7 +20,7 @@ import { DECISIONS_OF, type VolumeHistory } from "./volume_history.ts";
 export const PRESUPPOSITIONS = {
   record: {
     name: "one-record-per-lsn",
-    says: "A writer gives an LSN to one record only.",
+    says: "A writer gives an LSN to one record only, and nobody changes that record.",
   },
   mtr: {
     name: "whole-mini-transactions",
@@ -187,7 +187,8 @@ function checkQuorums({ event }: ActorStep, world: World, history: VolumeHistory
 function sidesOf(step: ActorStep, history: VolumeHistory): [before: Side, after: Side] {
   const { actor, machine, event, sent } = step;
   const sides = [stateBefore(step), step.after.context].map((context, i) => {
-    const isLost = (i === 0 ? step.before : step.after).matches("destroyed");
+    // Only a fault destroys a disk: a segment that does so itself has dropped its records.
+    const isLost = step.before.matches("destroyed") || i === 1 && event.type === "destroy";
     const facts = new ActorFacts(history);
     facts.noteState(machine, actor, context);
     return { segments: machine === "segment" ? { [actor]: { context, isLost } } : {}, facts };
@@ -209,6 +210,7 @@ export function checkStep(history: VolumeHistory, step: ActorStep): StepResult {
   const world = worldOf(history, before, after);
   const [assumed, rules] = [checkQuorums(step, world, history), evaluateAll(RULES, world, history)];
   const triggered = [...ON_EVERY_STEP, ...assumed.triggered, ...rules.triggered];
+  history.compare(recordsIn(step.machine, step.after.context));
   const { conflict } = history;
   const broken = inventedMessage(world, step.actor) ?? assumed.broken ?? rules.broken ??
     (conflict && { property: PRESUPPOSITIONS[conflict.of].name, why: conflict.why });

@@ -1,13 +1,16 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { assign, enqueueActions } from "xstate";
-import { explore, replay } from "../../checker/mod.ts";
+import { assign, emit, enqueueActions, transition } from "xstate";
+import { actorStepsOf, explore, replay } from "../../checker/mod.ts";
+import { omit, segment } from "../../model/mod.ts";
+import { NEW_VOLUME } from "../../model/writer/writer_state.ts";
 import { FULL } from "../../model/simulation/mod.ts";
 import type { Mutant } from "../mutant.ts";
 import { mutants } from "../mutants.ts";
 import { runPlan } from "../simulation/swarm.ts";
-import { COVERED, UNCOVERED } from "./tie.ts";
+import { checkStep, COVERED, UNCOVERED } from "./tie.ts";
 import { tieOfScope } from "./tie_of_scopes.ts";
+import { VolumeHistory } from "./volume_history.ts";
 
 function search(scope: string, mutant?: Mutant) {
   const { system, properties } = tieOfScope(scope, mutant);
@@ -53,6 +56,39 @@ describe("the tie in a scope", () => {
       ...["quorums-meet", "one-record-per-lsn", "whole-mini-transactions"],
       ...["no-invented-messages", "one-truncation-per-epoch"],
     ]);
+  });
+
+  it("finds a writer that starts without the log, or acknowledges what it has not written", () => {
+    const start = { ...NEW_VOLUME, epoch: 2, annulledUpto: 9n };
+    const forgetful = planted("recovery.openWriter", emit({ type: "open", start }));
+    const boastful = planted("writer.queueCommits", assign({ acknowledged: ["T9"] }));
+    assertEquals(
+      search("recovery-gaps", forgetful).violation?.property,
+      "start-with-the-whole-log",
+    );
+    assertEquals(search("tiny", boastful).violation?.property, "ack-at-or-below-vdl");
+  });
+
+  it("finds a segment that changes a record", () => {
+    const stripping = planted(
+      "segment.enqueue",
+      assign(({ event }) => ({ incoming: [omit(event["record"], "commits")], sender: 1 })),
+    );
+    assertEquals(search("tiny", stripping).violation?.property, "one-record-per-lsn");
+  });
+
+  it("excuses a lost record only where a fault destroys the disk", () => {
+    const path = ["volume.creates", "writer.allocates", "a1.stores.1"];
+    const steps = replay(tieOfScope("tiny").system, path).transitions.flatMap(actorStepsOf);
+    const before = steps.at(-1)!.after;
+    const [after] = transition(segment, before as never, { type: "destroy" });
+    const broken = ["destroy", "crash"].map((type) => {
+      const history = new VolumeHistory(10n);
+      for (const step of steps) checkStep(history, step);
+      const step = { ...steps.at(-1)!, before, after: after as never, event: { type }, sent: [] };
+      return checkStep(history, step).broken?.property;
+    });
+    assertEquals(broken, [undefined, "only-truncation-drops"]);
   });
 
   it("finds a first state in which a segment has voted", () => {

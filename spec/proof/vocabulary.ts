@@ -61,6 +61,7 @@ export const DECISIONS: readonly Word[] = [
   { head: "decided(f)", says: "The recovery of epoch f has computed its truncation." },
   { head: "buildsOn(f, t)", says: "The latest truncation that recovery f heard of is that of t." },
   { head: "opened(e)", says: "The volume has been opened for the writer of epoch e." },
+  { head: "omitted(e, x)", says: "The writer of epoch e has started with a log that lacks x." },
   { head: "wrote(e, x)", says: "The writer of epoch e has given LSN x to a record." },
   { head: "durable(e, x)", says: "Record x is in the log of epoch e, at or below its VDL." },
   { head: "acked(e, x)", says: "The writer of epoch e has acknowledged commit record x." },

@@ -196,12 +196,18 @@ export class VolumeHistory {
 
   #noteRecord(record: RedoRecord): void {
     const lsn = Number(record.lsn);
-    const known = this.#records.get(lsn) ?? record;
-    if (known !== record && keyOf(known) !== keyOf(record)) {
-      this.conflict = { of: "record", why: `two records have LSN ${lsn}` };
-    }
-    this.#records.set(lsn, known);
+    this.compare([record]);
+    if (!this.#records.has(lsn)) this.#records.set(lsn, record);
     this.#highestLsn = Math.max(this.#highestLsn, lsn);
+  }
+
+  /** Notes a conflict if some of these records differ from those that were written. */
+  compare(records: readonly RedoRecord[]): void {
+    for (const record of records) {
+      const known = this.#records.get(Number(record.lsn)) ?? record;
+      if (known === record || keyOf(known) === keyOf(record)) continue;
+      this.conflict = { of: "record", why: `two different records have LSN ${record.lsn}` };
+    }
   }
 
   /** The epochs that have begun, and one that stands for all later ones. */
@@ -219,13 +225,13 @@ export class VolumeHistory {
   }
 
   /** An LSN that is not written may be of any group, so such LSNs take the groups in turn. */
-  #groupOf(x: number): PgId {
+  groupOf(x: number): PgId {
     const { groups } = this.layout;
     return this.#records.get(x)?.pg ?? groups[x % groups.length]!;
   }
 
   stores(n: SegmentId, x: number): boolean {
-    return this.layout.groupOfSegment.get(n) === this.#groupOf(x);
+    return this.layout.groupOfSegment.get(n) === this.groupOf(x);
   }
 
   needs(x: number, y: number): boolean {
@@ -242,7 +248,7 @@ export class VolumeHistory {
   }
 
   inherits(e: Epoch, x: number): boolean {
-    return x <= (this.#collected.get(e)?.[this.#groupOf(x)] ?? -1);
+    return x <= (this.#collected.get(e)?.[this.groupOf(x)] ?? -1);
   }
 
   rewinds(b: Epoch, x: number): boolean {

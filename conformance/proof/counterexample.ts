@@ -1,0 +1,205 @@
+/**
+ * What goes wrong without one rule: a short run in sentences, and the step that breaks the invariant
+ * as tables of segments, epochs and records.
+ *
+ * @module
+ */
+import {
+  type Breach,
+  QUORUMS_MEET,
+  runIn,
+  runScript,
+  simplestRunScript,
+  type SmallRun,
+  type Statement,
+  THEOREMS,
+  type Value,
+  type World,
+} from "../../spec/proof/mod.ts";
+import { labelled, type Page, wrap } from "../terminal.ts";
+import type { Solver } from "./z3.ts";
+
+/** Enough for a write, two recoveries and a second write: many actors may act in one step. */
+export const MAX_STEPS = 9;
+
+/** A shortest run that breaks the first theorem that needs a rule; `undefined` if none is found. */
+export async function runWithout(rule: string, solver: Solver): Promise<SmallRun | undefined> {
+  for (const theorem of THEOREMS) {
+    const isFalseAfter = async (steps: number) =>
+      await solver.check(runScript(theorem.formula, steps, rule)) === "sat";
+    if (!await isFalseAfter(MAX_STEPS)) continue;
+    let steps = 1;
+    while (steps < MAX_STEPS && !await isFalseAfter(steps)) steps++;
+    const model = await solver.optimize(simplestRunScript(theorem.formula, steps, rule));
+    return model && runIn(model, steps, rule, theorem);
+  }
+  return undefined;
+}
+
+/** The state before a step, or after it. */
+class State {
+  readonly #world: World;
+  readonly #isAfter: boolean;
+
+  constructor(world: World, isAfter: boolean) {
+    this.#world = world;
+    this.#isAfter = isAfter;
+  }
+
+  is(relation: string, ...values: Value[]): boolean {
+    return this.#world.isTrue(relation, values, this.#isAfter);
+  }
+
+  /** The LSNs of which a relation is true, as its last value. */
+  lsns(relation: string, ...first: Value[]): Value[] {
+    return this.#world.domains.Lsn.filter((x) => x !== 0 && this.is(relation, ...first, x));
+  }
+
+  /** The epochs of which a relation is true, as its last value. */
+  epochs(relation: string, ...first: Value[]): Value[] {
+    return this.#world.domains.Epoch.filter((e) => this.is(relation, ...first, e));
+  }
+}
+
+const list = (values: readonly Value[]) => values.join(" ") || "none";
+
+function segmentRow(state: State, n: Value): Record<string, string> {
+  return {
+    segment: `${n}`,
+    "in epoch": `${state.epochs("rejects", n).length + 1}`,
+    "truncation of epoch": `${state.epochs("knowsAtMost", n)[0]}`,
+    "LSNs on disk": state.is("lost", n) ? "destroyed" : list(state.lsns("holds", n)),
+  };
+}
+
+function epochRow(state: State, e: Value): Record<string, string> {
+  const isDecided = state.is("decided", e);
+  return {
+    epoch: `${e}`,
+    stage: state.is("opened", e) ? "open" : isDecided ? "recovered" : "not yet",
+    "LSNs annulled": list(isDecided ? state.lsns("annuls", e) : []),
+    written: list(state.lsns("wrote", e)),
+    durable: list(state.lsns("durable", e)),
+    committed: list(state.lsns("acked", e)),
+  };
+}
+
+/** What is true of a segment, each as the sentence of the step that makes it so. */
+function* segmentFacts(state: State, n: Value, epochs: readonly Value[]): Iterable<string> {
+  yield `${n} enters epoch ${state.epochs("rejects", n).length + 1}`;
+  yield `${n} applies the truncation of epoch ${state.epochs("knowsAtMost", n)[0]}`;
+  for (const x of [1, 2, 3]) yield `${n} ${state.is("holds", n, x) ? "stores" : "drops"} LSN ${x}`;
+  if (state.is("lost", n)) yield `the disk of ${n} is destroyed`;
+  for (const e of epochs) {
+    for (const t of state.epochs("answered", n, e)) {
+      const lacked = state.lsns("lacked", n, e, t);
+      const without = lacked.length > 0 ? `, and that it lacks LSN ${list(lacked)}` : "";
+      yield `${n} tells recovery ${e} that its last truncation is of epoch ${t}${without}`;
+    }
+    if (state.is("truncated", n, e)) yield `${n} confirms the truncation of epoch ${e}`;
+    for (const x of state.lsns("voted", n, e)) yield `${n} votes for LSN ${x} in epoch ${e}`;
+    for (const x of state.lsns("leftOut", n, e)) yield `a clone of ${n} does not get LSN ${x}`;
+  }
+}
+
+function recoveryText(state: State, e: Value): string {
+  const [[rewound], inherited] = [state.lsns("rewinds", e), state.lsns("inherits", e)];
+  return [
+    `recovery ${e} annuls LSN ${list(state.lsns("annuls", e))}`.replace("LSN none", "nothing"),
+    `lets its writer start at LSN ${state.lsns("reserves", e).length + 1}`,
+    ...rewound ? [`was asked for a backtrack to LSN ${Number(rewound) - 1}`] : [],
+    ...inherited.length > 0 ? [`takes LSN ${list(inherited)} for garbage-collected`] : [],
+  ].join("; it ");
+}
+
+function* epochFacts(state: State, e: Value): Iterable<string> {
+  if (state.is("decided", e)) yield recoveryText(state, e);
+  if (state.is("opened", e)) yield `the volume opens in epoch ${e}`;
+  for (const x of state.lsns("omitted", e)) yield `writer ${e} starts without LSN ${x}`;
+  for (const x of state.lsns("durable", e)) yield `LSN ${x} counts as durable in epoch ${e}`;
+  for (const x of state.lsns("acked", e)) yield `writer ${e} acknowledges the commit at LSN ${x}`;
+}
+
+/** What happens in a step, a sentence each. */
+function eventsIn(world: World): string[] {
+  const { Segment, Epoch } = world.domains;
+  const [before, after] = [false, true].map((isAfter) => {
+    const state = new State(world, isAfter);
+    return new Set([
+      ...Epoch.flatMap((e) => state.lsns("wrote", e).map((x) => `writer ${e} writes LSN ${x}`)),
+      ...Segment.flatMap((n) => [...segmentFacts(state, n, Epoch)]),
+      ...Epoch.flatMap((e) => [...epochFacts(state, e)]),
+    ]);
+  });
+  return [...after!.difference(before!)];
+}
+
+/** The rows of a table over one step. A cell that the step changes reads `old → new`. */
+function tableOf(world: World, sort: "Segment" | "Epoch", rowOf: typeof epochRow) {
+  return world.domains[sort].map((value) => {
+    const [before, after] = [false, true].map((isAfter) => rowOf(new State(world, isAfter), value));
+    const cell = (name: string) => [...new Set([before![name], after![name]])].join(" → ");
+    return Object.fromEntries(Object.keys(before!).map((name) => [name, cell(name)]));
+  });
+}
+
+/** A run as plain data. The tables are of the step that breaks the invariant, or else the theorem. */
+export function runToJson({ steps, invariant, theorem }: SmallRun) {
+  const world = steps[(invariant ?? theorem).step - 1]!;
+  const [segments, epochs] = [
+    tableOf(world, "Segment", segmentRow),
+    tableOf(world, "Epoch", epochRow),
+  ];
+  return { steps: steps.map(eventsIn), invariant, segments, epochs, theorem };
+}
+
+function tableLines(rows: readonly Record<string, string>[]): string[] {
+  const cells = [Object.keys(rows[0]!), ...rows.map(Object.values)];
+  const widths = cells[0]!.map((_, i) => Math.max(...cells.map((row) => row[i].length)));
+  return cells.map((row) =>
+    `  ${row.map((cell, i) => cell.padEnd(widths[i]!)).join("  ")}`.trimEnd()
+  );
+}
+
+const NOUNS: Readonly<Record<string, string>> = {
+  n: "segment",
+  x: "LSN",
+  y: "LSN",
+  v: "LSN",
+  r: "read quorum",
+};
+
+function breachLines(title: string, { name, says, step, values }: Breach, page: Page): string[] {
+  const about = Object.entries(values).map(([letter, value]) =>
+    `${NOUNS[letter] ?? "epoch"} ${value}`
+  );
+  return [
+    `${page.style.bad(title)}  ${name}, after step ${step}`,
+    ...wrap(says, page.width - 2).map((line) => `  ${line}`),
+    ...labelled("False for", [...new Set(about)].join(", "), page),
+  ];
+}
+
+/** A run as text. */
+export function runLines(dropped: Statement, run: SmallRun, page: Page): string[] {
+  const { steps, invariant, segments, epochs, theorem } = runToJson(run);
+  const quorums = dropped === QUORUMS_MEET
+    ? "a write needs two, and a read one"
+    : "any two are a quorum";
+  return [
+    page.style.strong(`Without ${dropped.name}`),
+    ...wrap(dropped.says, page.width - 2).map((line) => `  ${line}`),
+    "",
+    ...wrap(
+      `A run that obeys all other rules, on three segments, of which ${quorums}:`,
+      page.width,
+    ),
+    ...steps.flatMap((events, nth) => labelled(`Step ${nth + 1}`, events, page)),
+    "",
+    ...invariant ? [...breachLines("NOT INDUCTIVE", invariant, page), ""] : [],
+    `  That step, with an arrow for each change:`,
+    "",
+    ...[...tableLines(segments), "", ...tableLines(epochs), ""],
+    ...breachLines("FALSE", theorem, page),
+  ];
+}
