@@ -111,8 +111,8 @@ export const commands: readonly Command[] = [
   {
     name: "explore",
     summary:
-      "Opens a page on which to step through the model, a recorded run, the counterexample of a claim, or the XState machines of a file.",
-    usage: "[SCOPE|FILE|CLAIM|claims|compare] [options]",
+      "Opens a page on which to step through the model, a trace, a client history, the folder of a run of drive, the counterexample of a claim, or the XState machines of a file.",
+    usage: "[SCOPE|FILE|RUN|CLAIM|claims|compare] [options]",
     example: "explore --out redoubt.html",
     load: () => import("./commands/explore.ts"),
   },

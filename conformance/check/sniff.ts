@@ -13,6 +13,11 @@ const HEAD_BYTES = 4096;
 const TRACE = /^(\s|#.*\n)*(trace |\{[^\n]*"kind"\s*:\s*"trace")/;
 const HISTORY = /[{,\s](:type\s+:invoke|:process\s|"process"\s*:)/;
 
+/** Is a text that begins so a client history? */
+export function beginsHistory(head: string): boolean {
+  return !TRACE.test(head) && HISTORY.test(head);
+}
+
 /** Looks at the first bytes of a file, and gives all of them again. */
 export async function sniffed(
   source: ReadableStream<Uint8Array>,
@@ -31,7 +36,7 @@ export async function sniffed(
   }
   // One copy of a stream counts as cancelled only once both are, so this must not be awaited.
   chunks.return(undefined).catch(() => {});
-  return { bytes, isHistory: !TRACE.test(head) && HISTORY.test(head) };
+  return { bytes, isHistory: beginsHistory(head) };
 }
 
 /**

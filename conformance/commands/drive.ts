@@ -31,6 +31,7 @@ import type { Plan } from "../drive/run.ts";
 import { MECHANISMS, type Scenario } from "../drive/scenarios.ts";
 import { secondsOfEach, selectScenarios } from "../drive/select.ts";
 import { DEFAULT_SECONDS, type ScenarioResult, SCENARIOS, Suite } from "../drive/suite.ts";
+import { recordings, writePage } from "../explorer/write.ts";
 import {
   readable,
   reportingBeside,
@@ -71,12 +72,13 @@ export const options = {
     type: "string",
     value: "DIR",
     summary: "Runs the schedule of a kept run again",
-    besides: ["mutant", "misconfig", "values-only", "out", "keep", "json", "junit"],
+    besides: ["mutant", "misconfig", "values-only", "out", "keep", "json", "junit", "html"],
   },
   out: { type: "string", value: "DIR", summary: "Where runs are kept (default: counterexamples)" },
   keep: { type: "boolean", summary: "Also keeps runs that pass, each with its history for Jepsen" },
   json: { type: "boolean", summary: "Prints the report as JSON" },
   junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
+  html: { type: "string", value: "FILE", summary: "Also writes the kept runs as timelines" },
   list: { type: "boolean", summary: "Lists the scenarios", besides: ["only", "json"] },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
@@ -99,13 +101,14 @@ interface Chosen {
 export async function run(args: string[], terminal: Io): Promise<number> {
   const end = [...args, "--"].indexOf("--");
   const { values, positionals } = readArguments(args.slice(0, end), options);
-  const io = reportingBeside([values.junit], terminal);
+  const io = reportingBeside([values.junit, values.html], terminal);
   if (values.list) return list(selectScenarios(values.only), values, io);
   const adapter = await chosenAdapter(positionals, args.slice(end + 1), values);
   const plan = values.replay === undefined ? undefined : await readPlan(values.replay);
   const scenarios = plan ? [replayed(plan)] : selectScenarios(values.only);
   const expected = await expectedFailures(values.expect);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
+  if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
   if (values.out !== undefined) await tryFolder(values.out);
   const replayOf = (folder: string) =>
     redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
@@ -129,6 +132,7 @@ export async function run(args: string[], terminal: Io): Promise<number> {
       const results = merged ?? await drive(scenarios, print);
       const report = driveReport(results.map((result) => withExpectation(result, expected)));
       await printReport(report, { values, expected, replayOf }, io);
+      if (values.html !== undefined) await writeTimelines(values.html, results, io);
       return { failed: EXIT.violated, unknown: EXIT.unknown }[report.verdict as string] ??
         EXIT.holds;
     },
@@ -265,4 +269,15 @@ async function printReport(
   const cases = scenarios.map((scenario) => testCaseOf(scenario, replayOf));
   await writeOutput(junit, "JUnit report", toJunit([cases]), io);
   reportWritten([junit], io);
+}
+
+/** Writes a page with the runs that are kept, the failed ones first. */
+async function writeTimelines(path: string, results: readonly ScenarioResult[], io: Io) {
+  const { failed = [], others = [] } = Object.groupBy(
+    results,
+    ({ failure }) => failure ? "failed" : "others",
+  );
+  const folders = [...failed, ...others].flatMap(({ folder }) => folder ?? []);
+  if (folders.length > 0) await writePage(path, await recordings(folders, io), io);
+  else io.err(`No run is kept, so ${path} is not written. --keep keeps those that pass.\n`);
 }

@@ -20,7 +20,7 @@ import {
   UsageError,
 } from "../command.ts";
 import { addressOf, evidencePlace } from "../explorer/address.ts";
-import { type PageContent, writePage } from "../explorer/write.ts";
+import { isRun, type PageContent, recordings, writePage } from "../explorer/write.ts";
 import { tryOutput } from "../files.ts";
 import { redoubt } from "../installation.ts";
 import { shellQuoted } from "../reports/explain.ts";
@@ -42,7 +42,7 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     throw new UsageError(`one scope or file at a time, not ${name} and ${other}`);
   }
   if (values.out !== undefined) await tryOutput(values.out, "page of the explorer");
-  const content = await contentFor(name, values);
+  const content = await contentFor(name, values, io);
   const path = values.out ?? join(await mkdtemp(join(tmpdir(), "redoubt-")), "explorer.html");
   await writePage(path, content, io);
   if (values.out === undefined) {
@@ -56,20 +56,17 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
 async function contentFor(
   name: string | undefined,
   values: OptionValues<typeof options>,
+  io: Io,
 ): Promise<PageContent> {
   const flags = (["machine", "input"] as const).flatMap((flag) =>
     values[flag] === undefined ? [] : [`--${flag}`, values[flag]]
   );
-  if (name === undefined || !isFileName(name)) {
+  if (name === undefined || !/\.[cm]?[jt]sx?$/.test(name)) {
     if (flags.length > 0) throw new UsageError(`${flags[0]} is for a file of machines`);
-    return name === undefined ? {} : { start: await addressNamed(name) };
-  }
-  if (!/\.[cm]?[jt]sx?$/.test(name)) {
-    throw new UsageError(
-      `${name} is no file of machines; for a trace: ${
-        redoubt(`check ${shellQuoted(name)} --html report.html`)
-      }`,
-    );
+    if (name === undefined) return {};
+    return isFileName(name) || isRun(name)
+      ? await recordings([name], io)
+      : { start: await addressNamed(name) };
   }
   const machines = await specifiedMachines(name, values);
   // A machine that cannot start, or a misspelled state, is an error here and not only in the browser.

@@ -5,6 +5,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { scopes } from "../../spec/verification.ts";
+import { LIVE, TICK } from "../explorer/address.ts";
 import { Engine } from "../explorer/engine/engine.ts";
 import { seededRandom } from "../random.ts";
 
@@ -21,3 +22,18 @@ for (const system of Object.keys(scopes)) {
     }
   });
 }
+
+Deno.test("random clicks in the live cluster lose nothing, while at most three disks are destroyed", () => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const [engine, random, path] = [new Engine(), seededRandom(seed), [] as string[]];
+    for (let step = 0; step < 150; step++) {
+      const { lamps, choices, loss } = engine.frame({ system: LIVE, path });
+      assertEquals([loss, ...lamps.filter(({ violation }) => violation)], [undefined], `${path}`);
+      const destroyed = path.filter((move) => move.startsWith("destroy")).length;
+      const clicks = choices.filter(({ on, move }) =>
+        on && (destroyed < 3 || !move.startsWith("destroy"))
+      );
+      path.push(random(6) === 0 ? clicks[random(clicks.length)]!.move : TICK);
+    }
+  }
+});

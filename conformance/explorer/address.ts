@@ -1,14 +1,42 @@
 /**
  * Addresses within the page: `small/volume.creates` as `verify --replay` takes it;
  * `story=quorum&7` and `story=quorum&weakened&2` for the steps of a story, which has such a path
- * behind the `&` once the reader has left them; `trace=NAME&EVENT`; `compare`; `claims`, `claim=1-7`,
- * and `claim=1-7&1&PATH` for a walk that began at the evidence of its first reading.
+ * behind the `&` once the reader has left them; `live/12,crash%20a1,30` for the live cluster, where a
+ * number stands for so many ticks; `trace=NAME&EVENT`; `compare`; `claims`, `claim=1-7`, and
+ * `claim=1-7&1&PATH` for a walk that began at the evidence of its first reading.
  *
  * @module
  */
 import { decodeTrail, encodeTrail, type Trail } from "../../checker/mod.ts";
 import type { Judgement } from "../../spec/trial.ts";
 import { stepAt, stories, type Story, storyPath, tellingOf } from "./stories.ts";
+
+/** The systems that are no scopes: the simulated cluster of the stories, and the one that runs live. */
+export const [CLUSTER, LIVE] = ["cluster", "live"];
+
+/** The move in which the live cluster goes on by itself. */
+export const TICK = "tick";
+
+/** More ticks would take a minute to replay. */
+export const MAX_TICKS = 20_000;
+
+function withTicksCounted(trail: Trail): Trail {
+  const path: (string | number)[] = [];
+  for (const move of trail.path) {
+    if (move !== TICK) path.push(move);
+    else path.push(typeof path.at(-1) === "number" ? Number(path.pop()) + 1 : 1);
+  }
+  return { ...trail, path: path.map(String) };
+}
+
+function withTicksWritten(trail: Trail): Trail {
+  const ticksOf = (move: string) => /^\d+$/.test(move) ? Number(move) : 0;
+  if (trail.path.reduce((sum, move) => sum + ticksOf(move), 0) > MAX_TICKS) {
+    throw new URIError(`a live run has at most ${MAX_TICKS} ticks`);
+  }
+  const path = trail.path.flatMap((move) => ticksOf(move) ? Array(ticksOf(move)).fill(TICK) : move);
+  return { ...trail, path };
+}
 
 export interface WalkPlace {
   readonly trail: Trail;
@@ -37,7 +65,7 @@ export function addressOf(place: Place): string {
   }
   const { story, trail, evidenceOf } = place;
   if (evidenceOf) return `claim=${evidenceOf.claim}&${evidenceOf.nth + 1}&${encodeTrail(trail)}`;
-  if (!story) return encodeTrail(trail);
+  if (!story) return encodeTrail(trail.system === LIVE ? withTicksCounted(trail) : trail);
   const step = stepAt(tellingOf(story, trail.variant), trail.path);
   return `story=${story.id}&${
     step ? `${trail.variant ? "weakened&" : ""}${step}` : encodeTrail(trail)
@@ -46,9 +74,9 @@ export function addressOf(place: Place): string {
 
 /** A step of a story, from 1, or of its weakened run. */
 export function storyPlace(story: Story, step: number, isWeakened = false): WalkPlace {
-  const variant = isWeakened ? story.weakening.mutant : undefined;
+  const variant = isWeakened ? story.weakening?.mutant : undefined;
   const path = storyPath(tellingOf(story, variant), step);
-  return { story, trail: { system: story.scope, path, ...variant && { variant } } };
+  return { story, trail: { system: CLUSTER, path, ...variant && { variant } } };
 }
 
 /** The end of the counterexample or the witness of a reading, which must have one. */
@@ -61,7 +89,10 @@ export function placeOf(address: string): Place {
   if (address === "compare") return { compare: true };
   if (address === "claims") return { claim: "" };
   const [, kind, name = "", rest] = /^(story|trace|claim)=([^&]*)&?(.*)$/.exec(address) ?? [];
-  if (kind === undefined) return { trail: decodeTrail(address.replace(/^[\w-]+$/, "$&/")) };
+  if (kind === undefined) {
+    const trail = decodeTrail(address.replace(/^[\w-]+$/, "$&/"));
+    return { trail: trail.system === LIVE ? withTicksWritten(trail) : trail };
+  }
   if (kind === "trace") {
     return { trace: decodeURIComponent(name), .../^\d+$/.test(rest!) && { at: Number(rest) } };
   }
@@ -76,6 +107,6 @@ export function placeOf(address: string): Place {
   if (step) return storyPlace(story, Number(step), !!weakened);
   if (!rest!.includes("/")) throw new URIError(`the story ${story.id} has no step ${rest}`);
   const trail = decodeTrail(rest!);
-  // An address may be older than the story's scope: its path still leads somewhere.
-  return trail.system === story.scope ? { story, trail } : { trail };
+  // An address may be older than the story: its path still leads somewhere.
+  return trail.system === CLUSTER ? { story, trail } : { trail };
 }

@@ -4,10 +4,10 @@ import { stories, tellingOf } from "./stories.ts";
 
 Deno.test("each step of a story has a short address that leads back to it", () => {
   for (const story of stories) {
-    for (const variant of [undefined, story.weakening.mutant]) {
+    for (const variant of [undefined, story.weakening?.mutant]) {
       for (const i of tellingOf(story, variant).steps.keys()) {
         const place = storyPlace(story, i + 1, !!variant);
-        assert(addressOf(place).length < 32, addressOf(place));
+        assert(addressOf(place).length < 36, addressOf(place));
         assertEquals(placeOf(addressOf(place)), place);
       }
     }
@@ -15,7 +15,7 @@ Deno.test("each step of a story has a short address that leads back to it", () =
 });
 
 Deno.test("off the steps of a story, the address has the path", () => {
-  const address = "story=quorum&small/volume.creates,a1.crashes";
+  const address = "story=quorum&cluster/crash%20a1";
   assertEquals(addressOf(placeOf(address)), address);
 });
 
@@ -25,4 +25,11 @@ Deno.test("the name of a scope is an address", () => {
 
 Deno.test("a wrong step of a story is called so", () => {
   assertThrows(() => placeOf("story=quorum&last"), URIError, "story quorum has no step last");
+});
+
+Deno.test("the address of a live run counts its ticks, up to a limit", () => {
+  const trail = { system: "live", path: ["tick", "tick", "crash a1", "tick"] };
+  assertEquals(addressOf({ trail }), "live/2,crash%20a1,1");
+  assertEquals(placeOf(addressOf({ trail })), { trail });
+  assertThrows(() => placeOf("live/99999999999"), URIError, "at most");
 });

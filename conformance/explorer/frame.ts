@@ -4,8 +4,10 @@
  *
  * @module
  */
+import type { Anomaly } from "../../spec/history/mod.ts";
 import type { Column, Figures } from "../../spec/trial.ts";
 import type { Outcome, Verdict } from "../check/report.ts";
+import type { Beat, Stage } from "./stage.ts";
 
 /** What a page is opened with. */
 export interface Opening {
@@ -26,27 +28,19 @@ export interface TextFile {
 
 /** One state on a path through a system. */
 export interface Frame {
-  /** The storage, if the system is one. */
-  readonly scene?: Scene;
-  /** The steps so far, in words. */
+  /** Of a cluster: its picture before the latest moves, and then how those change it. */
+  readonly beats?: readonly Beat[] | undefined;
+  /** Of a cluster: a commit that is lost, and the number of the move in which it was acknowledged. */
+  readonly loss?: { readonly label: string; readonly committedAt: number } | undefined;
+  /** The steps so far, in words, where a terminal can replay them. */
   readonly steps: readonly string[];
   /** What the last step changed, a phrase each. */
   readonly changes: readonly string[];
   readonly choices: readonly Choice[];
-  /** Where known: all who may ever have a choice. */
-  readonly movers?: readonly Mover[];
   readonly actors: readonly ActorFrame[];
   readonly lamps: readonly Lamp[];
-  /** The code of the lamp to explain first, if not the first. */
-  readonly featured?: string | undefined;
-  /** A condition that could be searched for. */
-  readonly example: string;
-}
-
-export interface Mover {
-  readonly who: string;
-  /** True if it has so few choices that it can share a line with others. */
-  readonly isBrief: boolean;
+  /** A condition that could be searched for; absent where the system cannot be searched. */
+  readonly example?: string;
 }
 
 /** Something that can happen next. */
@@ -56,14 +50,10 @@ export interface Choice {
   readonly who: string;
   readonly what: string;
   readonly isFault?: boolean;
-  /** The message that arrives by it, on the wire of a copy. */
-  readonly message?: {
-    readonly copy: string;
-    readonly isReply: boolean;
-    readonly label: string;
-    /** The copy that it comes from, if it is gossip. */
-    readonly peer?: string;
-  };
+  /** The node, the zone or the volume on which the stage has a button for it. */
+  readonly on?: string;
+  /** The events that actors take by it: a click on one of those in a chart chooses it. */
+  readonly events: readonly (readonly [actor: string, event: string])[];
 }
 
 /** One machine, and what is lit on its chart. */
@@ -76,8 +66,6 @@ export interface ActorFrame {
   readonly before: readonly string[];
   /** The events that it took in the last step. */
   readonly events: readonly string[];
-  /** Where known: those that it took on the whole path. */
-  readonly allEvents?: readonly string[];
   /** Where known: which it took of the transitions without a target that a state has for an event. */
   readonly taken?: readonly {
     readonly state: string;
@@ -99,6 +87,8 @@ export interface RefusingGuard {
 
 /** One invariant. */
 export interface Lamp {
+  /** Its name. A property of a user's machine has only a code. */
+  readonly id?: string;
   readonly code: string;
   readonly statement: string;
   readonly source?: string;
@@ -117,98 +107,7 @@ export interface Lamp {
   };
 }
 
-/** The storage at one moment. */
-export interface Scene {
-  readonly volumes: readonly VolumeScene[];
-  /** For each page of related volumes, the physical page that each volume points to. */
-  readonly pages: Readonly<Record<string, Readonly<Record<string, PageScene>>>>;
-  /** True where pages will come, even if there is none yet. */
-  readonly sharesPages?: boolean;
-}
-
-export interface PageScene {
-  readonly physical: string;
-  /** The last record in it. */
-  readonly lsn: string | undefined;
-}
-
-export interface VolumeScene {
-  readonly name: string;
-  readonly writer: Node;
-  /** Readers, and writers that were replaced. */
-  readonly others: readonly Node[];
-  readonly commits: readonly { readonly txn: string; readonly state: CommitState }[];
-  /** What a client has just read, in words. */
-  readonly read: string | undefined;
-  /** The last records of the log: the columns of every strip. */
-  readonly records: readonly RecordScene[];
-  /** Where known: how many records are to come in all. */
-  readonly columns?: number;
-  /** Empty where nothing is told of what copies hold. */
-  readonly groups: readonly GroupScene[];
-  /** True if the log is drawn as a tree, which a backtrack makes of it. */
-  readonly isBranched: boolean;
-}
-
-export type CommitState = "waits" | "committed" | "failed" | "gets no answer" | "lost" | "undone";
-
-/** An instance or a copy. */
-export interface Node {
-  readonly name: string;
-  readonly isDown: boolean;
-  /** True if it is out of reach, and may be running. */
-  readonly isCutOff: boolean;
-  /** Such as `epoch 2` or `reader`. */
-  readonly notes: readonly string[];
-  /** Where only its place is drawn: why, such as `not a member`. */
-  readonly absence?: string;
-}
-
-export interface RecordScene {
-  readonly lsn: string;
-  readonly pg: string;
-  /** The transaction that it commits. */
-  readonly commits: string | undefined;
-  /** The page that it changes. */
-  readonly page: string | undefined;
-  /** The column of the record before it; -1 if that is not shown. */
-  readonly parent: number;
-  readonly state: "pending" | "durable" | "annulled" | "undone";
-  /** The points that stand on it: PGCL, VCL, VDL. */
-  readonly points: readonly string[];
-}
-
-export interface GroupScene {
-  readonly pg: string;
-  /** The write and the read quorum, in words. */
-  readonly write: string;
-  readonly read: string;
-  /** How many copies are a write quorum, if any such number is. */
-  readonly needed: number | undefined;
-  /** True where members will come and go, which takes longer rules. */
-  readonly mayChange?: boolean;
-  readonly copies: readonly CopyScene[];
-}
-
-/** What a copy has of a record. A hole is missing below one that is there; stale is annulled. */
-export type Cell =
-  | "other"
-  | "missing"
-  | "hole"
-  | "refused"
-  | "stored"
-  | "fetched"
-  | "acked"
-  | "stale";
-
-export interface CopyScene extends Node {
-  readonly az: string | undefined;
-  readonly cells: readonly Cell[];
-  /** The column of its SCL; -1 before the first. */
-  readonly scl: number;
-}
-
-/** A whole trace, checked. The log of a user's machine has neither lanes nor scenes. */
+/** A whole trace, checked. The log of a user's machine has neither lanes nor pictures. */
 export interface TraceOverview {
   readonly system: string | undefined;
   /** The verdict that decides the exit code of the command line. */
@@ -222,10 +121,10 @@ export interface TraceOverview {
   readonly lanes: readonly string[];
   readonly events: readonly TraceRow[];
   /**
-   * The scene after every `stride` events: shown at once, while the exact one is computed. A design
+   * The picture after every `stride` events: shown at once, while the exact one is computed. A design
    * without a volume has none.
    */
-  readonly scenes: readonly Scene[];
+  readonly stages: readonly Stage[];
   readonly stride: number;
 }
 
@@ -241,8 +140,41 @@ export interface TraceRow {
   readonly isFault: boolean;
 }
 
+/** A client history, checked: the operations around its first anomaly. */
+export interface HistoryOverview {
+  readonly operations: number;
+  /** The verdict on each rule. */
+  readonly lamps: readonly Lamp[];
+  /** The violated rules, the likely cause first; or one view of its first faults if there is none. */
+  readonly views: readonly HistoryView[];
+}
+
+/** A part of a history. Time is counted in columns, one for each event that is shown. */
+export interface HistoryView {
+  readonly anomaly: Anomaly | undefined;
+  readonly columns: number;
+  /** The columns before which events are left out, and how many. */
+  readonly gaps: readonly { readonly column: number; readonly events: number }[];
+  readonly bars: readonly HistoryBar[];
+}
+
+/** An operation of a client or of the operator, from its beginning to its end. */
+export interface HistoryBar {
+  /** The line on which it ends, or begins if it never ends. */
+  readonly line: number;
+  /** 0 for the operator; the clients share the others. */
+  readonly lane: number;
+  readonly from: number;
+  readonly to: number;
+  readonly outcome: "ok" | "failed" | "unknown";
+  readonly isFault: boolean;
+  readonly text: string;
+}
+
 /** The comparison of the designs, ready to be shown. */
 export interface ComparisonSheet {
+  /** What the figures say, a sentence each. */
+  readonly conclusions: readonly string[];
   /** As SVG, for three widths of a window. */
   readonly charts: Readonly<Record<"wide" | "medium" | "narrow", string>>;
   readonly columns: readonly Omit<Column, "of">[];

@@ -3,16 +3,18 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { inflated } from "../../traces/mod.ts";
-import { traceBytes } from "../check/sniff.ts";
 import { UsageError } from "../command.ts";
-import { type InputTrace, reportWritten, tryOutput, writeOutput } from "../files.ts";
+import { findTraces, type InputTrace, reportWritten, tryOutput, writeOutput } from "../files.ts";
 import { redoubt, ROOT } from "../installation.ts";
 import type { FileReport } from "../check/report.ts";
 import type { Io } from "../terminal.ts";
 import { addressOf } from "./address.ts";
+import { historyOverview } from "./engine/history_overview.ts";
 import type { Opening, TextFile } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
 
@@ -86,12 +88,46 @@ export async function tracePage(path: string, inputs: readonly InputTrace[]): Pr
   return { traces, write };
 }
 
+/** What the folder of a run of `drive` has for a page, if the adapter passed events along. */
+const RUN_FILES = { "history.jsonl": "the clients", "events.trace": "the protocol" };
+
+export const isRun = (path: string): boolean => existsSync(join(path, "history.jsonl"));
+
+/**
+ * A page of traces, histories and runs of `drive`, which opens at the first.
+ *
+ * @throws {UsageError} for what cannot be read, or is too long for a page.
+ */
+export async function recordings(paths: readonly string[], io: Io): Promise<PageContent> {
+  const names = new Map(
+    paths.flatMap((path) =>
+      isRun(path)
+        ? Object.entries(RUN_FILES).map(([file, whose]) =>
+          [join(path, file), `${basename(path)}: ${whose}`] as const
+        )
+          .filter(([file]) => existsSync(file))
+        : [[path, path] as const]
+    ),
+  );
+  const files = await inMemory(await findTraces([...names.keys()], io));
+  const traces = files.map(({ name, text }) => ({
+    name: names.get(name) ?? name,
+    files: [{ name, text }],
+  }));
+  const [first, second] = traces;
+  // A run may fail by its protocol events alone, before any client has come to harm.
+  const isHarmless = isRun(paths[0]!) &&
+    second?.files[0]!.name === join(paths[0]!, "events.trace") &&
+    !historyOverview(first!.files[0]!).views[0]!.anomaly;
+  return { start: addressOf({ trace: (isHarmless ? second : first)!.name }), traces };
+}
+
 async function inMemory(traces: readonly InputTrace[]): Promise<(InputTrace & TextFile)[]> {
   const all = [];
   let length = 0;
   for (const trace of traces) {
     const chunks: Uint8Array<ArrayBuffer>[] = [];
-    for await (const chunk of inflated(await traceBytes(trace, "the explorer"))) {
+    for await (const chunk of inflated(await trace.open())) {
       if ((length += chunk.length) > MAX_TEXT) {
         throw new UsageError("a page holds 100 MB of traces at most; --shrink makes a short one");
       }

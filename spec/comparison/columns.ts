@@ -82,3 +82,22 @@ export function publishedRows({ published }: Comparison): string[][] {
     model ?? "cannot tell",
   ]);
 }
+
+/** What the comparison shows, in sentences: the conclusion first, and then its reasons. */
+export function conclusionsOf({ designs }: Comparison): string[] {
+  const [aurora, postgres, mysql] = ["Aurora", "PostgreSQL", "MySQL, mirrored"]
+    .map((name) => designs.find((one) => one.name === name) as Required<Figures>) as [
+      Required<Figures>,
+      Required<Figures>,
+      Required<Figures>,
+    ];
+  const fewer = Math.floor(postgres.alone.bytes / aurora.alone.bytes);
+  return [
+    `For a transaction, Aurora makes more writes than PostgreSQL (${aurora.alone.writes} against ` +
+    `${postgres.alone.writes}), but they have ${fewer} times fewer bytes, because it writes no pages.`,
+    `It loses ${aurora.lostWithAz} commits with an AZ, and waits ${aurora.wait.rounds} rounds for ` +
+    `that. Mirrored MySQL loses ${mysql.lostWithAz}, and waits ${mysql.wait.rounds}.`,
+    `After a crash it redoes ${aurora.replayed} records, and PostgreSQL ${postgres.replayed}.`,
+    "These are counts in models of one small workload, not timings.",
+  ];
+}

@@ -9,30 +9,26 @@ import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model
 import { type BrokenRule, checkStart, checkStep, COUNTED, type StepResult } from "./tie.ts";
 import { VolumeHistory } from "./volume_history.ts";
 
-/** Checks each volume on its own, and passes all that it observes on to another observer. */
+/** Checks each volume on its own. */
 export class ClusterTie implements ClusterObserver {
   /** For each rule, the number of steps of actors that have triggered it. */
   readonly checks = Object.fromEntries(COUNTED.map((name) => [name, 0]));
   /** The first rule that was broken. */
   broken: BrokenRule | undefined;
   readonly #lal: Lsn;
-  readonly #next: ClusterObserver;
   readonly #histories = new WeakMap<SimulatedVolume, VolumeHistory>();
 
-  constructor(lal: Lsn, next: ClusterObserver) {
+  constructor(lal: Lsn) {
     this.#lal = lal;
-    this.#next = next;
   }
 
   onStep(volume: SimulatedVolume, step: ActorStep): void {
     if (!this.#histories.has(volume)) this.#histories.set(volume, new VolumeHistory(this.#lal));
     this.#count(checkStep(this.#histories.get(volume)!, step), volume);
-    this.#next.onStep(volume, step);
   }
 
   onEvent(event: ClusterEvent): void {
     if (event.type === "create") this.#start(event.volume);
-    this.#next.onEvent(event);
   }
 
   /** A clone starts with its fork point. The theorem about clones says that this is a first state. */

@@ -14,6 +14,7 @@ import {
 } from "../../model/basics.ts";
 import {
   assertWellFormed,
+  type ClusterObserver,
   clusterOptionsOf,
   type Plan,
   Scheduler,
@@ -35,6 +36,8 @@ export interface RunOptions {
   readonly invariants?: readonly Invariant[] | undefined;
   /** True: the steps are checked against the rules of the proof, and not against invariants. */
   readonly rules?: boolean | undefined;
+  /** Hears of every step, too. */
+  readonly observer?: ClusterObserver;
   /** Gets each line of the trace. */
   readonly onLine?: (event: TraceEvent) => void;
 }
@@ -103,7 +106,8 @@ export class CheckedRun {
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
 
-  constructor(plan: Plan, { mutant, rules, invariants = allOfStorage, onLine }: RunOptions = {}) {
+  constructor(plan: Plan, run: RunOptions = {}) {
+    const { mutant, rules, invariants = allOfStorage, observer, onLine } = run;
     const monitor = this.#monitor = new Monitor(rules ? [] : invariants);
     let line = 0;
     const recorder = new Recorder((event) => {
@@ -114,11 +118,12 @@ export class CheckedRun {
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
-    this.#tie = rules ? new ClusterTie(options.lal, recorder) : undefined;
-    this.cluster = new SimulatedCluster(
-      { ...options, ...mutate && { mutate } },
-      this.#tie ?? recorder,
-    );
+    this.#tie = rules ? new ClusterTie(options.lal) : undefined;
+    const observers = [recorder, this.#tie, observer].filter((one) => one !== undefined);
+    this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, {
+      onStep: (volume, step) => observers.forEach((one) => one.onStep(volume, step)),
+      onEvent: (event) => observers.forEach((one) => one.onEvent(event)),
+    });
   }
 
   /** The first violation, if there is one. */

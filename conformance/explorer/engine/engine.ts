@@ -7,6 +7,7 @@ import type { Trail } from "../../../checker/mod.ts";
 import {
   COLUMNS,
   compare,
+  conclusionsOf,
   type Judgement,
   PUBLISHED_HEAD,
   publishedRows,
@@ -16,20 +17,24 @@ import { allInvariants } from "../../../spec/mod.ts";
 import { mutants, scopes, verify } from "../../../spec/verification.ts";
 import type { Chart } from "../../chart/mod.ts";
 import { comparisonSvg, figureText } from "../../comparison_chart.ts";
+import { CLUSTER, LIVE } from "../address.ts";
 import type {
   ActorFrame,
   ComparisonSheet,
   Finding,
   Frame,
-  Scene,
+  HistoryOverview,
   SearchStatus,
   TextFile,
   TraceOverview,
 } from "../frame.ts";
+import type { Stage } from "../stage.ts";
+import { ClusterSubject } from "./cluster_subject.ts";
+import { historyOverview, isHistory } from "./history_overview.ts";
 import { MachineSubject, type OpenLog, type OwnMachine } from "./machine_subject.ts";
 import { ModelSubject } from "./model_subject.ts";
 import { OpenTrace, runsAmong } from "./open_trace.ts";
-import { type Subject, type SubjectSearch, termsOf } from "./subject.ts";
+import { type FrameRequest, type Subject, type SubjectSearch, termsOf } from "./subject.ts";
 
 /** A system, or a mutant of one. */
 export type Variant = Omit<Trail, "path">;
@@ -46,6 +51,7 @@ const SLICE = 100;
 
 export class Engine {
   readonly #subjects = new Map<string, Subject>();
+  readonly #clusters = new Map<string, ClusterSubject>();
   #search: SubjectSearch | undefined;
   #trace: OpenTrace | undefined;
   #log: OpenLog | undefined;
@@ -67,8 +73,8 @@ export class Engine {
     }));
   }
 
-  frame(trail: Trail): Frame {
-    return this.#subject(trail).frame(trail.path);
+  frame(trail: Trail, request?: FrameRequest): Frame {
+    return this.#walked(trail).frame(trail.path, request);
   }
 
   /** The longest beginning of a path that can happen. */
@@ -80,7 +86,7 @@ export class Engine {
   }
 
   chart(variant: Variant, key: string): Chart {
-    return this.#subject(variant).chart(key);
+    return this.#walked(variant).chart(key);
   }
 
   /** A shortest path on which a mutant violates its invariant; undefined if it keeps it. */
@@ -122,6 +128,7 @@ export class Engine {
     const measured = compare();
     const drawn = (abreast: number) => comparisonSvg(measured, abreast);
     return this.#comparison = {
+      conclusions: conclusionsOf(measured),
       charts: { wide: drawn(5), medium: drawn(3), narrow: drawn(1) },
       columns: COLUMNS.map(({ group, title, meaning }) => ({ group, title, meaning })),
       designs: measured.designs.map((design) => ({
@@ -134,12 +141,14 @@ export class Engine {
 
   readonly runsAmong = runsAmong;
 
-  async openTrace(files: readonly TextFile[]): Promise<TraceOverview> {
+  /** Checks a trace, or a client history. */
+  async openTrace(files: readonly TextFile[]): Promise<TraceOverview | HistoryOverview> {
+    if (isHistory(files[0]!)) return historyOverview(files[0]!);
     return (this.#trace = await OpenTrace.of(files)).overview();
   }
 
-  sceneAfter(events: number): Scene {
-    return this.#trace!.sceneAfter(events);
+  stageAfter(events: number): Stage {
+    return this.#trace!.stageAfter(events);
   }
 
   /** Plays a log on one of the user's machines. */
@@ -149,6 +158,20 @@ export class Engine {
 
   actorsAfter(rows: number): ActorFrame[] {
     return this.#log!.actorsAfter(rows);
+  }
+
+  /** The simulated cluster can be walked through, and not searched. */
+  #walked({ system, variant }: Variant): Subject | ClusterSubject {
+    if (this.own || system !== CLUSTER && system !== LIVE) {
+      return this.#subject({ system, ...variant && { variant } });
+    }
+    const key = `${system}/${variant ?? ""}`;
+    if (!this.#clusters.has(key)) {
+      const mutant = mutants.find(({ name }) => name === variant);
+      if (variant !== undefined && !mutant) throw new Error(`There is no mutant "${variant}"`);
+      this.#clusters.set(key, new ClusterSubject(system, mutant));
+    }
+    return this.#clusters.get(key)!;
   }
 
   #subject({ system, variant }: Variant): Subject {

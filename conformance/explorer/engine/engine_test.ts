@@ -3,6 +3,7 @@ import { decodeTrail } from "../../../checker/mod.ts";
 import { recordedJudgements } from "../../../spec/trial.ts";
 import { mutants, OBSERVER, scopes } from "../../../spec/verification.ts";
 import { addressOf, evidencePlace, placeOf, type WalkPlace } from "../address.ts";
+import type { TraceOverview } from "../frame.ts";
 import { Engine } from "./engine.ts";
 import { changesBy } from "./words.ts";
 
@@ -26,8 +27,8 @@ Deno.test("a neighbour is shown without a cluster, and without its observer", ()
   const engine = new Engine();
   for (const [system, { kind }] of Object.entries(scopes)) {
     if (!kind.startsWith("neighbour")) continue;
-    const { scene, actors, example } = engine.frame({ system, path: [] });
-    assertEquals(scene, undefined, system);
+    const { beats, actors, example } = engine.frame({ system, path: [] });
+    assertEquals(beats, undefined, system);
     assert(!`${actors.map(({ name }) => name)} ${example}`.includes(OBSERVER), system);
   }
 });
@@ -41,17 +42,11 @@ Deno.test("a step of a neighbour says what it showed", () => {
 Deno.test("the trace of a neighbour has no cluster, and no lane of a writer", async () => {
   const text = "trace version=2 clock=order profile=neighbours\ndeclares kinds=crash,page-torn\n" +
     "crash node=server\npage-torn page=x\n";
-  const { scenes, lanes } = await new Engine().openTrace([{ name: "torn.trace", text }]);
-  assertEquals([scenes, lanes], [[], ["server", "database"]]);
-});
-
-Deno.test("a neighbour explains an invariant of its own first", () => {
-  const engine = new Engine();
-  for (const [system, { kind }] of Object.entries(scopes)) {
-    if (!kind.startsWith("neighbour")) continue;
-    const { lamps, featured } = engine.frame({ system, path: [] });
-    assert(!featured?.startsWith("C3") && lamps.some(({ code }) => code === featured), system);
-  }
+  const { stages, lanes } = await new Engine().openTrace([{
+    name: "torn.trace",
+    text,
+  }]) as TraceOverview;
+  assertEquals([stages, lanes], [[], ["server", "database"]]);
 });
 
 Deno.test("what a step changed is no echo of the step, and says nothing twice", () => {

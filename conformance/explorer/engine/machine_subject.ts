@@ -70,7 +70,10 @@ export class MachineSubject implements Subject {
       changes: [changed ? `now: ${changed}` : "nothing changes"],
       choices: possible.map((move) => {
         const { actor, what } = partsOf(move, names);
-        return { move, who: actor || this.name, what };
+        const events = names.flatMap((one) =>
+          triggersOf([move], one, names).map((event) => [one || this.name, event] as const)
+        );
+        return { move, who: actor || this.name, what, events };
       }),
       actors: this.#actorsAfter(walk, path.length, (actor, state) => {
         const triggers = triggersOf(possible, actor, names);
@@ -106,7 +109,7 @@ export class MachineSubject implements Subject {
         verdict: report.verdict === "unjudged" ? "unknown" : report.verdict,
         start: 1,
         lanes: [],
-        scenes: [],
+        stages: [],
         stride: 1,
         events,
         lamps,

@@ -17,14 +17,16 @@ import type { InputTrace } from "../../files.ts";
 import { checkBatches, hasHexLsns } from "../../check/check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "../../check/merge.ts";
 import type { FileReport, Outcome } from "../../check/report.ts";
-import type { Lamp, Scene, TextFile, TraceOverview, TraceRow } from "../frame.ts";
-import { SceneFollower } from "./scene.ts";
+import type { Lamp, TextFile, TraceOverview, TraceRow } from "../frame.ts";
+import type { Stage } from "../stage.ts";
+import { isHistory } from "./history_overview.ts";
+import { TraceStage } from "./trace_stage.ts";
 
 /** About as many as a slider has pixels. */
-const OVERVIEW_SCENES = 500;
+const OVERVIEW_STAGES = 500;
 
-/** A monitor cannot go back: so many scenes before the one that is asked for are kept. */
-const KEPT_SCENES = 200;
+/** A monitor cannot go back: so many stages before the one that is asked for are kept. */
+const KEPT_STAGES = 200;
 
 function inputOf({ name, text }: TextFile): InputTrace {
   return { name, size: text.length, open: () => Promise.resolve(new Blob([text]).stream()) };
@@ -48,7 +50,11 @@ export async function runsAmong(
   isOneRun?: boolean,
 ): Promise<Run[] | undefined> {
   const { name } = files[0]!;
-  if (files.length === 1) return [{ name, files }];
+  // The folder of a run of `drive` has a client history, and perhaps a trace of the same run.
+  if (files.length === 1 || files.some(isHistory)) {
+    return files.toSorted((one, other) => Number(isHistory(other)) - Number(isHistory(one)))
+      .map((one) => ({ name: one.name, files: [one] }));
+  }
   try {
     isOneRun ??= await areLogsOfOneRun(files.map(inputOf));
   } catch (error) {
@@ -66,8 +72,8 @@ export async function runsAmong(
 }
 
 export class OpenTrace {
-  #follower: SceneFollower | undefined;
-  readonly #kept = new Map<number, Scene>();
+  #follower: TraceStage | undefined;
+  readonly #kept = new Map<number, Stage>();
 
   private constructor(
     readonly lines: readonly Located[],
@@ -102,14 +108,14 @@ export class OpenTrace {
   }
 
   overview(): TraceOverview {
-    const stride = Math.ceil(this.lines.length / OVERVIEW_SCENES);
+    const stride = Math.ceil(this.lines.length / OVERVIEW_STAGES);
     const follower = this.#newFollower();
     const header = this.lines[0]?.event;
     const isOfNeighbour = header?.kind === "trace" && header.profile === "neighbours";
-    const scenes = [follower.scene()];
+    const stages = [follower.stage()];
     for (const { event } of this.lines) {
       follower.take(event);
-      if (follower.events % stride === 0) scenes.push(follower.scene());
+      if (follower.events % stride === 0) stages.push(follower.stage());
     }
     return {
       system: this.report.system,
@@ -119,28 +125,28 @@ export class OpenTrace {
       start: this.lines.findIndex(({ event }) => event.kind === "commit-acked") + 1 ||
         this.lines.length,
       ...lanesOf(this.lines, this.isMerged),
-      scenes: isOfNeighbour ? [] : scenes,
+      stages: isOfNeighbour ? [] : stages,
       stride,
     };
   }
 
-  /** The scene after so many events. */
-  sceneAfter(events: number): Scene {
+  /** The stage after so many events. */
+  stageAfter(events: number): Stage {
     const kept = this.#kept;
     if (kept.has(events)) return kept.get(events)!;
     if (!this.#follower || this.#follower.events > events) this.#follower = this.#newFollower();
     const follower = this.#follower;
-    for (const at of kept.keys()) if (Math.abs(at - events) > KEPT_SCENES) kept.delete(at);
+    for (const at of kept.keys()) if (Math.abs(at - events) > KEPT_STAGES) kept.delete(at);
     while (follower.events < events) {
-      if (events - follower.events < KEPT_SCENES) kept.set(follower.events, follower.scene());
+      if (events - follower.events < KEPT_STAGES) kept.set(follower.events, follower.stage());
       follower.take(this.lines[follower.events]!.event);
     }
-    return follower.scene();
+    return follower.stage();
   }
 
-  #newFollower(): SceneFollower {
+  #newFollower(): TraceStage {
     const first = this.lines.find(({ event }) => "lsn" in event && event.lsn);
-    return new SceneFollower([], hasHexLsns(first?.text ?? ""));
+    return new TraceStage(hasHexLsns(first?.text ?? ""));
   }
 
   #lamps(): Lamp[] {

@@ -23,11 +23,11 @@ Deno.test("every violating trace is pictured, and its lamp points at the line th
   }
 });
 
-Deno.test("the scene after an event is the same, from wherever one comes", async () => {
+Deno.test("the picture after an event is the same, from wherever one comes", async () => {
   const trace = await opened("etcd/three_members.trace");
-  const { scenes, stride } = trace.overview();
+  const { stages, stride } = trace.overview();
   for (const at of [300, 299, 5, 6, 200, 150, 300]) {
-    assertEquals(trace.sceneAfter(at * stride), scenes[at]);
+    assertEquals(trace.stageAfter(at * stride), stages[at]);
   }
 });
 
@@ -57,8 +57,12 @@ Deno.test("with wall clocks, a record is drawn on a segment whose clock is behin
     "wall error=10",
     "write lsn=1 pg=p0 prev=0 t=1\nstore seg=a1 lsn=2 t=2\nwrite lsn=2 pg=p0 prev=1 t=5\n",
   );
-  const { copies } = trace.sceneAfter(trace.lines.length).volumes[0]!.groups[0]!;
-  assertEquals(copies.map(({ cells }) => cells[1]), ["stored", "missing", "missing"]);
+  const { disks } = trace.stageAfter(trace.lines.length);
+  assertEquals(disks.map(({ strips }) => strips[0]!.cells[1]!.state), [
+    "stored",
+    "missing",
+    "missing",
+  ]);
 });
 
 Deno.test("a trace that triggers nothing is unknown, and an ambiguous one is rejected", async () => {

@@ -8,6 +8,14 @@ import type { Search } from "../../../checker/mod.ts";
 import type { Chart } from "../../chart/mod.ts";
 import type { Finding, Frame, SearchStatus } from "../frame.ts";
 
+/** What a frame is to have. */
+export interface FrameRequest {
+  /** Its beats are the moves after so many. Default: the last move. */
+  readonly since?: number;
+  /** False: it needs no actors, because no chart is shown. */
+  readonly hasActors?: boolean;
+}
+
 /** A system, as the page asks about it. Errors have a message for the reader. */
 export interface Subject {
   /** The state after a path. */

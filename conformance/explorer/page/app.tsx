@@ -5,7 +5,7 @@
  */
 import { render } from "preact";
 import { useRef } from "preact/hooks";
-import { addressOf, type Place, placeOf, type WalkPlace } from "../address.ts";
+import { addressOf, LIVE, type Place, placeOf, type WalkPlace } from "../address.ts";
 import { ClaimAtStake, Claims } from "./claims.tsx";
 import { Compare } from "./compare.tsx";
 import { useTraces } from "./files.tsx";
@@ -16,6 +16,7 @@ import { Walk } from "./walk.tsx";
 
 const VIEWS = {
   Stories: "story=",
+  Live: LIVE,
   Model: "small/volume.creates",
   Traces: "trace=",
   Compare: "compare",
@@ -40,9 +41,7 @@ function App() {
         <h1>
           Redoubt{" "}
           <small>
-            {opening.isOwn
-              ? "your machines, step by step"
-              : "storage in which the log is the database"}
+            {opening.isOwn ? "your machines, step by step" : "a model of Amazon Aurora’s storage"}
           </small>
         </h1>
         <nav>
@@ -77,11 +76,13 @@ function App() {
   );
 }
 
-function viewOf(place: object): string {
+function viewOf(place: Place | { problem: string }): string {
   if ("trace" in place) return opening.isOwn ? "Logs" : "Traces";
   if ("claim" in place || "evidenceOf" in place) return "Claims";
   if ("compare" in place) return "Compare";
-  return opening.isOwn ? "Machine" : "story" in place ? "Stories" : "Model";
+  if (opening.isOwn) return "Machine";
+  if ("trail" in place && place.trail.system === LIVE) return "Live";
+  return "story" in place ? "Stories" : "Model";
 }
 
 function placeOrProblem(address: string): Place | { problem: string } {

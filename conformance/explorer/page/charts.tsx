@@ -1,57 +1,29 @@
 /**
- * The charts of the machines, as `chart` draws them, with the present state and the last step lit.
+ * The chart of a machine, as `chart` draws it, with the present state and the last step lit. It can
+ * be zoomed and moved, and a click on a transition takes it.
  *
  * @module
  */
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { ChartState } from "../../chart/mod.ts";
+import { select } from "d3-selection";
+import { zoom, zoomIdentity } from "d3-zoom";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Variant } from "../engine/engine.ts";
-import type { ActorFrame, Frame, RefusingGuard } from "../frame.ts";
+import type { ActorFrame, Choice } from "../frame.ts";
 import { engine, layout, useAnswer } from "./hooks.ts";
-import { explained, Panel, Problem } from "./parts.tsx";
+import { Button, explained, Panel, Problem } from "./parts.tsx";
 
-/** Without the lines in its boxes that are about other events. */
-function abridged(state: ChartState, events: readonly string[]): ChartState {
-  return {
-    ...state,
-    transitions: state.transitions.filter(({ targets, event, always }) =>
-      targets.length > 0 || always || events.includes(event)
-    ),
-    states: state.states.map((inner) => abridged(inner, events)),
-  };
-}
-
-/** A chart up to this high can still be read when it is shrunk to its sheet. Unit: pixels. */
-const MAX_FITTED = 480;
-
-async function draw(variant: Variant, key: string, events?: readonly string[]): Promise<Element> {
-  const { name, root } = await engine.chart(variant, key);
-  const svg = await layout.toSvg({ name, root: events ? abridged(root, events) : root });
+async function draw(variant: Variant, key: string): Promise<HTMLElement> {
+  const svg = await layout.toSvg(await engine.chart(variant, key));
   // The page has the style of charts already, and its policy admits no other. Each word of a
   // guard gets an element, so that only the part that refuses is struck.
   const innerHTML = svg.replace(/<(style|title)>.*?<\/\1>/gs, "").replace(
     /(?<=<tspan class="guard">)[^<]+/g,
     (text) => text.replace(/(?<![&\w])\w+/g, "<tspan>$&</tspan>"),
-  );
-  const drawing = Object.assign(document.createElement("div"), { innerHTML });
-  const height = Number(drawing.firstElementChild!.getAttribute("height"));
-  drawing.classList.toggle("whole", height <= MAX_FITTED);
-  return drawing;
+  ).replace('role="img"', 'role="group"');
+  return Object.assign(document.createElement("div"), { innerHTML });
 }
 
-const drawings = new Map<string, Promise<Element>>();
-
-/** The chart of an actor: whole, or with the events that its kind takes in a story. */
-function drawingOf(
-  variant: Variant,
-  { chart }: ActorFrame,
-  story?: readonly Frame[],
-): Promise<Element> {
-  const events = story?.at(-1)?.actors.flatMap((one) => one.chart === chart ? one.allEvents! : []);
-  const key = `${chart} ${events && [...new Set(events)].sort()}`;
-  if (!drawings.has(key)) drawings.set(key, draw(variant, chart, events));
-  return drawings.get(key)!;
-}
+const drawings = new Map<string, Promise<HTMLElement>>();
 
 /** The actor that the last step changed most. */
 function moved(actors: readonly ActorFrame[]): ActorFrame {
@@ -59,142 +31,167 @@ function moved(actors: readonly ActorFrame[]): ActorFrame {
     actors.findLast(({ events }) => events.length > 0) ?? actors[0]!;
 }
 
-/** Puts the charts of a story on the sheet, hidden, so that no step has to lay out their text. */
-async function drawAhead(
-  sheet: Element,
-  variant: Variant,
-  story: readonly Frame[] = [],
-): Promise<void> {
-  for (const { actors } of story) {
-    const drawing = await drawingOf(variant, moved(actors), story);
-    if (!sheet.isConnected) return;
-    if (drawing.parentNode === sheet) continue;
-    sheet.appendChild(drawing).classList.add("away");
-    // What is hidden is laid out only when it is measured.
-    drawing.querySelector("svg")!.getBBox();
-  }
+/** Zooms and moves the first child of a sheet. */
+function useZoom() {
+  const sheet = useRef<HTMLDivElement>(null);
+  const drawing = () => sheet.current!.firstElementChild as HTMLElement;
+  const zoomer = useMemo(
+    () =>
+      zoom().scaleExtent([0.1, 4]).on(
+        "zoom",
+        ({ transform: { x, y, k } }: { transform: typeof zoomIdentity }) => {
+          if (drawing()) drawing().style.transform = `translate(${x}px, ${y}px) scale(${k})`;
+        },
+      ),
+    [],
+  );
+  useLayoutEffect(() => void select(sheet.current).call(zoomer), []);
+  return {
+    sheet,
+    scaleBy: (factor: number) => select(sheet.current).call(zoomer.scaleBy, factor),
+    moveBy: (x: number, y: number) => select(sheet.current).call(zoomer.translateBy, x, y),
+    fit() {
+      if (!drawing()) return;
+      const [{ clientWidth: width, clientHeight: height }, { offsetWidth, offsetHeight }] = [
+        sheet.current!,
+        drawing(),
+      ];
+      const scale = Math.min(1.5, width / offsetWidth, height / offsetHeight);
+      const centred = zoomIdentity.translate(
+        (width - scale * offsetWidth) / 2,
+        (height - scale * offsetHeight) / 2,
+      );
+      select(sheet.current).call(zoomer.transform, centred.scale(scale));
+    },
+  };
 }
 
-/** The rules of the protocol, and behind them, unless a story is told, the model's bookkeeping. */
-function worthTelling({ refusing }: ActorFrame, isStory: boolean): RefusingGuard[] {
-  const { protocol = [], model = [] } = Object.groupBy(
-    refusing,
-    ({ rule }) => rule?.endsWith("of the model).") ? "model" : "protocol",
-  );
-  return isStory ? protocol : [...protocol, ...model];
-}
+const PANS: Readonly<Record<string, [x: number, y: number]>> = {
+  ...{ ArrowUp: [0, 60], ArrowDown: [0, -60], ArrowLeft: [60, 0], ArrowRight: [-60, 0] },
+};
 
 interface ChartsProps {
   readonly variant: Variant;
   readonly actors: readonly ActorFrame[];
-  /** The frames of the story that is being told. */
-  readonly story?: readonly Frame[] | undefined;
-  /** True where no picture of a cluster tells the state, so that the context must. */
-  readonly leads: boolean;
+  readonly choices?: readonly Choice[];
+  readonly take?: (move: string) => void;
 }
 
-/** The choice of every chart at once. No actor is named so. */
-const ALL = "*";
-
-export function Charts({ variant, actors, story, leads }: ChartsProps) {
+export function Charts({ variant, actors, choices = [], take }: ChartsProps) {
   const [pinned, pin] = useState("");
   const chosen = actors.find(({ name }) => name === pinned);
   const actor = chosen ?? moved(actors);
-  const isAbridged = story !== undefined && !chosen;
-  const refusing = worthTelling(actor, isAbridged);
-  const kinds = [...Map.groupBy(actors, ({ chart }) => chart)];
-  const showsAll = pinned === ALL && kinds.length > 1;
-  const chooser = (
-    <select
-      aria-label="Whose chart"
-      value={showsAll ? ALL : chosen?.name ?? ""}
-      onChange={({ currentTarget }) => pin(currentTarget.value)}
-    >
-      <option value="">Follow the step</option>
-      {kinds.length > 1 && <option value={ALL}>Every machine</option>}
-      {actors.map(({ name }) => <option key={name} value={name}>All of {name}</option>)}
-    </select>
+  if (!drawings.has(actor.chart)) drawings.set(actor.chart, draw(variant, actor.chart));
+  const { key, value: drawing, error } = useAnswer(actor.chart, () => drawings.get(actor.chart)!);
+  const { sheet, scaleBy, moveBy, fit } = useZoom();
+  useLayoutEffect(() => {
+    if (!drawing || key !== actor.chart) return;
+    if (drawing.parentNode !== sheet.current) {
+      sheet.current!.replaceChildren(drawing);
+      fit();
+    }
+    light(drawing, actor);
+    offer(drawing, actor, choices);
+    underlay(drawing);
+  }, [drawing, key, actor]);
+  const choose = ({ target }: Event) => {
+    const { move } = (target as SVGElement).dataset;
+    if (move === undefined) return;
+    pin(actor.name);
+    take!(move);
+  };
+  const onKey = (event: KeyboardEvent) => {
+    if (event.key === "Enter" || event.key === " ") return choose(event);
+    if (event.target !== sheet.current || !PANS[event.key]) return;
+    event.stopPropagation();
+    event.preventDefault();
+    moveBy(...PANS[event.key]!);
+  };
+  const tools = (
+    <div class="choosers">
+      {actors.length > 1 && (
+        <select
+          aria-label="Whose chart"
+          value={chosen?.name ?? ""}
+          onChange={({ currentTarget }) => pin(currentTarget.value)}
+        >
+          <option value="">Follow the step</option>
+          {actors.map(({ name }) => <option key={name}>{name}</option>)}
+        </select>
+      )}
+      <Button label="Zoom in" action={() => scaleBy(1.5)}>+</Button>
+      <Button label="Zoom out" action={() => scaleBy(1 / 1.5)}>−</Button>
+      <Button action={fit}>Fit</Button>
+    </div>
   );
-  const title = showsAll ? "The state charts" : `The state chart of ${actor.name}`;
   return (
-    <Panel
-      name="charts"
-      title={`${title}${isAbridged ? ", abridged" : ""}`}
-      tools={actors.length > 1 && chooser}
-    >
-      {showsAll
-        ? kinds.map(([chart, same]) => (
-          <figure key={chart}>
-            <figcaption>
-              {same.map(({ name }) =>
-                name === moved(same).name
-                  ? <b key={name}>{name}</b>
-                  : <span key={name}>{name}</span>
-              )}
-            </figcaption>
-            <Sheet variant={variant} actor={moved(same)} story={story} />
-          </figure>
-        ))
-        : (
-          <Sheet
-            variant={variant}
-            actor={actor}
-            story={isAbridged ? story : undefined}
-            ahead={story}
-          />
-        )}
-      <ul class="refusing" tabIndex={0} aria-label="Guards that refuse">
-        {refusing.map((
-          { guard, rule = "", moves },
-        ) => (
-          <li key={guard}>
-            <s>{guard}</s>{" "}
-            would now refuse “{moves[0]}”{moves.length > 1 && ` and ${moves.length - 1} more`}.{" "}
-            {explained(rule)}
-          </li>
-        ))}
-      </ul>
-      <details open={leads}>
-        <summary>The context of {actor.name}</summary>
-        <dl class="context" key={actor.chart} tabIndex={0}>
-          {Object.entries(actor.context).map((
-            [field, value],
-          ) => [<dt key={field}>{field}</dt>, <dd key={`${field}=`}>{value}</dd>])}
-        </dl>
-      </details>
+    <Panel name="charts" title={`The state chart of ${actor.name}`} tools={tools}>
+      {error && <Problem>{error}</Problem>}
+      <div
+        class="sheet"
+        tabIndex={0}
+        ref={sheet}
+        aria-busy={key !== actor.chart}
+        onClick={choose}
+        onKeyDown={onKey}
+      />
+      <Details {...actor} />
     </Panel>
   );
 }
 
-interface SheetProps extends Pick<ChartsProps, "variant" | "story"> {
-  readonly actor: ActorFrame;
-  /** The story whose charts this sheet is going to show. */
-  readonly ahead?: readonly Frame[] | undefined;
+function Details({ name, context, refusing }: ActorFrame) {
+  return (
+    <details>
+      <summary>
+        The context of {name}
+        {refusing.length > 0 && ", and the guards that refuse"}
+      </summary>
+      <div class="inner" tabIndex={0}>
+        <ul class="refusing">
+          {refusing.map(({ guard, rule = "", moves }) => (
+            <li key={guard}>
+              <s>{guard}</s>{" "}
+              would now refuse “{moves[0]}”{moves.length > 1 && ` and ${moves.length - 1} more`}.
+              {" "}
+              {explained(rule)}
+            </li>
+          ))}
+        </ul>
+        <dl class="context">
+          {Object.entries(context).map((
+            [field, value],
+          ) => [<dt key={field}>{field}</dt>, <dd key={`${field}=`}>{value}</dd>])}
+        </dl>
+      </div>
+    </details>
+  );
 }
 
-/** The chart of an actor, abridged where a story is given. */
-function Sheet({ variant, actor, story, ahead }: SheetProps) {
-  const wanted = drawingOf(variant, actor, story);
-  const drawing = useAnswer(wanted, () => wanted);
-  const sheet = useRef<HTMLDivElement>(null);
-  useAnswer(ahead, () => drawAhead(sheet.current!, variant, ahead));
-  useLayoutEffect(() => {
-    if (!drawing.value || drawing.key !== wanted) return;
-    // The text of a chart is slow to lay out: those that were seen stay, hidden.
-    if (drawing.value.parentNode !== sheet.current) sheet.current!.append(drawing.value);
-    const isAnother = drawing.value.classList.contains("away");
-    for (const one of sheet.current!.children) one.classList.toggle("away", one !== drawing.value);
-    light(drawing.value, { ...actor, refusing: worthTelling(actor, story !== undefined) });
-    underlayTaken(drawing.value);
-    if (isAnother) sheet.current!.scrollTo(0, 0);
-    scrollToStep(sheet.current!, drawing.value);
-  }, [drawing, wanted, actor]);
-  return (
-    <>
-      {drawing.error && <Problem>{drawing.error}</Problem>}
-      <div class="sheet" tabIndex={0} ref={sheet} aria-busy={drawing.key !== wanted} />
-    </>
-  );
+/** The id of the state that a text of a transition belongs to. */
+function sourceOf(text: SVGElement): string {
+  const { from, state = "" } = text.closest("g")!.dataset;
+  return from ?? state;
+}
+
+/** Makes a button of each event that the actor can take now. */
+function offer(chart: Element, { name, active }: ActorFrame, choices: readonly Choice[]): void {
+  for (const text of chart.querySelectorAll<SVGElement>("tspan.event")) {
+    const choice = choices.find(({ events }) =>
+      active.includes(sourceOf(text)) &&
+      events.some(([actor, event]) => actor === name && event === text.textContent)
+    );
+    const attributes = {
+      role: "button",
+      tabindex: "0",
+      "data-move": choice?.move,
+      "data-tip": `${choice?.who} ${choice?.what}`,
+    };
+    for (const [attribute, value] of Object.entries(attributes)) {
+      if (choice) text.setAttribute(attribute, value!);
+      else text.removeAttribute(attribute);
+    }
+  }
 }
 
 function light(chart: Element, { active, before, events, taken, refusing }: ActorFrame): void {
@@ -202,10 +199,6 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
     chart.querySelectorAll<SVGElement>(selector).forEach((one) =>
       one.classList.toggle(name, test(one))
     );
-  const sourceOf = (text: SVGElement) => {
-    const { from, state = "" } = text.closest("g")!.dataset;
-    return from ?? state;
-  };
   /** An arrow may stand for several events: with a label, only that one counts. */
   const isTaken = ({ dataset: { from = "", to, event = "" } }: SVGElement, label = "") => {
     const triggers = event.split("\n").includes(label) ? [label] : event.split("\n");
@@ -235,35 +228,18 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
   );
 }
 
-/** SVG text has no background: a rectangle behind each event that was taken stands in for one. */
-function underlayTaken(chart: Element): void {
-  const texts = [...chart.querySelectorAll<SVGTSpanElement>("tspan.taken")];
+/** SVG text has no background: a rectangle stands in for one, behind each event that is lit. */
+function underlay(chart: Element): void {
+  const texts = [...chart.querySelectorAll<SVGTSpanElement>("tspan.taken, tspan[data-move]")];
   const boxes = texts.map((text) => {
     const { x, y, height } = text.getExtentOfChar(0);
-    return { x: x - 2, y, width: text.getComputedTextLength() + 4, height, rx: 3 };
+    const look = `underlay ${text.matches(".taken") ? "taken" : ""}`;
+    return { class: look, x: x - 2, y, width: text.getComputedTextLength() + 4, height, rx: 3 };
   });
   chart.querySelectorAll(".underlay").forEach((old) => old.remove());
   texts.forEach((text, i) => {
     const rect = document.createElementNS(text.namespaceURI, "rect");
-    for (const [name, value] of Object.entries({ class: "underlay", ...boxes[i] })) {
-      rect.setAttribute(name, `${value}`);
-    }
+    for (const [name, value] of Object.entries(boxes[i]!)) rect.setAttribute(name, `${value}`);
     text.parentElement!.before(rect);
   });
-}
-
-function scrollToStep(sheet: Element, chart: Element): void {
-  const focus = chart.querySelector(".taken tspan.taken") ?? chart.querySelector("tspan.taken") ??
-    [...chart.querySelectorAll(".active")].at(-1);
-  if (!focus) return;
-  const [inner, outer] = [focus, sheet].map((one) => one.getBoundingClientRect()) as [
-    DOMRect,
-    DOMRect,
-  ];
-  if (inner.top < outer.top || inner.top + 120 > outer.bottom) {
-    sheet.scrollTop += inner.top - outer.top - outer.height / 3;
-  }
-  if (inner.left < outer.left || inner.right > outer.right) {
-    sheet.scrollLeft += inner.left - outer.left - outer.width / 3;
-  }
 }

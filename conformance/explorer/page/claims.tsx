@@ -45,6 +45,7 @@ export function Claims({ claim }: { claim: string }) {
     <>
       {claim && !all.some(({ id }) => id === claim) && <Problem>There is no claim {claim}.
       </Problem>}
+      <Conclusion all={all} />
       <div class="panel choosers">
         <select
           aria-label="Verdict"
@@ -60,7 +61,7 @@ export function Claims({ claim }: { claim: string }) {
             </option>
           ))}
         </select>
-        What has been said about this storage. Each verdict follows from its evidence.
+        Each verdict follows from its evidence.
       </div>
       {[...Map.groupBy(shown, headingOf)].map(([title, same]) => (
         <Panel key={title} name="claims" title={title}>
@@ -68,6 +69,28 @@ export function Claims({ claim }: { claim: string }) {
         </Panel>
       ))}
     </>
+  );
+}
+
+/** The tally of the verdicts, and the claims that are false. */
+function Conclusion({ all }: { all: readonly Judgement[] }) {
+  const claims = all.filter(({ id }) => !isChoice(id));
+  const that = (wanted: ClaimVerdict) => claims.filter(({ verdict }) => verdict === wanted);
+  return (
+    <section class="narration" aria-label="Conclusion">
+      <p class="sentence">
+        Of {claims.length} things that are said about Aurora’s storage, the model finds{" "}
+        {that("true").length} true, {that("partly true").length} partly true and{" "}
+        {that("false").length} false. The false ones:
+      </p>
+      <ul class="conclusions">
+        {that("false").map(({ id, says }) => (
+          <li key={id}>
+            <a href={`#${addressOf({ claim: id })}`}>{says}</a>
+          </li>
+        ))}
+      </ul>
+    </section>
   );
 }
 

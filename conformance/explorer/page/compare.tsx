@@ -15,8 +15,13 @@ export function Compare() {
   if (error) return <Problem>{error}</Problem>;
   if (!value) return <p class="panel sentence" role="status">Measuring each design…</p>;
   const { charts: { wide, medium, narrow }, published: [head, ...rows] } = value;
+  const [conclusion, ...reasons] = value.conclusions;
   return (
     <>
+      <section class="narration" aria-label="Conclusion">
+        <p class="sentence">{explained(conclusion!)}</p>
+        <ul class="conclusions">{reasons.map((one) => <li key={one}>{explained(one)}</li>)}</ul>
+      </section>
       <picture class="panel comparison">
         <source media="(width < 640px)" srcset={imageOf(narrow)} />
         <source media="(width < 1100px)" srcset={imageOf(medium)} />

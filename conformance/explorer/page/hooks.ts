@@ -93,29 +93,47 @@ export function go(address: string, { isStep = false } = {}): void {
   dispatchEvent(new Event("hashchange"));
 }
 
-/**
- * Does the focused element need this key? A chooser keeps the focus once a story is chosen, and has
- * up and down.
- */
+/** Does the focused element need this key? A chooser keeps the focus once a story is chosen. */
 function needsKey(target: Element, key: string): boolean {
-  if (key.length === 1) return target.matches("input:not([type=range], [type=radio])");
-  return target.matches("input") ||
-    target.matches(".sheet") && target.scrollWidth > target.clientWidth;
+  if (key === " " && target.matches("button, summary, [role=button], [type=file]")) return true;
+  return target.matches(key.length === 1 ? "input:not([type=range])" : "input");
 }
 
-/** Left or k goes back, right or j goes on, unless the key is meant for what has the focus. */
-export function useStepKeys(back: (() => void) | undefined, on: (() => void) | undefined): void {
+type Action = (() => void) | undefined;
+
+/** Left, PageUp or k goes back; right, PageDown or j goes on. A presenter's clicker sends these. */
+export function useStepKeys(back: Action, on: Action, onSpace: Action): void {
   useLayoutEffect(() => {
+    const actions: Record<string, Action> = {
+      ...{ ArrowLeft: back, PageUp: back, k: back },
+      ...{ ArrowRight: on, PageDown: on, j: on, " ": onSpace },
+    };
     const listener = (event: KeyboardEvent) => {
       const { key, altKey, ctrlKey, metaKey, target } = event;
-      const steps: Record<string, typeof on> = { ArrowLeft: back, k: back, ArrowRight: on, j: on };
-      if (!(key in steps) || altKey || ctrlKey || metaKey || needsKey(target as Element, key)) {
+      if (!(key in actions) || altKey || ctrlKey || metaKey || needsKey(target as Element, key)) {
         return;
       }
       event.preventDefault();
-      steps[key]?.();
+      actions[key]?.();
     };
     addEventListener("keydown", listener);
     return () => removeEventListener("keydown", listener);
+  });
+}
+
+/** The element and those around it, up to the view. */
+function outwardsFrom(element: Element | null): Element[] {
+  return element?.closest("main") ? [element, ...outwardsFrom(element.parentElement)] : [];
+}
+
+/** If the focused button goes, the nearest gets the focus: a fault only if nothing else is left. */
+export function useKeptFocus(): void {
+  const around = outwardsFrom(document.activeElement);
+  useLayoutEffect(() => {
+    if (document.activeElement !== document.body) return;
+    const left = around.filter(({ isConnected }) => isConnected);
+    ["button:not(.fault, [aria-disabled=true])", "button"]
+      .flatMap((kind) => left.flatMap((one) => one.querySelector<HTMLElement>(kind) ?? []))[0]
+      ?.focus({ preventScroll: true });
   });
 }

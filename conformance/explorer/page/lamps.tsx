@@ -1,13 +1,32 @@
 /**
- * The invariants as lamps: not applicable, holding with a count, unknown, or violated with the argument.
+ * The invariants by name, grouped by mechanism, each with its verdict.
  *
  * @module
  */
-import { useId, useState } from "preact/hooks";
 import type { Lamp } from "../frame.ts";
 import { Button, count, explained, Panel } from "./parts.tsx";
 
 const SIGNS = { holds: "✓", violated: "✕", unknown: "?", "not-applicable": "○" };
+
+/** For each mechanism, the first letters of the codes of its invariants. */
+const MECHANISMS = {
+  "Quorum writes": "QDMN",
+  "Ordered commit": "LC",
+  "Recovery and failover": "RUE",
+  "Reads and replicas": "PV",
+  "Backtrack and restore": "BT",
+  "Clones": "K",
+  "Garbage collection and scrubbing": "GS",
+};
+
+export const nameOf = ({ id, code }: Lamp): string => id ?? code;
+
+function groupOf({ id, code, verdict }: Lamp): string {
+  if (verdict === "violated") return "Violated";
+  if (id === undefined) return "";
+  return Object.entries(MECHANISMS).find(([, letters]) => letters.includes(code[0]!))?.[0] ??
+    "Other designs";
+}
 
 /** The violations, the earliest first: it is the likely cause of the others. */
 export function violatedOf(lamps: readonly Lamp[]): Lamp[] {
@@ -19,114 +38,84 @@ export function violatedOf(lamps: readonly Lamp[]): Lamp[] {
 
 interface LampsProps {
   readonly lamps: readonly Lamp[];
-  /** The code of the one to explain, unless another is chosen or only others are violated. */
+  /** The code of the violation to explain. Default: the earliest. */
   readonly featured?: string | undefined;
-  readonly goTo: (at: number) => void;
-  /** Are the lamps that are not applicable shown only on request? */
-  readonly folds?: boolean;
+  readonly goTo?: ((at: number) => void) | undefined;
 }
 
-export function Lamps({ lamps, featured, goTo, folds = false }: LampsProps) {
-  const [isFolded, setFolded] = useState(folds);
-  const group = useId();
+export function Lamps({ lamps, featured, goTo }: LampsProps) {
   const violated = violatedOf(lamps);
-  // A choice lasts until there is something new to argue.
-  const occasion = `${violated.length} ${featured}`;
-  const [choice, choose] = useState({ code: "", occasion });
-  const chosen = choice.occasion === occasion &&
-    lamps.find(({ code }) => code === choice.code);
-  const withVerdict = (wanted: Lamp["verdict"]) =>
-    lamps.filter(({ verdict }) => verdict === wanted);
-  const unknown = withVerdict("unknown");
-  const shown = chosen ||
-    (violated.length > 0 ? violated : lamps).find(({ code }) => code === featured) || violated[0] ||
-    (folds ? unknown : lamps)[0];
-  const holding = withVerdict("holds").length;
-  const rest = `${withVerdict("not-applicable").length} not applicable`;
-  const listed = lamps.filter(({ verdict }) => !isFolded || verdict !== "not-applicable");
-  const summary = (
-    <small>
-      {violated.length > 0 && <em>{violated.length} violated,</em>}{" "}
-      {unknown.length > 0 && `${unknown.length} unknown, `}
-      {holding} {holding === 1 ? "holds" : "hold"}, {folds
-        ? (
-          <button
-            type="button"
-            class="link"
-            aria-expanded={!isFolded}
-            onClick={() => setFolded(!isFolded)}
-          >
-            {rest}
-          </button>
-        )
-        : rest}
-    </small>
+  const shown = violated.find(({ code }) => code === featured) ?? violated[0];
+  const { idle = [], active = [] } = Object.groupBy(
+    new Set([
+      ...shown ? [shown] : [],
+      ...violated,
+      ...lamps.filter(({ verdict }) => verdict === "violated"),
+      ...lamps,
+    ]),
+    ({ verdict }) => verdict === "not-applicable" ? "idle" : "active",
+  );
+  const tally = Object.keys(SIGNS).slice(0, -1).flatMap((verdict) => {
+    const { length } = lamps.filter((lamp) => lamp.verdict === verdict);
+    return length > 0 ? `${length} ${verdict === "holds" && length > 1 ? "hold" : verdict}` : [];
+  });
+  const row = (lamp: Lamp) => (
+    <Row key={lamp.code} lamp={lamp} isOpen={lamp === shown} goTo={goTo} />
   );
   return (
-    <Panel name="lamps" title="Invariants" tools={summary}>
-      <div class="lamp-row" role="radiogroup" aria-label="The invariant that is explained">
-        {listed.map(({ code, verdict, statement, checks }) => (
-          <label key={code} class={`lamp ${verdict}`} data-tip={statement}>
-            <input
-              type="radio"
-              name={group}
-              aria-label={`${code} ${verdict}`}
-              checked={code === shown?.code}
-              onChange={() =>
-                choose({ code, occasion })}
-            />
-            <i>{SIGNS[verdict]}</i> {code}
-            {verdict === "holds" && (
-              <small>{` ${checks < 1000 ? checks : `${Math.floor(checks / 1000)}k`}`}</small>
-            )}
-          </label>
-        ))}
-      </div>
-      <div class="argument" key={shown?.code} tabIndex={0}>
-        {shown ? <Argument lamp={shown} goTo={goTo} /> : (
-          <p class="quiet">
-            Each lamp is a promise, with the number of its checks. Choose one to read it.
-          </p>
-        )}
-      </div>
+    <Panel name="lamps" title="Invariants" tools={<small>{tally.join(", ")}</small>}>
+      {[...Map.groupBy(active, groupOf)].map(([group, own]) => (
+        <div key={group}>{group && <h3>{group}</h3>}{own.map(row)}</div>
+      ))}
+      {idle.length > 0 && (
+        <details class="idle">
+          <summary>{idle.length} not triggered</summary>
+          {idle.map(row)}
+        </details>
+      )}
     </Panel>
   );
 }
 
-function Argument({ lamp, goTo }: { lamp: Lamp } & Pick<LampsProps, "goTo">) {
-  const { code, statement, source, verdict, checks, note, violation } = lamp;
+function Row({ lamp, isOpen, goTo }: { lamp: Lamp; isOpen: boolean } & Pick<LampsProps, "goTo">) {
+  const { id, code, statement, source, verdict, checks, note, violation } = lamp;
   return (
-    <>
+    <details class={`lamp ${verdict}`} open={isOpen}>
+      <summary>
+        <i role="img" aria-label={verdict}>{SIGNS[verdict]}</i> <span>{nameOf(lamp)}</span>
+        {verdict === "holds" && <small>{count(checks, "check")}</small>}
+      </summary>
+      <p>
+        {explained(statement)} <small>{id && `${code}. `}{explained(source ?? "")}</small>
+      </p>
       {violation && (
         <p class="why">
-          ✕ {explained(violation.why)}{" "}
-          <Button look="link" action={() => goTo(violation.at)}>Go to where it breaks</Button>
+          {explained(violation.why)}. {goTo && (
+            <Button
+              look="link"
+              action={() => goTo(violation.at)}
+            >
+              Go to where it breaks
+            </Button>
+          )}
         </p>
       )}
-      <p>
-        <b>{code}</b> {explained(statement)} <small>{explained(source ?? "")}</small>
-      </p>
-      {violation
-        ? (
-          <dl>
-            {Object.entries({ Given: violation.given, Then: violation.so }).map(([word, lines]) =>
-              lines.length > 0 && [
-                <dt key={word}>{word}</dt>,
-                ...lines.map((line) => <dd key={line}>{explained(line)}</dd>),
-              ]
-            )}
-          </dl>
-        )
-        : (
-          <p class="quiet">
-            {verdict === "holds"
-              ? `Holds after ${count(checks, "check")}.`
-              : verdict === "unknown"
-              ? "Unknown."
-              : "Not applicable."} Choose a lamp to read its promise.
-          </p>
-        )}
+      {violation && <Argument {...violation} />}
       {note && <p class="quiet note">{explained(note)}</p>}
-    </>
+    </details>
+  );
+}
+
+/** The facts of a violation, and what follows from them. */
+export function Argument({ given, so }: Readonly<Record<"given" | "so", readonly string[]>>) {
+  return (
+    <dl class="argument">
+      {Object.entries({ Given: given, Then: so }).map(([word, lines]) =>
+        lines.length > 0 && [
+          <dt key={word}>{word}</dt>,
+          ...lines.map((line) => <dd key={line}>{explained(line)}</dd>),
+        ]
+      )}
+    </dl>
   );
 }

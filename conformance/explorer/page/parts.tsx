@@ -81,6 +81,11 @@ export function Room<T>(
   );
 }
 
+/** The class that gives a record the colour of its transaction. */
+export function hueOf(hue: number | undefined): string {
+  return hue === undefined ? "" : `hue hue${hue % 6}`;
+}
+
 export function Problem({ children }: Parent) {
   return <pre class="problem" role="alert">{children}</pre>;
 }

@@ -8,12 +8,12 @@ import { addressOf, type TracePlace } from "../address.ts";
 import type { Run } from "../engine/open_trace.ts";
 import type { TraceOverview } from "../frame.ts";
 import { Charts } from "./charts.tsx";
-import { Cluster } from "./cluster.tsx";
-import { useKeptFocus } from "./continuity.ts";
-import { addressNow, go, monitor, useAnswer, useStepKeys } from "./hooks.ts";
-import { Lamps, violatedOf } from "./lamps.tsx";
+import { addressNow, go, monitor, useAnswer, useKeptFocus, useStepKeys } from "./hooks.ts";
+import { Lamps, nameOf, violatedOf } from "./lamps.tsx";
 import { Button, count, Panel, Problem } from "./parts.tsx";
 import { rankIn, SpaceTime } from "./space_time.tsx";
+import { StageView } from "./stage.tsx";
+import { HistoryPage } from "./timeline.tsx";
 
 interface TraceProps {
   readonly place: TracePlace;
@@ -73,7 +73,9 @@ export function TraceView({ place, traces, open, machine }: TraceProps) {
         : problem
         ? <Problem>{problem}</Problem>
         : chosen && key === chosen && value
-        ? <Player trace={value} place={{ ...place, trace: chosen.name }} machine={machine} />
+        ? "views" in value
+          ? <HistoryPage key={chosen.name} history={value} />
+          : <Player trace={value} place={{ ...place, trace: chosen.name }} machine={machine} />
         : <p class="panel sentence" role="status">Checking…</p>}
     </>
   );
@@ -115,26 +117,27 @@ function usePosition(
     const timer = setTimeout(isPlaying ? on ?? (() => setPlaying(false)) : remember, BEAT);
     return () => clearTimeout(timer);
   }, [at, isPlaying, place.at]);
-  useStepKeys(back, on);
+  const play = () => {
+    if (!on && !isPlaying) toIndex(shown[0])?.();
+    setPlaying(!isPlaying);
+  };
+  useStepKeys(back, on, play);
   useKeptFocus();
   return {
     at,
     back,
     on,
     isPlaying,
-    play() {
-      if (!on && !isPlaying) toIndex(shown[0])?.();
-      setPlaying(!isPlaying);
-    },
+    play,
     goTo: (at: number) => setAt(within(at)),
   };
 }
 
-/** For so long the slider must rest before a distant scene is computed. Unit: milliseconds. */
+/** For so long the slider must rest before a distant picture is computed. Unit: milliseconds. */
 const REST = 120;
 
-/** The scene after an event; while the slider is dragged, the nearest of the overview. */
-function ClusterAfter({ trace: { scenes, stride }, at }: { trace: TraceOverview; at: number }) {
+/** The picture after an event; while the slider is dragged, the nearest of the overview. */
+function ClusterAfter({ trace: { stages, stride }, at }: { trace: TraceOverview; at: number }) {
   const latest = useRef(at);
   const hasLeapt = Math.abs(at - latest.current) > 1;
   latest.current = at;
@@ -144,17 +147,17 @@ function ClusterAfter({ trace: { scenes, stride }, at }: { trace: TraceOverview;
     const timer = setTimeout(() => rest(at), REST);
     return () => clearTimeout(timer);
   }, [at]);
-  const { key, value } = useAnswer(rested, () => monitor.sceneAfter(rested));
-  const scene = Math.abs(at - Number(key)) < stride && value || scenes[Math.floor(at / stride)]!;
+  const { key, value } = useAnswer(rested, () => monitor.stageAfter(rested));
+  const stage = Math.abs(at - Number(key)) < stride && value || stages[Math.floor(at / stride)]!;
   // Laying out the cluster takes most of a frame, so a drag does it only now and then.
-  return useMemo(() => <Cluster scene={scene} />, [
-    at === rested ? scene : Math.floor(performance.now() / REST),
+  return useMemo(() => <StageView shot={{ stage, flights: [] }} />, [
+    at === rested ? stage : Math.floor(performance.now() / REST),
   ]);
 }
 
 function ChartsAfter({ machine, at }: { machine: string; at: number }) {
   const { value } = useAnswer(at, () => monitor.actorsAfter(at));
-  return value ? <Charts variant={{ system: machine }} actors={value} leads /> : null;
+  return value ? <Charts variant={{ system: machine }} actors={value} /> : null;
 }
 
 /** The verdict on a trace that violates nothing. */
@@ -162,7 +165,7 @@ function summaryOf({ verdict, lamps }: TraceOverview): string {
   if (verdict === "holds") return "Holds: no violation was found.";
   const [first, ...others] = lamps.filter((lamp) => lamp.verdict === "unknown");
   if (first === undefined) return "Unknown: no event triggered an invariant.";
-  return `Unknown: ${first.code}${
+  return `Unknown: ${nameOf(first)}${
     others.length > 0 ? ` and ${others.length} more` : ""
   }, at ${first.note}.`;
 }
@@ -185,26 +188,26 @@ function Player(
   const here = violated.filter(({ violation }) => violation!.at === at);
   const featured = here.find(({ code }) => code === asked) ?? here[0];
   const lampPanel = useMemo(
-    () => <Lamps lamps={lamps} featured={featured?.code} folds goTo={goTo} />,
+    () => <Lamps lamps={lamps} featured={featured?.code} goTo={goTo} />,
     [lamps, featured],
   );
   return (
     <>
-      <section class="narration" aria-label="This event">
+      <section class="narration recorded" aria-label="This event">
         <div class="told">
           <p class="sentence">
             {count(events.length, "event")}.{" "}
             {violated.length === 0 ? summaryOf(trace) : <em>Violated:</em>}
-            {violated.map(({ code, violation }) => (
+            {violated.map(({ violation, ...lamp }) => (
               <Button
-                key={code}
+                key={lamp.code}
                 look="warning"
                 action={() => {
-                  ask(code);
+                  ask(lamp.code);
                   goTo(violation!.at);
                 }}
               >
-                {code} at {events[violation!.at - 1]?.place.replace(/^\d+$/, "line $&") ||
+                {nameOf(lamp)} at {events[violation!.at - 1]?.place.replace(/^\d+$/, "line $&") ||
                   `event ${violation!.at}`}
               </Button>
             ))}
@@ -222,18 +225,18 @@ function Player(
             {!isPlaying && events[at - 1]!.text} {featured?.violation?.why}
           </p>
         </div>
-        <div class="controls">
+        <div class="transport">
           <Button action={back} label="Previous event">←</Button>
           <Button action={play} look="primary">{isPlaying ? "Pause" : "Play"}</Button>
           <Button action={on} label="Next event">→</Button>
         </div>
       </section>
-      <div class={`columns player ${machine ? "chart-first own" : ""}`}>
+      <div class="columns player">
         <div>
           {machine ? <ChartsAfter machine={machine} at={at} /> : (
             <>
               <SpaceTime trace={trace} shown={shown} at={at} goTo={goTo} />
-              {trace.scenes.length > 0 && <ClusterAfter trace={trace} at={at} />}
+              {trace.stages.length > 0 && <ClusterAfter trace={trace} at={at} />}
             </>
           )}
         </div>

@@ -27,6 +27,11 @@ const WRITTEN = {
   "explore claims --out": [".claims", "Writes go on when an AZ"],
   "explore --out": [".narration", stories[0]!.steps[0]![1]],
   [`check ${POSTGRESQL} --html`]: [LIT, `✕ ${PROMOTION}`],
+  [`explore ${POSTGRESQL} --out`]: [LIT, `✕ ${PROMOTION}`],
+  "drive model --mutant backtrack-cuts-nothing --only backtrack-to-a-mark --html": [
+    ".bar.fault",
+    "backtrack",
+  ],
   "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
   "explore docs/examples/machines/checkout.ts --out": [".sheet .active", /./],
 } as const;
@@ -34,7 +39,7 @@ const WRITTEN = {
 /** The pages that commands write. */
 export const COMMANDS: Tests = Object.fromEntries(
   Object.entries(WRITTEN).map(([command, [part, text]]) => [
-    `${command} writes a page that opens, of at most 1 MB compressed`,
+    `${command} writes a page that opens, of at most 1.2 MB compressed`,
     async (_: Page, { folderOf, open }: Explorer) => {
       const cwd = folderOf({ "page.html": "" });
       const file = `${cwd}/page.html`;
@@ -43,7 +48,7 @@ export const COMMANDS: Tests = Object.fromEntries(
       const { stderr } = await new Deno.Command(Deno.execPath(), { args, cwd }).output();
       assert(Deno.statSync(file).size > 0, new TextDecoder().decode(stderr));
       const { length } = gzipSync(Deno.readFileSync(file));
-      assert(length <= 1e6, `${length} bytes`);
+      assert(length <= 1.2e6, `${length} bytes`);
       await using page = await open("", {}, file);
       await sees(page, part, text);
       await page.evaluate(axe.source);

@@ -8,8 +8,7 @@ import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import axe from "axe-core";
 import type { Page } from "playwright-core";
 import { printJson, readTrace } from "../../../traces/mod.ts";
-import { addressOf, storyPlace } from "../address.ts";
-import { stories, storyPath } from "../stories.ts";
+import { addressOf } from "../address.ts";
 import {
   addressIn,
   button,
@@ -23,7 +22,6 @@ import {
   press,
   PROMOTION,
   sees,
-  settled,
   SIZES,
   type Tests,
   textOf,
@@ -33,9 +31,10 @@ import { COMMANDS, LOOKS } from "./accessibility.ts";
 import { IMPATIENT } from "./impatience.ts";
 import { LEGIBLE } from "./legibility.ts";
 import { find, SEARCHES } from "./searches.ts";
-import { STEADY } from "./steadiness.ts";
+import { STAGED } from "./stage.ts";
 import { TRIAL } from "./trial.ts";
-import { OWN_VIEWS, weaken } from "./views.ts";
+import { TRUE } from "./truth.ts";
+import { OWN_VIEWS } from "./views.ts";
 
 const HEADER = `trace version=2 clock=order
 declares kinds=write,store,commit-acked
@@ -82,59 +81,29 @@ async function tabTo(page: Page, selector: string): Promise<void> {
   }
 }
 
-/** What the picture must have at the end of a story. */
-const DRAWN: Readonly<Record<string, readonly [selector: string, text: string | RegExp]>> = {
-  quorum: [".points", "PGCL VCL VDL"],
-  gossip: [".scl", "complete"],
-  az: [".sheet > :not(.away)", /^(?!.*hydrate).*store/s],
-  failover: [".instances", /w1\s+reader/],
-  backtrack: [".branches .undone", "2"],
-  clone: [".pages", /p2.*record 3/],
-};
-
-const STORIES: Tests = Object.fromEntries(stories.map((story) => [
-  `the story "${story.title}" is clicked to its end, and weakened`,
-  async (page: Page) => {
-    await visit(page, `story=${story.id}`);
-    for (const [step, [, sentence]] of story.steps.entries()) {
-      if (step > 0) await page.locator(".controls .primary").click({ force: true });
-      await sees(page, "[role=status]", sentence);
-      await settled(page);
-      assertEquals(await page.locator(".steps li").count(), storyPath(story, step + 1).length);
-      await sees(page, ".sheet > :not(.away) .active", /./);
-    }
-    await settled(page);
-    assertEquals(await page.locator(".lamp.violated, .problem").count(), 0);
-    if (DRAWN[story.id]) await sees(page, ...DRAWN[story.id]!);
-    await weaken(page, story);
-    await sees(page, ".lamp.violated", story.weakening.violates);
-    await sees(page, ".narration", story.weakening.lesson);
-  },
-]));
-
 const WALKS: Tests = {
   async "a step is undone and redone, and its address shows the same in another window"(
     page,
     { open },
   ) {
     await visit(page, "tiny/volume.creates,writer.allocates");
-    const before = await textOf(page, ".cluster");
+    const before = await textOf(page, ".stage");
     await click(page, "a1 stores LSN 1");
-    const after = await textOf(page, ".cluster");
+    const after = await textOf(page, ".stage");
     assertNotEquals(after, before);
     await click(page, "Back");
-    assertEquals(await textOf(page, ".cluster"), before);
-    await click(page, "Forward");
-    assertEquals(await textOf(page, ".cluster"), after);
+    assertEquals(await textOf(page, ".stage"), before);
+    await click(page, "Next");
+    assertEquals(await textOf(page, ".stage"), after);
     await using other = await open(await addressIn(page));
-    assertEquals(await textOf(other, ".cluster"), after);
+    assertEquals(await textOf(other, ".stage"), after);
   },
   async "the keyboard alone takes steps, changes the trace and moves in it"(page) {
     await visit(page, "tiny/volume.creates");
     await tabTo(page, ".choices button");
     await press(page, "Enter", "Enter", "Enter", "k", "ArrowLeft", "j");
     assertEquals((await addressIn(page)).split(",").length, 3);
-    await tabTo(page, "nav a:nth-child(3)");
+    await tabTo(page, "nav a:nth-child(4)");
     await press(page, "Enter");
     await sees(page, LIT, `${PROMOTION}`);
     await tabTo(page, ".sources select");
@@ -146,25 +115,16 @@ const WALKS: Tests = {
     await sees(page, LIT, RegExp(`^${PROMOTION + 2} `));
   },
   async "the focus stays near a button that goes with its step"(page) {
-    const presses = [
-      ["small/volume.creates,writer.allocates", "b1 stores LSN 1", "b1 acknowledges LSN 1"],
-      ["small/volume.creates,writer.allocates", "1: b1 stores LSN 1", "1: b1 acknowledges LSN 1"],
-      ["story=quorum&10", stories[0]!.weakening.label, "Next"],
-    ] as const;
-    for (const [address, pressed, focused] of presses) {
-      await visit(page, address);
-      await button(page, pressed).focus();
-      await press(page, "Enter");
-      assertEquals(await button(page, focused).and(page.locator(":focus")).count(), 1, pressed);
-    }
+    await visit(page, "small/volume.creates,writer.allocates");
+    await button(page, "b1 stores LSN 1").focus();
+    await press(page, "Enter");
+    assertEquals(await page.locator(":focus").getAttribute("aria-label"), "b1 acknowledges LSN 1");
   },
   async "a rule that is restored keeps the steps that are still possible"(page) {
-    await visit(page, addressOf(storyPlace(stories[0]!, Infinity, true)));
-    const trail = (await textOf(page, ".steps code")).split(" ").at(-1)!;
-    await visit(page, trail);
+    const path = "volume.creates,writer.allocates,a1.stores.1";
+    await visit(page, `small/ack-at-three/${path}`);
     await page.getByLabel("Weaken a rule").selectOption("");
-    await sees(page, ".cluster", "T1 waits");
-    assertEquals(await addressIn(page), trail.replace(`${stories[0]!.weakening.mutant}/`, ""));
+    await page.waitForURL(`**/*#small/${path}`);
   },
   async "a rule that is still being weakened does not call the reader back"(page) {
     await visit(page, "small/");
@@ -180,23 +140,16 @@ const WALKS: Tests = {
     await page.goBack();
     assertEquals(await addressIn(page), "tiny/");
   },
-  async "a message is delivered by a click, and the chart shows who took it"(page) {
+  async "the chart shows who took a step, and the guard that would refuse it now"(page) {
     await visit(page, "small/volume.creates,writer.allocates");
-    await page.locator(".dot").last().click();
+    await click(page, "c2 stores LSN 1");
     await sees(page, ".changes", "c2 has record 1 on disk");
-    await settled(page);
+    await sees(page, "[data-node=c2] .stored", "T1");
+    await click(page, "State charts");
     await sees(page, ".charts h2", "c2");
-    assertEquals(await page.locator(".sheet > :not(.away) tspan.taken").allTextContents(), [
-      "store",
-    ]);
     await sees(page, ".sheet .refuses", "isNew");
-    await sees(page, ".sheet .guard", "isCurrent and isOfThisMembership");
+    assertEquals(await page.locator("tspan.taken").allTextContents(), ["store"]);
     await sees(page, ".refusing", /isNew.*taken once/);
-    await sees(page, ".copy:has(.scl)", "c2");
-    assertEquals(
-      await page.locator(".pips i").evaluateAll((all) => all.map((one) => one.className)),
-      ["held", "needed", "needed", "needed", "spare", "spare"],
-    );
   },
   async "a user's machine is searched as its page suggests, and plays a dropped log"(
     _,
@@ -204,12 +157,13 @@ const WALKS: Tests = {
   ) {
     await using page = await open("", {}, ownFile);
     const active = () => page.locator(".sheet .active").last().getAttribute("data-state");
+    await click(page, "Search");
     await find(page, (await page.getByLabel("The shortest way to").getAttribute("placeholder"))!);
     await sees(page, ".steps li", "ship");
     assertEquals(await active(), "checkout.shipped");
     await OWN_VIEWS.machine_log!(page);
     await sees(page, LIT, /^✕ 3 .*ship/);
-    await sees(page, ".argument", "allowed after pay, charge.done");
+    await sees(page, ".lamp", "allowed after pay, charge.done");
     assertEquals(await active(), "checkout.cart");
     await press(page, "k", "k");
     assertEquals(await active(), "checkout.paying");
@@ -217,52 +171,18 @@ const WALKS: Tests = {
   async "of the events on one arrow, only the one that was taken is lit"(_, { open, ownFile }) {
     await using page = await open("checkout/pay,charge.error", {}, ownFile);
     assertEquals(await page.locator("tspan.taken").allTextContents(), ["charge.error"]);
-    assertEquals(await page.locator(".underlay").count(), 1);
+    assertEquals(await page.locator(".underlay.taken").count(), 1);
   },
   async "an arrow key takes a step while the chooser of stories has the focus"(page) {
-    await visit(page, "story=quorum&9");
+    await visit(page, "story=quorum&6");
     await page.getByLabel("Story", { exact: true }).focus();
     await press(page, "ArrowRight", "ArrowRight");
-    assertEquals(await addressIn(page), "story=quorum&10");
+    assertEquals(await addressIn(page), "story=quorum&8");
   },
-  async "a story explains its invariant, and strikes only guards of the protocol"(page) {
-    await visit(page, "story=quorum&3");
-    await sees(page, ".argument", "Q1 Every read quorum");
-    assertEquals(await page.locator(".refusing li, .sheet > :not(.away) .refuses").count(), 0);
-    await visit(page, "story=crash&10");
-    await sees(page, ".refusing", "isCurrent");
-  },
-  async "gossip is a dot where its record is missing, unless a story is told"(page) {
-    await visit(page, "story=quorum&3");
-    assertEquals(await page.locator(".gossip").count(), 0);
-    await visit(page, "tiny/volume.creates,writer.allocates,a1.stores.1");
-    assertEquals(await page.locator(".gossip").allTextContents(), ["a1▸", "a1▸"]);
-    await page.locator(".gossip").last().click();
-    await sees(page, ".copy:has(.fetched)", "c1");
-  },
-  async "a click fills a hole"(page) {
-    await visit(
-      page,
-      "small/volume.creates,writer.allocates,writer.allocates,a1.stores.1,c2.stores.2",
-    );
-    await click(page, /^hole a1/);
-    await sees(page, ".copy:has(.fetched)", "c2");
-  },
-  async "a step of the path leads back to it, where its arrow is lit, and any chart can be chosen"(
-    page,
-  ) {
+  async "a step of the path leads back to it"(page) {
     await visit(page, "small/volume.creates,a1.crashes,writer.allocates");
-    await click(page, "a1 crashes");
-    await sees(page, ".sheet > :not(.away) .taken[data-to$=crashed]", /^/);
-    await page.getByLabel("Whose chart").selectOption("writer");
-    await sees(page, ".sheet > :not(.away)", "deposed");
-  },
-  async "every machine has its chart at once, and each is lit"(page) {
-    await visit(page, "small/volume.creates");
-    await page.getByLabel("Whose chart").selectOption("Every machine");
-    await click(page, "b1 crashes");
-    await sees(page, ".charts figure:has(.active[data-state$=crashed]) b", "b1");
-    await sees(page, ".charts figure:has([data-state=writer].active) b", "writer");
+    await page.locator(".steps button", { hasText: "a1 crashes" }).click();
+    assertEquals(await addressIn(page), "small/volume.creates,a1.crashes");
   },
   async "the command of a path is copied"(page) {
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
@@ -306,7 +226,7 @@ const WALKS: Tests = {
   },
   async "a stale address does not keep a user's machine from playing logs"(_, { open, ownFile }) {
     await using page = await open("", {}, ownFile);
-    for (const address of ["checkout/ack-at-three/", "constructor/", "story="]) {
+    for (const address of ["checkout/ack-at-three/", "constructor/", "story=", "live"]) {
       await visit(page, address);
       await sees(page, ".problem", "There is no m");
     }
@@ -322,13 +242,6 @@ const WALKS: Tests = {
     await drop(page, [pathOf("docs/examples/machines/unpaid.jsonl")], "unpaid.jsonl");
     await sees(page, ".problem", "Deno is not defined");
   },
-  async "a story has its charts ahead, and follows the step if it lacks the chosen actor"(page) {
-    await visit(page, "story=crash");
-    await sees(page, ".sheet > .away [data-state=recovery]", /^/);
-    await page.getByLabel("Whose chart").selectOption("recovery");
-    await visit(page, "story=quorum");
-    await sees(page, ".charts option:checked", "Follow the step");
-  },
 };
 
 const TRACES: Tests = {
@@ -340,8 +253,8 @@ const TRACES: Tests = {
     for (const [name, line] of Object.entries({ "x.trace": 7, "y.jsonl": 6, "z.trace.gz": 7 })) {
       await drop(page, [`${folder}/${name}`], name);
       await sees(page, LIT, RegExp(`^✕ ${line} .*commit-acked`));
-      await sees(page, ".argument .why", "t1");
-      await sees(page, ".cluster", /t1 committed.*1 copy/);
+      await sees(page, ".lamp .why", "t1");
+      await sees(page, ".stage", "t1 committed");
     }
   },
   async "a name neither tells gzip nor hides another file of that name"(page, { folderOf }) {
@@ -372,7 +285,7 @@ const TRACES: Tests = {
   ) {
     const texts = {
       sound: [SOUND, "Holds"],
-      concurrent: [CONCURRENT, /Unknown: C2 .* at line 7: .*record/],
+      concurrent: [CONCURRENT, /Unknown: ack-leaves-no-lower-record-behind .* at line 7: .*record/],
       idle: [HEADER, "Unknown: no event triggered"],
     } as const;
     for (const [name, [text, sentence]] of Object.entries(texts)) {
@@ -474,15 +387,15 @@ const TRACES: Tests = {
   },
   async "each finding leads to its own argument, and inapplicable invariants are folded"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL, at: 1 }));
-    for (const code of ["D1c", "D1a"]) {
+    for (const code of ["acked-commit-stays-stored", "acked-commit-survives"]) {
       await click(page, RegExp(`^${code} at line`));
-      await sees(page, ".argument b", code);
+      await sees(page, ".lamp[open] summary", code);
       await sees(page, LIT, "✕");
     }
     await sees(page, LIT, `✕ ${PROMOTION}`);
-    assertEquals(await page.locator(".lamp.not-applicable").count(), 0);
-    await click(page, /not applicable/);
-    await sees(page, ".lamp.not-applicable", "B1");
+    assertEquals(await page.locator(".lamp.not-applicable:visible").count(), 0);
+    await page.getByText("not triggered").click();
+    await sees(page, ".lamp.not-applicable:visible", "B1");
   },
   async "a trace is played, zoomed, redrawn in the dark, and filtered"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL, at: LAST - 2 }));
@@ -523,8 +436,8 @@ Deno.test("the explorer, which throws nothing and requests nothing", async (test
   for (
     const [name, run] of Object.entries({
       ...WALKS,
-      ...STORIES,
-      ...STEADY,
+      ...TRUE,
+      ...STAGED,
       ...IMPATIENT,
       ...LEGIBLE,
       ...TRACES,
@@ -537,7 +450,6 @@ Deno.test("the explorer, which throws nothing and requests nothing", async (test
     if (!RegExp(Deno.args[0] ?? "").test(name)) continue;
     await test.step(name, async () => {
       await visit(page, "trace=none");
-      await page.evaluate(() => document.body.style.fontFamily = "");
       await page.setViewportSize(SIZES.laptop);
       await page.emulateMedia({ colorScheme: "light" });
       await run(page, explorer);

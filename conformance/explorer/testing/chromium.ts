@@ -20,6 +20,7 @@ export const SIZES = {
 };
 
 export const POSTGRESQL = "docs/examples/postgresql/lagging_promoted.trace";
+export const HISTORY = "docs/examples/long_fork.edn";
 export const ETCD = "traces/etcd/five_members.trace";
 
 /** The path of a file of the repository. */
@@ -77,7 +78,7 @@ export async function launchExplorer(more: Opening["traces"] = []) {
         reducedMotion: "reduce",
         ...options,
       });
-      page.setDefaultTimeout(60_000);
+      page.setDefaultTimeout(Number(Deno.env.get("PATIENCE") ?? 60_000));
       page.on("pageerror", ({ message }) => mishaps.push(message));
       page.on("console", (entry) => entry.type() === "error" && mishaps.push(entry.text()));
       page.context().on("request", (request) => {

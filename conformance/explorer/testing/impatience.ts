@@ -6,7 +6,16 @@
 import { assert, assertEquals } from "@std/assert";
 import type { Page } from "playwright-core";
 import { addressOf } from "../address.ts";
-import { addressIn, drop, POSTGRESQL, sees, settled, type Tests, visit } from "./chromium.ts";
+import {
+  addressIn,
+  click,
+  drop,
+  POSTGRESQL,
+  sees,
+  settled,
+  type Tests,
+  visit,
+} from "./chromium.ts";
 
 /** Keeps the calls of an engine's method from its worker, until `release` is called. */
 const holdBack = (page: Page, method: string) =>
@@ -54,9 +63,10 @@ export const IMPATIENT: Tests = {
   async "while another scope opens, the old one is neither told of nor clicked"(page) {
     await visit(page, "small/three-copies-in-one-az/volume.creates");
     await sees(page, ".told", "Violated");
+    await click(page, "Next moves");
     const choice = (await page.locator(".choices button").first().boundingBox())!;
     await meanwhile(page, "frame", leaveFor(page, "dsql/"), async () => {
-      assertEquals(await page.locator(".told em").allTextContents(), []);
+      assertEquals(await page.locator(".told .warning").allTextContents(), []);
       assertEquals(await page.locator("[inert] .choices").count(), 1);
       await page.mouse.click(choice.x + 5, choice.y + 5);
     });

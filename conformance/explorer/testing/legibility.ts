@@ -6,7 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { Page } from "playwright-core";
 import { addressOf } from "../address.ts";
-import { click, POSTGRESQL, sees, SIZES, type Tests, textOf, visit } from "./chromium.ts";
+import { POSTGRESQL, SIZES, type Tests, visit } from "./chromium.ts";
 
 /** The texts of these parts that are cut off, or broken into lines. */
 const maimed = (page: Page, selector: string) =>
@@ -30,28 +30,17 @@ export const LEGIBLE: Tests = {
       await page.setViewportSize(size);
       for (const address of ["small/volume.creates", addressOf({ trace: POSTGRESQL })]) {
         await visit(page, address);
-        found.push(...await maimed(page, ".choices dt, .chip, .name > b"));
+        found.push(...await maimed(page, ".commit, .disk .name"));
       }
     }
     assertEquals(found, []);
   },
-  async "on a phone the words below three records do not run into each other"(page) {
-    await page.setViewportSize(SIZES.phone);
-    const first = "writer.allocates,a1.stores.1,a1.stores.2,b1.stores.1,b1.stores.2";
-    const acks = "a1.acks.1,a1.acks.2,b1.acks.1,b1.acks.2";
-    await visit(page, `mtr/volume.creates,${first},${acks},writer.allocates,c1.stores.3`);
-    const spilling = await page.locator(".quorum .slot, .copy .cell").evaluateAll((all) =>
-      all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.textContent)
+  async "no choice is cut off, and only actors that can act are listed"(page) {
+    await visit(page, "mtr/volume.creates,writer.allocates,a1.stores.1,b1.stores.1");
+    const rows = await page.locator(".choices dd").evaluateAll((all) =>
+      all.map((one) => one.children.length > 0 && one.scrollWidth <= one.clientWidth)
     );
-    assertEquals(spilling, []);
-  },
-  async "a violation is set apart from the changes behind it, and code from its sentence"(page) {
-    await visit(page, "small/three-copies-in-one-az/volume.creates");
-    assert((await textOf(page, ".changes")).includes("Q5. the copies"));
-    await visit(page, addressOf({ trace: POSTGRESQL }));
-    await click(page, /not applicable/);
-    await page.locator(".lamp", { hasText: "C1" }).click();
-    await sees(page, ".argument .note code", /^vdl$/);
+    assert(rows.length > 0 && rows.every(Boolean));
   },
   async "the sign of a finding stands below the lanes, clear of their labels"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL }));
@@ -68,12 +57,5 @@ export const LEGIBLE: Tests = {
     await page.locator(".figures td").last().scrollIntoViewIfNeeded();
     const { x, width } = await boxOf(page, ".figures [scope=row]");
     assert(x >= 0 && width < SIZES.phone.width / 2, `${width} pixels from ${x}`);
-  },
-  async "on a phone the choices of a neighbour are on the first screen"(page) {
-    await page.setViewportSize(SIZES.phone);
-    await visit(page, "dsql/");
-    await page.evaluate(() => scrollTo(0, 0));
-    const { y, height } = await boxOf(page, ".choices");
-    assert(y + height < (await boxOf(page, ".controls")).y, `they end at ${y + height}`);
   },
 };

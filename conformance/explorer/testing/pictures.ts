@@ -1,20 +1,26 @@
 /**
- * Writes a picture of every view of the explorer, at each size and in each theme, into pictures/.
+ * Writes a picture of every view of the explorer and of every step of its stories,
+ * at each size and in each theme, into pictures/.
  *
  *     deno task pictures [PATTERN]
  *
  * @module
  */
-import { launchExplorer, pathOf, SIZES } from "./chromium.ts";
-import { OWN_VIEWS, VIEWS } from "./views.ts";
+import type { Page } from "playwright-core";
+import { addressOf } from "../address.ts";
+import { launchExplorer, pathOf, SIZES, visit } from "./chromium.ts";
+import { OWN_VIEWS, STORY_STEPS, VIEWS } from "./views.ts";
 
+const steps = Object.fromEntries(
+  STORY_STEPS.map(({ name, place }) => [name, (page: Page) => visit(page, addressOf(place))]),
+);
 const wanted = RegExp(Deno.args[0] ?? "");
 await using explorer = await launchExplorer();
 for (const [size, viewport] of Object.entries(SIZES)) {
   await using storage = await explorer.open("trace=none", { viewport });
   await using own = await explorer.open("trace=", { viewport }, explorer.ownFile);
-  for (const [view, show] of Object.entries({ ...VIEWS, ...OWN_VIEWS })) {
-    const page = view in VIEWS ? storage : own;
+  for (const [view, show] of Object.entries({ ...steps, ...VIEWS, ...OWN_VIEWS })) {
+    const page = view in OWN_VIEWS ? own : storage;
     const nameOf = (theme: string) => `pictures/${view}_${size}_${theme}.png`;
     const themes = (["light", "dark"] as const).filter((theme) => wanted.test(nameOf(theme)));
     if (themes.length > 0) await show(page);

@@ -11,6 +11,11 @@ import { VIEWS } from "./views.ts";
 
 const ENDLESS = "recovery-of-five-twice/";
 
+async function searchIn(page: Page, address: string): Promise<void> {
+  await visit(page, address);
+  await click(page, "Search");
+}
+
 export async function find(page: Page, condition: string): Promise<void> {
   await page.getByLabel("The shortest way to").fill(condition);
   await click(page, "Find");
@@ -18,7 +23,7 @@ export async function find(page: Page, condition: string): Promise<void> {
 
 export const SEARCHES: Tests = {
   async "a search stops and goes on; another scope ends it, and counts as verify does"(page) {
-    await visit(page, ENDLESS);
+    await searchIn(page, ENDLESS);
     let states = 0;
     for (const start of ["Search every state", "Go on"]) {
       await click(page, start);
@@ -31,6 +36,7 @@ export const SEARCHES: Tests = {
     await click(page, "Go on");
     await find(page, "writer.vdl > 99");
     await page.getByLabel("System").selectOption("tiny");
+    await click(page, "Search");
     await click(page, "Search every state");
     await sees(
       page,
@@ -49,13 +55,13 @@ export const SEARCHES: Tests = {
     await sees(page, ".neighbours b", "State 12");
   },
   async "a search finds the violation of a mutant"(page) {
-    await visit(page, "small/ack-at-three/");
+    await searchIn(page, "small/ack-at-three/");
     await click(page, "Search every state");
     await page.locator(".findings .why button").first().click();
-    await sees(page, ".lamp.violated", "✕");
+    await sees(page, ".question", "Violated");
   },
   async "a way that is found after an undo is offered, and not taken"(page) {
-    await visit(page, "tiny/volume.creates");
+    await searchIn(page, "tiny/volume.creates");
     await page.getByLabel("The shortest way to").fill("writer.vdl >= 1");
     await page.evaluate(() => {
       document.forms[0]!.requestSubmit();
@@ -64,10 +70,10 @@ export const SEARCHES: Tests = {
     await sees(page, ".search", "has 6 steps");
     assertEquals(await addressIn(page), "tiny/");
     await click(page, "Show");
-    await sees(page, ".cluster", "T1 committed");
+    await sees(page, ".stage", "T1 committed");
   },
   async "a condition is reached, out of reach, wrong, or given up"(page) {
-    await visit(page, "tiny/");
+    await searchIn(page, "tiny/");
     const answers = {
       "writer.vdl >= 1": "has 6 steps",
       "writer.vdl > 9": "No such state",
@@ -79,8 +85,8 @@ export const SEARCHES: Tests = {
       await find(page, condition);
       await sees(page, ".search form [role=status]", answer);
     }
-    await sees(page, ".cluster", "T1 committed");
-    await visit(page, ENDLESS);
+    await sees(page, ".stage", "T1 committed");
+    await searchIn(page, ENDLESS);
     await find(page, "writer.vdl > 99");
     await page.getByLabel("The shortest way to").clear();
     await click(page, "Give up");

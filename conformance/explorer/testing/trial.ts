@@ -12,6 +12,7 @@ export const TRIAL: Tests = {
     const follow = (name: string) => page.getByRole("link", { name }).click();
     await page.setViewportSize(SIZES.phone);
     await visit(page, "claims");
+    await sees(page, "[aria-label=Conclusion]", /\d+ true.*Writes go on when an AZ/);
     await page.getByLabel("Verdict").selectOption("false");
     await settled(page);
     assertEquals(
@@ -22,7 +23,7 @@ export const TRIAL: Tests = {
     await follow("Open the counterexample");
     await sees(page, ".at-stake", /refutes: “With an AZ and one more copy down.*This is the end/);
     await settled(page);
-    assertEquals(await page.locator(".copy.down b").allTextContents(), ["a1", "b1", "b2"]);
+    assertEquals(await page.locator(".disk.down .name").allTextContents(), ["a1", "b1", "b2"]);
     await press(page, "k");
     assertEquals(await addressIn(page), "claim=1-7&1&one-commit/volume.creates,a1.crashes");
     await follow("To the end of the counterexample");
@@ -33,13 +34,14 @@ export const TRIAL: Tests = {
   async "the chart of the comparison fits a phone, and a design leads to its model"(page) {
     await page.setViewportSize(SIZES.phone);
     await visit(page, "compare");
+    await sees(page, "[aria-label=Conclusion]", "11 times fewer bytes");
     const width = await page.locator(".comparison img").evaluate((image: HTMLImageElement) =>
       image.decode().then(() => image.naturalWidth)
     );
     assert(width < SIZES.phone.width, `the chart is ${width} pixels wide`);
     assert(await page.locator("nav").evaluate((nav) => nav.scrollWidth <= nav.clientWidth));
     await page.getByRole("link", { name: "PostgreSQL" }).click();
-    await sees(page, ".chart-first h2", "The state chart of server");
+    await sees(page, ".charts h2", "The state chart of server");
   },
   async "the page of a user's machine has no claims"(_, { open, ownFile }) {
     await using own = await open("claims", {}, ownFile);

@@ -5,46 +5,46 @@
  */
 import type { Page } from "playwright-core";
 import { addressOf, storyPlace } from "../address.ts";
-import { stories, type Story, storyPath } from "../stories.ts";
-import { click, drop, ETCD, pathOf, POSTGRESQL, settled, visit } from "./chromium.ts";
+import { stories, tellingOf } from "../stories.ts";
+import { click, drop, ETCD, HISTORY, pathOf, POSTGRESQL, settled, visit } from "./chromium.ts";
 
-function endOf(story: Story): string {
-  return addressOf(storyPlace(story, story.steps.length));
-}
+/** Every step of every story, and of its weakened run. */
+export const STORY_STEPS = stories.flatMap((story) =>
+  [undefined, ...story.weakening ? [story.weakening.mutant] : []].flatMap((variant) =>
+    tellingOf(story, variant).steps.map((_, nth) => ({
+      name: `story_${story.id}${variant ? "_weakened" : ""}_${nth + 1}`,
+      place: storyPlace(story, nth + 1, !!variant),
+    }))
+  )
+);
 
-/** The address of the state after so many steps of a story, without its telling. */
-function freeWalkOf(id: string, steps: number): string {
-  const story = stories.find((one) => one.id === id)!;
-  return addressOf({ trail: { system: story.scope, path: storyPath(story, steps) } });
-}
+/** A live run in which a commit on three disks is lost with them. */
+export const LIVE_LOSS = "live/ack-at-three/" +
+  encodeURIComponent("crash A & crash b1 & crash b3") + ",6," +
+  encodeURIComponent("destroy b2,c1,c2,b4,c3,c4");
 
-/** At the end of a story: weakens its rule, and goes on to the violation. */
-export async function weaken(page: Page, { weakening }: Story): Promise<void> {
-  await click(page, weakening.label);
-  await page.locator(".weakened").waitFor();
-  const next = page.locator(".controls .primary");
-  while (await next.isEnabled()) await page.keyboard.press("j");
-  await settled(page);
-}
+/** Goes to an address, and presses a button there. */
+const opened = (address: string, name: string) => async (page: Page) => {
+  await visit(page, address);
+  await click(page, name);
+};
 
 export const VIEWS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
   start: (page) => visit(page, "story="),
-  ...Object.fromEntries(
-    stories.map((story) => [`story_${story.id}`, (page: Page) => visit(page, endOf(story))]),
-  ),
-  async weakened(page) {
-    await visit(page, endOf(stories[0]!));
-    await weaken(page, stories[0]!);
-  },
+  question: (page) => visit(page, "story=quorum&8"),
+  weakened: opened("story=az-plus-one&weakened&4", "Invariants"),
+  next_moves: opened("story=fence&4", "Next moves"),
+  charts: opened("story=failover&4", "State charts"),
+  live: opened("live/20,clone%20v1%20w1,30", "b1"),
+  live_loss: (page) => visit(page, LIVE_LOSS),
   walk_start: (page) => visit(page, "failover/"),
-  walk_joint: (page) => visit(page, freeWalkOf("member", 5)),
-  walk_busy: (page) => visit(page, freeWalkOf("order", 5)),
+  walk_busy: (page) => visit(page, "small/volume.creates,writer.allocates,a1.stores.1,a1.acks.1"),
   walk_neighbour: (page) => visit(page, "postgres/T1.changes.x,T1.commits"),
   comparison: (page) => visit(page, "compare"),
   claims: (page) => visit(page, "claim=c-3"),
   claim_refuted: (page) => visit(page, "claim=1-7&1&one-commit/volume.creates"),
   async search(page) {
-    await visit(page, "tiny/");
+    await opened("tiny/", "Search")(page);
     await click(page, "Search every state");
     await page.getByLabel("State number").fill("12");
     await click(page, "Look");
@@ -60,6 +60,7 @@ export const VIEWS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
     await drop(page, [pathOf("traces/conforming/first_commit.trace")], "first_commit.trace");
     await click(page, "Zoom in");
   },
+  history: (page) => drop(page, [pathOf(HISTORY)], "Timeline"),
   trace_unreadable: (page) => drop(page, [pathOf("LICENSE")], "LICENSE:1"),
   wrong_address: (page) => visit(page, "small/nobody.moves"),
 };

@@ -1,0 +1,62 @@
+/**
+ * What the page shows of an actor of the model, and of an invariant.
+ *
+ * @module
+ */
+import type { AnyMachineSnapshot, AnyTransitionDefinition } from "xstate";
+import { type ActorStep, displayed, type LocalState } from "../../../checker/mod.ts";
+import type { Verdict } from "../../../spec/mod.ts";
+import type { ActorFrame, Lamp } from "../frame.ts";
+import { type RefusedEvent, refusingGuards } from "./guards.ts";
+import { activeIn } from "./subject.ts";
+
+/** A step leaves most actors as they are. */
+const contexts = new WeakMap<object, ActorFrame["context"]>();
+
+/** The fields of a context as texts. */
+export function fieldsOf(context: object): ActorFrame["context"] {
+  if (!contexts.has(context)) {
+    const fields = Object.entries(context)
+      .map(([field, value]) => [field, displayed(value).replace(/\b(\d+)n\b/g, "$1")]);
+    contexts.set(context, Object.fromEntries(fields));
+  }
+  return contexts.get(context)!;
+}
+
+function takenIn({ before, event }: ActorStep): Required<ActorFrame>["taken"] {
+  const state = before as AnyMachineSnapshot;
+  return state.machine.getTransitionData(state, event).map((one: AnyTransitionDefinition) => ({
+    state: one.source.id,
+    event: event.type,
+    nth: one.source.transitions.get(one.eventType)!.filter(({ target }) => !target).indexOf(one),
+  }));
+}
+
+/** An actor after its latest steps, with the events that it would refuse now. */
+export function actorFrameOf(
+  name: string,
+  now: LocalState,
+  steps: readonly ActorStep[],
+  refused: readonly RefusedEvent[] = [],
+): ActorFrame {
+  const snapshot = now as AnyMachineSnapshot;
+  return {
+    ...{ name, chart: snapshot.machine.id, active: activeIn(now) },
+    before: activeIn(steps[0]?.before ?? now),
+    events: steps.map(({ event }) => event.type),
+    taken: steps.flatMap(takenIn),
+    refusing: refusingGuards(snapshot, refused),
+    context: fieldsOf(now.context),
+  };
+}
+
+/** @param stepOf The number of the step that a line of the trace belongs to. */
+export function lampOf(
+  { invariant: { id, code, statement, source }, verdict, checks, found, undecided }: Verdict,
+  stepOf: (line: number) => number,
+): Lamp {
+  return {
+    ...{ id, code, statement, source, verdict, checks, note: undecided?.reason },
+    ...found && { violation: { ...found.violation, at: stepOf(found.line), rank: found.line } },
+  };
+}

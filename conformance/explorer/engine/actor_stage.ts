@@ -1,0 +1,257 @@
+/**
+ * The picture of the model. It is drawn only from the states of the actors and from the messages
+ * that they take, in the simulated cluster and in a bounded scope alike.
+ *
+ * @module
+ */
+import type { ActorStep, Event, LocalState } from "../../../checker/mod.ts";
+import {
+  holders,
+  holds,
+  type Lsn,
+  type MembershipContext,
+  pageLsn,
+  type RedoRecord,
+  type SegmentContext,
+  type VolumeContext,
+} from "../../../model/mod.ts";
+import {
+  cellsOf,
+  CLIENTS,
+  type Commit,
+  type Disk,
+  type Instance,
+  type LogEntry,
+  type Message,
+  METADATA,
+  SHOWN,
+  type Stage,
+} from "../stage.ts";
+import { ancestorsOf, LogTree, type TreeRecord } from "./log_tree.ts";
+
+/** The actors of one volume. */
+export interface Cast {
+  readonly volume: string;
+  /** The state of an actor; `undefined` if there is none of that name. */
+  local(actor: string): LocalState | undefined;
+  /** The segments, each with its group and with the actor that keeps the members of that group. */
+  readonly segments: readonly { name: string; group: string; membership: string }[];
+  /** Each instance runs a recovery, and then a writer. */
+  readonly instances: readonly { writer: string; recovery?: string }[];
+  readonly replicas: readonly string[];
+}
+
+/** The node on which an actor runs. A node has a segment of each volume. */
+export function nodeOf(volume: string, actor: string): string {
+  if (/^[a-e]\d+$/.test(actor)) return actor;
+  const instance = actor.replace(/^recovery$/, "newWriter").replace("recovery", "w");
+  return /^([wr]\d+|writer|newWriter)$/.test(instance) ? `${volume}:${instance}` : METADATA;
+}
+
+/** What a message is called on its wire, if not by its type. `#` stands for its record. */
+const LABELS: Readonly<Record<string, string>> = {
+  ...{ store: "#", receive: "#", gossip: "#", writeBack: "#", ack: "✓ #", writtenBack: "✓ #" },
+  ...{ fenced: "✓", truncated: "✓", entered: "✓", report: "log?", describe: "log?" },
+  ...{ answer: "log", reported: "log", truncate: "cut", enter: "members", learn: "members" },
+  ...{ serve: "read", collect: "trim", hydrate: "pages", stream: "log", hear: "read point" },
+};
+
+const RECOVERY_NOTES = {
+  fencing: "fences the disks",
+  collecting: "reads their logs",
+  repairing: "copies records",
+  truncating: "cuts the log",
+};
+
+const contextOf = <Context>(cast: Cast, actor: string): Context => cast.local(actor)?.context;
+
+function instancesOf(cast: Cast, hasNames: boolean): Instance[] {
+  const { epoch: latest } = contextOf<VolumeContext>(cast, "volume");
+  const shown = (name: string, role: Instance["role"], ...notes: (string | false)[]) => ({
+    ...{ id: nodeOf(cast.volume, name), name: hasNames ? `${name} of ${cast.volume}` : name, role },
+    note: notes.filter(Boolean).join(", "),
+  });
+  const servers = cast.instances.flatMap(({ writer, recovery = "" }) => {
+    const [writing, recovering] = [cast.local(writer), cast.local(recovery)];
+    const [, doing] = Object.entries(RECOVERY_NOTES).find(([one]) => recovering?.matches(one)) ??
+      [];
+    if (doing) return shown(writer, "recovery", `epoch ${recovering!.context.epoch}`, doing);
+    if (!writing || writing.matches("deposed")) return shown(writer, "stopped");
+    if (!writing.matches("open")) return [];
+    const { epoch } = writing.context.start;
+    return shown(writer, "writer", latest > 1 && `epoch ${epoch}`, epoch < latest && "replaced");
+  });
+  const attached = cast.replicas.filter((name) => cast.local(name)?.matches("attached"));
+  return [...servers, ...attached.map((name) => shown(name, "replica"))];
+}
+
+/** Whether a segment counts in the quorums of its group. */
+function standingOf(cast: Cast, { name, membership, group }: Cast["segments"][number]) {
+  const changes = contextOf<MembershipContext | undefined>(cast, membership);
+  if (changes === undefined) {
+    return contextOf<VolumeContext>(cast, "volume").groups[group]?.members[name] && "member";
+  }
+  const { configuration: { memberships }, past, proposal } = changes;
+  if (memberships[0]![name]) return "member";
+  if ([...memberships, ...proposal?.to ?? []].some((one) => one[name])) return "new";
+  return past.some((one) => one.memberships[0]![name]) ? "replaced" : undefined;
+}
+
+/** Follows the steps of actors, and pictures their cluster. */
+export class ActorStage {
+  readonly tree = new LogTree();
+  #messages: Message[] = [];
+  #read: string | undefined;
+
+  /** A message between two actors. Its record is named as in the tree. */
+  messageOf(volume: string, sender: string, receiver: string, event: Event): Message {
+    const { type, epoch, record, lsn } = event as Event & { record?: RedoRecord; lsn?: Lsn };
+    const { label: name = `${record?.lsn ?? lsn}`, hue } =
+      this.tree.find(volume, record?.lsn ?? lsn) ?? {};
+    const isEpoch = type === "fence" || type === "start";
+    const label = isEpoch ? `epoch ${epoch}` : (LABELS[type] ?? type).replace("#", name);
+    const [from, to] = [nodeOf(volume, sender), nodeOf(volume, receiver)];
+    return { id: `${volume} ${from}>${to} ${label}`, from, to, label, hue };
+  }
+
+  /** Notes a message that has travelled, whatever became of it. */
+  note(message: Message): void {
+    if (message.from !== message.to) this.#messages.push(message);
+  }
+
+  follow(volume: string, step: ActorStep): void {
+    const { actor, event, sent } = step;
+    const sender = event.type === "ack" ? event["segment"] : event["from"];
+    if (typeof sender === "string") this.note(this.messageOf(volume, sender, actor, event));
+    const node = nodeOf(volume, actor);
+    const { requested, acknowledged } = this.tree.follow(volume, step);
+    for (const { record: { commits }, hue } of requested) {
+      this.note({ id: `ask ${commits}`, from: CLIENTS, to: node, label: commits!, hue });
+    }
+    for (const { record: { commits }, hue } of acknowledged) {
+      this.note({ id: `tell ${commits}`, from: node, to: CLIENTS, label: `✓ ${commits}`, hue });
+    }
+    if (event.type !== "serve" || typeof sender !== "string") return;
+    const { label, hue } = this.tree.find(volume, pageLsn(sent[0]!["block"] as Lsn[])) ?? {};
+    this.#read = `read from ${actor}: ${label ?? "an empty page"}`;
+    const to = nodeOf(volume, sender);
+    this.note({ id: `page ${node}`, from: node, to, label: label ?? "empty", hue });
+  }
+
+  /** The messages that have travelled since the last call. */
+  takeMessages(): Message[] {
+    return this.#messages.splice(0);
+  }
+
+  /** The picture now. A read is in one picture only. */
+  stage(casts: readonly Cast[], waiting: readonly Message[]): Stage {
+    const hasNames = casts.length > 1;
+    const [lost, read] = [new Set(casts.flatMap((cast) => this.#lostIn(cast))), this.#read];
+    this.#read = undefined;
+    const commits = this.tree.records.flatMap((one) => {
+      const cast = casts.find(({ volume }) => volume === one.volume);
+      return cast && one.record.commits ? [this.#commitOf(one, cast, lost, hasNames)] : [];
+    });
+    const firstLost = commits.slice(0, -SHOWN.commits).find(({ state }) => state === "lost");
+    return {
+      ...{ waiting, read, log: this.#log(casts, lost), disks: this.#disks(casts) },
+      commits: [...firstLost ? [firstLost] : [], ...commits.slice(-SHOWN.commits)],
+      instances: casts.flatMap((cast) => instancesOf(cast, hasNames)),
+    };
+  }
+
+  #liveIn(volume: string): Set<TreeRecord> {
+    return new Set(ancestorsOf(this.tree.tips.get(volume)?.record));
+  }
+
+  /** The records that an acknowledged commit needs, and that are annulled or on no disk. */
+  #lostIn(cast: Cast): TreeRecord[] {
+    const live = this.#liveIn(cast.volume);
+    const isStored = ({ record: { lsn, pg } }: TreeRecord) =>
+      cast.segments.some(({ name, group }) => group === pg && holds(contextOf(cast, name), lsn));
+    const promised = this.tree.records
+      .filter((one) =>
+        one.volume === cast.volume && one.isAcknowledged && !this.tree.isRewound(one)
+      );
+    return [...new Set(promised.flatMap(ancestorsOf))]
+      .filter((one) => !live.has(one) || !isStored(one));
+  }
+
+  #commitOf(one: TreeRecord, cast: Cast, lost: Set<TreeRecord>, hasNames: boolean): Commit {
+    const { record: { commits, lsn, pg }, hue } = one;
+    const commit = { label: commits!, hue, volume: hasNames ? one.volume : "" };
+    if (one.isAcknowledged) {
+      const isUndone = this.tree.isRewound(one) && !this.#liveIn(one.volume).has(one);
+      const isLost = !this.tree.isRewound(one) && ancestorsOf(one).some((any) => lost.has(any));
+      return { ...commit, state: isUndone ? "undone" : isLost ? "lost" : "committed" };
+    }
+    const writer = cast.local(one.writer);
+    if (!writer?.matches("open") || writer.context.start.epoch !== one.epoch) {
+      return { ...commit, state: "no answer" };
+    }
+    const { write } = contextOf<VolumeContext>(cast, "volume").groups[pg]!;
+    const have = holders(writer.context, lsn).length;
+    return { ...commit, state: "waits", acks: "count" in write ? [have, write.count] : undefined };
+  }
+
+  #log(casts: readonly Cast[], lost: Set<TreeRecord>): LogEntry[] {
+    const live = new Set(casts.flatMap(({ volume }) => [...this.#liveIn(volume)]));
+    const shown = this.tree.records.slice(-SHOWN.records);
+    const stateOf = (one: TreeRecord): LogEntry["state"] => {
+      const isCutOff = one.isAcknowledged && ancestorsOf(one).some((any) => lost.has(any));
+      if (lost.has(one) || isCutOff && !this.tree.isRewound(one)) return "lost";
+      if (!live.has(one)) return this.tree.isRewound(one) ? "undone" : "annulled";
+      return one.isDurable ? "durable" : "pending";
+    };
+    return shown.map((one) => ({
+      ...{ label: one.label, hue: one.hue, lsn: `${one.record.lsn}`, state: stateOf(one) },
+      parent: shown.indexOf(one.parent!),
+      tips: casts.map(({ volume }) => volume)
+        .filter((volume) => casts.length > 1 && this.tree.tips.get(volume)?.record === one),
+    }));
+  }
+
+  #disks(casts: readonly Cast[]): Disk[] {
+    const all = casts.flatMap((cast) =>
+      cast.segments.map((segment) => ({ cast, ...segment, standing: standingOf(cast, segment) }))
+    ).filter(({ cast, name, standing }) =>
+      standing &&
+      !(standing === "replaced" && /destroyed|retired/.test(`${cast.local(name)!.value}`))
+    );
+    return [...Map.groupBy(all, ({ name }) => name)].map(([id, segments]) => {
+      const { cast, group, standing } = segments[0]!;
+      const state = cast.local(id)!;
+      const { epoch } = state.context as SegmentContext;
+      const placed = contextOf<VolumeContext>(cast, "volume").groups[group]?.members[id];
+      const notes = [
+        standing !== "member" && standing,
+        casts.length === 1 && epoch > 1 && `epoch ${epoch}`,
+      ];
+      return {
+        ...{ id, group, zone: placed?.az ?? id[0]!.toUpperCase() },
+        state: state.matches("destroyed") ? "destroyed" : state.matches("crashed") ? "down" : "up",
+        note: notes.filter(Boolean).join(", "),
+        strips: segments.map((one) => ({
+          volume: casts.length > 1 ? one.cast.volume : "",
+          cells: this.#cells(one.cast, id, group),
+        })),
+      };
+    });
+  }
+
+  #cells(cast: Cast, segment: string, group: string) {
+    const [context, live] = [contextOf<SegmentContext>(cast, segment), this.#liveIn(cast.volume)];
+    const records = this.tree.recordsOf(cast.volume).filter(({ record }) => record.pg === group);
+    return cellsOf(
+      records.slice(-2 * SHOWN.cells).map((one) => ({
+        ...{
+          label: one.label,
+          hue: one.hue,
+          isLive: live.has(one),
+          isShared: one.volume !== cast.volume,
+        },
+        ...{ isHeld: holds(context, one.record.lsn), isComplete: one.record.lsn <= context.scl },
+      })),
+    );
+  }
+}

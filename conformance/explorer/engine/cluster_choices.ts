@@ -1,0 +1,103 @@
+/**
+ * What a reader can do to the simulated cluster.
+ *
+ * @module
+ */
+import type { SimulatedCluster, SimulatedVolume } from "../../../model/simulation/mod.ts";
+import type { Choice } from "../frame.ts";
+import type { Stage } from "../stage.ts";
+import { nodeOf } from "./actor_stage.ts";
+
+/** A stage has room for so many volumes, and for so many instances of each. */
+const [MAX_VOLUMES, MAX_INSTANCES] = [2, 3];
+
+/** A backtrack undoes so many commits, if the window has that many. */
+const UNDONE = 2;
+
+function faultsIn({ down }: SimulatedCluster, { disks }: Stage): Choice[] {
+  const intact = disks.filter(({ state }) => state !== "destroyed");
+  const onNodes = intact.flatMap(({ id, zone }): Choice[] => {
+    const fault = (verb: string, what: string): Choice => ({
+      ...{ move: `${verb} ${id}`, who: id, what, on: id },
+      ...{ isFault: verb !== "restart", events: [[id, verb]] },
+    });
+    const power = down.has(id) ? fault("restart", "restarts") : fault("crash", "crashes");
+    return [...down.has(zone) ? [] : [power], fault("destroy", "loses its disk")];
+  });
+  const onZones = ["A", "B", "C"].map((zone): Choice => ({
+    ...{ who: `AZ ${zone}`, on: zone, isFault: !down.has(zone), events: [] },
+    ...down.has(zone)
+      ? { move: `restart ${zone}`, what: "comes back" }
+      : { move: `crash ${zone}`, what: "is cut off" },
+  }));
+  return [...onNodes, ...onZones];
+}
+
+function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): Choice[] {
+  const { name, writers, instances, marks, origin } = volume;
+  const [writer, target] = [writers.at(-1), marks.at(-1 - UNDONE) ?? marks[0]];
+  const who = volumes.size > 1 ? `operator of ${name}` : "operator";
+  const hasRoom = instances.length < MAX_INSTANCES && !origin?.waiting.size;
+  const isBeingCloned = volumes.values().some((one) => one.origin?.waiting.size);
+  const offers: [what: string, move: string | false | undefined, event?: string][] = [
+    ["Fail over", hasRoom && `fail-over ${name}`, "raiseEpoch"],
+    ["Backtrack", hasRoom && target !== undefined && `backtrack ${name} ${target}`, "backtrack"],
+    ["Clone", volumes.size < MAX_VOLUMES && writer && `clone ${name} ${writer}`],
+    ["Delete", volumes.size > 1 && !isBeingCloned && `delete ${name}`],
+  ];
+  return offers.flatMap(([what, move, event]) =>
+    move ? [{ move, who, what, on: name, events: event ? [["volume", event] as const] : [] }] : []
+  );
+}
+
+function movesOfInstances(volume: SimulatedVolume): Choice[] {
+  const { name } = volume;
+  return volume.instances.flatMap((epoch): Choice[] => {
+    const [who, recovery] = [`w${epoch}`, `recovery${epoch}`];
+    const work: Choice = volume.is(who, "open")
+      ? {
+        move: `commit ${name} ${who} p1.0`,
+        who,
+        what: "gets a transaction",
+        events: [[who, "allocate"]],
+      }
+      : { move: `recover ${name} ${recovery}`, who, what: "asks again", events: [] };
+    const crash = { move: `kill ${name} ${who}`, who, what: "crashes", on: nodeOf(name, who) };
+    return [work, { ...crash, isFault: true, events: [] }];
+  });
+}
+
+function arrivalsIn({ name, inFlight }: SimulatedVolume, { waiting }: Stage): Choice[] {
+  return [...new Map(inFlight.map((one) => [one.name, one])).values()].map(
+    ({ from, to, event, name: message }) => {
+      const move = `deliver ${name} ${message}`;
+      const { label } = waiting.find((one) => one.move === move)!;
+      const who = to.replace("recovery", "w");
+      const what = `gets “${label}” from ${from.replace("recovery", "w")}`;
+      return { move, who, what, events: [[to, event.type]] };
+    },
+  );
+}
+
+/** The name of an actor, with that of its volume where there are several. */
+export function actorName({ volumes }: SimulatedCluster, volume: string, actor: string): string {
+  return volumes.size > 1 ? `${actor} of ${volume}` : actor;
+}
+
+/** The choices in a cluster, which has this picture. */
+export function choicesIn(cluster: SimulatedCluster, stage: Stage): Choice[] {
+  const volumes = [...cluster.volumes.values()];
+  const within = (names: readonly string[]) => (choice: Choice): Choice => ({
+    ...choice,
+    events: choice.events.flatMap(([actor, event]) =>
+      names.map((name) => [actorName(cluster, name, actor), event] as const)
+    ),
+  });
+  return [
+    ...volumes.flatMap((volume) =>
+      [...movesOfInstances(volume), ...arrivalsIn(volume, stage), ...operationsOn(volume, cluster)]
+        .map(within([volume.name]))
+    ),
+    ...faultsIn(cluster, stage).map(within([...cluster.volumes.keys()])),
+  ];
+}

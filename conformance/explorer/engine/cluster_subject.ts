@@ -1,0 +1,263 @@
+/**
+ * The simulated cluster in the explorer: the stories and the live mode.
+ *
+ * A move is a step of the simulation, such as `crash a1`; a wave of messages, such as `w1>a1,a2` or
+ * `lose *>c2`, where `*` is any node; or `tick`, in which the cluster goes on by itself. ` & ` joins
+ * moves that happen at once.
+ *
+ * @module
+ */
+import type { ActorStep, LocalState } from "../../../checker/mod.ts";
+import {
+  type ClusterObserver,
+  type Envelope,
+  FULL,
+  instanceOf,
+  type Plan,
+  Scheduler,
+  type SimulatedVolume,
+} from "../../../model/simulation/mod.ts";
+import type { Mutant } from "../../../spec/mod.ts";
+import { CheckedRun } from "../../../spec/simulation/mod.ts";
+import { type Chart, chartOf } from "../../chart/chart.ts";
+import { seededRandom } from "../../random.ts";
+import { LIVE, TICK } from "../address.ts";
+import type { Frame } from "../frame.ts";
+import { type Beat, CLIENTS, type Message } from "../stage.ts";
+import { actorFrameOf, lampOf } from "./actor_frame.ts";
+import { ActorStage, type Cast } from "./actor_stage.ts";
+import { actorName, choicesIn } from "./cluster_choices.ts";
+import type { FrameRequest } from "./subject.ts";
+
+/** A cluster has a backtrack window only if its plan has backtracks. */
+const LIVE_PLAN: Plan = { ...FULL, reads: false, rates: { backtrack: 1 } };
+const STORY_PLAN: Plan = { ...LIVE_PLAN, groups: 1, lal: 3 };
+
+/** In the live mode, the page has the clients, the network and the faults. */
+const OF_THE_PAGE = /^(deliver|drop|commit|restart|heal) /;
+
+/** Of the messages in flight, so many percent arrive in one tick. */
+const PUNCTUAL = 85;
+
+/** So many timers of the cluster fire in one tick, and a client commits in every so many ticks. */
+const [TIMERS, COMMIT_EVERY] = [8, 3];
+
+const WAVE = /^(lose )?([\w,*]+)>([\w,*]+)$/;
+
+/** A run along one path. */
+export class ClusterRun implements ClusterObserver {
+  readonly moves: string[] = [];
+  /** The picture after each number of moves, with the messages that led to it. */
+  readonly beats: Beat[] = [];
+  /** The steps of actors in each move. Only those of the latest moves are kept. */
+  readonly steps: (readonly [volume: string, step: ActorStep])[][] = [[]];
+  readonly checked: CheckedRun;
+  /** For each line of the trace, the number of its move. */
+  readonly #moveOfLine: number[] = [0];
+  readonly #picture = new ActorStage();
+  readonly #random = seededRandom(1);
+  readonly #scheduler: Scheduler;
+  /** For each volume, the instance that was stopped last. */
+  readonly #stopped = new Map<string, string>();
+
+  constructor(system: string, mutant: Mutant | undefined) {
+    const plan = system === LIVE ? LIVE_PLAN : STORY_PLAN;
+    const onLine = () => void this.#moveOfLine.push(this.moves.length);
+    this.checked = new CheckedRun(plan, { mutant, onLine, observer: this });
+    const calm = { ...plan, rates: {} };
+    this.#scheduler = new Scheduler(
+      this.checked.cluster,
+      calm,
+      1,
+      (step) => !OF_THE_PAGE.test(step),
+    );
+    this.#endBeat();
+  }
+
+  onStep({ name }: SimulatedVolume, step: ActorStep): void {
+    this.steps.at(-1)!.push([name, step]);
+    this.#picture.follow(name, step);
+  }
+
+  onEvent(event: Parameters<ClusterObserver["onEvent"]>[0]): void {
+    if (event.type === "kill" && event.instance.startsWith("w")) {
+      this.#stopped.set(event.volume.name, event.instance);
+    } else if (event.type === "delete") this.#picture.tree.tips.delete(event.volume.name);
+    if (event.type !== "create" || !event.volume.origin) return;
+    const { name, origin: { source, request } } = event.volume;
+    this.#picture.tree.fork(name, source.name, request["at"] as bigint);
+  }
+
+  get volumes(): SimulatedVolume[] {
+    return [...this.checked.cluster.volumes.values()];
+  }
+
+  /** @throws {Error} If the move cannot happen. */
+  take(move: string): void {
+    this.moves.push(move);
+    this.steps.push([]);
+    const before = this.#inFlight();
+    for (const part of move.split(" & ")) {
+      if (this.#takePart(part, before)) continue;
+      throw new Error(`Step ${this.moves.length}, ${part}, cannot happen there`);
+    }
+    this.#endBeat();
+  }
+
+  #inFlight(): [SimulatedVolume, Envelope][] {
+    return this.volumes.flatMap((volume) => volume.inFlight.map((one) => [volume, one] as never));
+  }
+
+  #takePart(part: string, inFlight: readonly [SimulatedVolume, Envelope][]): boolean {
+    if (part === TICK) return this.#tick(inFlight);
+    const [, lose, senders, receivers] = WAVE.exec(part) ?? [];
+    const [verb, name, message] = part.split(" ");
+    const isAmong = (names: string, actor: string) =>
+      names === "*" || names.split(",").includes(instanceOf(actor));
+    const wave = senders
+      ? inFlight.filter(([, { from, to }]) => isAmong(senders, from) && isAmong(receivers!, to))
+      : inFlight.filter(([volume, one]) => volume.name === name && one.name === message).slice(
+        0,
+        1,
+      );
+    for (const [volume, one] of wave) this.#carry(volume, one, !!lose || verb === "drop");
+    return wave.length > 0 || !senders && this.checked.take(part);
+  }
+
+  /** A message arrives, or is lost. One that no actor takes has been refused, or met a dead node. */
+  #carry(volume: SimulatedVolume, envelope: Envelope, isLost: boolean): void {
+    const { from, to, name, event } = envelope;
+    const [steps, { length }] = [this.steps.at(-1)!, this.steps.at(-1)!];
+    const message = this.#picture.messageOf(volume.name, from, to, event);
+    if (!this.checked.take(`${isLost ? "drop" : "deliver"} ${volume.name} ${name}`)) return;
+    if (steps.length > length) return;
+    const isDown = !volume.actors.local(to) ||
+      ["crashed", "destroyed"].some((one) => volume.is(to, one));
+    const isStale = Number(event["epoch"]) < volume.actors.local(to)?.context.epoch &&
+      /^[a-e]/.test(to);
+    this.#picture.note({
+      ...message,
+      fate: isLost || isDown ? "lost" : isStale ? "refused" : undefined,
+    });
+  }
+
+  #tick(inFlight: readonly [SimulatedVolume, Envelope][]): true {
+    for (const [volume, one] of inFlight) {
+      if (this.#random(100) < PUNCTUAL) this.#carry(volume, one, false);
+    }
+    for (let timer = 0; timer < TIMERS; timer++) this.#scheduler.step(10);
+    if (this.moves.length % COMMIT_EVERY !== 1) return true;
+    for (const { name, writers, groups } of this.volumes) {
+      const page = `${groups[this.#random(groups.length)]}.${this.#random(4)}`;
+      if (writers.length > 0) this.checked.take(`commit ${name} ${writers.at(-1)} ${page}`);
+    }
+    return true;
+  }
+
+  #castOf(volume: SimulatedVolume): Cast {
+    const { name, instances, writers, replicas, segments } = volume;
+    const stopped = this.#stopped.get(name);
+    const isMissed = stopped &&
+      writers.every((one) => Number(one.slice(1)) < Number(stopped.slice(1)));
+    return {
+      ...{ volume: name, replicas, local: (actor) => volume.actors.local(actor) },
+      segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),
+      instances: [
+        ...isMissed ? [{ writer: stopped }] : [],
+        ...instances.map((epoch) => ({ writer: `w${epoch}`, recovery: `recovery${epoch}` })),
+      ],
+    };
+  }
+
+  #endBeat(): void {
+    const picture = this.#picture;
+    const waiting = this.#inFlight().map((
+      [{ name: volume }, { from, to, event, name }],
+    ): Message => ({
+      ...picture.messageOf(volume, from, to, event),
+      move: `deliver ${volume} ${name}`,
+    }));
+    const stage = picture.stage(this.volumes.map((volume) => this.#castOf(volume)), waiting);
+    this.beats.push({ messages: picture.takeMessages(), stage });
+    if (this.steps.length > KEPT_MOVES) this.steps[this.steps.length - KEPT_MOVES - 1] = [];
+  }
+
+  loss(): Frame["loss"] {
+    const { label } = this.beats.at(-1)!.stage.commits.find(({ state }) => state === "lost") ?? {};
+    const isTold = ({ to, label: text }: Message) => to === CLIENTS && text === `✓ ${label}`;
+    if (label === undefined) return undefined;
+    return {
+      label,
+      committedAt: this.beats.findLastIndex(({ messages }) => messages.some(isTold)),
+    };
+  }
+
+  /** The invariants that were triggered, with their violations at the numbers of moves. */
+  lamps(): Frame["lamps"] {
+    return this.checked.verdicts().filter(({ verdict }) => verdict !== "not-applicable")
+      .map((verdict) => lampOf(verdict, (line) => this.#moveOfLine[line] ?? this.moves.length));
+  }
+}
+
+/** No frame is about more moves than this. */
+const KEPT_MOVES = 40;
+
+/** The actors of a volume that have a chart worth showing. */
+function actorsOf(volume: SimulatedVolume): [string, LocalState][] {
+  const servers = volume.instances.flatMap((epoch) =>
+    epoch > 1 ? [`w${epoch}`, `recovery${epoch}`] : ["w1"]
+  );
+  return [...servers, ...volume.segments.keys(), ...volume.replicas, ...volume.groups, "volume"]
+    .map((name) => [name, volume.actors.local(name)!]);
+}
+
+export class ClusterSubject {
+  readonly #newRun: () => ClusterRun;
+  #run: ClusterRun;
+
+  constructor(system: string, mutant?: Mutant) {
+    this.#newRun = () => new ClusterRun(system, mutant);
+    this.#run = this.#newRun();
+  }
+
+  /** A run cannot go back: it continues the last path, or else starts again. */
+  #runAlong(path: readonly string[]): ClusterRun {
+    if (!this.#run.moves.every((move, nth) => path[nth] === move)) this.#run = this.#newRun();
+    const run = this.#run;
+    try {
+      for (const move of path.slice(run.moves.length)) run.take(move);
+    } catch (error) {
+      this.#run = this.#newRun();
+      throw error;
+    }
+    return run;
+  }
+
+  frame(path: readonly string[], { since = path.length - 1, hasActors }: FrameRequest = {}): Frame {
+    const run = this.#runAlong(path);
+    const first = Math.max(0, since);
+    const taken = run.steps.slice(first + 1).flat();
+    const actors = (hasActors ? run.volumes : []).flatMap((volume) =>
+      actorsOf(volume).map(([actor, state]) => {
+        const own = taken.filter(([name, step]) => name === volume.name && step.actor === actor);
+        return actorFrameOf(
+          actorName(run.checked.cluster, volume.name, actor),
+          state,
+          own.map(([, step]) => step),
+        );
+      })
+    );
+    return {
+      beats: run.beats.slice(first).map((beat, nth) => nth > 0 ? beat : { ...beat, messages: [] }),
+      ...{ steps: [], changes: [], actors, lamps: run.lamps(), loss: run.loss() },
+      choices: choicesIn(run.checked.cluster, run.beats.at(-1)!.stage),
+    };
+  }
+
+  chart(key: string): Chart {
+    const states = this.#run.volumes.flatMap(actorsOf).map(([, state]) => state);
+    return chartOf(
+      states.map((state) => Reflect.get(state, "machine")).find(({ id }) => id === key),
+    );
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * A client history in the explorer: checked as by `check`, and cut to the operations that matter.
+ *
+ * @module
+ */
+import {
+  type Anomaly,
+  checkHistory,
+  History,
+  HistoryError,
+  type HistoryEvent,
+  readEvents,
+  RULES,
+} from "../../../spec/history/mod.ts";
+import { beginsHistory } from "../../check/sniff.ts";
+import type { HistoryBar, HistoryOverview, HistoryView, TextFile } from "../frame.ts";
+
+/** So many events are shown on each side of a cited one. */
+const AROUND = 3;
+
+/** So many operations are shown of a history that has neither an anomaly nor a fault. */
+const WITHOUT_FAULTS = 40;
+
+/** So many of the operator's actions before an anomaly are shown: the latest. */
+const MAX_FAULTS = 8;
+
+/** An operation, with the indices of its first and its last event. */
+interface Span {
+  readonly first: number;
+  last: number;
+  line: number;
+  event: HistoryEvent;
+}
+
+export const isHistory = ({ text }: TextFile): boolean => beginsHistory(text.slice(0, 4096));
+
+const isFault = ({ event: { f = "txn" } }: Span) => f !== "txn";
+
+function textOf({ f = "txn", value, node, mark, as }: HistoryEvent): string {
+  if (f !== "txn") return [f, node, mark, as].filter(Boolean).join(" ");
+  return value!.map(([kind, key, operand]) =>
+    kind === "append"
+      ? `append(${key}, ${operand})`
+      : `read(${key})${Array.isArray(operand) ? ` = [${operand.slice(-8).join(", ")}]` : ""}`
+  ).join(" ");
+}
+
+const OUTCOMES: Readonly<Record<string, HistoryBar["outcome"]>> = {
+  ...{ ok: "ok", failed: "failed", fail: "failed" },
+};
+
+/**
+ * The operations that an anomaly cites, their neighbours, and the faults before them.
+ * Without an anomaly, the first faults stand in for those operations.
+ */
+function spansAround(anomaly: Anomaly | undefined, spans: readonly Span[]): Span[] {
+  const cited = anomaly
+    ? spans.filter(({ line }) => anomaly.operations.some((one) => one.line === line))
+    : spans.filter(isFault).slice(0, MAX_FAULTS);
+  if (cited.length === 0) return spans.slice(0, WITHOUT_FAULTS);
+  const ends = cited.flatMap(({ first, last }) => [first, last]);
+  const isNear = (at: number) => ends.some((end) => Math.abs(end - at) <= AROUND);
+  const faults = spans.filter((one) => isFault(one) && one.first <= Math.max(...ends));
+  return spans.filter((one) =>
+    isNear(one.first) || isNear(one.last) || faults.slice(-MAX_FAULTS).includes(one)
+  );
+}
+
+function viewOf(anomaly: Anomaly | undefined, all: readonly Span[]): HistoryView {
+  const spans = spansAround(anomaly, all);
+  const events = [...new Set(spans.flatMap(({ first, last }) => [first, last]))].sort((a, b) =>
+    a - b
+  );
+  /** For each lane of the clients, the event at which it is free again. */
+  const busy: number[] = [];
+  const bars = spans.map((span): HistoryBar => {
+    const { first, last, line, event } = span;
+    const free = [...busy, -1].findIndex((until) => until < first);
+    if (!isFault(span)) busy[free] = last;
+    return {
+      ...{ line, from: events.indexOf(first), to: events.indexOf(last), isFault: isFault(span) },
+      ...{ lane: isFault(span) ? 0 : free + 1, text: textOf(event) },
+      outcome: OUTCOMES[event.type] ?? "unknown",
+    };
+  });
+  const gaps = events.map((at, column) => ({
+    column,
+    events: at - (events[column - 1] ?? -1) - 1,
+  }));
+  return { anomaly, columns: events.length, bars, gaps: gaps.filter(({ events }) => events > 0) };
+}
+
+/** @throws {Error} With its place, for a history that cannot be read. */
+export function historyOverview({ name, text }: TextFile): HistoryOverview {
+  const [history, spans, open] = [new History(), [] as Span[], new Map<unknown, Span>()];
+  let index = 0;
+  try {
+    readEvents(text, (event, line) => {
+      history.add(event, line);
+      const span = event.type === "invoke" ? undefined : open.get(event.process);
+      if (span) Object.assign(span, { last: index, line, event });
+      else spans.push({ first: index, last: index, line, event });
+      if (event.type === "invoke") open.set(event.process, spans.at(-1)!);
+      else open.delete(event.process);
+      index++;
+    });
+  } catch (error) {
+    throw error instanceof HistoryError
+      ? new Error(`${name}:${error.line}: ${error.message}`)
+      : error;
+  }
+  const verdicts = checkHistory(history);
+  const anomalies = verdicts.flatMap(({ anomaly }) => anomaly ?? []);
+  return {
+    operations: spans.length,
+    lamps: verdicts.map(({ rule, verdict, checks }) => ({
+      code: rule,
+      ...RULES[rule],
+      verdict,
+      checks,
+    })),
+    views: (anomalies.length > 0 ? anomalies : [undefined]).map((one) => viewOf(one, spans)),
+  };
+}

@@ -1,0 +1,29 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { historyOverview } from "./history_overview.ts";
+
+const both = (process: number | string, f: string, value: unknown, result = value) => [
+  { type: "invoke", process, f, value },
+  { type: "ok", process, f, value: result },
+];
+
+const overviewOf = (events: readonly object[]) =>
+  historyOverview({ name: "h", text: events.map((one) => JSON.stringify(one)).join("\n") });
+
+Deno.test("a long history is cut to its anomaly, the neighbours of that, and the faults before", () => {
+  const others = (from: number) =>
+    Array.from({ length: 50 }, (_, nth) => both(1, "txn", [["append", 2, from + nth]])).flat();
+  const [view] = overviewOf([
+    ...both(0, "txn", [["append", 1, 1]]),
+    ...others(0),
+    ...both("operator", "failover", undefined),
+    ...others(50),
+    ...both(0, "txn", [["r", 1, null]], [["r", 1, []]]),
+  ]).views;
+  assertEquals(view!.anomaly!.operations.map(({ line }) => line), [2, 206]);
+  assertEquals(view!.bars.map(({ line }) => line), [2, 4, 6, 104, 202, 204, 206]);
+  assertEquals(view!.gaps.map(({ events }) => events), [96, 96]);
+});
+
+Deno.test("a history that cannot be read is an error with its line", () => {
+  assertThrows(() => overviewOf([...both(0, "txn", []), { type: "?" }]), Error, "h:3");
+});

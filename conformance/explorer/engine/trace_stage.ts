@@ -1,0 +1,250 @@
+/**
+ * The picture of a recorded run after some events. It is read from the monitor's facts, so the page
+ * shows what the invariants see.
+ *
+ * @module
+ */
+import {
+  type Branch,
+  contains,
+  type Facts,
+  type GroupConfig,
+  isRecord,
+  type Known,
+  type LogRecord,
+  Monitor,
+  type Position,
+  Unknown,
+} from "../../../spec/mod.ts";
+import { hexOf, type Lsn, type TraceEvent } from "../../../traces/mod.ts";
+import {
+  cellsOf,
+  type Commit,
+  type Disk,
+  EMPTY_STAGE,
+  type Instance,
+  type LogEntry,
+  SHOWN,
+  type Stage,
+} from "../stage.ts";
+
+type CommitState = Commit["state"];
+
+/** So many groups of a volume are drawn, and so many of its writers. */
+const [MAX_GROUPS, MAX_WRITERS] = [2, 3];
+
+/** What the picture of a volume shows and no fact keeps. */
+class Recent {
+  readonly records: RecentRecord[] = [];
+  readonly commits = new Map<string, CommitState>();
+  /** The commit record of each transaction in `commits`. */
+  readonly commitRecords = new Map<string, RecentRecord>();
+  /** The last VDL that was announced. */
+  vdl: Position | undefined;
+  /** The instances that were the writer, the current one last. */
+  readonly writers = new Set<string>();
+  /** The instance that has raised the volume epoch and not yet opened the volume. */
+  candidate: string | undefined;
+  newest: Branch | undefined;
+  written = 0;
+}
+
+interface RecentRecord {
+  readonly record: LogRecord;
+  readonly parent: Position;
+  readonly hue: number;
+  /** Set while the record is not in the newest branch. */
+  fate?: "annulled" | "undone" | undefined;
+}
+
+const COMMIT_STATES: Readonly<Record<string, CommitState>> = {
+  "commit-requested": "waits",
+  "commit-acked": "committed",
+  "commit-failed": "failed",
+  "commit-unknown": "no answer",
+};
+
+/** A volume is drawn from its first event of one of these kinds on. */
+const FIRST_KINDS = new Set(["write", "group", "backtrack", ...Object.keys(COMMIT_STATES)]);
+
+/** The picture leaves out what the trace does not determine. */
+function known<T>(value: Known<T>): T | undefined {
+  return value instanceof Unknown ? undefined : value;
+}
+
+function dropOldest(items: Map<string, unknown> | Set<string>, kept: number): void {
+  if (items.size > kept) items.delete(items.keys().next().value!);
+}
+
+/** Follows a trace in the order of its lines, and pictures the volume of its latest write. */
+export class TraceStage {
+  /** How many events it has taken. */
+  events = 0;
+  readonly #monitor = new Monitor([]);
+  readonly #declared = new Set<string>();
+  readonly #volumes = new Map<string, Recent>();
+  readonly #lsnText: (lsn: Lsn) => string;
+  #latest = "";
+
+  constructor(hasHexLsns: boolean) {
+    this.#lsnText = hasHexLsns ? hexOf : String;
+  }
+
+  take(event: TraceEvent): void {
+    const { kind, volume = "" } = event;
+    // With wall clocks, the monitor would hold lines back, and the facts would lag behind.
+    const ordered = kind === "trace" ? { ...event, clock: "order" as const } : event;
+    this.#monitor.take({ event: ordered, line: ++this.events, text: "" });
+    if (kind === "declares") {
+      for (const one of [...event.kinds, ...event.polled ?? []]) this.#declared.add(one);
+    } else if (kind === "delete-volume") this.#volumes.delete(event.name);
+    if (FIRST_KINDS.has(kind)) {
+      this.#latest = volume;
+      if (!this.#volumes.has(volume)) this.#volumes.set(volume, new Recent());
+    }
+    const recent = this.#volumes.get(volume);
+    if (recent === undefined) return;
+    this.#monitor.inspect((facts) => {
+      followLog(facts, recent, event);
+      followWriters(facts, recent, event);
+    }, volume);
+  }
+
+  stage(): Stage {
+    const recent = this.#volumes.get(this.#latest);
+    if (recent === undefined) return EMPTY_STAGE;
+    const hasDisks = ["store", "scl", "ack"].some((kind) => this.#declared.has(kind));
+    const volume = this.#volumes.size > 1 ? this.#latest : "";
+    return this.#monitor.inspect(
+      (facts) => stageOf({ facts, recent, hasDisks, volume, lsnText: this.#lsnText }),
+      this.#latest,
+    );
+  }
+}
+
+/** Notes what an event did to the latest records and commits. */
+function followLog(
+  { line: { position }, log, promises }: Facts,
+  recent: Recent,
+  event: TraceEvent,
+) {
+  const { records, commits, commitRecords } = recent;
+  const state = COMMIT_STATES[event.kind];
+  if (state && "txn" in event) dropOldest(commits.set(event.txn!, state), SHOWN.commits);
+  const newest = known(log.newest());
+  const isBacktrack = event.kind === "backtrack" || promises.hasStartedRewinding === true;
+  if (newest && newest !== recent.newest) noteNewBranch(recent, newest, isBacktrack);
+  if (event.kind === "vdl") recent.vdl = position;
+  if (event.kind !== "write" || !position || !isRecord(position)) return;
+  if (records.some(({ record }) => record === position)) return;
+  const parent = position.branch.at(position.lsn - 1n);
+  const added: RecentRecord = { record: position, parent, hue: recent.written++ };
+  if (newest && contains(newest.end, position) === false) added.fate = "annulled";
+  if (records.push(added) > SHOWN.records) records.shift();
+  if (event.commit) dropOldest(commitRecords.set(event.txn!, added), 2 * SHOWN.commits);
+}
+
+function noteNewBranch(recent: Recent, newest: Branch, isBacktrack: boolean): void {
+  recent.newest = newest;
+  recent.vdl = newest.fork;
+  for (const one of [...recent.records, ...recent.commitRecords.values()]) {
+    const isGone = contains(newest.end, one.record) === false;
+    one.fate = isGone ? one.fate ?? (isBacktrack ? "undone" : "annulled") : undefined;
+  }
+}
+
+/** Notes who writes, and that the clients of a writer that is gone get no answer. */
+function followWriters({ instances }: Facts, recent: Recent, event: TraceEvent): void {
+  const { writers, commits } = recent;
+  const last = [...writers].at(-1);
+  if (event.kind === "recovery" || event.kind === "crash" && event.node === (last ?? "writer")) {
+    for (const [txn, state] of commits) if (state === "waits") commits.set(txn, "no answer");
+  }
+  if (event.kind === "volume-epoch" && event.seg === undefined) recent.candidate = event.instance;
+  const writer = known(instances.writer()) ?? (event.kind === "write" ? event.by : undefined);
+  if (event.kind === "open" && event.instance === recent.candidate) recent.candidate = undefined;
+  if (writer === undefined || writer === last) return;
+  writers.delete(writer);
+  dropOldest(writers.add(writer), MAX_WRITERS);
+}
+
+/** All that the picture of one volume is made from. */
+interface Sources {
+  readonly facts: Facts;
+  readonly recent: Recent;
+  /** The name of the volume, where there are several. */
+  readonly volume: string;
+  /** True if the trace tells what segments have. */
+  readonly hasDisks: boolean;
+  lsnText(lsn: Lsn): string;
+}
+
+function stageOf(sources: Sources): Stage {
+  const { facts, recent, hasDisks, volume } = sources;
+  const groups = facts.groups.names().slice(0, hasDisks ? MAX_GROUPS : 0)
+    .flatMap((pg) => known(facts.groups.get(pg)) ?? []);
+  const commits = [...recent.commits].map(([label, state]): Commit => {
+    const { fate, hue = 0 } = recent.commitRecords.get(label) ?? {};
+    const isGone = state === "committed" && fate;
+    return { label, hue, volume, state: !isGone ? state : fate === "annulled" ? "lost" : "undone" };
+  });
+  return {
+    ...{ commits, instances: instancesOf(sources), waiting: [] },
+    disks: groups.flatMap((group) => disksOf(sources, group)),
+    log: recent.records.map((one) => entryOf(sources, one)),
+  };
+}
+
+function instancesOf({ facts: { instances, faults }, recent }: Sources): Instance[] {
+  const { writers, candidate } = recent;
+  const writer = [...writers].at(-1) ?? "writer";
+  const replicas = [...instances.names()].filter((one) => instances.roleOf(one) === "replica");
+  const names = new Set([...writers, writer, ...candidate ? [candidate] : [], ...replicas]);
+  return [...names].slice(0, 2 * MAX_WRITERS).map((name) => {
+    const role = faults.isDown(name, undefined) === true
+      ? "stopped"
+      : name === candidate
+      ? "recovery"
+      : replicas.includes(name) && name !== writer
+      ? "replica"
+      : "writer";
+    const isReplaced = role === "writer" && name !== writer;
+    const note = faults.isPartitioned(name) === true ? "cut off" : isReplaced ? "replaced" : "";
+    return { id: `:${name}`, name, role, note };
+  });
+}
+
+/** Long LSNs differ at their end. */
+function labelOf({ lsnText }: Sources, { record }: RecentRecord): string {
+  const text = lsnText(record.lsn);
+  return text.length > 5 ? `…${text.slice(-4)}` : text;
+}
+
+function entryOf(sources: Sources, one: RecentRecord): LogEntry {
+  const { facts, recent: { records, vdl }, hasDisks, lsnText } = sources;
+  const { record, parent, fate, hue } = one;
+  const isDurable = hasDisks ? facts.durability.isDurable(record) : vdl && contains(vdl, record);
+  return {
+    ...{ label: labelOf(sources, one), lsn: lsnText(record.lsn), hue, tips: [] },
+    parent: records.findIndex((other) => other.record === parent),
+    state: fate ?? (isDurable === true ? "durable" : "pending"),
+  };
+}
+
+function disksOf(sources: Sources, { pg, members }: GroupConfig): Disk[] {
+  const { facts, recent: { records } } = sources;
+  return members.map(({ segment, az = "" }) => {
+    const [disk, scl] = [facts.disk(segment), known(facts.scl(segment).recorded())?.lsn ?? -1n];
+    const cells = cellsOf(
+      records.filter(({ record }) => record.write.pg === pg).map((one) => ({
+        ...{ label: labelOf(sources, one), hue: one.hue, isLive: !one.fate },
+        ...{ isHeld: disk.holds(one.record) === true, isComplete: one.record.lsn <= scl },
+      })),
+    );
+    return {
+      ...{ id: segment, zone: az, group: pg, strips: [{ volume: "", cells }] },
+      state: facts.faults.isDown(segment, az || undefined) === true ? "down" : "up",
+      note: facts.faults.isPartitioned(segment) === true ? "cut off" : "",
+    };
+  });
+}

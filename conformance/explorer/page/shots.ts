@@ -1,0 +1,77 @@
+/**
+ * Turns the beats of a step into a film: a list of shots, each a picture with messages in motion.
+ *
+ * @module
+ */
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Beat, Message, Stage } from "../stage.ts";
+
+/** A message that moves during a shot. 0 is its sender, and 1 is its receiver. */
+export interface Flight extends Message {
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface Shot {
+  readonly stage: Stage;
+  readonly flights: readonly Flight[];
+  /** In the last shot: the messages that have travelled during the step. */
+  readonly trails?: readonly Message[];
+}
+
+/** Where on its way a message waits, and where a lost one ends. */
+export const [WAITS_AT, LOST_AT] = [0.5, 0.55];
+
+const isAmong = (all: readonly Message[], { id }: Message) => all.some((one) => one.id === id);
+
+function flight(message: Message, before: readonly Message[], end?: number): Flight {
+  const start = isAmong(before, message) ? WAITS_AT : 0;
+  return { ...message, start, end: end ?? (message.fate === "lost" ? LOST_AT : 1) };
+}
+
+/** The picture after some beats, at rest. */
+export function stillOf(beats: readonly Beat[]): Shot {
+  const { stage } = beats.at(-1)!;
+  const flights = stage.waiting.map((one) => flight(one, stage.waiting, WAITS_AT));
+  return { stage, flights, trails: beats.flatMap(({ messages }) => messages) };
+}
+
+/** For each beat: messages arrive; then the picture changes, and the answers to them leave. */
+export function slowShotsOf(beats: readonly Beat[]): Shot[] {
+  return beats.slice(1).flatMap(({ messages, stage }, nth) => {
+    const before = beats[nth]!.stage;
+    const { causes = [], answers = [] } = Object.groupBy(
+      messages,
+      ({ from }, at) => messages.slice(0, at).some(({ to }) => to === from) ? "answers" : "causes",
+    );
+    const flying = (all: readonly Message[]) => all.map((one) => flight(one, before.waiting));
+    const waiting = stage.waiting.map((one) => flight(one, before.waiting, WAITS_AT));
+    const staying = waiting.filter(({ start }) => start > 0);
+    return [
+      ...causes.length > 0 ? [{ stage: before, flights: [...flying(causes), ...staying] }] : [],
+      { stage, flights: [...flying(answers), ...waiting] },
+    ];
+  });
+}
+
+/** For each beat one shot, in which all its messages travel their whole way. */
+export function quickShotsOf(beats: readonly Beat[]): Shot[] {
+  return beats.slice(1).map(({ messages }, nth) => ({
+    stage: beats[nth]!.stage,
+    flights: messages.map((one) => flight(one, [])),
+  }));
+}
+
+export const prefersStill = (): boolean => matchMedia("(prefers-reduced-motion)").matches;
+
+/** Shows each shot for so many milliseconds. Gives `undefined` once the film is over. */
+export function useFilm(shots: readonly Shot[], duration: number): Shot | undefined {
+  const [shown, show] = useState({ shots, nth: 0 });
+  const nth = shown.shots === shots ? shown.nth : 0;
+  useLayoutEffect(() => {
+    if (nth >= shots.length) return;
+    const timer = setTimeout(() => show({ shots, nth: nth + 1 }), duration);
+    return () => clearTimeout(timer);
+  }, [shots, nth]);
+  return shots[nth];
+}

@@ -1,0 +1,259 @@
+/**
+ * The picture of a cluster: clients, instances, disks in their zones, and the log as a tree.
+ *
+ * @module
+ */
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Choice } from "../frame.ts";
+import {
+  type Cell,
+  CLIENTS,
+  type Commit,
+  type Disk,
+  type Instance,
+  type LogEntry,
+  METADATA,
+} from "../stage.ts";
+import { hueOf } from "./parts.tsx";
+import type { Shot } from "./shots.ts";
+import { Wires } from "./wires.tsx";
+
+const ICONS = {
+  clients: "M5 5h22v15H5zM1 25h30l-4-5H5z",
+  instance: "M4 3h24v8H4zM4 12h24v8H4zM4 21h24v8H4zM8 7h3M8 16h3M8 25h3M17 7h7M17 16h7M17 25h7",
+  metadata: "M7 3h13l6 6v20H7zM11 14h11M11 19h11M11 24h7",
+};
+
+function Icon({ name }: { name: keyof typeof ICONS }) {
+  return (
+    <svg class="icon" viewBox="0 0 32 32" aria-hidden>
+      <path d={ICONS[name]} />
+    </svg>
+  );
+}
+
+interface StageProps {
+  readonly shot: Shot;
+  /** Of the shot. Unit: milliseconds. */
+  readonly duration?: number;
+  /** Those that are `on` a part of the picture are offered by a click on that part. */
+  readonly choices?: readonly Choice[];
+  readonly take?: (move: string) => void;
+  /** True: the metadata service is drawn even while it has no messages. */
+  readonly hasMetadata?: boolean;
+}
+
+type MenuOf = (id: string, name: string) => ComponentChildren;
+
+/** For each part of the picture: a button that covers it, and the choices that a click opens. */
+function useMenus({ choices = [], take }: StageProps): MenuOf {
+  const [opened, open] = useState<string>();
+  useLayoutEffect(() => {
+    const close = (event: Event) => {
+      const isOutside = !(event.target as Element).closest(".handle, .menu");
+      if (event instanceof KeyboardEvent ? event.key === "Escape" : isOutside) open(undefined);
+    };
+    const life = new AbortController();
+    for (const type of ["click", "keydown"]) addEventListener(type, close, { signal: life.signal });
+    return () => life.abort();
+  }, []);
+  return (id, name) => {
+    const own = choices.filter(({ on }) => on === id);
+    const toggle = () => open(opened === id ? undefined : id);
+    return own.length > 0 && (
+      <>
+        <button
+          type="button"
+          class="handle"
+          aria-label={name}
+          aria-expanded={opened === id}
+          onClick={toggle}
+        />
+        {opened === id && (
+          <div class="menu">
+            {own.map(({ move, who, what }) => (
+              <button key={move} type="button" onClick={() => (toggle(), take!(move))}>
+                {who} {what}
+              </button>
+            ))}
+          </div>
+        )}
+      </>
+    );
+  };
+}
+
+export function StageView(props: StageProps) {
+  const { shot, duration = 0, hasMetadata } = props;
+  const { commits, instances, disks, log, read } = shot.stage;
+  const menuOf = useMenus(props);
+  const isMetadataUsed = hasMetadata ||
+    [...shot.flights, ...shot.trails ?? []].some(({ from, to }) => [from, to].includes(METADATA));
+  const zones = Map.groupBy(
+    disks.toSorted((one, other) => one.zone.localeCompare(other.zone)),
+    ({ zone }) => zone,
+  );
+  return (
+    <section class="stage" aria-label="The cluster">
+      <div class="front">
+        <div class="clients" data-node={CLIENTS}>
+          <Icon name="clients" /> Clients
+        </div>
+        <ul class="commits">
+          {commits.map((commit) => <CommitChip key={commit.label} {...commit} />)}
+          {read && <li class="commit read">{read}</li>}
+        </ul>
+      </div>
+      <div class="instances">
+        {instances.map((one) => (
+          <InstanceBox key={one.id} {...one}>{menuOf(one.id, one.name)}</InstanceBox>
+        ))}
+        {isMetadataUsed && (
+          <div
+            class="metadata"
+            data-node={METADATA}
+            data-tip="Keeps the epochs, and which disks are members"
+          >
+            <Icon name="metadata" /> Control plane
+          </div>
+        )}
+      </div>
+      <div class="zones">
+        {[...zones].map(([zone, own]) => (
+          <div
+            key={zone}
+            style={{ flexGrow: own.length }}
+            class={`zone ${own.every(({ state }) => state !== "up") ? "out" : ""}`}
+          >
+            <div class="disks">
+              {own.map((disk) => (
+                <DiskBox key={disk.id} {...disk}>{menuOf(disk.id, disk.id)}</DiskBox>
+              ))}
+            </div>
+            {zone && <p class="zone-name">AZ {zone}{menuOf(zone, `AZ ${zone}`)}</p>}
+          </div>
+        ))}
+      </div>
+      <LogTree log={log} />
+      <Wires shot={shot} duration={duration} />
+    </section>
+  );
+}
+
+function CommitChip({ label, hue, volume, state, acks }: Commit) {
+  return (
+    <li class={`commit ${state.replace(" ", "-")}`} data-commit={label} data-state={state}>
+      <b class={`tile ${hueOf(hue)}`}>{label}</b> {state}
+      {volume && <small>in {volume}</small>}
+      {acks && `: ${acks[0]} of ${acks[1]}`}
+    </li>
+  );
+}
+
+const ROLES = { writer: "Writer", recovery: "Recovery", replica: "Replica", stopped: "Stopped" };
+
+function InstanceBox(
+  { id, name, role, note, children }: Instance & { children: ComponentChildren },
+) {
+  return (
+    <div class={`instance ${role}`} data-node={id} data-role={role}>
+      <Icon name="instance" />
+      <p>
+        <b>{ROLES[role]}</b> {!/writer/i.test(name) && name}
+        <small>{note}</small>
+      </p>
+      {children}
+    </div>
+  );
+}
+
+const CELL_TIPS: Readonly<Record<string, string>> = {
+  hole: "A hole: the disk has a later record, and lacks this one",
+  stale: "Cut from the log; the disk has not dropped it yet",
+  shared: "The clone points at the record of its source",
+};
+
+function CellTile({ label, hue, state, isComplete, isShared }: Cell) {
+  const look = isShared && state === "stored" ? "shared" : state;
+  return (
+    <span
+      class={`tile ${look} ${look === "stored" ? hueOf(hue) : ""} ${isComplete ? "complete" : ""}`}
+      data-tip={CELL_TIPS[look]}
+    >
+      {{ stored: label, stale: label, shared: "←", hole: "hole", missing: "" }[look]}
+    </span>
+  );
+}
+
+function DiskBox({ id, state, note, strips, children }: Disk & { children: ComponentChildren }) {
+  return (
+    <div class={`disk ${state}`} data-node={id} data-state={state}>
+      <b class="name">{id}</b>
+      <div class="strips">
+        {state !== "destroyed" && strips.map(({ volume, cells }) => (
+          <div key={volume} class="strip">
+            {volume && <small>{volume}</small>}
+            {cells.map((cell, nth) => (
+              <CellTile key={nth} {...cell} isShared={!!cell.isShared && strips.length > 1} />
+            ))}
+          </div>
+        ))}
+      </div>
+      <small class="note">{state === "up" ? note : state}</small>
+      {children}
+    </div>
+  );
+}
+
+/** The distance between two records, and between two branches. Unit: pixels. */
+const [COLUMN, ROW] = [96, 36];
+
+/** A record goes on in the row of its parent, unless another has done so. */
+function placesOf(log: readonly LogEntry[]): (readonly [x: number, y: number])[] {
+  const places: [number, number][] = [];
+  let rows = 0;
+  for (const [nth, { parent }] of log.entries()) {
+    const [x = -COLUMN / 2, y = 0] = places[parent] ?? [];
+    const isFirstChild = parent >= 0 && log.findIndex((one) => one.parent === parent) === nth;
+    places.push([x + COLUMN, isFirstChild ? y : (rows++ + 0.5) * ROW]);
+  }
+  return places;
+}
+
+function LogTree({ log }: { log: readonly LogEntry[] }) {
+  const places = placesOf(log);
+  const width = Math.max(0, ...places.map(([x]) => x)) + COLUMN;
+  const height = Math.max(0, ...places.map(([, y]) => y)) + ROW / 2;
+  const remarkOn = ({ state, tips }: LogEntry) =>
+    /durable|pending/.test(state) ? tips.join(" ") : state.replace("annulled", "cut");
+  const words = log.map(({ label, state }) => `${label} ${state}`).join(", ");
+  return (
+    <figure class="log">
+      {log.length > 0 && <figcaption>The log</figcaption>}
+      <svg
+        width={width}
+        viewBox={`0 0 ${width} ${height}`}
+        role="img"
+        aria-label={words || "An empty log"}
+      >
+        {log.map(({ parent, state }, nth) => {
+          const [[x, y], [left, top] = []] = [places[nth]!, places[parent]];
+          return parent >= 0 && <path key={nth} class={state} d={`M${left} ${top}V${y}H${x}`} />;
+        })}
+        {log.map((entry, nth) => (
+          <g
+            key={nth}
+            class={`${entry.state} ${hueOf(entry.hue)}`}
+            transform={`translate(${places[nth]})`}
+          >
+            <rect x={-40} y={-14} width={80} height={28} rx={7} />
+            <text y={5}>
+              {entry.label.slice(-9)} <tspan>{remarkOn(entry)}</tspan>
+            </text>
+          </g>
+        ))}
+      </svg>
+    </figure>
+  );
+}

@@ -1,0 +1,133 @@
+/**
+ * A client history as a timeline of operations and faults, with the operations of an anomaly lit.
+ *
+ * @module
+ */
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { HistoryBar, HistoryOverview, HistoryView } from "../frame.ts";
+import { Argument, Lamps } from "./lamps.tsx";
+import { count, explained, Panel } from "./parts.tsx";
+
+/** The height of a lane, and the least width of a column. Unit: pixels. */
+const [LANE, COLUMN] = [40, 34];
+
+export function HistoryPage(
+  { history: { operations, lamps, views } }: { history: HistoryOverview },
+) {
+  const [nth, choose] = useState(0);
+  const [pointed, point] = useState<number>();
+  const view = views[nth] ?? views[0]!;
+  const { anomaly } = view;
+  return (
+    <>
+      <section class="narration" aria-label="The verdict">
+        <p class="sentence">
+          {anomaly
+            ? (
+              <>
+                <em>{anomaly.name}:</em> {explained(anomaly.why)}.
+              </>
+            )
+            : `No anomaly in the values of ${count(operations, "operation")}.`}
+        </p>
+        <p class="question">
+          {views.length > 1 &&
+            views.map(({ anomaly }, i) => (
+              <button
+                key={i}
+                type="button"
+                aria-pressed={i === nth}
+                onClick={() => choose(i)}
+              >
+                {anomaly!.rule}
+              </button>
+            ))}
+        </p>
+      </section>
+      <Timeline view={view} pointed={pointed} />
+      <div class="columns">
+        {anomaly && (
+          <Panel name="anomaly" title={`Why ${anomaly.rule} is violated`}>
+            <ol>
+              {anomaly.operations.map(({ line, text }) => (
+                <li key={line}>
+                  <button type="button" class="link" onClick={() => point(line)}>
+                    line {line}
+                  </button>{" "}
+                  <code>{text}</code>
+                </li>
+              ))}
+            </ol>
+            <Argument {...anomaly} />
+          </Panel>
+        )}
+        <Lamps lamps={lamps} />
+      </div>
+    </>
+  );
+}
+
+/** @param pointed The line of the operation to bring into sight. */
+function Timeline({ view, pointed }: { view: HistoryView; pointed: number | undefined }) {
+  const { anomaly, bars, columns, gaps } = view;
+  const cited =
+    anomaly?.operations.flatMap(({ line }) => bars.find((bar) => bar.line === line) ?? []) ?? [];
+  const percent = (column: number) => `${100 * column / columns}%`;
+  const topOf = ({ from, to, lane }: HistoryBar) => [(from + to + 1) / 2, lane * LANE + 6] as const;
+  const height = (Math.max(1, ...bars.map(({ lane }) => lane)) + 1) * LANE;
+  const sheet = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const bar = sheet.current!.querySelector<HTMLElement>(".pointed") ??
+      sheet.current!.querySelector<HTMLElement>(".cited");
+    bar?.scrollIntoView({ block: "nearest", inline: "center" });
+  }, [view, pointed]);
+  const legend = (
+    <small>Faults above, clients below. Green: ok. Grey: failed. Amber: unknown.</small>
+  );
+  return (
+    <Panel name="timeline" title="Timeline" tools={legend}>
+      <div class="table" tabIndex={0} ref={sheet}>
+        <div
+          class="lanes"
+          style={{ height: `${height + 20}px`, minWidth: `${columns * COLUMN}px` }}
+        >
+          {gaps.map(({ column, events }) => (
+            <small
+              key={column}
+              class="gap"
+              style={{ left: percent(column) }}
+              data-tip={`${count(events, "event")} left out`}
+            >
+              ⋯
+            </small>
+          ))}
+          <svg viewBox={`0 0 ${columns} ${height + 20}`} preserveAspectRatio="none" aria-hidden>
+            {cited.slice(1).map((bar, nth) => {
+              const [[x1, y1], [x2, y2]] = [topOf(cited[nth]!), topOf(bar)];
+              const above = Math.min(y1, y2) - LANE / 2;
+              return (
+                <path key={nth} d={`M${x1} ${y1}C${x1} ${above} ${x2} ${above} ${x2} ${y2}`} />
+              );
+            })}
+          </svg>
+          {bars.map((bar) => (
+            <span
+              key={bar.line}
+              class={`bar ${bar.isFault ? "fault" : bar.outcome} ${
+                cited.includes(bar) ? "cited" : ""
+              } ${bar.line === pointed ? "pointed" : ""}`}
+              style={{
+                left: percent(bar.from),
+                width: percent(bar.to - bar.from + 1),
+                top: `${bar.lane * LANE}px`,
+              }}
+              data-tip={`line ${bar.line}, ${bar.outcome}: ${bar.text}`}
+            >
+              {cited.includes(bar) && <b>{cited.indexOf(bar) + 1}</b>} {bar.text}
+            </span>
+          ))}
+        </div>
+      </div>
+    </Panel>
+  );
+}

@@ -1,0 +1,131 @@
+/**
+ * The tests of the player, the live cluster, the charts and the timeline, which `browser.ts` runs.
+ *
+ * @module
+ */
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import type { Page } from "playwright-core";
+import {
+  addressIn,
+  button,
+  click,
+  press,
+  sees,
+  settled,
+  type Tests,
+  textOf,
+  visit,
+} from "./chromium.ts";
+import { LIVE_LOSS, VIEWS } from "./views.ts";
+
+/** Clicks a part of the stage, and then one of its choices. */
+async function hit(page: Page, part: string, what: string): Promise<void> {
+  await click(page, part);
+  await page.locator(".menu button", { hasText: what }).click();
+  await settled(page);
+}
+
+const animations = (page: Page) => page.evaluate(() => document.getAnimations().length);
+
+export const STAGED: Tests = {
+  async "the first screen is one sentence about Aurora, and a cluster that fills the window"(page) {
+    await visit(page, "");
+    await sees(page, ".sentence", "Aurora");
+    const { width, height } = (await page.locator(".stage").boundingBox())!;
+    assert(width * height > 0.65 * 1440 * 900, `${width} by ${height}`);
+    assertEquals(await page.locator(".panel:visible").count(), 0);
+  },
+  async "a clicker leads through a story, its weakened run, and on to the next"(page) {
+    await visit(page, "story=quorum&7");
+    await page.evaluate(() => (document.activeElement as HTMLElement).blur());
+    await press(page, "Space", "PageDown", "PageDown", "PageUp");
+    assertEquals(await addressIn(page), "story=quorum&weakened&1");
+    await press(page, "Space", "Space");
+    await sees(page, ".commit.lost", "T1");
+    await press(page, "Space");
+    assertEquals(await addressIn(page), "story=az-plus-one&1");
+  },
+  async "messages travel and a story plays itself, but nothing moves with reduced motion"(
+    page,
+    { open },
+  ) {
+    await visit(page, "story=quorum&1");
+    await press(page, "j");
+    assertEquals(await animations(page), 0);
+    await using moving = await open("story=quorum&5", { reducedMotion: "no-preference" });
+    await moving.getByLabel("Speed").selectOption("2");
+    await button(moving, "Play").click();
+    await moving.waitForFunction(() => document.getAnimations().length > 0);
+    await moving.waitForURL(/quorum&8$/);
+    await button(moving, "Play").waitFor();
+  },
+  async "the live cluster runs by itself, and its address replays it"(_, { open }) {
+    await using page = await open("live", { reducedMotion: "no-preference" });
+    await page.getByLabel("Speed").selectOption("2");
+    await hit(page, "AZ A", "is cut off");
+    await sees(page, ".commit.committed", "T2");
+    await click(page, "Pause");
+    await page.locator("[data-moving=false]").waitFor();
+    await using again = await open(await addressIn(page));
+    await sees(again, ".zone.out", "AZ A");
+    assertEquals(await textOf(again, ".stage"), await textOf(page, ".stage"));
+  },
+  async "clicks crash, destroy, fail over, backtrack and clone, and the cluster heals"(page) {
+    const wait = async (ticks: number) => await visit(page, `${await addressIn(page)},${ticks}`);
+    await visit(page, "live/20");
+    await hit(page, "a1", "loses its disk");
+    await hit(page, "w1", "crashes");
+    await sees(page, ".instance.stopped", "w1");
+    await wait(150);
+    assertEquals(await page.locator(".disk.destroyed, .instance.stopped").count(), 0);
+    for (
+      const [operation, selector, text] of [
+        ["Fail over", ".instance.recovery", "w3"],
+        ["Backtrack", ".instance.recovery", "w4"],
+        ["Clone", ".instance.writer", "w4 of v1"],
+      ] as const
+    ) {
+      await click(page, operation);
+      await sees(page, selector, text);
+      await wait(40);
+    }
+    await sees(page, ".commit.committed", "in v2");
+    assertEquals(await page.locator(".commit.lost, .question .warning").count(), 0);
+  },
+  async "a lost commit stops the live cluster, and leads back to its cause"(page) {
+    await visit(page, LIVE_LOSS);
+    await sees(page, ".sentence", "T1 is lost");
+    assert(await button(page, "Play").isDisabled());
+    await click(page, "Back to the commit of T1");
+    await sees(page, ".commit.committed", "T1");
+    assertEquals(await page.locator(".tile.stored", { hasText: "T1" }).count(), 3);
+    await click(page, /Violated: acked-commit-survives-az-plus-one/);
+    await sees(page, ".lamp[open] .why", "T1");
+    await sees(page, ".lamps h3", "Quorum writes");
+  },
+  async "a chart fits its window, is zoomed and moved, and a click takes a transition"(page) {
+    await VIEWS.charts!(page);
+    const boxOf = async (selector: string) => (await page.locator(selector).boundingBox())!;
+    const [sheet, fitted] = [await boxOf(".sheet"), await boxOf(".sheet svg")];
+    assert(sheet.height > 500 && fitted.height <= sheet.height + 1, `${fitted.height}`);
+    await click(page, "Zoom in");
+    const zoomed = await boxOf(".sheet svg");
+    assert(zoomed.height > sheet.height);
+    await page.locator(".sheet").press("ArrowUp");
+    assertNotEquals((await boxOf(".sheet svg")).y, zoomed.y);
+    await click(page, "Fit");
+    assertEquals(await boxOf(".sheet svg"), fitted);
+    await page.getByLabel("Whose chart").selectOption("b1");
+    await settled(page);
+    await page.locator(".sheet [data-move]", { hasText: /^crash$/ }).click();
+    await sees(page, ".sheet .active[data-state$=crashed]", /^/);
+  },
+  async "the operations of an anomaly are lit on the timeline, and linked"(page) {
+    await VIEWS.history!(page);
+    await sees(page, ".sentence", "G2-item");
+    assertEquals(await page.locator(".bar.cited b").allTextContents(), ["1", "2", "3", "4"]);
+    assertEquals(await page.locator(".lanes path").count(), 3);
+    await click(page, "line 7");
+    await sees(page, ".bar.pointed", "read(1) = [] read(2) = [1]");
+  },
+};

@@ -1,0 +1,124 @@
+/**
+ * The test that the picture is true: at every step of every story, what is drawn is compared with
+ * the actors and the network of the model. `browser.ts` runs it.
+ *
+ * @module
+ */
+import { assertEquals } from "@std/assert";
+import type { Page } from "playwright-core";
+import { mutants } from "../../../spec/verification.ts";
+import { addressOf, CLUSTER, type WalkPlace } from "../address.ts";
+import { ClusterRun } from "../engine/cluster_subject.ts";
+import { CLIENTS, METADATA } from "../stage.ts";
+import { stepAt, storyPath, tellingOf } from "../stories.ts";
+import { sees, SIZES, type Tests, visit } from "./chromium.ts";
+import { STORY_STEPS } from "./views.ts";
+
+interface Facts {
+  /** Each as `sender>receiver`. */
+  readonly wires: readonly string[];
+  readonly writers: readonly string[];
+  readonly acknowledged: readonly string[];
+  readonly isLost: boolean;
+}
+
+const sorted = (all: Iterable<string>) => [...new Set(all)].sort();
+
+/** In the page. A wire belongs to the boxes at which it starts and ends, whatever it is called. */
+function factsIn(stage: Element): Facts {
+  const all = (selector: string) => [...stage.querySelectorAll<HTMLElement>(selector)];
+  const origin = stage.querySelector(".wires")!.getBoundingClientRect();
+  const nodeAt = ({ x, y }: DOMPoint) =>
+    all("[data-node]").find((node) => {
+      const { left, right, top, bottom } = node.getBoundingClientRect();
+      const [across, down] = [origin.x + x, origin.y + y];
+      return across > left && across < right && down > top - 6 && down < bottom + 6;
+    })?.dataset.node;
+  const wires = [...stage.querySelectorAll("polyline")].map(({ points, dataset, classList }) => {
+    const receiver = classList.contains("lost") ? dataset.to : nodeAt(points[points.length - 1]!);
+    return `${nodeAt(points[0]!)}>${receiver}`;
+  });
+  return {
+    wires,
+    writers: all(".instance.writer").map(({ dataset }) => dataset.node!),
+    acknowledged: all(".commit:is(.committed, .lost, .undone) b").map((one) => one.textContent),
+    isLost: all(".commit.lost").length > 0,
+  };
+}
+
+function nodeOf(volume: string, actor: string): string {
+  const [, epoch] = /^(?:w|recovery)(\d+)$/.exec(actor) ?? [];
+  return epoch ? `${volume}:w${epoch}` : /^[abc]\d$/.test(actor) ? actor : METADATA;
+}
+
+/** The invariants that an acknowledged commit is in the log, and on a disk. */
+const OF_A_LOSS = ["acked-commit-survives", "acked-commit-stays-stored"];
+
+/** Read from the network, the actors and the monitor, and not from the picture of the engine. */
+function factsOf({ story, trail: { variant, path } }: WalkPlace, drawn: readonly string[]): Facts {
+  const telling = tellingOf(story!, variant);
+  const since = storyPath(telling, Math.max(1, stepAt(telling, path) - 1)).length;
+  const run = new ClusterRun(CLUSTER, mutants.find(({ name }) => name === variant));
+  const wires: string[] = [];
+  const acknowledged: [volume: string, txn: string][] = [];
+  const connect = (volume: string, from: string, to: string) =>
+    wires.push(`${nodeOf(volume, from)}>${nodeOf(volume, to)}`);
+  const noteNetwork = () =>
+    run.volumes.forEach(({ name, inFlight }) =>
+      inFlight.forEach(({ from, to }) => connect(name, from, to))
+    );
+  for (const [nth, move] of path.entries()) {
+    if (nth >= since) noteNetwork();
+    run.take(move);
+    for (const [volume, { machine, actor, event, before, after }] of run.steps.at(-1)!) {
+      const told = machine === "writer"
+        ? after.context.acknowledged.slice(before.context.acknowledged.length)
+        : [];
+      for (const txn of told) acknowledged.push([volume, txn]);
+      if (nth < since) continue;
+      if (told.length > 0) wires.push(`${nodeOf(volume, actor)}>${CLIENTS}`);
+      if (event.type === "allocate") wires.push(`${CLIENTS}>${nodeOf(volume, actor)}`);
+      if (typeof event["from"] === "string") connect(volume, event["from"], actor);
+      if (event.type === "serve") connect(volume, actor, event["from"] as string);
+    }
+  }
+  noteNetwork();
+  // A disk that is destroyed or discarded leaves the stage once it is replaced.
+  const hasLeft = (node: string) =>
+    !drawn.includes(node) &&
+    run.volumes.some((one) =>
+      one.segments.has(node) && (one.is(node, "destroyed") || one.is(node, "retired"))
+    );
+  return {
+    wires: wires.filter((wire) =>
+      new Set(wire.split(">")).size > 1 && !wire.split(">").some(hasLeft)
+    ),
+    writers: run.volumes.flatMap(({ name, writers }) => writers.map((one) => nodeOf(name, one))),
+    acknowledged: acknowledged.flatMap(([volume, txn]) =>
+      run.checked.cluster.volumes.has(volume) ? txn : []
+    ),
+    isLost: run.lamps().some(({ id, violation }) => violation && OF_A_LOSS.includes(id!)),
+  };
+}
+
+const normalized = ({ wires, writers, acknowledged, isLost }: Facts) => ({
+  ...{ wires: sorted(wires), writers: sorted(writers), acknowledged: sorted(acknowledged), isLost },
+});
+
+export const TRUE: Tests = {
+  async "every step of every story draws the senders, receivers, writers and commits of the model"(
+    page: Page,
+  ) {
+    for (const [nth, { name, place }] of STORY_STEPS.entries()) {
+      await page.setViewportSize(nth % 5 === 0 ? SIZES.phone : SIZES.laptop);
+      await visit(page, addressOf(place));
+      const telling = tellingOf(place.story!, place.trail.variant);
+      await sees(page, ".sentence", telling.steps[stepAt(telling, place.trail.path) - 1]![1]);
+      assertEquals(
+        normalized(await page.locator(".stage").evaluate(factsIn)),
+        normalized(factsOf(place, await page.locator(".disk .name").allTextContents())),
+        name,
+      );
+    }
+  },
+};
