@@ -114,12 +114,11 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
     name: names.get(name) ?? name,
     files: [{ name, text }],
   }));
-  const [first, second] = traces;
   // A run may fail by its protocol events alone, before any client has come to harm.
   const isHarmless = isRun(paths[0]!) &&
-    second?.files[0]!.name === join(paths[0]!, "events.trace") &&
-    !historyOverview(first!.files[0]!).views[0]!.anomaly;
-  return { start: addressOf({ trace: (isHarmless ? second : first)!.name }), traces };
+    files[1]?.name === join(paths[0]!, "events.trace") &&
+    !historyOverview(files[0]!).views[0]!.anomaly;
+  return { start: addressOf({ trace: traces[isHarmless ? 1 : 0]!.name }), traces };
 }
 
 async function inMemory(traces: readonly InputTrace[]): Promise<(InputTrace & TextFile)[]> {

@@ -60,7 +60,7 @@ Deno.test("a guard refuses by what is known, and not by data that nobody offers"
 
 Deno.test("the condition that a frame suggests is about its own machine", () => {
   const subject = checkout();
-  assertEquals(subject.pathWhere(termsOf(subject.frame([]).example)), [
+  assertEquals(subject.pathWhere(termsOf(subject.frame([]).example!)), [
     "pay",
     "charge.done",
     "ship",

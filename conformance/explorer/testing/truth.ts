@@ -85,9 +85,9 @@ function factsOf({ story, trail: { variant, path } }: WalkPlace, drawn: readonly
   noteNetwork();
   // A disk that is destroyed or discarded leaves the stage once it is replaced.
   const hasLeft = (node: string) =>
-    !drawn.includes(node) &&
-    run.volumes.some((one) =>
-      one.segments.has(node) && (one.is(node, "destroyed") || one.is(node, "retired"))
+    /^[abc]\d$/.test(node) && !drawn.includes(node) &&
+    run.volumes.every((one) =>
+      !one.segments.has(node) || one.is(node, "destroyed") || one.is(node, "retired")
     );
   return {
     wires: wires.filter((wire) =>
