@@ -84,6 +84,8 @@ export interface Message {
   readonly label: string;
   /** The colour of the record that it carries. */
   readonly hue?: number | undefined;
+  /** True for housekeeping, which is drawn without its label. */
+  readonly isRoutine?: boolean;
   /** Absent if its receiver takes it, or if it still waits. */
   readonly fate?: "refused" | "lost" | undefined;
   /** The move by which a waiting message arrives. */
@@ -111,4 +113,10 @@ export function cellsOf(
     if (!isLive) return isHeld ? [{ ...cell, state: "stale", isComplete: false }] : [];
     return [{ ...cell, state: isHeld ? "stored" : nth < lastHeld ? "hole" : "missing" }];
   }).slice(-SHOWN.cells);
+}
+
+/** The commits to draw: the latest, and before them the first that is lost. */
+export function latestOf(commits: readonly Commit[]): Commit[] {
+  const lost = commits.slice(0, -SHOWN.commits).find(({ state }) => state === "lost");
+  return [...lost ? [lost] : [], ...commits.slice(-SHOWN.commits)];
 }

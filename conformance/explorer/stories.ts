@@ -87,7 +87,7 @@ export const stories: readonly Story[] = [
       violates: "D1b",
       after: 4,
       steps: [
-        ["", "Back at two acknowledgements. The rule asks for four, but this writer commits at three."],
+        ["", "Back at two acknowledgements. This time the writer commits at three."],
         [askOnly("w1", "b1"), "T1 is committed on three disks, and the other messages are lost."],
         ["destroy a1,a2,b1", "The same three disks are destroyed. The client was told “committed”, and T1 is lost."],
       ],
@@ -100,18 +100,18 @@ export const stories: readonly Story[] = [
       [`${commit("w1")}; ${askOnly("w1", "a1,a2,b1,b2")}`, "T1 is committed on four of six disks. The messages to AZ C were lost."],
       ["destroy a1,a2", "A fire destroys AZ A."],
       ["destroy b1", "One more disk fails, as some disk always does in a large fleet. One copy of T1 is left."],
-      [`${commit("w1")}; ${ask("w1")}`, "Writes stop: T2 needs four acknowledgements, and only three disks can answer."],
+      [`${commit("w1")}; ${ask("w1")}`, "Writes stop: T2 needs four acknowledgements, and only three disks can answer. Two of them note a hole where T1 belongs."],
       [gossip("b2", "c1,c2"), "But nothing is lost: any three disks include one of the four that had T1. Here, b2 passes it on."],
       [`replace v1 p1 a1,a2,b1 & ${RECONFIGURE}; ${ask("p1")}; p1>w1`,
-        "The control plane adds three empty disks. The members have changed, so the writer counts anew."],
+        "The control plane adds three empty disks, two of them in a rebuilt AZ A. The writer must now hear from the disks again."],
       [gossip("b2", "a5,a6,b5"), "The new disks copy the log from a survivor."],
       [`${RECONFIGURE}; ${ask("p1")}; ${RECONFIGURE}; ${RECONFIGURE}; ${ask("p1")}; p1>w1`,
         "Once the new disks have every record, they replace the destroyed ones."],
-      [`resend v1 w1; ${ask("w1")}`, "There is a write quorum again, and T2 commits. The failure has cost time, and no data."],
+      [`resend v1 w1; ${ask("w1")}`, "The writer sends T2 again, finds a write quorum, and T2 commits. The failure has cost time, and no data."],
       [`kill v1 w1; fail-over v1; ${ask("w2")}; ${ask("w2")}`,
         "Even if the writer now crashes, a new one learns the whole log from the disks."],
       [`${ask("w2")}; ${ask("w2")}`, "It finishes its recovery, and opens the volume."],
-      ["read v1 w2 p1.0 a5; w2>a5", "It reads the page back from a disk that did not exist when T1 and T2 were written."],
+      ["read v1 w2 p1.0 a5; w2>a5", "It reads the page back from a disk that did not exist when the AZ burned."],
     ],
     weakening: {
       question: "Three disks were still running. Why not commit on those?",
@@ -350,8 +350,7 @@ export const LIVE_WEAKENINGS: Readonly<Record<string, string>> = Object.fromEntr
   ).toReversed(),
 );
 
-/** The code of the invariant that the story of a mutant is about. */
-export function violatedBy(mutant: string | undefined): string | undefined {
-  return stories.find(({ weakening }) => mutant && weakening?.mutant === mutant)?.weakening
-    ?.violates;
+/** The first story that weakens a rule by a mutant. */
+export function storyOf(mutant: string | undefined): Story | undefined {
+  return stories.find(({ weakening }) => mutant && weakening?.mutant === mutant);
 }

@@ -96,3 +96,23 @@ Deno.test("the live cluster commits by itself with every rule that can be weaken
     assert(beats!.at(-1)!.stage.commits.some(({ state }) => state === "committed"), variant);
   }
 });
+
+Deno.test("a step back in the live cluster gives the frame that a new run would", () => {
+  const path = [...Array(9).fill(TICK), "crash A", TICK, TICK];
+  engine.frame({ system: LIVE, path });
+  for (const other of [path.slice(0, 10), [...path.slice(0, 9), "crash B"]]) {
+    assertEquals(
+      engine.frame({ system: LIVE, path: other }),
+      new Engine().frame({ system: LIVE, path: other }),
+    );
+  }
+});
+
+Deno.test("no clone is made by a replaced writer, and no source is deleted before its clone is open", () => {
+  const offered = (...moves: string[]) =>
+    engine.frame({ system: LIVE, path: [...Array(12).fill(TICK), ...moves] }).choices.map((
+      { move },
+    ) => move);
+  assert(offered().includes("clone v1 w1") && !offered("fail-over v1").includes("clone v1 w1"));
+  assert(!offered("clone v1 w1", TICK).includes("delete v1"));
+});

@@ -89,7 +89,7 @@ export async function tracePage(path: string, inputs: readonly InputTrace[]): Pr
 }
 
 /** What the folder of a run of `drive` has for a page, if the adapter passed events along. */
-const RUN_FILES = { "history.jsonl": "the clients", "events.trace": "the protocol" };
+const RUN_FILES = { "history.jsonl": "Clients", "events.trace": "Protocol" };
 
 export const isRun = (path: string): boolean => existsSync(join(path, "history.jsonl"));
 
@@ -103,7 +103,7 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
     paths.flatMap((path) =>
       isRun(path)
         ? Object.entries(RUN_FILES).map(([file, whose]) =>
-          [join(path, file), `${basename(path)}: ${whose}`] as const
+          [join(path, file), `${whose} of ${basename(path)}`] as const
         )
           .filter(([file]) => existsSync(file))
         : [[path, path] as const]
@@ -117,8 +117,16 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
   // A run may fail by its protocol events alone, before any client has come to harm.
   const isHarmless = isRun(paths[0]!) &&
     files[1]?.name === join(paths[0]!, "events.trace") &&
-    !historyOverview(files[0]!).views[0]!.anomaly;
+    !hasAnomaly(files[0]!);
   return { start: addressOf({ trace: traces[isHarmless ? 1 : 0]!.name }), traces };
+}
+
+function hasAnomaly(history: TextFile): boolean {
+  try {
+    return historyOverview(history).views[0]!.anomaly !== undefined;
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
 }
 
 async function inMemory(traces: readonly InputTrace[]): Promise<(InputTrace & TextFile)[]> {

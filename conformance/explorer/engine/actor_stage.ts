@@ -21,6 +21,7 @@ import {
   type Commit,
   type Disk,
   type Instance,
+  latestOf,
   type LogEntry,
   type Message,
   METADATA,
@@ -53,8 +54,18 @@ const LABELS: Readonly<Record<string, string>> = {
   ...{ store: "#", receive: "#", gossip: "#", writeBack: "#", ack: "✓ #", writtenBack: "✓ #" },
   ...{ fenced: "✓", truncated: "✓", entered: "✓", report: "log?", describe: "log?" },
   ...{ answer: "log", reported: "log", truncate: "cut", enter: "members", learn: "members" },
-  ...{ serve: "read", collect: "trim", hydrate: "pages", stream: "log", hear: "read point" },
+  ...{
+    serve: "read",
+    collect: "trim",
+    hydrate: "pages",
+    stream: "log",
+    hear: "read point",
+    narrowWindow: "window",
+  },
 };
+
+/** The messages of garbage collection, which go on all the time. */
+const ROUTINE = ["collect", "hear", "narrowWindow"];
 
 const RECOVERY_NOTES = {
   fencing: "fences the disks",
@@ -111,7 +122,14 @@ export class ActorStage {
     const isEpoch = type === "fence" || type === "start";
     const label = isEpoch ? `epoch ${epoch}` : (LABELS[type] ?? type).replace("#", name);
     const [from, to] = [nodeOf(volume, sender), nodeOf(volume, receiver)];
-    return { id: `${volume} ${from}>${to} ${label}`, from, to, label, hue };
+    return {
+      id: `${volume} ${from}>${to} ${label}`,
+      from,
+      to,
+      label,
+      hue,
+      isRoutine: ROUTINE.includes(type),
+    };
   }
 
   /** Notes a message that has travelled, whatever became of it. */
@@ -152,10 +170,9 @@ export class ActorStage {
       const cast = casts.find(({ volume }) => volume === one.volume);
       return cast && one.record.commits ? [this.#commitOf(one, cast, lost, hasNames)] : [];
     });
-    const firstLost = commits.slice(0, -SHOWN.commits).find(({ state }) => state === "lost");
     return {
       ...{ waiting, read, log: this.#log(casts, lost), disks: this.#disks(casts) },
-      commits: [...firstLost ? [firstLost] : [], ...commits.slice(-SHOWN.commits)],
+      commits: latestOf(commits),
       instances: casts.flatMap((cast) => instancesOf(cast, hasNames)),
     };
   }
@@ -242,8 +259,14 @@ export class ActorStage {
   #cells(cast: Cast, segment: string, group: string) {
     const [context, live] = [contextOf<SegmentContext>(cast, segment), this.#liveIn(cast.volume)];
     const records = this.tree.recordsOf(cast.volume).filter(({ record }) => record.pg === group);
+    // Records that pile up without a quorum must not push the durable ones out of sight.
+    const end = records.findLastIndex((one) => one.isDurable && live.has(one));
+    const waiting = records.slice(end + 1).filter((one) => live.has(one));
+    const last = waiting.length < SHOWN.cells
+      ? records.length
+      : records.indexOf(waiting[SHOWN.cells - 1]!);
     return cellsOf(
-      records.slice(-2 * SHOWN.cells).map((one) => ({
+      records.slice(0, last).slice(-2 * SHOWN.cells).map((one) => ({
         ...{
           label: one.label,
           hue: one.hue,

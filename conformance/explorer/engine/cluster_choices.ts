@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { VolumeContext } from "../../../model/mod.ts";
 import type { SimulatedCluster, SimulatedVolume } from "../../../model/simulation/mod.ts";
 import type { Choice } from "../frame.ts";
 import type { Stage } from "../stage.ts";
@@ -33,17 +34,24 @@ function faultsIn({ down }: SimulatedCluster, { disks }: Stage): Choice[] {
   return [...onNodes, ...onZones];
 }
 
+/** The writer of the latest epoch, if that is open. */
+function currentWriterOf(volume: SimulatedVolume): string | undefined {
+  return volume.writers.find((one) => one === `w${volume.context<VolumeContext>("volume").epoch}`);
+}
+
 function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): Choice[] {
-  const { name, writers, instances, marks, origin } = volume;
-  const [writer, target] = [writers.at(-1), marks.at(-1 - UNDONE) ?? marks[0]];
+  const { name, instances, marks, origin } = volume;
+  const [writer, target] = [currentWriterOf(volume), marks.at(-1 - UNDONE) ?? marks[0]];
   const who = volumes.size > 1 ? `operator of ${name}` : "operator";
   const hasRoom = instances.length < MAX_INSTANCES && !origin?.waiting.size;
-  const isBeingCloned = volumes.values().some((one) => one.origin?.waiting.size);
+  const hasHeir = volumes.values().some((one) =>
+    one !== volume && currentWriterOf(one) && !one.origin?.waiting.size
+  );
   const offers: [what: string, move: string | false | undefined, event?: string][] = [
     ["Fail over", hasRoom && `fail-over ${name}`, "raiseEpoch"],
     ["Backtrack", hasRoom && target !== undefined && `backtrack ${name} ${target}`, "backtrack"],
     ["Clone", volumes.size < MAX_VOLUMES && writer && `clone ${name} ${writer}`],
-    ["Delete", volumes.size > 1 && !isBeingCloned && `delete ${name}`],
+    ["Delete", hasHeir && `delete ${name}`],
   ];
   return offers.flatMap(([what, move, event]) =>
     move ? [{ move, who, what, on: name, events: event ? [["volume", event] as const] : [] }] : []

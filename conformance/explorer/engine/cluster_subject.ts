@@ -202,6 +202,9 @@ export class ClusterRun implements ClusterObserver {
 /** No frame is about more moves than this. */
 const KEPT_MOVES = 40;
 
+/** So many moves can be taken back without playing the run again. */
+const KEPT_REPORTS = 200;
+
 /** The actors of a volume that have a chart worth showing. */
 function actorsOf(volume: SimulatedVolume): [string, LocalState][] {
   const servers = volume.instances.flatMap((epoch) =>
@@ -214,6 +217,8 @@ function actorsOf(volume: SimulatedVolume): [string, LocalState][] {
 export class ClusterSubject {
   readonly #newRun: () => ClusterRun;
   #run: ClusterRun;
+  /** What frames have said of the run after each of its latest moves, for the way back. */
+  readonly #reports = new Map<number, Pick<Frame, "lamps" | "loss" | "choices">>();
 
   constructor(system: string, mutant?: Mutant) {
     this.#newRun = () => new ClusterRun(system, mutant);
@@ -221,20 +226,35 @@ export class ClusterSubject {
   }
 
   /** A run cannot go back: it continues the last path, or else starts again. */
-  #runAlong(path: readonly string[]): ClusterRun {
-    if (!this.#run.moves.every((move, nth) => path[nth] === move)) this.#run = this.#newRun();
-    const run = this.#run;
+  #runAlong(path: readonly string[]): void {
     try {
-      for (const move of path.slice(run.moves.length)) run.take(move);
+      if (!this.#run.moves.every((move, nth) => path[nth] === move)) this.#startAgain();
+      for (const run = this.#run;; run.take(path[run.moves.length]!)) {
+        const { moves: { length }, checked, beats } = run;
+        if (path.length - length < KEPT_REPORTS && !this.#reports.has(length)) {
+          const choices = choicesIn(checked.cluster, beats.at(-1)!.stage);
+          this.#reports.set(length, { lamps: run.lamps(), loss: run.loss(), choices }).delete(
+            length - KEPT_REPORTS,
+          );
+        }
+        if (length === path.length) return;
+      }
     } catch (error) {
-      this.#run = this.#newRun();
+      this.#startAgain();
       throw error;
     }
-    return run;
+  }
+
+  #startAgain(): void {
+    this.#run = this.#newRun();
+    this.#reports.clear();
   }
 
   frame(path: readonly string[], { since = path.length - 1, hasActors }: FrameRequest = {}): Frame {
-    const run = this.#runAlong(path);
+    const isKnown = this.#reports.has(path.length) &&
+      path.every((move, nth) => this.#run.moves[nth] === move);
+    if (!isKnown || hasActors) this.#runAlong(path);
+    const run = this.#run;
     const first = Math.max(0, since);
     const taken = run.steps.slice(first + 1).flat();
     const actors = (hasActors ? run.volumes : []).flatMap((volume) =>
@@ -248,9 +268,11 @@ export class ClusterSubject {
       })
     );
     return {
-      beats: run.beats.slice(first).map((beat, nth) => nth > 0 ? beat : { ...beat, messages: [] }),
-      ...{ steps: [], changes: [], actors, lamps: run.lamps(), loss: run.loss() },
-      choices: choicesIn(run.checked.cluster, run.beats.at(-1)!.stage),
+      beats: run.beats.slice(first, path.length + 1).map((beat, nth) =>
+        nth > 0 ? beat : { ...beat, messages: [] }
+      ),
+      ...{ steps: [], changes: [], actors },
+      ...this.#reports.get(path.length)!,
     };
   }
 

@@ -71,3 +71,34 @@ Deno.test("a trace that triggers nothing is unknown, and an ambiguous one is rej
   const reused = `${write}recovery vepoch=2 from=0\n${write}`;
   await assertRejects(() => openedText("order", reused), Error, "terms");
 });
+
+Deno.test("a commit is drawn as lost where the monitor finds it lost, and in no trace that holds", async () => {
+  const isLostAfter = (trace: OpenTrace, events: number) =>
+    trace.stageAfter(events).commits.some(({ state }) => state === "lost");
+  const [d1c] = [...Deno.readDirSync(new URL("violating", TRACES))].filter(({ name }) =>
+    name.startsWith("d1c")
+  );
+  for (const name of ["etcd/forced_new_cluster.trace", `violating/${d1c!.name}`]) {
+    const trace = await opened(name);
+    const losses = trace.overview().lamps.filter(({ code, violation }) =>
+      violation && /D1[ac]/.test(code)
+    );
+    assert(losses.length > 0, name);
+    for (const { code, violation } of losses) {
+      assert(isLostAfter(trace, violation!.at), `${name} ${code}`);
+    }
+  }
+  for (const folder of ["conforming", "etcd", "postgresql", "cases"]) {
+    for (const { name } of Deno.readDirSync(new URL(folder, TRACES))) {
+      const trace = name.endsWith(".trace") &&
+        await opened(`${folder}/${name}`).catch(() => false as const);
+      // An asynchronous commit may be lost, and is then drawn so.
+      if (
+        trace && trace.report.verdict === "holds" &&
+        !trace.lines.some(({ event }) => "async" in event)
+      ) {
+        assert(!isLostAfter(trace, trace.lines.length), name);
+      }
+    }
+  }
+});

@@ -23,6 +23,7 @@ import {
   type Disk,
   EMPTY_STAGE,
   type Instance,
+  latestOf,
   type LogEntry,
   SHOWN,
   type Stage,
@@ -32,6 +33,9 @@ type CommitState = Commit["state"];
 
 /** So many groups of a volume are drawn, and so many of its writers. */
 const [MAX_GROUPS, MAX_WRITERS] = [2, 3];
+
+/** The loss of a commit is noticed while it is among so many: the latest. */
+const KEPT_COMMITS = 40;
 
 /** What the picture of a volume shows and no fact keeps. */
 class Recent {
@@ -130,7 +134,7 @@ function followLog(
 ) {
   const { records, commits, commitRecords } = recent;
   const state = COMMIT_STATES[event.kind];
-  if (state && "txn" in event) dropOldest(commits.set(event.txn!, state), SHOWN.commits);
+  if (state && "txn" in event) dropOldest(commits.set(event.txn!, state), KEPT_COMMITS);
   const newest = known(log.newest());
   const isBacktrack = event.kind === "backtrack" || promises.hasStartedRewinding === true;
   if (newest && newest !== recent.newest) noteNewBranch(recent, newest, isBacktrack);
@@ -141,7 +145,7 @@ function followLog(
   const added: RecentRecord = { record: position, parent, hue: recent.written++ };
   if (newest && contains(newest.end, position) === false) added.fate = "annulled";
   if (records.push(added) > SHOWN.records) records.shift();
-  if (event.commit) dropOldest(commitRecords.set(event.txn!, added), 2 * SHOWN.commits);
+  if (event.commit) dropOldest(commitRecords.set(event.txn!, added), 2 * KEPT_COMMITS);
 }
 
 function noteNewBranch(recent: Recent, newest: Branch, isBacktrack: boolean): void {
@@ -183,15 +187,24 @@ function stageOf(sources: Sources): Stage {
   const { facts, recent, hasDisks, volume } = sources;
   const groups = facts.groups.names().slice(0, hasDisks ? MAX_GROUPS : 0)
     .flatMap((pg) => known(facts.groups.get(pg)) ?? []);
+  const isOnNoDisk = ({ record }: RecentRecord) =>
+    groups.find(({ pg }) => pg === record.write.pg)?.members
+      .every(({ segment }) => facts.disk(segment).holds(record) === false);
+  const lost = new Set<RecentRecord>();
   const commits = [...recent.commits].map(([label, state]): Commit => {
-    const { fate, hue = 0 } = recent.commitRecords.get(label) ?? {};
-    const isGone = state === "committed" && fate;
-    return { label, hue, volume, state: !isGone ? state : fate === "annulled" ? "lost" : "undone" };
+    const one = recent.commitRecords.get(label);
+    const commit = { label, hue: one?.hue ?? 0, volume, state };
+    if (state !== "committed" || !one || !one.fate && !isOnNoDisk(one)) return commit;
+    if (one.fate !== "undone") lost.add(one);
+    return { ...commit, state: lost.has(one) ? "lost" : "undone" };
   });
   return {
-    ...{ commits, instances: instancesOf(sources), waiting: [] },
+    ...{ commits: latestOf(commits), instances: instancesOf(sources), waiting: [] },
     disks: groups.flatMap((group) => disksOf(sources, group)),
-    log: recent.records.map((one) => entryOf(sources, one)),
+    log: recent.records.map((one) => ({
+      ...entryOf(sources, one),
+      ...lost.has(one) && { state: "lost" },
+    })),
   };
 }
 

@@ -50,21 +50,33 @@ function useZoom() {
     sheet,
     scaleBy: (factor: number) => select(sheet.current).call(zoomer.scaleBy, factor),
     moveBy: (x: number, y: number) => select(sheet.current).call(zoomer.translateBy, x, y),
-    fit() {
+    /** Shows all of the chart. If that needs a smaller scale than this, shows the part that is lit. */
+    fit(leastScale = 0) {
       if (!drawing()) return;
-      const [{ clientWidth: width, clientHeight: height }, { offsetWidth, offsetHeight }] = [
-        sheet.current!,
-        drawing(),
-      ];
-      const scale = Math.min(1.5, width / offsetWidth, height / offsetHeight);
-      const centred = zoomIdentity.translate(
-        (width - scale * offsetWidth) / 2,
-        (height - scale * offsetHeight) / 2,
+      const [outer, whole] = [sheet.current!, drawing()].map((one) =>
+        one.getBoundingClientRect()
+      ) as [DOMRect, DOMRect];
+      const now = whole.width / drawing().offsetWidth;
+      const fitted = Math.min(
+        1.5,
+        now * outer.width / whole.width,
+        now * outer.height / whole.height,
       );
-      select(sheet.current).call(zoomer.transform, centred.scale(scale));
+      const lit = [...drawing().querySelectorAll(".active")].at(-1);
+      const { x, y, width, height } = fitted < leastScale && lit
+        ? lit.getBoundingClientRect()
+        : whole;
+      const centred = zoomIdentity.translate(outer.width / 2, outer.height / 2).scale(
+        Math.max(fitted, leastScale),
+      )
+        .translate((whole.x - x - width / 2) / now, (whole.y - y - height / 2) / now);
+      select(sheet.current).call(zoomer.transform, centred);
     },
   };
 }
+
+/** The least scale at which the text of a chart is easy to read and to click. */
+const READABLE = 0.9;
 
 const PANS: Readonly<Record<string, [x: number, y: number]>> = {
   ...{ ArrowUp: [0, 60], ArrowDown: [0, -60], ArrowLeft: [60, 0], ArrowRight: [-60, 0] },
@@ -86,11 +98,10 @@ export function Charts({ variant, actors, choices = [], take }: ChartsProps) {
   const { sheet, scaleBy, moveBy, fit } = useZoom();
   useLayoutEffect(() => {
     if (!drawing || key !== actor.chart) return;
-    if (drawing.parentNode !== sheet.current) {
-      sheet.current!.replaceChildren(drawing);
-      fit();
-    }
+    const isAnother = drawing.parentNode !== sheet.current;
+    if (isAnother) sheet.current!.replaceChildren(drawing);
     light(drawing, actor);
+    if (isAnother) fit(READABLE);
     offer(drawing, actor, choices);
     underlay(drawing);
   }, [drawing, key, actor]);
@@ -109,6 +120,7 @@ export function Charts({ variant, actors, choices = [], take }: ChartsProps) {
   };
   const tools = (
     <div class="choosers">
+      {take && <small>Click an underlined event to take it.</small>}
       {actors.length > 1 && (
         <select
           aria-label="Whose chart"
@@ -121,7 +133,7 @@ export function Charts({ variant, actors, choices = [], take }: ChartsProps) {
       )}
       <Button label="Zoom in" action={() => scaleBy(1.5)}>+</Button>
       <Button label="Zoom out" action={() => scaleBy(1 / 1.5)}>−</Button>
-      <Button action={fit}>Fit</Button>
+      <Button action={() => fit()}>Fit</Button>
     </div>
   );
   return (

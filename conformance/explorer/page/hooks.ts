@@ -93,9 +93,16 @@ export function go(address: string, { isStep = false } = {}): void {
   dispatchEvent(new Event("hashchange"));
 }
 
+/** True if a click, and not Tab, has put the focus where it is. Space is then meant for the page. */
+let isFocusByClick = false;
+addEventListener("pointerdown", () => isFocusByClick = true, true);
+addEventListener("keydown", ({ key }) => isFocusByClick &&= key !== "Tab", true);
+
 /** Does the focused element need this key? A chooser keeps the focus once a story is chosen. */
 function needsKey(target: Element, key: string): boolean {
-  if (key === " " && target.matches("button, summary, [role=button], [type=file]")) return true;
+  if (key === " " && target.matches("button, summary, [role=button], [type=file]")) {
+    return !isFocusByClick;
+  }
   return target.matches(key.length === 1 ? "input:not([type=range])" : "input");
 }
 

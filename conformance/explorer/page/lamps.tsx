@@ -23,7 +23,7 @@ export const nameOf = ({ id, code }: Lamp): string => id ?? code;
 
 function groupOf({ id, code, verdict }: Lamp): string {
   if (verdict === "violated") return "Violated";
-  if (id === undefined) return "";
+  if (id === undefined) return "Not violated";
   return Object.entries(MECHANISMS).find(([, letters]) => letters.includes(code[0]!))?.[0] ??
     "Other designs";
 }
@@ -65,7 +65,10 @@ export function Lamps({ lamps, featured, goTo }: LampsProps) {
   return (
     <Panel name="lamps" title="Invariants" tools={<small>{tally.join(", ")}</small>}>
       {[...Map.groupBy(active, groupOf)].map(([group, own]) => (
-        <div key={group}>{group && <h3>{group}</h3>}{own.map(row)}</div>
+        <div key={group}>
+          <h3>{group}</h3>
+          {own.map(row)}
+        </div>
       ))}
       {idle.length > 0 && (
         <details class="idle">

@@ -3,11 +3,12 @@
  *
  * @module
  */
-import { useMemo } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
 import { addressOf, CLUSTER, LIVE, storyPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
 import type { Frame } from "../frame.ts";
-import { LIVE_WEAKENINGS, stories, violatedBy } from "../stories.ts";
+import type { Stage } from "../stage.ts";
+import { LIVE_WEAKENINGS, stories, storyOf } from "../stories.ts";
 import { go } from "./hooks.ts";
 import { nameOf, violatedOf } from "./lamps.tsx";
 import { Button, count, explained, Room } from "./parts.tsx";
@@ -71,34 +72,81 @@ export function Choosers({ walker, catalogue }: Omit<NarrationProps, "frame">) {
   );
 }
 
-function sentenceOf({ walker: { trail, steps, told }, frame, catalogue }: NarrationProps): string {
+/** A group of the live cluster that has too few running members for a write quorum. */
+function stallIn({ disks, commits }: Stage): string | undefined {
+  const [, needed = 0] = commits.findLast(({ acks }) => acks)?.acks ?? [];
+  const members = disks.filter(({ note }) => !/new|replaced/.test(note));
+  for (const [group, own] of Map.groupBy(members, ({ group }) => group)) {
+    const { length } = own.filter(({ state }) => state === "up");
+    if (length >= needed) continue;
+    return `Writes have stopped: group ${group} has ${length} of its ${own.length} disks, and needs ${needed}. No commit is lost.`;
+  }
+}
+
+/** @param lost A commit that is acknowledged in this step, and that is known to get lost later. */
+function sentenceOf(
+  { walker: { trail, steps, told }, frame, catalogue }: NarrationProps,
+  lost?: string,
+): string {
+  const stage = frame?.beats?.at(-1)!.stage;
   if (told > 0) return steps[told - 1]![1];
-  if (frame?.loss) return `${frame.loss.label} is lost, although its client was told “committed”.`;
+  if (frame?.loss) {
+    const remark = trail.variant
+      ? ""
+      : " No rule is weakened, but the design only survives the loss of an AZ and one more disk.";
+    return `${frame.loss.label} is lost, although its client was told “committed”.${remark}`;
+  }
+  if (lost && stage) {
+    const holders = stage.disks.filter(({ strips }) =>
+      strips.some(({ cells }) =>
+        cells.some(({ label, state }) => label === lost && state === "stored")
+      )
+    );
+    return `Here the client of ${lost} is told “committed”. It is on ${
+      holders.map(({ id }) => id).join(", ")
+    }.`;
+  }
   if (trail.system === CLUSTER) return "You have left the story. Choose what happens next.";
   if (trail.system !== LIVE) {
     return frame?.steps.at(-1)?.concat(".") ?? catalogue.find(({ name }) =>
       name === trail.system
     )?.summary ?? "";
   }
-  return trail.variant
-    ? "One rule is weakened. Click disks, AZs and instances, and try to lose a commit."
-    : "An Aurora cluster, running. Click a disk, an AZ or an instance to break it.";
+  if (trail.variant) {
+    return "One rule is weakened. Click disks, AZs and instances, and try to lose a commit.";
+  }
+  return stage && stallIn(stage) ||
+    "Aurora, running on two groups of six disks. Click a disk, an AZ or an instance to break it.";
+}
+
+/** The commit whose loss was seen, if the walk has gone back to its acknowledgement. */
+function useDoomedCommit({ walker: { trail }, frame }: NarrationProps): string | undefined {
+  const seen = useRef({ address: "", label: "" });
+  if (frame?.loss) {
+    const path = trail.path.slice(0, frame.loss.committedAt);
+    seen.current = { address: addressOf({ trail: { ...trail, path } }), label: frame.loss.label };
+  }
+  return seen.current.address === addressOf({ trail }) ? seen.current.label : undefined;
 }
 
 /** @param explain Opens the invariants. */
 export function Narration(props: NarrationProps & { explain: () => void }) {
   const { walker, frame, catalogue, explain } = props;
-  const { trail: { variant, path }, story, steps, isEnding, told } = walker;
+  const { trail: { system, variant, path }, story, steps, isEnding, told } = walker;
   const sentences = useMemo(() => steps.map(([, sentence]) => sentence), [steps]);
   const violated = violatedOf(frame?.lamps ?? []);
-  const featured = violated.find(({ code }) => code === violatedBy(variant)) ??
-    (told > 0 ? undefined : violated[0]);
+  const guide = storyOf(variant);
+  // A weakened rule often breaks some bookkeeping first, which would only distract from the harm.
+  const isGuided = guide && [CLUSTER, LIVE].includes(system) && !frame?.loss;
+  const featured = violated.find(({ code }) => code === guide?.weakening!.violates) ??
+    (isGuided ? undefined : violated[0]);
+  const lost = useDoomedCommit(props);
   const mutant = catalogue.flatMap(({ mutants }) => mutants).find(({ name }) => name === variant);
   const remark = frame?.changes.join("; ") || mutant?.summary;
   return (
     <div class="told" role="status">
       <Room all={sentences} draw={(one) => <p class="sentence">{one}</p>}>
-        <p class="sentence">{explained(sentenceOf(props))}</p>
+        <p class="sentence">{explained(sentenceOf(props, lost))}</p>
       </Room>
       <p class="question">
         {isEnding && !variant && story?.weakening && (
@@ -113,6 +161,9 @@ export function Narration(props: NarrationProps & { explain: () => void }) {
           <Button action={() => walker.show(path.slice(0, frame.loss!.committedAt))}>
             Back to the commit of {frame.loss.label}
           </Button>
+        )}
+        {system === LIVE && isGuided && (
+          <a href={`#${addressOf(storyPlace(guide, 1, true))}`}>Show me how</a>
         )}
         {!story && remark && <span class="changes" data-tip={remark}>{explained(remark)}</span>}
       </p>

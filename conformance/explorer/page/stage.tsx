@@ -42,6 +42,8 @@ interface StageProps {
   readonly take?: (move: string) => void;
   /** True: the metadata service is drawn even while it has no messages. */
   readonly hasMetadata?: boolean;
+  /** True: a rule is weakened, so the writer may not wait for the quorum of its group. */
+  readonly isWeakened?: boolean;
 }
 
 type MenuOf = (id: string, name: string) => ComponentChildren;
@@ -52,7 +54,9 @@ function useMenus({ choices = [], take }: StageProps): MenuOf {
   useLayoutEffect(() => {
     const close = (event: Event) => {
       const isOutside = !(event.target as Element).closest(".handle, .menu");
-      if (event instanceof KeyboardEvent ? event.key === "Escape" : isOutside) open(undefined);
+      if (event instanceof KeyboardEvent ? event.key !== "Escape" : !isOutside) return;
+      if (!isOutside) document.querySelector<HTMLElement>(".handle[aria-expanded=true]")?.focus();
+      open(undefined);
     };
     const life = new AbortController();
     for (const type of ["click", "keydown"]) addEventListener(type, close, { signal: life.signal });
@@ -85,13 +89,16 @@ function useMenus({ choices = [], take }: StageProps): MenuOf {
 }
 
 export function StageView(props: StageProps) {
-  const { shot, duration = 0, hasMetadata } = props;
+  const { shot, duration = 0, hasMetadata, isWeakened = false } = props;
   const { commits, instances, disks, log, read } = shot.stage;
   const menuOf = useMenus(props);
   const isMetadataUsed = hasMetadata ||
     [...shot.flights, ...shot.trails ?? []].some(({ from, to }) => [from, to].includes(METADATA));
+  const groups = [...new Set(disks.map(({ group }) => group))].sort();
   const zones = Map.groupBy(
-    disks.toSorted((one, other) => one.zone.localeCompare(other.zone)),
+    disks.toSorted((one, other) =>
+      `${one.zone} ${one.group} ${one.id}`.localeCompare(`${other.zone} ${other.group} ${other.id}`)
+    ),
     ({ zone }) => zone,
   );
   return (
@@ -101,7 +108,9 @@ export function StageView(props: StageProps) {
           <Icon name="clients" /> Clients
         </div>
         <ul class="commits">
-          {commits.map((commit) => <CommitChip key={commit.label} {...commit} />)}
+          {commits.map((commit) => (
+            <CommitChip key={commit.label} {...commit} isWeakened={isWeakened} />
+          ))}
           {read && <li class="commit read">{read}</li>}
         </ul>
       </div>
@@ -128,7 +137,13 @@ export function StageView(props: StageProps) {
           >
             <div class="disks">
               {own.map((disk) => (
-                <DiskBox key={disk.id} {...disk}>{menuOf(disk.id, disk.id)}</DiskBox>
+                <DiskBox
+                  key={disk.id}
+                  {...disk}
+                  nthGroup={groups.length > 1 ? groups.indexOf(disk.group) : undefined}
+                >
+                  {menuOf(disk.id, disk.id)}
+                </DiskBox>
               ))}
             </div>
             {zone && <p class="zone-name">AZ {zone}{menuOf(zone, `AZ ${zone}`)}</p>}
@@ -141,12 +156,16 @@ export function StageView(props: StageProps) {
   );
 }
 
-function CommitChip({ label, hue, volume, state, acks }: Commit) {
+function CommitChip(
+  { label, hue, volume, state, acks, isWeakened }: Commit & { isWeakened: boolean },
+) {
+  const [have, needed] = acks ?? [0, Infinity];
   return (
     <li class={`commit ${state.replace(" ", "-")}`} data-commit={label} data-state={state}>
       <b class={`tile ${hueOf(hue)}`}>{label}</b> {state}
       {volume && <small>in {volume}</small>}
-      {acks && `: ${acks[0]} of ${acks[1]}`}
+      {acks &&
+        (have >= needed ? " its turn" : isWeakened ? `: ${have} ✓` : `: ${have} of ${needed}`)}
     </li>
   );
 }
@@ -186,10 +205,16 @@ function CellTile({ label, hue, state, isComplete, isShared }: Cell) {
   );
 }
 
-function DiskBox({ id, state, note, strips, children }: Disk & { children: ComponentChildren }) {
+interface DiskProps extends Disk {
+  /** Absent if there is only one protection group. */
+  readonly nthGroup: number | undefined;
+  readonly children: ComponentChildren;
+}
+
+function DiskBox({ id, group, nthGroup, state, note, strips, children }: DiskProps) {
   return (
     <div class={`disk ${state}`} data-node={id} data-state={state}>
-      <b class="name">{id}</b>
+      <b class={`name ${nthGroup === undefined ? "" : `group${nthGroup % 2}`}`}>{id}</b>
       <div class="strips">
         {state !== "destroyed" && strips.map(({ volume, cells }) => (
           <div key={volume} class="strip">
@@ -200,7 +225,7 @@ function DiskBox({ id, state, note, strips, children }: Disk & { children: Compo
           </div>
         ))}
       </div>
-      <small class="note">{state === "up" ? note : state}</small>
+      <small class="note">{state === "up" ? note || nthGroup !== undefined && group : state}</small>
       {children}
     </div>
   );

@@ -9,7 +9,7 @@ import { Argument, Lamps } from "./lamps.tsx";
 import { count, explained, Panel } from "./parts.tsx";
 
 /** The height of a lane, and the least width of a column. Unit: pixels. */
-const [LANE, COLUMN] = [40, 34];
+const [LANE, COLUMN] = [40, 18];
 
 export function HistoryPage(
   { history: { operations, lamps, views } }: { history: HistoryOverview },
@@ -30,6 +30,9 @@ export function HistoryPage(
             )
             : `No anomaly in the values of ${count(operations, "operation")}.`}
         </p>
+        {anomaly && (
+          <p>The rule: {explained(lamps.find(({ code }) => code === anomaly.rule)!.statement)}</p>
+        )}
         <p class="question">
           {views.length > 1 &&
             views.map(({ anomaly }, i) => (
@@ -72,6 +75,8 @@ function Timeline({ view, pointed }: { view: HistoryView; pointed: number | unde
   const { anomaly, bars, columns, gaps } = view;
   const cited =
     anomaly?.operations.flatMap(({ line }) => bars.find((bar) => bar.line === line) ?? []) ?? [];
+  const nameOf = ({ line }: HistoryBar) =>
+    anomaly?.operations.find((one) => one.line === line)?.text.match(/^T\d+/)?.[0];
   const percent = (column: number) => `${100 * column / columns}%`;
   const topOf = ({ from, to, lane }: HistoryBar) => [(from + to + 1) / 2, lane * LANE + 6] as const;
   const height = (Math.max(1, ...bars.map(({ lane }) => lane)) + 1) * LANE;
@@ -123,7 +128,7 @@ function Timeline({ view, pointed }: { view: HistoryView; pointed: number | unde
               }}
               data-tip={`line ${bar.line}, ${bar.outcome}: ${bar.text}`}
             >
-              {cited.includes(bar) && <b>{cited.indexOf(bar) + 1}</b>} {bar.text}
+              {cited.includes(bar) && <b>{cited.indexOf(bar) + 1}</b>} {nameOf(bar)} {bar.text}
             </span>
           ))}
         </div>

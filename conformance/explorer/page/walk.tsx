@@ -7,7 +7,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { addressOf, CLUSTER, LIVE, type WalkPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
 import type { Frame } from "../frame.ts";
-import { violatedBy } from "../stories.ts";
+import { storyOf } from "../stories.ts";
 import { Charts } from "./charts.tsx";
 import { Choices, Steps } from "./choices.tsx";
 import { engine, useAnswer, useKeptFocus, useStepKeys } from "./hooks.ts";
@@ -186,14 +186,26 @@ function Controls({ walker, player: { back, toggle, isPlaying, speed, setSpeed }
   );
 }
 
+/** Takes a move once the frame has caught up with the walk, if it can still happen then. */
+function useTake(walker: Walker, shown: Shown): (move: string) => void {
+  const [wanted, want] = useState<string>();
+  useLayoutEffect(() => {
+    if (wanted === undefined || addressOf(shown) !== addressOf(walker)) return;
+    if (shown.frame.choices.some(({ move }) => move === wanted)) {
+      shown.show([...shown.trail.path, wanted]);
+    }
+    want(undefined);
+  });
+  return want;
+}
+
 /** The stage or a chart, and beside it the panel that is open. */
 function Scene(
   { shown, walker, player: { shot, speed }, tab }: Played & { shown: Shown; tab: Tab },
 ) {
   const { frame: { choices, actors, lamps, steps, example }, trail, show } = shown;
   const isLive = trail.system === LIVE;
-  // The live cluster may be a tick ahead of its frame, and that tick is not taken back.
-  const take = isLive ? walker.take : shown.take;
+  const take = useTake(walker, shown);
   const operations = isLive ? choices.filter(({ who }) => who.startsWith("operator")) : [];
   const goTo = (at: number) => show(trail.path.slice(0, at));
   return (
@@ -208,6 +220,7 @@ function Scene(
               choices={choices}
               take={take}
               hasMetadata={isLive}
+              isWeakened={!!trail.variant}
             />
           )
           : actors.length > 0 && (
@@ -228,7 +241,7 @@ function Scene(
       </div>
       <div class="drawer" hidden={tab === "" || tab === "State charts"}>
         {tab === "Invariants" && (
-          <Lamps lamps={lamps} featured={violatedBy(trail.variant)} goTo={goTo} />
+          <Lamps lamps={lamps} featured={storyOf(trail.variant)?.weakening!.violates} goTo={goTo} />
         )}
         {tab === "Next moves" && <Choices choices={choices} take={take} />}
         {example !== undefined && (

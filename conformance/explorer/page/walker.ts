@@ -53,7 +53,6 @@ export function useWalker(place: WalkPlace) {
     told,
     /** How many moves come before those of the last step. */
     since: behind.length,
-    take: (move: string) => show([...path, move]),
     back: behind.length < path.length ? () => show(behind) : undefined,
     on: ahead.length > path.length ? () => show(ahead) : onward,
     /** Starts anew with a mutant. In a scope, its shortest counterexample lies ahead. */

@@ -71,6 +71,26 @@ const firstOfEach = <T,>(all: readonly T[], keyOf: (one: T) => string) =>
 const directionOf = ({ from, to }: Message) => `${from}>${to}`;
 const pairOf = ({ from, to }: Message) => `${[from, to].sort()}`;
 
+/** About the width of a letter of a label. Unit: pixels. */
+const LETTER = 7;
+
+/** Of equal labels that would cover each other, only the first. */
+function withoutOverlaps<T extends Message>(
+  all: readonly T[],
+  boxes: ReadonlyMap<string, Box>,
+): T[] {
+  const kept: [T, Point][] = [];
+  for (const one of all) {
+    const [x, y] = wayOf(one, boxes)(WAITS_AT);
+    const isCovered = kept.some(([{ label }, [left, top]]) =>
+      label === one.label && Math.abs(x - left) < (label.length + 1) * LETTER &&
+      Math.abs(y - top) < LETTER
+    );
+    if (!isCovered) kept.push([one, [x, y]]);
+  }
+  return kept.map(([one]) => one);
+}
+
 /** @param duration Of the shot. Unit: milliseconds. */
 export function Wires({ shot: wanted, duration }: { shot: Shot; duration: number }) {
   const layer = useRef<HTMLDivElement>(null);
@@ -116,7 +136,7 @@ export function Wires({ shot: wanted, duration }: { shot: Shot; duration: number
           />
         ))}
       </svg>
-      {(shot.trails ? labelled : flights).map((one, nth) => (
+      {(shot.trails ? withoutOverlaps(labelled, boxes) : flights).map((one, nth) => (
         <Pill key={nth} flight={one} way={wayOf(one, boxes)} shot={shot} duration={duration} />
       ))}
     </div>
@@ -131,7 +151,9 @@ interface PillProps {
   readonly duration: number;
 }
 
-function Pill({ flight: { label, hue, fate, start, end }, way, shot, duration }: PillProps) {
+function Pill(
+  { flight: { label, hue, fate, isRoutine, start, end }, way, shot, duration }: PillProps,
+) {
   const pill = useRef<HTMLSpanElement>(null);
   const shift = ([x, y]: Point) => `${x}px ${y}px`;
   useLayoutEffect(() => {
@@ -143,15 +165,19 @@ function Pill({ flight: { label, hue, fate, start, end }, way, shot, duration }:
   const rest = end >= 0 ? end : fate === "lost" ? LOST_AT : WAITS_AT;
   return (
     <span ref={pill} style={{ translate: shift(way(rest)) }}>
-      <b class={`pill ${hueOf(hue)} ${end < 0 ? "past" : ""} ${fate ?? ""}`}>
-        {fate && end < 0
-          ? (
-            <>
-              <s>{label}</s> <span>{fate === "lost" ? "✕" : fate}</span>
-            </>
-          )
-          : label}
-      </b>
+      {isRoutine
+        ? <b class="pill routine" />
+        : (
+          <b class={`pill ${hueOf(hue)} ${end < 0 ? "past" : ""} ${fate ?? ""}`}>
+            {fate && end < 0
+              ? (
+                <>
+                  <s>{label}</s> <span>{fate === "lost" ? "✕" : fate}</span>
+                </>
+              )
+              : label}
+          </b>
+        )}
     </span>
   );
 }
