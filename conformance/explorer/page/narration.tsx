@@ -88,7 +88,7 @@ function sentenceOf(
   { walker: { trail, steps, told }, frame, catalogue }: NarrationProps,
   lost?: string,
 ): string {
-  const stage = frame?.beats?.at(-1)!.stage;
+  const stage = frame?.beats?.at(-1)?.stage;
   if (told > 0) return steps[told - 1]![1];
   if (frame?.loss) {
     const remark = trail.variant
@@ -138,7 +138,7 @@ export function Narration(props: NarrationProps & { explain: () => void }) {
   const guide = storyOf(variant);
   // A weakened rule often breaks some bookkeeping first, which would only distract from the harm.
   const isGuided = guide && [CLUSTER, LIVE].includes(system) && !frame?.loss;
-  const featured = violated.find(({ code }) => code === guide?.weakening!.violates) ??
+  const featured = violated.find(({ code }) => code === guide?.weakening?.violates) ??
     (isGuided ? undefined : violated[0]);
   const lost = useDoomedCommit(props);
   const mutant = catalogue.flatMap(({ mutants }) => mutants).find(({ name }) => name === variant);

@@ -241,7 +241,7 @@ function Scene(
       </div>
       <div class="drawer" hidden={tab === "" || tab === "State charts"}>
         {tab === "Invariants" && (
-          <Lamps lamps={lamps} featured={storyOf(trail.variant)?.weakening!.violates} goTo={goTo} />
+          <Lamps lamps={lamps} featured={storyOf(trail.variant)?.weakening?.violates} goTo={goTo} />
         )}
         {tab === "Next moves" && <Choices choices={choices} take={take} />}
         {example !== undefined && (
