@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { allInvariants } from "../spec/invariants.ts";
+import { allInvariants } from "../spec/catalogue/invariants.ts";
 import { type SourceFile, sourceFiles } from "./text_rules.ts";
 
 /** The rules that keep special cases out of the monitor. */

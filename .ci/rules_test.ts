@@ -272,7 +272,7 @@ function findCircle(graph: ImportGraph): string[] | undefined {
 }
 
 Deno.test("every file of invariants is imported by the list of them", () => {
-  const list = repository.filter(({ path }) => path === "spec/invariants.ts");
+  const list = repository.filter(({ path }) => path === "spec/catalogue/invariants.ts");
   const imported = importGraph(list.map(({ path, text }) => [path, text])).get(list[0]!.path)!;
   const files = repository.map(({ path }) => path).filter((path) =>
     /^spec\/.*\/(\w+_)?invariants\.ts$/.test(path)

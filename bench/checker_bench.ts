@@ -11,7 +11,7 @@ import { pnueliZuck } from "../checker/examples/mutual_exclusion.ts";
 import { ewd998 } from "../checker/examples/termination_detection.ts";
 import { twoPhaseCommit } from "../checker/examples/two_phase_commit.ts";
 import { type Exploration, explore, type System } from "../checker/mod.ts";
-import { formatCount } from "../conformance/terminal.ts";
+import { formatCount } from "../conformance/cli/terminal.ts";
 
 /** What is published, and what an exploration says of it. */
 interface Oracle {

@@ -7,7 +7,7 @@
  * @module
  */
 import { Random } from "../checker/simulate.ts";
-import { formatCount } from "../conformance/terminal.ts";
+import { formatCount } from "../conformance/cli/terminal.ts";
 import { formatUsages, HERE, measureCheck } from "./revisions.ts";
 
 const COMMITS = 20_000;

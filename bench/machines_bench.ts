@@ -17,7 +17,7 @@ import {
 } from "xstate";
 import { getShortestPaths } from "xstate/graph";
 import { verifyMachine } from "../checker/mod.ts";
-import { formatCount } from "../conformance/terminal.ts";
+import { formatCount } from "../conformance/cli/terminal.ts";
 
 type Counts = { readonly context: Record<string, number> };
 

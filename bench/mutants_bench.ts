@@ -11,7 +11,7 @@ import { rmSync } from "node:fs";
 import process from "node:process";
 import { instrument, modelFiles } from "../conformance/mutation/instrument.ts";
 import { currentJournal, outcomesOf, runnerIn } from "../conformance/mutation/journal.ts";
-import { formatCount, realIo } from "../conformance/terminal.ts";
+import { formatCount, realIo } from "../conformance/cli/terminal.ts";
 
 /** What `run` gives, and its processor time in seconds. */
 async function measure<T>(run: () => T | Promise<T>): Promise<[T, number]> {

@@ -26,8 +26,8 @@ const TWENTY_RECORDS: Plan = {
 const OTHER_REVISION = `
   import { simulate } from "./checker/mod.ts";
   import { storageSystem } from "./model/mod.ts";
-  import { checkableInvariants, modelProperties } from "./spec/properties.ts";
-  import { observableStorage } from "./spec/refinement.ts";
+  import { checkableInvariants, modelProperties } from "./spec/search/properties.ts";
+  import { observableStorage } from "./spec/search/refinement.ts";
   const commits = (length, prefix) =>
     Array.from({ length }, (_, n) => [{ pg: n % 2 ? "p2" : "p1", commits: prefix + n }]);
   const system = observableStorage(storageSystem("bench", {

@@ -8,7 +8,7 @@
  * @module
  */
 import { explore } from "../checker/mod.ts";
-import { formatCount } from "../conformance/terminal.ts";
+import { formatCount } from "../conformance/cli/terminal.ts";
 import { systemOfScope, verify } from "../spec/verification.ts";
 import { formatUsages, HERE, measure } from "./revisions.ts";
 

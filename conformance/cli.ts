@@ -14,9 +14,16 @@ import {
   reasonOf,
   suggestion,
   UsageError,
-} from "./command.ts";
-import { redoubt, shipped, VERSION } from "./installation.ts";
-import { type Io, OutputError, printable, printableLines, realIo, styleFor } from "./terminal.ts";
+} from "./cli/command.ts";
+import { redoubt, shipped, VERSION } from "./cli/installation.ts";
+import {
+  type Io,
+  OutputError,
+  printable,
+  printableLines,
+  realIo,
+  styleFor,
+} from "./cli/terminal.ts";
 
 /** Every command, in the order of the help. */
 export const commands: readonly Command[] = [
@@ -74,7 +81,7 @@ export const commands: readonly Command[] = [
       "shards are missing.",
     usage: "[DIR|FILE...] [options]",
     example: "merge shards",
-    load: async () => (await import("./shards.ts")).mergeCommand(commands),
+    load: async () => (await import("./cli/shards.ts")).mergeCommand(commands),
   },
   {
     name: "coverage",
@@ -185,7 +192,7 @@ async function runCommand([name, ...args]: readonly string[], io: Io): Promise<n
     return EXIT.holds;
   }
   if (ownArguments(args).some((arg) => /^--(shard|results)(=|$)/.test(arg))) {
-    return await (await import("./shards.ts")).runShard(command, args, io);
+    return await (await import("./cli/shards.ts")).runShard(command, args, io);
   }
   return await (await command.load()).run(args, io);
 }

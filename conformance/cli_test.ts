@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { ModelError } from "../checker/mod.ts";
 import { run } from "./cli.ts";
-import { capturedIo } from "./terminal.ts";
+import { capturedIo } from "./cli/terminal.ts";
 import { assertFileIsCurrent, inTempFolder, runCli } from "./testing/commands.ts";
 
 /**

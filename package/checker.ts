@@ -26,5 +26,5 @@ export {
   verifyMachine,
   weakEach,
 } from "../checker/mod.ts";
-export { assertMachine } from "../conformance/test_machine.ts";
-export { importWatched } from "../conformance/watched_import.ts";
+export { assertMachine } from "../conformance/machines/test_machine.ts";
+export { importWatched } from "../conformance/machines/watched_import.ts";

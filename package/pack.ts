@@ -11,7 +11,7 @@ import { brotliCompressSync } from "node:zlib";
 import { build, stop } from "esbuild";
 import { commands } from "../conformance/cli.ts";
 import { bundledParts } from "../conformance/explorer/bundle.ts";
-import { temporaryFolder } from "../conformance/file_system.ts";
+import { temporaryFolder } from "../conformance/runtime/file_system.ts";
 import manifest from "../deno.json" with { type: "json" };
 
 const { "./cli": command, ...libraries } = manifest.exports;

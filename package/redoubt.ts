@@ -6,8 +6,8 @@
  */
 import process from "node:process";
 import { run } from "../conformance/cli.ts";
-import { EXIT } from "../conformance/command.ts";
-import { realIo } from "../conformance/terminal.ts";
+import { EXIT } from "../conformance/cli/command.ts";
+import { realIo } from "../conformance/cli/terminal.ts";
 
 // npm only warns of an older Node.js, which would fail in the middle of a command.
 if (parseInt(process.versions.node) < 22) {

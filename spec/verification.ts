@@ -12,17 +12,17 @@ export {
   recordedCoverage,
   type ScopeCoverage,
   verifyWithCoverage,
-} from "./coverage.ts";
-export { type LivenessRequirement, livenessRequirements } from "./liveness_properties.ts";
+} from "./search/coverage.ts";
+export { type LivenessRequirement, livenessRequirements } from "./search/liveness_properties.ts";
 export {
   counterexampleLengths,
   livenessMutants,
   mutants,
   mutantsOfFiveMechanisms,
-} from "./mutants.ts";
-export { allInvariants as checkableInvariants } from "./invariants.ts";
-export { headerOf } from "./observable_system.ts";
-export { modelProperties } from "./properties.ts";
+} from "./catalogue/mutants.ts";
+export { allInvariants as checkableInvariants } from "./catalogue/invariants.ts";
+export { headerOf } from "./search/observable_system.ts";
+export { modelProperties } from "./search/properties.ts";
 export {
   largeScopes,
   type RecordedRun,
@@ -32,8 +32,8 @@ export {
   smallScopes,
   systemOfScope,
   withoutZeros,
-} from "./scopes.ts";
-export { refutedClaims, witnesses, witnessesOf } from "./witnesses.ts";
+} from "./search/scopes.ts";
+export { refutedClaims, witnesses, witnessesOf } from "./catalogue/witnesses.ts";
 export {
   type LivenessFinding,
   type LivenessVerification,
@@ -49,5 +49,5 @@ export {
   verifyLiveness,
   type VerifyOptions,
   verifyPath,
-} from "./verify.ts";
+} from "./search/verify.ts";
 export { OBSERVER } from "./neighbours/refinement.ts";

@@ -13,7 +13,7 @@ import {
   type RuleVerdict,
 } from "../../spec/history/mod.ts";
 import { inflated } from "../../traces/mod.ts";
-import { reasonOf, UsageError } from "../command.ts";
+import { reasonOf, UsageError } from "../cli/command.ts";
 import {
   type FileReport,
   type InvariantReport,

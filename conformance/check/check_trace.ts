@@ -14,7 +14,7 @@ import {
   type TraceEvent,
   TraceValidator,
 } from "../../traces/mod.ts";
-import { isSystemError } from "../command.ts";
+import { isSystemError } from "../cli/command.ts";
 import { RecentLines } from "./recent_lines.ts";
 import {
   type FileReport,

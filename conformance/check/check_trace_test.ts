@@ -8,9 +8,9 @@ import {
 import { describe, it } from "@std/testing/bdd";
 import { invariants } from "../../spec/mod.ts";
 import { type EventOf, parse, printJson } from "../../traces/mod.ts";
-import { UsageError } from "../command.ts";
+import { UsageError } from "../cli/command.ts";
 import { fileText, runText } from "../reports/text.ts";
-import { PLAIN } from "../terminal.ts";
+import { PLAIN } from "../cli/terminal.ts";
 import { quorumLog } from "../testing/quorum_log.ts";
 import { type CheckOptions, checkTrace, hasHexLsns, type TraceSource } from "./check_trace.ts";
 import { violatedIn } from "./report.ts";

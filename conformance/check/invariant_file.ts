@@ -4,8 +4,8 @@
  * @module
  */
 import type { Invariant } from "../../spec/mod.ts";
-import { UsageError } from "../command.ts";
-import { importFile } from "../user_module.ts";
+import { UsageError } from "../cli/command.ts";
+import { importFile } from "../machines/user_module.ts";
 import { isInvariant } from "./selection.ts";
 
 /**

@@ -12,9 +12,9 @@ import {
   TraceError,
   type TraceEvent,
 } from "../../traces/mod.ts";
-import { isSystemError, UsageError } from "../command.ts";
-import { type InputTrace, MERGED } from "../files.ts";
-import { printable } from "../terminal.ts";
+import { isSystemError, UsageError } from "../cli/command.ts";
+import { type InputTrace, MERGED } from "../runtime/files.ts";
+import { printable } from "../cli/terminal.ts";
 import { hasHexLsns } from "./check_trace.ts";
 import { type Batches, commonHeader, type Survey, surveyOf } from "./merged_header.ts";
 import type { FileReport } from "./report.ts";

@@ -11,8 +11,8 @@ import {
   type Located,
   type TraceEvent,
 } from "../../traces/mod.ts";
-import { UsageError } from "../command.ts";
-import { printable } from "../terminal.ts";
+import { UsageError } from "../cli/command.ts";
+import { printable } from "../cli/terminal.ts";
 
 /** The lines of a log, as they are read. */
 export type Batches = AsyncGenerator<readonly Located[]>;

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { EXIT } from "../command.ts";
+import { EXIT } from "../cli/command.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 import { checkTrace } from "./check_trace.ts";
 import { type Outcome, reportOf } from "./report.ts";

@@ -13,7 +13,7 @@ import {
   Unknown,
 } from "../../spec/mod.ts";
 import { type EventOf, KINDS, print } from "../../traces/mod.ts";
-import { suggestion, UsageError } from "../command.ts";
+import { suggestion, UsageError } from "../cli/command.ts";
 
 /** Selects invariants by name or by code, in upper or lower case. `D1` means D1a, D1b and so on. */
 export interface InvariantSelection {

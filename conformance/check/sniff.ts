@@ -4,8 +4,8 @@
  * @module
  */
 import { inflated } from "../../traces/mod.ts";
-import { UsageError } from "../command.ts";
-import type { InputTrace } from "../files.ts";
+import { UsageError } from "../cli/command.ts";
+import type { InputTrace } from "../runtime/files.ts";
 
 /** The first event of a history stands within so many bytes. */
 const HEAD_BYTES = 4096;

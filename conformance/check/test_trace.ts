@@ -4,11 +4,11 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { tracesAt } from "../files.ts";
+import { tracesAt } from "../runtime/files.ts";
 import { titleOf } from "../reports/explain.ts";
 import { type TestCase, testCasesOf } from "../reports/test_cases.ts";
 import { notCheckedText } from "../reports/text.ts";
-import { countOf, printable } from "../terminal.ts";
+import { countOf, printable } from "../cli/terminal.ts";
 import { type CheckOptions, checkTrace, type TraceSource } from "./check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
 import { type FileReport, reportOf, violatedIn } from "./report.ts";

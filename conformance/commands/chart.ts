@@ -40,10 +40,10 @@ import {
   readArguments,
   unknownName,
   UsageError,
-} from "../command.ts";
-import { isStandardOutput, reportWritten, writeOutput } from "../files.ts";
-import { actorsOf, type ExportedMachine, loadMachines } from "../machine_file.ts";
-import type { Io } from "../terminal.ts";
+} from "../cli/command.ts";
+import { isStandardOutput, reportWritten, writeOutput } from "../runtime/files.ts";
+import { actorsOf, type ExportedMachine, loadMachines } from "../machines/machine_file.ts";
+import type { Io } from "../cli/terminal.ts";
 
 const WRITERS = {
   mermaid: toMermaid,

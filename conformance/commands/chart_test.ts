@@ -4,8 +4,8 @@ import type { Machine } from "../../checker/mod.ts";
 import { scopes } from "../../spec/verification.ts";
 import { type Chart, chartOf } from "../chart/chart.ts";
 import { toMermaid } from "../chart/mermaid.ts";
-import { UsageError } from "../command.ts";
-import { capturedIo } from "../terminal.ts";
+import { UsageError } from "../cli/command.ts";
+import { capturedIo } from "../cli/terminal.ts";
 import { copier } from "../testing/machines.ts";
 import { modelMachines, run } from "./chart.ts";
 

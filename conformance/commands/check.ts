@@ -19,7 +19,7 @@ import {
   SHARD_OPTIONS,
   SHARDING,
   UsageError,
-} from "../command.ts";
+} from "../cli/command.ts";
 import {
   findTraces,
   type InputTrace,
@@ -28,8 +28,8 @@ import {
   STDIN,
   tryOutput,
   writeOutput,
-} from "../files.ts";
-import { redoubt, shipped } from "../installation.ts";
+} from "../runtime/files.ts";
+import { redoubt, shipped } from "../cli/installation.ts";
 import { shellQuoted, titleOf } from "../reports/explain.ts";
 import { fileRow, fileText, invariantListText, runText, violationsText } from "../reports/text.ts";
 import {
@@ -41,7 +41,7 @@ import {
   printableLines,
   statusLine,
   wrap,
-} from "../terminal.ts";
+} from "../cli/terminal.ts";
 
 const SELECTING = ["only", "except", "invariants"];
 const CHECKING = [...SELECTING, "merge", "separate", "allow-unknown"];

@@ -8,10 +8,18 @@ import type { ClaimVerdict, Finding, Judgement } from "../../spec/trial.ts";
 import { allClaims, basisOf, EVIDENCE, headingOf, isChoice, trial } from "../../spec/trial.ts";
 import { systemOfScope } from "../../spec/verification.ts";
 import { print } from "../../traces/mod.ts";
-import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../command.ts";
-import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
-import { redoubt } from "../installation.ts";
-import { countOf, type Io, labelled, type Page, pageFor, statusLine, wrap } from "../terminal.ts";
+import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../cli/command.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
+import { redoubt } from "../cli/installation.ts";
+import {
+  countOf,
+  type Io,
+  labelled,
+  type Page,
+  pageFor,
+  statusLine,
+  wrap,
+} from "../cli/terminal.ts";
 
 export const options = {
   ledger: { type: "string", value: "FILE", summary: "Records the verdicts of all claims" },

@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { recordedJudgements } from "../../spec/trial.ts";
-import { EXIT } from "../command.ts";
+import { EXIT } from "../cli/command.ts";
 import { runCli } from "../testing/commands.ts";
 
 Deno.test("a false claim is argued, is no violation, and its command plays the path", async () => {

@@ -4,11 +4,11 @@
  * @module
  */
 import { type Column, compare, type Comparison, publishedRows } from "../../spec/trial.ts";
-import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../command.ts";
-import { comparisonSvg, tablesOf } from "../comparison_chart.ts";
-import { reportingBeside, reportWritten, writeOutput } from "../files.ts";
-import { redoubt } from "../installation.ts";
-import { type Io, labelled, type Page, pageFor, statusLine, wrap } from "../terminal.ts";
+import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../cli/command.ts";
+import { comparisonSvg, tablesOf } from "../reports/comparison_chart.ts";
+import { reportingBeside, reportWritten, writeOutput } from "../runtime/files.ts";
+import { redoubt } from "../cli/installation.ts";
+import { type Io, labelled, type Page, pageFor, statusLine, wrap } from "../cli/terminal.ts";
 
 export const options = {
   all: { type: "boolean", summary: "Also says what each column counts, and who waits for whom" },

@@ -19,10 +19,10 @@ import {
   readArguments,
   resultsAsJson,
   UsageError,
-} from "../command.ts";
-import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
-import { redoubt } from "../installation.ts";
-import { countOf, type Io, labelled, type Page, pageFor, wrap } from "../terminal.ts";
+} from "../cli/command.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
+import { redoubt } from "../cli/installation.ts";
+import { countOf, type Io, labelled, type Page, pageFor, wrap } from "../cli/terminal.ts";
 import { scopesNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
 

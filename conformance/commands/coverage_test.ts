@@ -29,7 +29,7 @@ describe("coverage", () => {
   it("records a scope again, and keeps the others", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/coverage.json`;
-      const recorded = await Deno.readTextFile("spec/coverage.json");
+      const recorded = await Deno.readTextFile("spec/search/coverage.json");
       await Deno.writeTextFile(file, recorded.slice(0, 100));
       assertEquals((await runCli("coverage", "long-mtr", "--ledger", file)).code, 0);
       assertEquals(await Deno.readTextFile(file), recorded);

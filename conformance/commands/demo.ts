@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { EXIT, type Options, readArguments, UsageError } from "../command.ts";
-import { redoubt, shipped } from "../installation.ts";
+import { EXIT, type Options, readArguments, UsageError } from "../cli/command.ts";
+import { redoubt, shipped } from "../cli/installation.ts";
 import { explain } from "../reports/explain.ts";
 import { checkTrace } from "../check/check_trace.ts";
 import { selectInvariants } from "../check/selection.ts";
-import { type Io, type Page, pageFor } from "../terminal.ts";
+import { type Io, type Page, pageFor } from "../cli/terminal.ts";
 import { run as check } from "./check.ts";
 import { run as drive } from "./drive.ts";
 import { mutantNamed } from "./scopes.ts";

@@ -14,7 +14,7 @@ import {
   SHARD_OPTIONS,
   unknownName,
   UsageError,
-} from "../command.ts";
+} from "../cli/command.ts";
 import { ADAPTERS } from "../drive/adapters/mod.ts";
 import type { Target } from "../drive/connection.ts";
 import { readPlan } from "../drive/folder.ts";
@@ -39,12 +39,12 @@ import {
   tryFolder,
   tryOutput,
   writeOutput,
-} from "../files.ts";
-import { redoubt, shipped } from "../installation.ts";
-import { untilInterrupted } from "../interrupts.ts";
+} from "../runtime/files.ts";
+import { redoubt, shipped } from "../cli/installation.ts";
+import { untilInterrupted } from "../runtime/interrupts.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { toJunit } from "../reports/test_cases.ts";
-import { type Io, labelled, pageFor, statusLine, wrap } from "../terminal.ts";
+import { type Io, labelled, pageFor, statusLine, wrap } from "../cli/terminal.ts";
 
 export const options = {
   only: {

@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { run } from "../cli.ts";
-import { temporaryFolder } from "../file_system.ts";
-import { runToEnd } from "../processes.ts";
-import { capturedIo } from "../terminal.ts";
+import { temporaryFolder } from "../runtime/file_system.ts";
+import { runToEnd } from "../runtime/processes.ts";
+import { capturedIo } from "../cli/terminal.ts";
 import { programThat } from "../testing/stores.ts";
 
 async function redoubt(...args: string[]) {

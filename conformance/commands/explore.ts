@@ -18,13 +18,13 @@ import {
   type OptionValues,
   readArguments,
   UsageError,
-} from "../command.ts";
+} from "../cli/command.ts";
 import { addressOf, evidencePlace } from "../explorer/address.ts";
 import { isRun, type PageContent, recordings, writePage } from "../explorer/write.ts";
-import { tryOutput } from "../files.ts";
-import { redoubt } from "../installation.ts";
+import { tryOutput } from "../runtime/files.ts";
+import { redoubt } from "../cli/installation.ts";
 import { shellQuoted } from "../reports/explain.ts";
-import type { Io } from "../terminal.ts";
+import type { Io } from "../cli/terminal.ts";
 import { scopesNamed } from "./scopes.ts";
 import { specifiedMachines } from "./verify_machines.ts";
 

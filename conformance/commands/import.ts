@@ -4,8 +4,8 @@
  * @module
  */
 import { readFile } from "node:fs/promises";
-import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../command.ts";
-import { readPart } from "../file_system.ts";
+import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../cli/command.ts";
+import { readPart } from "../runtime/file_system.ts";
 import {
   findLogs,
   readable,
@@ -13,11 +13,11 @@ import {
   tryOutput,
   writeChunks,
   writeOutput,
-} from "../files.ts";
+} from "../runtime/files.ts";
 import { openLogs } from "../import/logs.ts";
 import { traceOf } from "../import/mapping.ts";
 import { suggestedMapping } from "../import/suggestion.ts";
-import type { Io } from "../terminal.ts";
+import type { Io } from "../cli/terminal.ts";
 
 export const options = {
   out: {

@@ -23,10 +23,10 @@ import {
   readArguments,
   SHARD_OPTIONS,
   UsageError,
-} from "../command.ts";
-import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
-import { redoubt, ROOT } from "../installation.ts";
-import { countOf, type Io, styleFor } from "../terminal.ts";
+} from "../cli/command.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
+import { redoubt, ROOT } from "../cli/installation.ts";
+import { countOf, type Io, styleFor } from "../cli/terminal.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
 

@@ -13,8 +13,16 @@ import {
 } from "../../checker/mod.ts";
 import { CHECKED, COVERED, RULES, tieOfScope, UNCOVERED } from "../../spec/proof/mod.ts";
 import { scopes } from "../../spec/verification.ts";
-import { EXIT, type ExitCode, resultsAsJson, UsageError } from "../command.ts";
-import { countOf, formatCount, type Io, labelled, type Page, pageFor, wrap } from "../terminal.ts";
+import { EXIT, type ExitCode, resultsAsJson, UsageError } from "../cli/command.ts";
+import {
+  countOf,
+  formatCount,
+  type Io,
+  labelled,
+  type Page,
+  pageFor,
+  wrap,
+} from "../cli/terminal.ts";
 import {
   mutantNamed,
   replayCommand,

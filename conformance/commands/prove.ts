@@ -23,12 +23,12 @@ import {
   resultsAsJson,
   unknownName,
   UsageError,
-} from "../command.ts";
-import { tryFolder, writeOutput } from "../files.ts";
-import { redoubt, shipped } from "../installation.ts";
+} from "../cli/command.ts";
+import { tryFolder, writeOutput } from "../runtime/files.ts";
+import { redoubt, shipped } from "../cli/installation.ts";
 import { runLines, runToJson, runWithout } from "../proof/counterexample.ts";
 import { type Answer, Solver } from "../proof/z3.ts";
-import { countOf, type Io, type Page, pageFor, wrap } from "../terminal.ts";
+import { countOf, type Io, type Page, pageFor, wrap } from "../cli/terminal.ts";
 
 export const options = {
   without: {

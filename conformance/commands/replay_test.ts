@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { describe, it } from "@std/testing/bdd";
 import { assign } from "xstate";
 import { verify } from "../../spec/verification.ts";
-import { capturedIo } from "../terminal.ts";
+import { capturedIo } from "../cli/terminal.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 import { writeCounterexamples } from "./replay.ts";
 import { mutantNamed } from "./scopes.ts";

@@ -17,7 +17,7 @@ import {
   verify,
   type VerifyOptions,
 } from "../../spec/verification.ts";
-import { redoubt } from "../installation.ts";
+import { redoubt } from "../cli/installation.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { type InvariantRow, type TextOptions, verdictLines } from "../reports/text.ts";
 import {
@@ -30,7 +30,7 @@ import {
   statusLine,
   type Style,
   wrap,
-} from "../terminal.ts";
+} from "../cli/terminal.ts";
 import type { CheckedCounterexample } from "./replay.ts";
 import { replayCommand, scopeTitle, titleOfCode } from "./scopes.ts";
 

@@ -26,10 +26,10 @@ import {
   SHARD_OPTIONS,
   SHARDING,
   UsageError,
-} from "../command.ts";
-import { tryExports } from "../export_formats.ts";
-import { reportingBeside, reportWritten } from "../files.ts";
-import { redoubt } from "../installation.ts";
+} from "../cli/command.ts";
+import { tryExports } from "../reports/export_formats.ts";
+import { reportingBeside, reportWritten } from "../runtime/files.ts";
+import { redoubt } from "../cli/installation.ts";
 import { type TextOptions, verdictLines, violationsText } from "../reports/text.ts";
 import {
   countOf,
@@ -40,7 +40,7 @@ import {
   pageFor,
   statusLine,
   wrap,
-} from "../terminal.ts";
+} from "../cli/terminal.ts";
 import { simulateRules } from "./proof_rules.ts";
 import { type CheckedCounterexample, writeCounterexamples } from "./replay.ts";
 import {

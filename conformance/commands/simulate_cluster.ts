@@ -21,9 +21,9 @@ import {
 } from "../../spec/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { checkTrace } from "../check/check_trace.ts";
-import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../command.ts";
-import { readable, reportWritten, writeOutput } from "../files.ts";
-import { redoubt } from "../installation.ts";
+import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../cli/command.ts";
+import { readable, reportWritten, writeOutput } from "../runtime/files.ts";
+import { redoubt } from "../cli/installation.ts";
 import { verdictLines, violationsText } from "../reports/text.ts";
 import {
   countOf,
@@ -34,7 +34,7 @@ import {
   pageFor,
   statusLine,
   wrap,
-} from "../terminal.ts";
+} from "../cli/terminal.ts";
 import { brokenRuleLines, isRule, obeyedLines, sumOfChecks } from "./proof_rules.ts";
 import { invariantsAsked, mutantNamed, titleOfCode } from "./scopes.ts";
 import { checkRows } from "./search.ts";

@@ -27,13 +27,13 @@ import {
   SHARD_OPTIONS,
   SHARDING,
   UsageError,
-} from "../command.ts";
-import { tryExports } from "../export_formats.ts";
-import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../files.ts";
-import { redoubt } from "../installation.ts";
+} from "../cli/command.ts";
+import { tryExports } from "../reports/export_formats.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
+import { redoubt } from "../cli/installation.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { violationsText } from "../reports/text.ts";
-import { countOf, type Io, pageFor } from "../terminal.ts";
+import { countOf, type Io, pageFor } from "../cli/terminal.ts";
 import { parseTrail, replayPath, writeCounterexamples } from "./replay.ts";
 import { invariantsAsked, mutantNamed, scopeNames, scopesNamed } from "./scopes.ts";
 import {
@@ -343,7 +343,7 @@ function livenessScopes(names: readonly string[], mutant: Mutant | undefined): r
 
 /** What the ledger has of some searches. */
 async function recordsOf(runs: readonly TimedVerification[]): Promise<RecordedRun[]> {
-  const revision = await (await import("../revision.ts")).modelRevision();
+  const revision = await (await import("../runtime/revision.ts")).modelRevision();
   return runs.map(({ scope, size, exploration, seconds }): RecordedRun => {
     const { states, transitions: steps, depth, symmetry } = exploration;
     return {

@@ -12,7 +12,7 @@ import {
   type LivenessVerification,
   verifyLiveness,
 } from "../../spec/verification.ts";
-import { EXIT, type ExitCode, resultsAsJson, UsageError } from "../command.ts";
+import { EXIT, type ExitCode, resultsAsJson, UsageError } from "../cli/command.ts";
 import { namedIn } from "../check/selection.ts";
 import { verdictWord } from "../reports/text.ts";
 import {
@@ -25,7 +25,7 @@ import {
   statusLine,
   type Style,
   wrap,
-} from "../terminal.ts";
+} from "../cli/terminal.ts";
 import { replayCommand, scopeTitle } from "./scopes.ts";
 
 export interface LivenessSearch {

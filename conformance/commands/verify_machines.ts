@@ -11,12 +11,12 @@ import {
   replayLog,
   verifyMachine,
 } from "../../checker/mod.ts";
-import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../command.ts";
-import { STDIN } from "../files.ts";
-import { type ExportedMachine, loadMachines } from "../machine_file.ts";
-import { loggedInput, parsedJson, parseLog } from "../machine_log.ts";
+import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../cli/command.ts";
+import { STDIN } from "../runtime/files.ts";
+import { type ExportedMachine, loadMachines } from "../machines/machine_file.ts";
+import { loggedInput, parsedJson, parseLog } from "../machines/machine_log.ts";
 import { hasFindings, logText, machineText, walkText } from "../reports/machine.ts";
-import { countOf, type Io, pageFor, printable, statusLine, wrap } from "../terminal.ts";
+import { countOf, type Io, pageFor, printable, statusLine, wrap } from "../cli/terminal.ts";
 import { parseTrail } from "./replay.ts";
 
 /** The exit code for each verdict of the model checker. */

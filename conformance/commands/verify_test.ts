@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { describe, it } from "@std/testing/bdd";
 import { unexercised } from "../../model/basics.ts";
 import { counterexampleLengths, recordedRuns, verify } from "../../spec/verification.ts";
-import { PLAIN } from "../terminal.ts";
+import { PLAIN } from "../cli/terminal.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 import { chartRows, combinedChartsText } from "./search.ts";
 import { ledgerText } from "./verify.ts";

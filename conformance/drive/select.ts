@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { unknownName } from "../command.ts";
+import { unknownName } from "../cli/command.ts";
 import { MECHANISMS, type Scenario } from "./scenarios.ts";
 import { SCENARIOS } from "./suite.ts";
 

@@ -7,7 +7,7 @@ import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Random } from "../../checker/mod.ts";
 import type { FileReport } from "../check/report.ts";
-import { temporaryFolder } from "../file_system.ts";
+import { temporaryFolder } from "../runtime/file_system.ts";
 import { Connection, type Target } from "./connection.ts";
 import { keepRun } from "./folder.ts";
 import { AdapterError } from "./protocol.ts";

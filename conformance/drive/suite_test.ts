@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Ajv } from "ajv";
-import { temporaryFolder } from "../file_system.ts";
+import { temporaryFolder } from "../runtime/file_system.ts";
 import { majorityStore } from "../testing/stores.ts";
 import schema from "./adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model.ts";

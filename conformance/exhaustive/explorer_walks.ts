@@ -7,7 +7,7 @@ import { assert, assertEquals } from "@std/assert";
 import { scopes } from "../../spec/verification.ts";
 import { LIVE, TICK } from "../explorer/address.ts";
 import { Engine } from "../explorer/engine/engine.ts";
-import { seededRandom } from "../random.ts";
+import { seededRandom } from "../runtime/random.ts";
 
 for (const system of Object.keys(scopes)) {
   Deno.test(`random walks through ${system} give frames without a violation`, () => {

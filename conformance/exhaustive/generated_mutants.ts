@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { EXIT } from "../command.ts";
+import { EXIT } from "../cli/command.ts";
 import { sampleOf } from "../mutation/command.ts";
 import { modelFiles } from "../mutation/instrument.ts";
 import { mutationScopes } from "../mutation/model_mutants.ts";

@@ -8,8 +8,8 @@ import { basename, isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type BuildFailure, type BuildOptions, type Plugin, stop } from "esbuild";
 import { specificationFields } from "../../checker/mod.ts";
-import { UsageError } from "../command.ts";
-import type { ExportedMachine } from "../machine_file.ts";
+import { UsageError } from "../cli/command.ts";
+import type { ExportedMachine } from "../machines/machine_file.ts";
 import type { Parts } from "./html.ts";
 
 const ENTRIES: Parts = {

@@ -8,11 +8,17 @@ import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { inflated } from "../../traces/mod.ts";
-import { UsageError } from "../command.ts";
-import { findTraces, type InputTrace, reportWritten, tryOutput, writeOutput } from "../files.ts";
-import { redoubt, ROOT } from "../installation.ts";
+import { UsageError } from "../cli/command.ts";
+import {
+  findTraces,
+  type InputTrace,
+  reportWritten,
+  tryOutput,
+  writeOutput,
+} from "../runtime/files.ts";
+import { redoubt, ROOT } from "../cli/installation.ts";
 import type { FileReport } from "../check/report.ts";
-import type { Io } from "../terminal.ts";
+import type { Io } from "../cli/terminal.ts";
 import { addressOf } from "./address.ts";
 import { historyOverview } from "./engine/history_overview.ts";
 import type { Opening, TextFile } from "./frame.ts";

@@ -7,10 +7,10 @@
 import { stat } from "node:fs/promises";
 import process from "node:process";
 import type { DuckDBConnection, JS } from "@duckdb/node-api";
-import { UsageError } from "../command.ts";
-import { temporaryFolder } from "../file_system.ts";
-import { beginningOf, readable, STDIN_NAMES } from "../files.ts";
-import { installing } from "../installation.ts";
+import { UsageError } from "../cli/command.ts";
+import { temporaryFolder } from "../runtime/file_system.ts";
+import { beginningOf, readable, STDIN_NAMES } from "../runtime/files.ts";
+import { installing } from "../cli/installation.ts";
 import { MAX_JSON_DEPTH, tooDeepLine, withLineFeeds } from "./screening.ts";
 
 /** A database that holds the logs, in a folder of its own. */

@@ -19,8 +19,8 @@ import {
   VENDOR_NAME,
   VERSION,
 } from "../../traces/mod.ts";
-import { UsageError } from "../command.ts";
-import { countOf } from "../terminal.ts";
+import { UsageError } from "../cli/command.ts";
+import { countOf } from "../cli/terminal.ts";
 import { identifier, messageOf, quoted, rowsOf } from "./logs.ts";
 
 /** A mapping file. */

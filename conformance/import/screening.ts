@@ -4,8 +4,8 @@
  * @module
  */
 import { inflated } from "../../traces/mod.ts";
-import { openStream } from "../file_system.ts";
-import { writeChunks } from "../files.ts";
+import { openStream } from "../runtime/file_system.ts";
+import { writeChunks } from "../runtime/files.ts";
 
 /** DuckDB reads JSON by recursion, and a stack that overflows ends the process. */
 export const MAX_JSON_DEPTH = 1000;

@@ -5,8 +5,8 @@
  * @module
  */
 import type { DuckDBConnection } from "@duckdb/node-api";
-import { UsageError } from "../command.ts";
-import { countOf, printable, printableLines } from "../terminal.ts";
+import { UsageError } from "../cli/command.ts";
+import { countOf, printable, printableLines } from "../cli/terminal.ts";
 import { identifier, quoted, rowsOf } from "./logs.ts";
 
 /** What a column is likely to hold, by its name. */

@@ -9,9 +9,9 @@ import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { promisify, stripVTControlCharacters } from "node:util";
-import { reasonOf, UsageError } from "../command.ts";
-import { temporaryFolder } from "../file_system.ts";
-import { ROOT } from "../installation.ts";
+import { reasonOf, UsageError } from "../cli/command.ts";
+import { temporaryFolder } from "../runtime/file_system.ts";
+import { ROOT } from "../cli/installation.ts";
 
 /** One small change to one expression. */
 export interface GeneratedMutant {

@@ -6,9 +6,9 @@
  */
 import { appendFileSync, mkdirSync, readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import { ROOT } from "../installation.ts";
-import { hashOf } from "../revision.ts";
-import { formatCount, type Io, statusLine } from "../terminal.ts";
+import { ROOT } from "../cli/installation.ts";
+import { hashOf } from "../runtime/revision.ts";
+import { formatCount, type Io, statusLine } from "../cli/terminal.ts";
 import { type GeneratedMutant, type InstrumentedCopy, sourcesLike } from "./instrument.ts";
 import type { Outcome } from "./outcome.ts";
 

@@ -80,7 +80,7 @@ function* runInScope(
     correct.targets.length !== run.steps
   ) {
     throw new Error(
-      `scope ${scope} is not as spec/ledger.json has it: verify it first`,
+      `scope ${scope} is not as spec/search/ledger.json has it: verify it first`,
     );
   }
   switched.isComparing = false;

@@ -5,8 +5,8 @@
  * @module
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { UsageError } from "../command.ts";
-import { formatCount } from "../terminal.ts";
+import { UsageError } from "../cli/command.ts";
+import { formatCount } from "../cli/terminal.ts";
 import { type Allowance, ALLOWED } from "./allowed.ts";
 import type { GeneratedMutant } from "./instrument.ts";
 import type { Outcome } from "./outcome.ts";

@@ -1,6 +1,6 @@
 /** Measures a live PostgreSQL. Needs PostgreSQL, so only `deno task test:postgres` runs it. */
 import { assertEquals, assertRejects } from "@std/assert";
-import { Interrupted, Timeouts } from "../processes.ts";
+import { Interrupted, Timeouts } from "../runtime/processes.ts";
 import { emptyTempFolder, leftovers } from "../testing/commands.ts";
 import { measureServer } from "./measurement.ts";
 

@@ -7,11 +7,11 @@
 import { chmod } from "node:fs/promises";
 import { BYTES, classicPostgres, CLIENTS, INTERVAL, measure } from "../../spec/trial.ts";
 import { lsnOf } from "../../traces/mod.ts";
-import { EXIT, resultsAsJson } from "../command.ts";
-import { temporaryFolder } from "../file_system.ts";
-import { untilInterrupted } from "../interrupts.ts";
-import { Timeouts } from "../processes.ts";
-import { countOf, formatCount, type Io, type Page, pageFor, wrap } from "../terminal.ts";
+import { EXIT, resultsAsJson } from "../cli/command.ts";
+import { temporaryFolder } from "../runtime/file_system.ts";
+import { untilInterrupted } from "../runtime/interrupts.ts";
+import { Timeouts } from "../runtime/processes.ts";
+import { countOf, formatCount, type Io, type Page, pageFor, wrap } from "../cli/terminal.ts";
 import { connect, type Session } from "./connections.ts";
 import {
   dumpWal,

@@ -8,8 +8,8 @@ import { readdir } from "node:fs/promises";
 import process from "node:process";
 import type { Lsn } from "../../model/basics.ts";
 import { hexOf } from "../../traces/mod.ts";
-import { UsageError } from "../command.ts";
-import { ChildProcess, ProcessError, runToEnd, type Timeouts } from "../processes.ts";
+import { UsageError } from "../cli/command.ts";
+import { ChildProcess, ProcessError, runToEnd, type Timeouts } from "../runtime/processes.ts";
 import { connect, PORT, type Session, USER } from "./connections.ts";
 
 /** The programs of a PostgreSQL on this machine. */

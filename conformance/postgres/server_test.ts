@@ -1,5 +1,5 @@
 import { assertRejects } from "@std/assert";
-import { UsageError } from "../command.ts";
+import { UsageError } from "../cli/command.ts";
 import { inTempFolder } from "../testing/commands.ts";
 import { findBinaries } from "./server.ts";
 

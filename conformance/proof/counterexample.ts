@@ -16,7 +16,7 @@ import {
   type Value,
   type World,
 } from "../../spec/proof/mod.ts";
-import { labelled, type Page, wrap } from "../terminal.ts";
+import { labelled, type Page, wrap } from "../cli/terminal.ts";
 import type { Solver } from "./z3.ts";
 
 /** Enough for a write, two recoveries and a second write: many actors may act in one step. */

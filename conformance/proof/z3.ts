@@ -4,8 +4,8 @@
  * @module
  */
 import type { init } from "z3-solver";
-import { reasonOf, UsageError } from "../command.ts";
-import { installing } from "../installation.ts";
+import { reasonOf, UsageError } from "../cli/command.ts";
+import { installing } from "../cli/installation.ts";
 
 /** The answer of a solver. `unknown` includes a timeout. */
 export type Answer = "unsat" | "unknown" | "sat";

@@ -6,8 +6,8 @@
 import { Buffer } from "node:buffer";
 import type { InvariantStatement } from "../../spec/mod.ts";
 import type { FileReport, InvariantReport, TraceLine } from "../check/report.ts";
-import { MERGED } from "../files.ts";
-import { labelled, type Page, printable, type Style, wrap } from "../terminal.ts";
+import { MERGED } from "../runtime/files.ts";
+import { labelled, type Page, printable, type Style, wrap } from "../cli/terminal.ts";
 
 /** The name of an invariant, then its code: `acked-commit-survives (D1a)`. */
 export function titleOf({ id, code }: Pick<InvariantStatement, "id" | "code">): string {

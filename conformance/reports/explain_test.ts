@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { FileReport, InvariantReport, ReportedViolation } from "../check/report.ts";
-import { COLORED, PLAIN, printable } from "../terminal.ts";
+import { COLORED, PLAIN, printable } from "../cli/terminal.ts";
 import { excerpt, explain, fieldRange, shellQuoted } from "./explain.ts";
 
 const violation: ReportedViolation = {

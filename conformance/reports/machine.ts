@@ -13,8 +13,15 @@ import type {
   Run,
 } from "../../checker/mod.ts";
 import { nearest } from "../../traces/mod.ts";
-import type { LogLine } from "../machine_log.ts";
-import { countOf, formatCount, labelled, type Page, printable, type Style } from "../terminal.ts";
+import type { LogLine } from "../machines/machine_log.ts";
+import {
+  countOf,
+  formatCount,
+  labelled,
+  type Page,
+  printable,
+  type Style,
+} from "../cli/terminal.ts";
 
 /** A page, and whether lists are printed whole. */
 export interface ListingPage extends Page {

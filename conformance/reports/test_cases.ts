@@ -5,7 +5,7 @@
  * @module
  */
 import type { FileReport, InvariantReport, Outcome, Report } from "../check/report.ts";
-import { PLAIN, printable } from "../terminal.ts";
+import { PLAIN, printable } from "../cli/terminal.ts";
 import { explain, titleOf } from "./explain.ts";
 import { NOTHING_TRIGGERED, placeOf } from "./text.ts";
 

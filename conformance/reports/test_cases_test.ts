@@ -4,7 +4,7 @@ import { describe, it } from "@std/testing/bdd";
 import { run } from "../cli.ts";
 import { checkTrace } from "../check/check_trace.ts";
 import { reportOf } from "../check/report.ts";
-import { capturedIo } from "../terminal.ts";
+import { capturedIo } from "../cli/terminal.ts";
 import { type TestCase, testCasesOf, toJunit, toTap } from "./test_cases.ts";
 
 /** Reports as test runs: cases, JUnit XML and TAP. */

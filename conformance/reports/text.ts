@@ -22,7 +22,7 @@ import {
   printable,
   type Style,
   wrap,
-} from "../terminal.ts";
+} from "../cli/terminal.ts";
 import { explain, statementLines, titleOf } from "./explain.ts";
 
 /** How much is printed. */

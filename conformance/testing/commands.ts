@@ -5,7 +5,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { run } from "../cli.ts";
-import { capturedIo, type CapturedOutput } from "../terminal.ts";
+import { capturedIo, type CapturedOutput } from "../cli/terminal.ts";
 
 /** Runs one command line and gives its exit code and all that it wrote. */
 export async function runCli(...args: string[]): Promise<CapturedOutput & { code: number }> {

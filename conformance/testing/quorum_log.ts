@@ -5,7 +5,7 @@
  * @module
  */
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import { type RandomBelow, seededRandom } from "../random.ts";
+import { type RandomBelow, seededRandom } from "../runtime/random.ts";
 
 /** What to make. */
 export interface QuorumLogOptions {

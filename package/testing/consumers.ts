@@ -6,7 +6,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "node:path";
 import { codeBlocks } from "../../.ci/console_blocks.ts";
-import { temporaryFolder } from "../../conformance/file_system.ts";
+import { temporaryFolder } from "../../conformance/runtime/file_system.ts";
 import manifest from "../../deno.json" with { type: "json" };
 
 /** The project has an older XState than the package. */

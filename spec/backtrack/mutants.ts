@@ -13,7 +13,7 @@ import {
   type RedoRecord,
   rewound,
 } from "../../model/basics.ts";
-import type { Replacement, StorageMutant } from "../mutant.ts";
+import type { Replacement, StorageMutant } from "../catalogue/mutant.ts";
 
 /** Cuts the log at another point than the target. */
 const cutAt = (

@@ -5,7 +5,7 @@
  */
 import { FIRST_EPOCH } from "../../model/basics.ts";
 import { and, given } from "../monitor/mod.ts";
-import type { WitnessDefinition } from "../witness.ts";
+import type { WitnessDefinition } from "../catalogue/witness.ts";
 
 export const backtrackWitnesses: readonly WitnessDefinition[] = [
   {

@@ -15,7 +15,7 @@ import {
   type RestoreTarget,
   withBaseAt,
 } from "../../model/mod.ts";
-import type { MutantOf, Replacement } from "../mutant.ts";
+import type { MutantOf, Replacement } from "../catalogue/mutant.ts";
 
 type BackupMutant = MutantOf<BackupMachines, BackupBounds>;
 

@@ -34,7 +34,7 @@ import {
   stagingSegments,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import { groupEvents, type SystemKind, threeCopyGroups } from "../observable_system.ts";
+import { groupEvents, type SystemKind, threeCopyGroups } from "../search/observable_system.ts";
 import type { Summary } from "../monitor/state_facts.ts";
 
 const snapshotEvents = ({ context }: LocalState): TraceEvent[] =>

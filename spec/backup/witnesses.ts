@@ -5,7 +5,7 @@
  */
 import { NO_LSN } from "../../model/basics.ts";
 import { and, type Facts, given, not, some, type Truth } from "../monitor/mod.ts";
-import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
 /** Is the whole log staged? In this model, all of it is durable and acknowledged. */
 function isAllStaged({ log, past }: Facts): Truth {

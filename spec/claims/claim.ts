@@ -7,7 +7,7 @@
 import type { EventKind, EventOf } from "../../traces/mod.ts";
 import type { Figures } from "../comparison/compare.ts";
 import type { Facts, Finding } from "../monitor/mod.ts";
-import type { Witness } from "../witness.ts";
+import type { Witness } from "../catalogue/witness.ts";
 
 /** An event in a situation: a witness by its id, or one that is described on the spot. */
 export type Situation = string | Pick<Witness, "on" | "seen">;

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { recordedRuns } from "../scopes.ts";
+import { recordedRuns } from "../search/scopes.ts";
 import { recordedJudgements } from "../trial.ts";
 import { on, type Reading, that } from "./claim.ts";
 import { allClaims, MAX_STATES, trial } from "./trial.ts";

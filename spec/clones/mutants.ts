@@ -17,7 +17,7 @@ import {
   rootOf,
   volumesPointingAt,
 } from "../../model/mod.ts";
-import type { MutantOf } from "../mutant.ts";
+import type { MutantOf } from "../catalogue/mutant.ts";
 
 type CloneMutant = MutantOf<CloneMachines, CloneBounds>;
 

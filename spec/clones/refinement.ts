@@ -18,7 +18,7 @@ import {
   volumesPointingAt,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import { type ObservableSystem, pageAnswerOf } from "../observable_system.ts";
+import { type ObservableSystem, pageAnswerOf } from "../search/observable_system.ts";
 
 /** The physical page of a page, and the last record in it. */
 interface PagePointer {

@@ -16,7 +16,7 @@ import {
   type Known,
   some,
 } from "../monitor/mod.ts";
-import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
 function placementOf({ catalog, physical }: Facts, page: PageId): Known<Placement | undefined> {
   return physical.placementOf(catalog.current, page);

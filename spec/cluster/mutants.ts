@@ -12,7 +12,7 @@ import {
   customEndpointTargets,
   instanceEndpointsOf,
 } from "../../model/basics.ts";
-import type { Replacement, StorageMutant } from "../mutant.ts";
+import type { Replacement, StorageMutant } from "../catalogue/mutant.ts";
 
 /** Points a custom endpoint to other instances. */
 const pointCustomTo = (

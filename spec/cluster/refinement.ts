@@ -14,7 +14,7 @@ import {
 } from "../../model/basics.ts";
 import { clusterIn, replicasOf, type StorageSystem, type WriterRole } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
-import type { StorageStep } from "../observable_system.ts";
+import type { StorageStep } from "../search/observable_system.ts";
 import { cacheAfterPromotionEvents, replicaAttachEvents } from "../replica/refinement.ts";
 
 /** Who writes or recovers: an instance of the cluster, or one of two that need no other name. */

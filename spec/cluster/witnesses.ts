@@ -5,7 +5,7 @@
  */
 import { NO_LSN } from "../../model/basics.ts";
 import { derive, type Facts, given, type Known, some } from "../monitor/mod.ts";
-import type { WitnessDefinition } from "../witness.ts";
+import type { WitnessDefinition } from "../catalogue/witness.ts";
 
 export const clusterWitnesses: readonly WitnessDefinition[] = [
   {

@@ -4,8 +4,8 @@
  * @module
  */
 import { type Workload, workloadOf } from "../../model/mod.ts";
-import { invariantsFor } from "../invariants.ts";
-import { verifyPath } from "../verify.ts";
+import { invariantsFor } from "../catalogue/invariants.ts";
+import { verifyPath } from "../search/verify.ts";
 import { type Contender, contenders, ONE_ROW } from "./contenders.ts";
 import { BYTES, type Cost, Meter, type Wait, waitIn } from "./meter.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { postgres, type Workload } from "../../model/mod.ts";
-import { mutants } from "../mutants.ts";
+import { mutants } from "../catalogue/mutants.ts";
 import { observed } from "../neighbours/refinement.ts";
 import { compare, measure } from "./compare.ts";
 import { classicPostgres } from "./contenders.ts";

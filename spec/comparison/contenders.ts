@@ -6,8 +6,8 @@
  */
 import * as model from "../../model/mod.ts";
 import { observed } from "../neighbours/refinement.ts";
-import type { ObservableSystem } from "../observable_system.ts";
-import { observableStorage } from "../refinement.ts";
+import type { ObservableSystem } from "../search/observable_system.ts";
+import { observableStorage } from "../search/refinement.ts";
 
 type Updates = readonly model.Update[];
 

@@ -3,20 +3,20 @@ import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
-import { allInvariants } from "../invariants.ts";
-import { livenessRequirements } from "../liveness_properties.ts";
-import { counterexampleLengths, livenessMutants, mutants } from "../mutants.ts";
-import { observableStorage } from "../refinement.ts";
-import { modelProperties } from "../properties.ts";
-import { recordedRuns } from "../scopes.ts";
+import { allInvariants } from "../catalogue/invariants.ts";
+import { livenessRequirements } from "../search/liveness_properties.ts";
+import { counterexampleLengths, livenessMutants, mutants } from "../catalogue/mutants.ts";
+import { observableStorage } from "../search/refinement.ts";
+import { modelProperties } from "../search/properties.ts";
+import { recordedRuns } from "../search/scopes.ts";
 import {
   assertMutantIsCaught,
   assertRefutedByNoShorterPath,
   quicklyRefuted,
   quickMutants,
 } from "../testing/searches.ts";
-import { verify, verifyLiveness } from "../verify.ts";
-import { refutedClaims } from "../witnesses.ts";
+import { verify, verifyLiveness } from "../search/verify.ts";
+import { refutedClaims } from "../catalogue/witnesses.ts";
 
 describe("mutants", () => {
   for (const mutant of mutants.filter((mutant) => !quickMutants.has(mutant))) {

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { mutants } from "../mutants.ts";
-import { scopes, systemOfScope } from "../scopes.ts";
+import { mutants } from "../catalogue/mutants.ts";
+import { scopes, systemOfScope } from "../search/scopes.ts";
 import { agreedAlarmsOnWalks } from "../testing/refinement.ts";
 
 describe("a state and the trace that leads to it give the same findings", () => {

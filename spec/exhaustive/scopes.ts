@@ -2,8 +2,8 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type ChartCoverage, explore, mergeCoverage } from "../../checker/mod.ts";
 import { unexercised } from "../../model/basics.ts";
-import { livenessRequirements } from "../liveness_properties.ts";
-import { smallScopes, systemOfScope } from "../scopes.ts";
+import { livenessRequirements } from "../search/liveness_properties.ts";
+import { smallScopes, systemOfScope } from "../search/scopes.ts";
 import {
   assertHappensEventually,
   assertScopeHolds,

@@ -1,6 +1,6 @@
 import { tryAllExamples } from "../testing/runs.ts";
 
 tryAllExamples();
-await import("../simulated_runs_test.ts");
-await import("../branching_histories_test.ts");
-await import("../weaker_recordings_test.ts");
+await import("../monitor/simulated_runs_test.ts");
+await import("../monitor/branching_histories_test.ts");
+await import("../monitor/weaker_recordings_test.ts");

@@ -1,7 +1,7 @@
 /** The swarm finds the bugs that no hand-picked scope had found, from seed 1 on and with no help. */
 import { assert } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { mutants } from "../mutants.ts";
+import { mutants } from "../catalogue/mutants.ts";
 import { runSeed } from "../simulation/swarm.ts";
 
 /** As many seeds as `simulate --swarm` tries by default: less than a minute. */

@@ -1,8 +1,8 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { mutants } from "../mutants.ts";
-import { scopes } from "../scopes.ts";
-import { simulateScope } from "../verify.ts";
+import { mutants } from "../catalogue/mutants.ts";
+import { scopes } from "../search/scopes.ts";
+import { simulateScope } from "../search/verify.ts";
 
 /** Recoveries, replicas and new members take many steps to go wrong. */
 const stepsIn = (scope: string) =>

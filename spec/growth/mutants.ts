@@ -5,7 +5,7 @@
  */
 import { assign } from "xstate";
 import { groupName, type GrowthBounds, type GrowthMachines } from "../../model/mod.ts";
-import type { MutantOf } from "../mutant.ts";
+import type { MutantOf } from "../catalogue/mutant.ts";
 
 type GrowthMutant = MutantOf<GrowthMachines, GrowthBounds>;
 

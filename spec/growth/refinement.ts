@@ -25,7 +25,7 @@ import {
   pageAnswerOf,
   type SystemKind,
   threeCopyGroups,
-} from "../observable_system.ts";
+} from "../search/observable_system.ts";
 
 /** The first groups of a volume, by name. */
 function firstGroups(count: number): Readonly<Record<PgId, Group>> {

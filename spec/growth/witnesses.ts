@@ -4,7 +4,7 @@
  * @module
  */
 import { all, type Facts, given, not, type Truth } from "../monitor/mod.ts";
-import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
 /** Has an instance opened the volume, and missed its latest geometry epoch? */
 function isBehind({ layout }: Facts, instance: string): Truth {

@@ -6,7 +6,7 @@
 import { assign } from "xstate";
 import { withoutNames } from "../../model/basics.ts";
 import type { LifecycleBounds, LifecycleMachines, StoreContext } from "../../model/mod.ts";
-import type { MutantOf } from "../mutant.ts";
+import type { MutantOf } from "../catalogue/mutant.ts";
 
 type LifecycleMutant = MutantOf<LifecycleMachines, LifecycleBounds>;
 

@@ -33,7 +33,7 @@ import {
 import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { ClusterStatus, InstanceStatus } from "../monitor/facts/lifecycle.ts";
 import type { Summary } from "../monitor/state_facts.ts";
-import type { SystemKind } from "../observable_system.ts";
+import type { SystemKind } from "../search/observable_system.ts";
 
 /** The one group of the volume. */
 const ONLY_GROUP: PgId = "p0";

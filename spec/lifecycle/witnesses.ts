@@ -6,7 +6,7 @@
 import { NO_LSN } from "../../model/basics.ts";
 import { type InstanceStatus, isLeaving, isRunning } from "../monitor/facts/lifecycle.ts";
 import { type Facts, type Finding, given, some } from "../monitor/mod.ts";
-import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
 export const lifecycleWitnesses: readonly WitnessDefinition[] = [
   {

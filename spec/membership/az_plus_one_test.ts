@@ -3,12 +3,12 @@ import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
 import { type Bounds, storageScopes } from "../../model/basics.ts";
 import { storageSystem } from "../../model/mod.ts";
-import { invariantsFor } from "../invariants.ts";
-import { mutants } from "../mutants.ts";
-import type { ObservableSystem } from "../observable_system.ts";
-import { observableStorage } from "../refinement.ts";
-import { systemOfScope } from "../scopes.ts";
-import { verifyPath } from "../verify.ts";
+import { invariantsFor } from "../catalogue/invariants.ts";
+import { mutants } from "../catalogue/mutants.ts";
+import type { ObservableSystem } from "../search/observable_system.ts";
+import { observableStorage } from "../search/refinement.ts";
+import { systemOfScope } from "../search/scopes.ts";
+import { verifyPath } from "../search/verify.ts";
 
 /** One move of each of some segments: `each("a1 b1", "answers")`. */
 const each = (segments: string, move: string) =>

@@ -18,11 +18,11 @@ import {
   storageSystem,
 } from "../../model/mod.ts";
 import { print } from "../../traces/mod.ts";
-import { writesGoOnWhileMembersChange } from "../liveness_properties.ts";
-import { observableStorage } from "../refinement.ts";
-import { storageSystemOfScope, systemOfScope } from "../scopes.ts";
+import { writesGoOnWhileMembersChange } from "../search/liveness_properties.ts";
+import { observableStorage } from "../search/refinement.ts";
+import { storageSystemOfScope, systemOfScope } from "../search/scopes.ts";
 import { alarmsOn } from "../testing/verdicts.ts";
-import { checkLivenessOf, traceOfPath } from "../verify.ts";
+import { checkLivenessOf, traceOfPath } from "../search/verify.ts";
 import { membershipMutants } from "./mutants.ts";
 import { currentGroup } from "./refinement.ts";
 

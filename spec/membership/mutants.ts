@@ -5,7 +5,7 @@
  */
 import { assign } from "xstate";
 import { areHydrated, FIRST_EPOCH, hasRecord, newcomersIn } from "../../model/basics.ts";
-import type { StorageMutant } from "../mutant.ts";
+import type { StorageMutant } from "../catalogue/mutant.ts";
 
 export const membershipMutants: readonly StorageMutant[] = [
   {

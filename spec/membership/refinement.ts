@@ -25,7 +25,7 @@ import {
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf } from "../cluster/refinement.ts";
-import type { StorageStep } from "../observable_system.ts";
+import type { StorageStep } from "../search/observable_system.ts";
 import { currentWriter } from "../recovery/refinement.ts";
 
 type MembershipState = { readonly context: MembershipContext };

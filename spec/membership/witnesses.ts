@@ -26,7 +26,7 @@ import {
   type Position,
   some,
 } from "../monitor/mod.ts";
-import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
 /** The group whose members change in the model. */
 const PG = "p1";

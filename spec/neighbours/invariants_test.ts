@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { neighbourInvariants } from "../invariants.ts";
+import { neighbourInvariants } from "../catalogue/invariants.ts";
 import cases from "../testing/neighbour_cases.txt" with { type: "text" };
 import { traceOf, verdictsOn } from "../testing/verdicts.ts";
 

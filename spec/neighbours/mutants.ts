@@ -6,7 +6,7 @@
 import { assign, emit } from "xstate";
 import { dueIn, entriesOn, pageWrite, show, withinLimit } from "../../model/mod.ts";
 import type * as model from "../../model/mod.ts";
-import type { Mutant, MutantOf } from "../mutant.ts";
+import type { Mutant, MutantOf } from "../catalogue/mutant.ts";
 
 /** A mutant of any machine, without what the head of its entry says. */
 type Bug<Any = MutantOf<typeof model, never>> = Any extends unknown

@@ -10,8 +10,8 @@ import { type Delivery, emittedBy, type GlobalState, routed } from "../../checke
 import type { Design, Shown } from "../../model/mod.ts";
 import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../traces/mod.ts";
 import type { Summary } from "../monitor/state_facts.ts";
-import { type Mutant, withMutant } from "../mutant.ts";
-import type { ObservableSystem } from "../observable_system.ts";
+import { type Mutant, withMutant } from "../catalogue/mutant.ts";
+import type { ObservableSystem } from "../search/observable_system.ts";
 import { startingFrom } from "./facts.ts";
 import { applyToNeighbours, copyOf, type Neighbours, noNeighbours } from "./state.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import * as model from "../../model/mod.ts";
-import type { Scope } from "../observable_system.ts";
+import type { Scope } from "../search/observable_system.ts";
 import { machinesOf, observed } from "./refinement.ts";
 
 const { workloadOf } = model;

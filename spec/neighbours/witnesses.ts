@@ -4,7 +4,7 @@
  * @module
  */
 import type { EventKind, EventOf } from "../../traces/mod.ts";
-import type { Witness } from "../witness.ts";
+import type { Witness } from "../catalogue/witness.ts";
 import { commitOf, copyName, disksWith, lagOf, type Neighbours } from "./state.ts";
 
 function witness<Kind extends EventKind>(

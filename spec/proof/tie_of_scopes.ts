@@ -11,9 +11,9 @@ import {
   type System,
 } from "../../checker/mod.ts";
 import type { StorageSystem } from "../../model/mod.ts";
-import type { Mutant } from "../mutant.ts";
-import type { ObservableStorage } from "../refinement.ts";
-import { systemOfScope } from "../scopes.ts";
+import type { Mutant } from "../catalogue/mutant.ts";
+import type { ObservableStorage } from "../search/refinement.ts";
+import { systemOfScope } from "../search/scopes.ts";
 import { checkStart, checkStep, COUNTED, COVERED, type StepResult, UNCOVERED } from "./tie.ts";
 import { DECISIONS_OF, VolumeHistory } from "./volume_history.ts";
 

@@ -5,7 +5,7 @@
  */
 import { assign } from "xstate";
 import { type GroupLayout, layoutOf, mapGroups } from "../../model/mod.ts";
-import type { Replacement, StorageMutant } from "../mutant.ts";
+import type { Replacement, StorageMutant } from "../catalogue/mutant.ts";
 import { writerMutants } from "../writer/mutants.ts";
 
 type Members = GroupLayout["members"];

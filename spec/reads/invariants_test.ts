@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { THREE_COPIES, TWO_GROUPS } from "../testing/example_lines.ts";
-import { invariants } from "../invariants.ts";
+import { invariants } from "../catalogue/invariants.ts";
 import { testCases } from "../testing/case_table.ts";
 import { traceOf, verdictsOn } from "../testing/verdicts.ts";
 

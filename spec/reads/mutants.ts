@@ -5,7 +5,7 @@
  */
 import { assign } from "xstate";
 import { blockAsOf, cachedLsn, withSeen } from "../../model/mod.ts";
-import type { StorageMutant } from "../mutant.ts";
+import type { StorageMutant } from "../catalogue/mutant.ts";
 
 export const readMutants: readonly StorageMutant[] = [
   {

@@ -14,7 +14,7 @@ import {
   type StorageSystem,
 } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
-import { requestEpochs, type StorageStep } from "../observable_system.ts";
+import { requestEpochs, type StorageStep } from "../search/observable_system.ts";
 import { attachedReplicas } from "../replica/refinement.ts";
 
 const readerViewPart = ({ context }: { readonly context: ReaderContext }): ReadView | null =>

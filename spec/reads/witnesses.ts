@@ -4,7 +4,7 @@
  * @module
  */
 import { all, derive, type Facts, given, some } from "../monitor/mod.ts";
-import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
 const vdlOf = ({ promises }: Facts) => promises.lastVdl?.lsn ?? 0n;
 

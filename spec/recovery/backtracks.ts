@@ -9,7 +9,7 @@ import type { Lsn } from "../../model/basics.ts";
 import type { StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import type { Summary } from "../monitor/state_facts.ts";
-import type { StorageStep } from "../observable_system.ts";
+import type { StorageStep } from "../search/observable_system.ts";
 import { finishedRecoveries } from "./refinement.ts";
 
 const targetOf = ({ context }: LocalState): Lsn | undefined => context.rewind?.target;

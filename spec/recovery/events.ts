@@ -8,7 +8,7 @@ import { membershipEpochOf, membershipIn, recoveryIn } from "../../model/mod.ts"
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf, takeoverEvents } from "../cluster/refinement.ts";
 import { writerNoticeEvents } from "../membership/refinement.ts";
-import type { StorageStep } from "../observable_system.ts";
+import type { StorageStep } from "../search/observable_system.ts";
 import { cacheAfterRecoveryEvents } from "../reads/refinement.ts";
 import { pointEvents, withPoints } from "../writer/refinement.ts";
 import { backtrackEvents } from "./backtracks.ts";

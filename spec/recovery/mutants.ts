@@ -30,7 +30,7 @@ import {
   vdlOf,
 } from "../../model/basics.ts";
 import { membershipConfig } from "../../model/mod.ts";
-import { configOf, type StorageMutant } from "../mutant.ts";
+import { configOf, type StorageMutant } from "../catalogue/mutant.ts";
 import { servesOutdatedRecovery } from "../segment/mutants.ts";
 
 /** The answers of all segments, with some fields changed. */

@@ -7,7 +7,7 @@ import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { and, type Facts, type LogRecord, not, some } from "../monitor/mod.ts";
 import { gcLsn, known, recordsOf, segmentsOf } from "../segment/witness_facts.ts";
-import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
 const lastRecovery = ({ recoveries }: Facts) => known(recoveries.last());
 const recoveredEpoch = (facts: Facts) => lastRecovery(facts)?.vepoch ?? 0;

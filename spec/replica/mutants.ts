@@ -11,7 +11,7 @@ import {
   readPointOf,
   withRecordsInCache,
 } from "../../model/mod.ts";
-import type { StorageMutant } from "../mutant.ts";
+import type { StorageMutant } from "../catalogue/mutant.ts";
 
 export const replicaMutants: readonly StorageMutant[] = [
   {

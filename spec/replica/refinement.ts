@@ -23,7 +23,7 @@ import {
   type VolumeContext,
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { pageAnswerOf, type StorageStep } from "../observable_system.ts";
+import { pageAnswerOf, type StorageStep } from "../search/observable_system.ts";
 import { writerLog } from "../recovery/refinement.ts";
 
 /** The replicas that have opened the volume. */

@@ -23,7 +23,7 @@ import {
   withoutAnnulled,
   withoutCollected,
 } from "../../model/basics.ts";
-import type { StorageMutant } from "../mutant.ts";
+import type { StorageMutant } from "../catalogue/mutant.ts";
 
 const keepsQueuedWrites: StorageMutant = {
   name: "fence-keeps-queued-writes",

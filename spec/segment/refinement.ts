@@ -20,7 +20,7 @@ import {
 import { segmentIn, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { epochEntryEvents } from "../membership/refinement.ts";
-import { requestEpochs, type StorageStep } from "../observable_system.ts";
+import { requestEpochs, type StorageStep } from "../search/observable_system.ts";
 import { lastRecovery, withoutAnnulledRecords } from "../recovery/refinement.ts";
 
 type SegmentState = { readonly context: SegmentContext };

@@ -4,7 +4,7 @@
  * @module
  */
 import { some } from "../monitor/mod.ts";
-import type { WitnessDefinition } from "../witness.ts";
+import type { WitnessDefinition } from "../catalogue/witness.ts";
 import { gcLsn, recordsOf, segmentsOf } from "./witness_facts.ts";
 
 export const segmentWitnesses: readonly WitnessDefinition[] = [

@@ -8,11 +8,11 @@ import { minimized, simulate, walkPath } from "../../checker/mod.ts";
 import { type CloneBounds, cloneMachines, describeCloneBounds, omit } from "../../model/mod.ts";
 import { describePlan, type Plan } from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { invariants as allOfStorage } from "../invariants.ts";
-import type { Mutant } from "../mutant.ts";
-import { buildSystem, headerOf } from "../observable_system.ts";
-import { modelProperties } from "../properties.ts";
-import { cloneKind } from "../scopes.ts";
+import { invariants as allOfStorage } from "../catalogue/invariants.ts";
+import type { Mutant } from "../catalogue/mutant.ts";
+import { buildSystem, headerOf } from "../search/observable_system.ts";
+import { modelProperties } from "../search/properties.ts";
+import { cloneKind } from "../search/scopes.ts";
 import { type Draw, drawOf, shrunkDraw } from "./draws.ts";
 import { CheckedRun, type Failure, type RunOptions, SIMULATED_MACHINES, STALLED } from "./run.ts";
 

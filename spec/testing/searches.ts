@@ -7,16 +7,16 @@
 import { assert, assertEquals } from "@std/assert";
 import { explore } from "../../checker/mod.ts";
 import { print } from "../../traces/mod.ts";
-import { recordedCoverage, verifyWithCoverage } from "../coverage.ts";
-import { allInvariants } from "../invariants.ts";
-import { livenessRequirements } from "../liveness_properties.ts";
-import { counterexampleLengths, mutants } from "../mutants.ts";
-import type { Mutant } from "../mutant.ts";
-import { stateFactsOf } from "../observable_system.ts";
-import { refutedClaims } from "../witnesses.ts";
-import { recordedSmallRuns, systemOfScope, withoutZeros } from "../scopes.ts";
-import { type Verification, verify, verifyLiveness, verifyPath } from "../verify.ts";
-import type { RefutedClaim } from "../witness.ts";
+import { recordedCoverage, verifyWithCoverage } from "../search/coverage.ts";
+import { allInvariants } from "../catalogue/invariants.ts";
+import { livenessRequirements } from "../search/liveness_properties.ts";
+import { counterexampleLengths, mutants } from "../catalogue/mutants.ts";
+import type { Mutant } from "../catalogue/mutant.ts";
+import { stateFactsOf } from "../search/observable_system.ts";
+import { refutedClaims } from "../catalogue/witnesses.ts";
+import { recordedSmallRuns, systemOfScope, withoutZeros } from "../search/scopes.ts";
+import { type Verification, verify, verifyLiveness, verifyPath } from "../search/verify.ts";
+import type { RefutedClaim } from "../catalogue/witness.ts";
 import { verdictsOn } from "./verdicts.ts";
 
 /** The scopes that are not explored by hand, those with the fewest steps first. */
@@ -64,7 +64,7 @@ function lengthOf({ name }: Mutant): number {
 
 /** What to do where counts differ from the ledger for a good reason, such as a new invariant. */
 export const RECORD_COUNTS =
-  "new counts are recorded by deno task verify --ledger spec/ledger.json";
+  "new counts are recorded by deno task verify --ledger spec/search/ledger.json";
 
 /** Searches a whole scope: no invariant breaks, and counts and coverage are those on record. */
 export function assertScopeHolds(scope: string): Verification {
@@ -78,7 +78,7 @@ export function assertScopeHolds(scope: string): Verification {
     recorded,
     RECORD_COUNTS,
   );
-  const hint = `it is recorded by deno task coverage ${scope} --ledger spec/coverage.json`;
+  const hint = `it is recorded by deno task coverage ${scope} --ledger spec/search/coverage.json`;
   assertEquals(run.coverage, recordedCoverage[scope], hint);
   return run;
 }

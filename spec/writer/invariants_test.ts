@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { THREE_COPIES, TWO_GROUPS } from "../testing/example_lines.ts";
-import { invariants } from "../invariants.ts";
+import { invariants } from "../catalogue/invariants.ts";
 import type { Verdict } from "../monitor/mod.ts";
 import { traceOf, verdictOn, verdictsOn } from "../testing/verdicts.ts";
 

@@ -21,7 +21,7 @@ import {
   vdlOf,
 } from "../../model/basics.ts";
 import { newWriterConfig, writerConfig } from "../../model/mod.ts";
-import { configOf, type StorageMutant } from "../mutant.ts";
+import { configOf, type StorageMutant } from "../catalogue/mutant.ts";
 
 export const writerMutants: readonly StorageMutant[] = [
   // Allocation, and what a writer after a recovery starts from.

@@ -22,7 +22,7 @@ import {
 import { lowestReadPoint, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf, unreachableInstances } from "../cluster/refinement.ts";
-import { type RecordAction, requestEpochs, type StorageStep } from "../observable_system.ts";
+import { type RecordAction, requestEpochs, type StorageStep } from "../search/observable_system.ts";
 import {
   currentWriter,
   lastRecovery,

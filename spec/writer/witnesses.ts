@@ -13,7 +13,7 @@ import {
   type LogRecord,
   Unknown,
 } from "../monitor/mod.ts";
-import type { RefutedClaim, WitnessDefinition } from "../witness.ts";
+import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
 export const writerWitnesses: readonly WitnessDefinition[] = [
   {

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { runToEnd, sleep } from "../../processes.ts";
+import { runToEnd, sleep } from "../../runtime/processes.ts";
 import {
   type Adapter,
   AdapterError,

@@ -5,7 +5,7 @@
  * @module
  */
 import { chmod } from "node:fs/promises";
-import { temporaryFolder } from "../../file_system.ts";
+import { temporaryFolder } from "../../runtime/file_system.ts";
 import {
   type Binaries,
   findBinaries,
@@ -13,7 +13,7 @@ import {
   PRIMARY,
   startCluster,
 } from "../../postgres/server.ts";
-import { Timeouts } from "../../processes.ts";
+import { Timeouts } from "../../runtime/processes.ts";
 import { type Adapter, AdapterError, type Hello, type Reply } from "../protocol.ts";
 import { SCHEMA } from "./postgres/clients.ts";
 import { type Node, SETTINGS } from "./postgres/node.ts";

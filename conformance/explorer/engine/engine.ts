@@ -16,7 +16,7 @@ import {
 import { allInvariants } from "../../../spec/mod.ts";
 import { mutants, scopes, verify } from "../../../spec/verification.ts";
 import type { Chart } from "../../chart/mod.ts";
-import { comparisonSvg, figureText } from "../../comparison_chart.ts";
+import { comparisonSvg, figureText } from "../../reports/comparison_chart.ts";
 import { CLUSTER, LIVE } from "../address.ts";
 import type {
   ActorFrame,

@@ -18,7 +18,7 @@ import {
   verifyMachine,
 } from "../../../checker/mod.ts";
 import { type Chart, chartOf } from "../../chart/chart.ts";
-import { loggedInput, type LogLine, parseLog } from "../../machine_log.ts";
+import { loggedInput, type LogLine, parseLog } from "../../machines/machine_log.ts";
 import { stateText } from "../../reports/machine.ts";
 import type {
   ActorFrame,

@@ -12,8 +12,8 @@ import {
   recorderOf,
   type TraceEvent,
 } from "../../../traces/mod.ts";
-import { UsageError } from "../../command.ts";
-import type { InputTrace } from "../../files.ts";
+import { UsageError } from "../../cli/command.ts";
+import type { InputTrace } from "../../runtime/files.ts";
 import { checkBatches, hasHexLsns } from "../../check/check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "../../check/merge.ts";
 import type { FileReport, Outcome } from "../../check/report.ts";

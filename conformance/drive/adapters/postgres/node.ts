@@ -15,7 +15,7 @@ import {
   type ServerContext,
   startServer,
 } from "../../../postgres/server.ts";
-import { runToEnd, Timeouts } from "../../../processes.ts";
+import { runToEnd, Timeouts } from "../../../runtime/processes.ts";
 import { AdapterError } from "../../protocol.ts";
 import { Clients } from "./clients.ts";
 

@@ -10,7 +10,7 @@ import { readdir, rm } from "node:fs/promises";
 import { lsnOf } from "../../../../traces/mod.ts";
 import { PORT, USER } from "../../../postgres/connections.ts";
 import { makeServerFolder, runProgram } from "../../../postgres/server.ts";
-import { Timeouts } from "../../../processes.ts";
+import { Timeouts } from "../../../runtime/processes.ts";
 import type { Reply, Requests } from "../../protocol.ts";
 import { copy, Node, type Settings, type Site } from "./node.ts";
 

@@ -1,0 +1,161 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { checkTrace } from "./check_trace.ts";
+import { inTempFolder, runCli } from "../testing/commands.ts";
+
+/** The table of `docs/recorded_systems.md`: a run is a trace, or a folder of logs below its mapping. */
+
+const ROOT = new URL("../../", import.meta.url);
+const PAGE = new URL("docs/recorded_systems.md", ROOT);
+
+/** All other folders beside these hold recordings. */
+const WRITTEN_BY_HAND = [
+  ...["traces/conforming/", "traces/violating/", "traces/neighbours/", "traces/testing/"],
+  ...["traces/cases/", "traces/satisfying/", "docs/examples/machines/"],
+  ...["docs/examples/nodes/", "docs/examples/raft/", "docs/examples/zookeeper/"],
+];
+
+const rows = Array.from(
+  Deno.readTextFileSync(PAGE).matchAll(/^\| \[.+?\]\((.+?)\).*\| (.+?) +\|$/gm),
+  ([, link, verdict]) => ({ run: new URL(link!, PAGE).href.slice(ROOT.href.length), verdict }),
+);
+
+for (const { run, verdict } of rows) {
+  Deno.test(`${run} has the verdict in the table`, async () => {
+    assertEquals(await verdictOf(await traceOf(run)), verdict);
+  });
+}
+
+Deno.test("every recorded run has one row in docs/recorded_systems.md", () => {
+  const runs = ["traces/", "docs/examples/"].flatMap(list)
+    .filter((path) => path.endsWith("/") && !WRITTEN_BY_HAND.includes(path))
+    .flatMap((system) => {
+      const runs = list(system).filter((path) => /(\/|\.trace(\.gz)?)$/.test(path));
+      return runs.length > 0 ? runs : [system];
+    });
+  assertEquals(rows.map(({ run }) => run).sort(), runs.sort());
+});
+
+/** What is in a folder of the repository; folders end with a slash. */
+function list(folder: string): string[] {
+  return Array.from(
+    Deno.readDirSync(new URL(folder, ROOT)),
+    ({ name, isDirectory }) => `${folder}${name}${isDirectory ? "/" : ""}`,
+  ).sort();
+}
+
+async function traceOf(run: string): Promise<string> {
+  if (!run.endsWith("/")) return await Deno.readTextFile(new URL(run, ROOT));
+  const shared = list(`${run}../`).filter((path) => path.endsWith(".csv"));
+  const { code, out, err } = await runCli(
+    "import",
+    `${run}../mapping.sql`,
+    ...shared,
+    ...list(run),
+  );
+  assertEquals(code, 0, err);
+  return out;
+}
+
+async function verdictOf(trace: string): Promise<string> {
+  const { invariants, error, verdict } = (await checkTrace(trace)).files[0]!;
+  assertEquals(error, undefined);
+  const violated = invariants.filter(({ verdict }) => verdict === "violated");
+  if (violated.length > 0) return `violated: ${violated.map(({ code }) => code).join(", ")}`;
+  const isDurable = invariants.find(({ code }) => code === "D1b")!.verdict !== "not-applicable";
+  return isDurable ? verdict : `${verdict}, without durability`;
+}
+
+/** Logs of real servers in `docs/examples/`, as they were recorded and with faults planted. */
+
+const EXAMPLES = new URL("../../docs/examples/", import.meta.url);
+
+/** What is changed in a file before it is imported. */
+type Edit = readonly [file: RegExp, pattern: RegExp, by: string];
+
+/** A line for each violated or unknown invariant, on logs that lie in a folder with their mapping. */
+async function check(folder: string, logs: readonly string[], edits: readonly Edit[] = []) {
+  let trace = "";
+  await inTempFolder(async (temp) => {
+    const paths: string[] = [];
+    for (const name of ["mapping.sql", ...logs]) {
+      const text = await Deno.readTextFile(new URL(`${folder}/${name}`, EXAMPLES));
+      paths.push(`${temp}/${name.replace("/", "_")}`);
+      await Deno.writeTextFile(paths.at(-1)!, edited(name, text, edits));
+    }
+    const { code, out, err } = await runCli("import", ...paths);
+    assertEquals(code, 0, err);
+    trace = out;
+  });
+  const { invariants, error } = (await checkTrace(trace)).files[0]!;
+  assertEquals(error, undefined);
+  return invariants.filter(({ verdict }) => verdict === "violated" || verdict === "unknown")
+    .map(({ verdict, code, violation }) => `${verdict} ${code}: ${violation?.why ?? ""}`).join(
+      "\n",
+    );
+}
+
+function edited(name: string, text: string, edits: readonly Edit[]): string {
+  let now = text;
+  for (const [file, pattern, by] of edits) if (file.test(name)) now = now.replace(pattern, by);
+  return now;
+}
+
+describe("Redis", () => {
+  const stale = ["orders.csv", "first/redis3.txt"];
+  const furthest = ["orders.csv", "second/redis2.txt", "second/redis3.txt"];
+
+  it("loses a confirmed order if a lagging replica is promoted", async () => {
+    assertMatch(await check("redis", stale), /^violated D1a: order:8 was acknowledged/m);
+  });
+
+  it("loses nothing with any replica where WAIT asks for all of them", async () => {
+    const waitForTwo: Edit[] = [
+      [/mapping/, /AS 1;/, "AS 2;"],
+      [/orders/, /(order:[1-5],(\d+)),.*/g, "$1,2,$2,$2"],
+    ];
+    assertEquals(await check("redis", stale, waitForTwo), "");
+  });
+
+  it("does not pass if no sample shows a confirmed order on a replica", async () => {
+    const early: Edit = [/orders/, /(order:7,\d+,1),\d+/, "$1,461"];
+    assertMatch(await check("redis", furthest, [early]), /^unknown C2/);
+  });
+
+  it("violates D1a if the new primary lacks an order", async () => {
+    const behind: Edit = [/redis2/, /second_repl_offset:\d+/, "second_repl_offset:600"];
+    assertMatch(await check("redis", furthest, [behind]), /^violated D1a: order:8 /m);
+  });
+});
+
+describe("ZooKeeper", () => {
+  const logsOf = (run: string) =>
+    ["zk1.txt", "zk2.txt", "zk3.txt", "client.csv"].map((name) => `${run}/${name}`);
+  const checkElection = (...edits: readonly Edit[]) =>
+    check("zookeeper_ensemble", logsOf("election"), edits);
+
+  it("loses an order with a disk", async () => {
+    assertMatch(
+      await check("zookeeper_ensemble", logsOf("lost_disk")),
+      /^violated D1a: \/order7 was acknowledged at LSN 2\/7/m,
+    );
+  });
+
+  it("has the orders of a snapshot, if the dump names it", async () => {
+    const wiped: Edit = [/zk[12]/, /.* zxid 0x1\w+ .*\n/g, ""];
+    const snapshot: Edit = [/zk[12]/, /$/, "zk/version-2/snapshot.200000001\n"];
+    assertMatch(await checkElection(wiped), /^unknown C2/m);
+    assertEquals(await checkElection(wiped, snapshot), "");
+  });
+
+  it("does not pass if an acknowledged order is left on one server", async () => {
+    assertMatch(await checkElection([/zk[12]/, /.* zxid 0x200000003 .*\n/, ""]), /^unknown C2/);
+  });
+
+  it("violates an invariant if an order is in no log after an election", async () => {
+    assertMatch(
+      await checkElection([/zk/, /.* zxid 0x100000004 .*\n/, ""]),
+      /^violated .*\/order3 /m,
+    );
+  });
+});

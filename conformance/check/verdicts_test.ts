@@ -1,0 +1,31 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { checkTrace } from "./check_trace.ts";
+import cases from "../testdata/verdicts.txt" with { type: "text" };
+
+/**
+ * Short traces of what real systems do, each checked against all invariants. The first comment says
+ * what happens. The second gives verdicts, and no other invariant may be violated or unknown.
+ * `# says:` is a part of the report.
+ */
+
+describe("the verdicts where", () => {
+  for (const text of cases.split("\n\n")) {
+    const [, title, verdicts] = /^# (.+)\n# (.+)/.exec(text)!;
+    const [, says = ""] = /^# says: (.+)/m.exec(text) ?? [];
+    it(title!, async () => {
+      const expected = Object.fromEntries(
+        verdicts!.split("; ").flatMap((part) =>
+          (part.match(/[A-Z]\d+[a-z]?/g) ?? []).map((code) => [code, part.split(" ")[0]])
+        ),
+      );
+      const { invariants, error } = (await checkTrace(`${text}\n`)).files[0]!;
+      assertEquals(error, undefined);
+      const found = invariants.filter(({ code, verdict }) =>
+        code in expected || verdict === "violated" || verdict === "unknown"
+      );
+      assertEquals(Object.fromEntries(found.map(({ code, verdict }) => [code, verdict])), expected);
+      assertStringIncludes(JSON.stringify(found), says);
+    });
+  }
+});

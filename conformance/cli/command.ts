@@ -1,0 +1,282 @@
+/**
+ * What every command shares: how its options are described and read, its help, and its exit codes.
+ *
+ * @module
+ */
+import { parseArgs } from "node:util";
+import { nearest } from "../../traces/mod.ts";
+import { redoubt } from "./installation.ts";
+import { type Io, type Style, wrap } from "./terminal.ts";
+
+/** One command in the list of commands. */
+export interface Command {
+  /** As it is typed after `redoubt` or `deno task`. */
+  readonly name: string;
+  /** What it does, in one sentence. */
+  readonly summary: string;
+  /** What follows its name. */
+  readonly usage: string;
+  /** Its name, and arguments that work. */
+  readonly example: string;
+  /** Loads the command itself, so that no command waits for what only another one needs. */
+  readonly load: () => Promise<CommandModule>;
+}
+
+/** What the module of a command exports. */
+export interface CommandModule {
+  readonly options: Options;
+  /** What it can be given by name, for its help. */
+  readonly names?: NamedArguments;
+  /** Runs it and gives the exit code. Throws a {@link UsageError} for wrong arguments. */
+  readonly run: (args: string[], io: Io) => Promise<ExitCode | number>;
+}
+
+/** Names that a command takes. */
+export interface NamedArguments {
+  /** What they are names of, such as `Scopes`. */
+  readonly title: string;
+  /** Each name, and what it stands for. */
+  readonly rows: readonly (readonly [string, string])[];
+  /** Where to find the names that `rows` leaves out. */
+  readonly more?: string;
+}
+
+/** The help of one command. */
+export async function commandHelp(command: Command, style: Style): Promise<string> {
+  const { options, names } = await command.load();
+  const all: Options = { ...options, help: { type: "boolean", summary: "Shows this" } };
+  const rows = Object.entries(all).map(([name, { value, summary }]) =>
+    [`--${name}${value === undefined ? "" : ` ${value}`}`, summary] as const
+  );
+  return [
+    ...wrap(command.summary, 78),
+    "",
+    `${style.strong("Usage")}    ${redoubt(command.name)} ${command.usage}`.trimEnd(),
+    "",
+    ...alignedRows(rows),
+    "",
+    ...names === undefined ? [] : [style.strong(names.title), ...alignedRows(names.rows), ""],
+    ...names?.more === undefined ? [] : [names.more, ""],
+    `${style.strong("Example")}  ${redoubt(command.example)}`,
+    "",
+  ].join("\n");
+}
+
+/** The help of the tool: its commands and exit codes. */
+export function overviewHelp(commands: readonly Command[], style: Style): string {
+  return [
+    "Checks recorded runs of a storage system against the invariants of its design.",
+    "",
+    `${style.strong("Usage")}    ${redoubt("COMMAND")} ...`,
+    "",
+    style.strong("Commands"),
+    ...alignedRows(commands.map(({ name, summary }) => [name, summary] as const)),
+    "",
+    style.strong("Exit codes"),
+    ...alignedRows(EXIT_CODE_MEANINGS.map(([code, meaning]) => [`${code}`, meaning])),
+    "",
+    `${style.strong("Example")}  ${redoubt(commands[0]!.example)}`,
+    "",
+  ].join("\n");
+}
+
+/** Two columns, the second one wrapped. */
+function alignedRows(rows: readonly (readonly [string, string])[]): string[] {
+  const width = Math.max(...rows.map(([left]) => left.length));
+  return rows.flatMap(([left, right]) =>
+    wrap(right, 74 - width).map((line, i) => `  ${(i === 0 ? left : "").padEnd(width)}  ${line}`)
+  );
+}
+
+/** Exit codes, the same for every command. */
+export const EXIT = { holds: 0, violated: 1, unknown: 2, unreadable: 3, fault: 70 } as const;
+
+/** One of {@link EXIT}. */
+export type ExitCode = typeof EXIT[keyof typeof EXIT];
+
+const EXIT_CODE_MEANINGS: readonly (readonly [ExitCode, string])[] = [
+  [EXIT.holds, "every invariant that applies holds"],
+  [EXIT.violated, "an invariant is violated"],
+  [
+    EXIT.unknown,
+    "unknown: the trace cannot decide an invariant, or triggers none; a search did not end, " +
+    "or missed a mutant or a witness",
+  ],
+  [
+    EXIT.unreadable,
+    "the input cannot be read, the output cannot be written, a model cannot be " +
+    "explored, or wrong usage",
+  ],
+  [EXIT.fault, "a bug in redoubt"],
+];
+
+// Arguments are read strictly: an option that does not exist is an error, with the one that was
+// probably meant.
+
+/** One option of a command. */
+export interface Option {
+  /** `boolean` takes no value; a `list` takes names with commas between, and may be given again. */
+  readonly type: "boolean" | "string" | "number" | "list";
+  /** What the value is called in the help, such as `CODE,...`. */
+  readonly value?: string;
+  /** What it does, in a few words. */
+  readonly summary: string;
+  /** True for a `string` that may be given more than once. */
+  readonly multiple?: boolean;
+  /** The least number; 1 if absent. */
+  readonly from?: number;
+  /** The greatest number; any if absent. */
+  readonly to?: number;
+  /** True for a number that need not be whole. */
+  readonly fraction?: boolean;
+  /** The only options that make sense beside this one; all if absent. */
+  readonly besides?: readonly string[];
+}
+
+/** The options of a command by name. */
+export type Options = Readonly<Record<string, Option>>;
+
+/** The options of a command that hands its jobs to `io.distribute`. */
+export const SHARD_OPTIONS = {
+  shard: {
+    type: "string",
+    value: "I/N",
+    summary: "Does only part I of N, and writes its results to a file; merge gives the verdict",
+  },
+  results: { type: "string", value: "DIR", summary: "Where --shard writes; shards/ if absent" },
+} as const satisfies Options;
+
+/** Their names, for `besides`. */
+export const SHARDING: readonly string[] = Object.keys(SHARD_OPTIONS);
+
+type OptionValue<O extends Option> = O["type"] extends "boolean" ? boolean
+  : O["type"] extends "number" ? number
+  : O["type"] extends "list" ? readonly string[]
+  : O extends { readonly multiple: true } ? readonly string[]
+  : string;
+
+/** The value of each option that was given. */
+export type OptionValues<O extends Options> = { readonly [K in keyof O]?: OptionValue<O[K]> };
+
+/** What was given on the command line. */
+export interface ParsedArguments<O extends Options> {
+  readonly values: OptionValues<O>;
+  /** Everything that is no option. */
+  readonly positionals: readonly string[];
+}
+
+/** A command was used wrongly. The message says what is wrong and what would do. */
+export class UsageError extends Error {
+  override readonly name = "UsageError";
+}
+
+/** Is it an error of the operating system, or a missing Deno permission? */
+export function isSystemError(error: unknown): error is Error {
+  return error instanceof Error &&
+    ("syscall" in error || error.name === "NotCapable" || /\(os error \d+\)/.test(error.message));
+}
+
+/** Why a file cannot be used, without its name and the number of the error. */
+export function reasonOf(error: unknown): string {
+  const message = error instanceof Error ? error.message : `${error}`;
+  if (!(error instanceof Error && error.name === "NotCapable")) {
+    return (/^E[A-Z]+: ([^,]+)/.exec(message)?.[1] ?? message.split(/:| \(/)[0]!).toLowerCase();
+  }
+  return `Deno allows it only with ${/--allow-\w+(?= flag$)/.exec(message) ?? "--allow-all"}`;
+}
+
+/**
+ * Reads `args`.
+ *
+ * @throws {UsageError} for an option that is unknown, has a wrong value, or makes no sense beside
+ * another one.
+ */
+export function readArguments<const O extends Options>(
+  args: readonly string[],
+  options: O,
+): ParsedArguments<O> {
+  const { values, positionals } = parseStrictly([...args], options);
+  for (const [name, option] of Object.entries(options)) {
+    const value = values[name];
+    if (value === undefined) continue;
+    if (option.besides) rejectOtherOptions(name, option.besides, values);
+    if (option.type === "number") values[name] = numberFrom(name, option, value as string);
+    if (option.type === "list") values[name] = (value as string[]).join(",").split(/[\s,]+/);
+  }
+  return { values: values as OptionValues<O>, positionals };
+}
+
+function parseStrictly(args: string[], described: Options) {
+  const options = Object.fromEntries(
+    Object.entries(described).map(([name, { type, multiple = type === "list" }]) =>
+      [name, { type: type === "boolean" ? type : "string", multiple }] as const
+    ),
+  );
+  const { tokens } = parseArgs({ args, options, strict: false, tokens: true });
+  for (const token of tokens) {
+    if (token.kind !== "option" || Object.hasOwn(options, token.name)) continue;
+    const near = suggestion(token.name, Object.keys(options), "--");
+    throw new UsageError(`there is no option ${token.rawName}${near}`);
+  }
+  try {
+    const { values, positionals } = parseArgs({ args, options, allowPositionals: true });
+    return { values: { ...values } as Record<string, unknown>, positionals };
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    const sentence = error.message.split(/\.\s|\n/)[0]!.replace(/\.$/, "");
+    throw new UsageError(sentence.charAt(0).toLowerCase() + sentence.slice(1));
+  }
+}
+
+function rejectOtherOptions(
+  name: string,
+  besides: readonly string[],
+  values: Readonly<Record<string, unknown>>,
+): void {
+  for (const other of Object.keys(values)) {
+    if (other === name || besides.includes(other)) continue;
+    throw new UsageError(`--${name} and --${other} cannot be given together`);
+  }
+}
+
+function numberFrom(
+  name: string,
+  { from = 1, to = 1e15, fraction = false }: Option,
+  text: string,
+): number {
+  const value = (fraction ? /^\d+(\.\d+)?$/ : /^\d+$/).test(text) ? Number(text) : NaN;
+  if (value >= from && value <= to) return value;
+  const range = to === 1e15 ? `from ${from} up` : `from ${from} to ${to}`;
+  const kind = fraction ? "a number" : "a whole number";
+  throw new UsageError(`--${name} takes ${kind} ${range}, not ${text || "nothing"}`);
+}
+
+/** `; did you mean X?`, or nothing where no word is near. */
+export function suggestion(word: string, words: readonly string[], lead = ""): string {
+  const near = nearest(word, words);
+  return near === undefined ? "" : `; did you mean ${lead}${near}?`;
+}
+
+/** Names that can be chosen, wrapped for the message of an error: `; the scopes are` and a list. */
+export function nameList(what: string, names: readonly string[]): string {
+  return `; the ${what}s are\n${
+    wrap(names.join(", "), 76).map((line) => `    ${line}`).join("\n")
+  }`;
+}
+
+/** There is no such name: the message offers the one that was probably meant, else all of them. */
+export function unknownName(what: string, name: string, names: readonly string[]): UsageError {
+  return new UsageError(
+    `there is no ${what} ${name}${suggestion(name, names) || nameList(what, names)}`,
+  );
+}
+
+/** What `--json` prints of searches and walks. */
+export function resultsAsJson(results: unknown): string {
+  return `${JSON.stringify(results, null, 2)}\n`;
+}
+
+/** Whether an argument is a path, and not the name of a scope or a machine of the model. */
+export function isFileName(argument: string): boolean {
+  return /[./\\]/.test(argument);
+}

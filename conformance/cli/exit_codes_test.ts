@@ -1,0 +1,79 @@
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { witnesses } from "../../spec/verification.ts";
+import { allMutants, mutantNamed } from "../commands/scopes.ts";
+import { inTempFolder, runCli } from "../testing/commands.ts";
+
+const RAFT = `${import.meta.dirname}/../../docs/examples/raft/`;
+
+/** Adds an entry to a catalogue for one test: all that are shipped are caught or seen. */
+function planted<T>(catalogue: readonly T[], entry: T): Disposable {
+  (catalogue as T[]).push(entry);
+  return { [Symbol.dispose]: () => void (catalogue as T[]).pop() };
+}
+
+describe("exit code 2", () => {
+  it("is for a mutant that is missed", async () => {
+    using _ = planted(allMutants, {
+      ...mutantNamed("ack-at-three"),
+      name: "missed",
+      scope: "tiny",
+      caughtBy: "C1",
+    });
+    const { code, out } = await runCli("mutants", "missed");
+    assertStringIncludes(out, "1 missed");
+    assertEquals(code, 2);
+    assertEquals((await runCli("verify", "--mutant", "missed", "--only", "C1")).code, 2);
+  });
+
+  it("is for a witness that is never seen", async () => {
+    using _ = planted(witnesses, {
+      ...witnesses[0]!,
+      id: "impossible",
+      scopes: ["tiny"],
+      seen: () => false,
+    });
+    const { code, out } = await runCli("verify", "tiny");
+    assertStringIncludes(out, "impossible");
+    assertEquals(code, 2);
+    await inTempFolder(async (folder) => {
+      await runCli("verify", "tiny", "--shard", "1/1", "--results", folder);
+      assertEquals(await runCli("merge", folder), { code, out, err: "" });
+    });
+  });
+});
+
+describe("exit code 3, with the old file left as it was,", () => {
+  const OLD = 'trace version=1 clock=order system="the model"\n';
+  const assertFails = (write: (out: string) => Promise<number>) =>
+    inTempFolder(async (folder) => {
+      const out = `${folder}/x.trace`;
+      await Deno.writeTextFile(out, OLD);
+      assertEquals(await write(out), 3);
+      assertEquals(await Deno.readTextFile(out), OLD);
+      assertEquals([...Deno.readDirSync(folder)].length, 1);
+    });
+
+  if (Deno.build.os !== "linux") return;
+  for (
+    const [command, ...rest] of [
+      ["verify", "--replay", "tiny/volume.creates"],
+      ["import", `${RAFT}mapping.sql`, RAFT],
+    ]
+  ) {
+    it(`is for ${command} on a file system that takes no more bytes`, () =>
+      assertFails(async (out) => {
+        const script = `
+        import { run } from "${import.meta.resolve("../cli.ts")}";
+        import { capturedIo, realIo } from "${import.meta.resolve("./terminal.ts")}";
+        await run(Deno.args.slice(0, -2), capturedIo().io); // lets Deno fill its caches first
+        new Deno.Command("prlimit", { args: ["--fsize=10", "--pid=" + Deno.pid] }).outputSync();
+        Deno.exit(await run(Deno.args, realIo()));`;
+        const deno = [Deno.execPath(), "eval", script, "--", command!, ...rest, "--out", out];
+        const args = ["-c", 'trap "" XFSZ; exec "$@"', "sh", ...deno];
+        const { code, stderr } = await new Deno.Command("sh", { args }).output();
+        assertMatch(new TextDecoder().decode(stderr), /error: .* write .*file too large/i);
+        return code;
+      }));
+  }
+});

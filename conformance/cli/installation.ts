@@ -1,0 +1,46 @@
+/**
+ * How Redoubt is installed, so that advice names commands and pages that the reader has.
+ *
+ * @module
+ */
+import { relative, sep } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import manifest from "../../deno.json" with { type: "json" };
+
+/** The version of the package. */
+export const VERSION: string = manifest.version;
+
+/** The top of the clone, or of the package, whose bundled files are in `dist/`. */
+export const ROOT: URL = new URL(
+  import.meta.url.endsWith(".js") ? "../" : "../../",
+  import.meta.url,
+);
+
+/** A page or an example of Redoubt, as a path from the current folder; an address if it is remote. */
+export function shipped(path: string): string {
+  const url = new URL(path, ROOT);
+  return url.protocol === "file:" ? relative(".", fileURLToPath(url)) || "." : url.href;
+}
+
+/** The command line that runs Redoubt with these arguments, such as `npx redoubt check x.trace`. */
+export function redoubt(args: string): string {
+  return `${program(!args.startsWith("-"))} ${args}`;
+}
+
+/** @param isTask False for an option without a command, which `deno task` would take for its own. */
+function program(isTask: boolean): string {
+  if (!process.versions.deno) return "npx redoubt";
+  if (import.meta.url.endsWith(".js")) return `deno run -A npm:${manifest.name}`;
+  if (ROOT.protocol !== "file:") return `deno run -A jsr:${manifest.name}/cli`;
+  const isInClone = `${process.cwd()}${sep}`.startsWith(fileURLToPath(ROOT));
+  return isInClone && isTask ? "deno task" : `deno run -A ${shipped("conformance/cli.ts")}`;
+}
+
+/** The command line that adds an optional dependency to the user's project. */
+export function installing(name: keyof typeof manifest.imports): string {
+  const specifier = manifest.imports[name];
+  return process.versions.deno
+    ? `deno add ${specifier}`
+    : `npm install --save-dev ${specifier.replace("npm:", "")}`;
+}

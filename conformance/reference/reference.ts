@@ -1,0 +1,376 @@
+/**
+ * `deno task docs`: writes the pages of `docs/reference/` anew, and the charts and diagrams that stand
+ * in other pages. Each is made from the data that it describes, so each table exists once.
+ *
+ * @module
+ */
+import { decodeTrail } from "../../checker/mod.ts";
+import { storageScopes } from "../../model/mod.ts";
+import { allInvariants, invariantsFor } from "../../spec/mod.ts";
+import {
+  counterexampleLengths,
+  largeScopes,
+  livenessMutants,
+  livenessRequirements,
+  mutants,
+  mutantsOfFiveMechanisms,
+  recordedRuns,
+  recordedSmallRuns,
+  refutedClaims,
+  scopes,
+  systemOfScope,
+  witnesses,
+} from "../../spec/verification.ts";
+import {
+  basisOf,
+  compare,
+  headingOf,
+  isChoice,
+  type Judgement,
+  PUBLISHED_HEAD,
+  publishedRows,
+  recordedJudgements,
+} from "../../spec/trial.ts";
+import { kindsTable } from "../../traces/mod.ts";
+import { toMermaid } from "../chart/mermaid.ts";
+import { chartOf } from "../chart/chart.ts";
+import { commands } from "../cli.ts";
+import { commandHelp, overviewHelp } from "../cli/command.ts";
+import { modelMachines } from "../commands/chart.ts";
+import { mutantNamed } from "../commands/scopes.ts";
+import { playPath } from "../commands/replay.ts";
+import { comparisonSvg, tablesOf } from "../reports/comparison_chart.ts";
+import { exportText } from "../reports/export_formats.ts";
+import { ALLOWED } from "../mutation/allowed.ts";
+import { modelFiles } from "../mutation/instrument.ts";
+import { allowanceOf, countsBy, readTable, rowsOf } from "../mutation/outcome_table.ts";
+import { formatCount, styleFor } from "../cli/terminal.ts";
+import { resultOf } from "../drive/adapters/model/catches.ts";
+
+/** The root of the repository. */
+const root = new URL("../../", import.meta.url);
+
+/** The pages with diagrams in their text. */
+const PAGES_WITH_DIAGRAMS: readonly string[] = ["docs/read_a_counterexample.md"];
+
+type Row = readonly string[];
+
+/** The pages of `docs/reference/`, by file name. */
+const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
+  "commands.md": commandsPage,
+  "events.md": eventsPage,
+  "invariants.md": invariantsPage,
+  "liveness.md": livenessPage,
+  "scopes.md": scopesPage,
+  "mutants.md": mutantsPage,
+  "driven_mutants.md": drivenMutantsPage,
+  "generated_mutants.md": generatedMutantsPage,
+  "witnesses.md": witnessesPage,
+  "refuted_claims.md": refutedPage,
+  "claims.md": claimsPage,
+  "comparison.md": comparisonPage,
+  "charts.md": chartsPage,
+  "comparison.svg": () => comparisonSvg(compare()),
+};
+
+/** Every page that is generated, whole or in part: its path from the root, and its text. */
+export async function currentPages(): Promise<ReadonlyMap<string, string>> {
+  const pages = new Map<string, string>();
+  for (const [name, page] of Object.entries(PAGES)) {
+    pages.set(`docs/reference/${name}`, `${(await page()).trim()}\n`);
+  }
+  for (const path of PAGES_WITH_DIAGRAMS) {
+    pages.set(path, withCurrentDiagrams(await Deno.readTextFile(new URL(path, root))));
+  }
+  return pages;
+}
+
+async function commandsPage(): Promise<string> {
+  const style = styleFor(false);
+  const block = (text: string) => `\`\`\`text\n${text.trim()}\n\`\`\``;
+  const helps = await Promise.all(
+    commands.map(async (command) => {
+      const { options, run } = await command.load(); // without names: those have pages of their own
+      const help = await commandHelp(
+        { ...command, load: () => Promise.resolve({ options, run }) },
+        style,
+      );
+      return `## ${command.name}\n\n${block(help)}`;
+    }),
+  );
+  return page(
+    "Commands",
+    "Every command, with its options. `deno task COMMAND --help` prints the same.",
+    block(overviewHelp(commands, style)),
+    ...helps,
+  );
+}
+
+function eventsPage(): string {
+  return page(
+    "Events of a trace",
+    "How a line of each kind is written, and what it says. The words in capitals, and the rules for " +
+      "names and order, are explained [beside the grammar](../../traces/README.md).",
+    kindsTable(),
+  );
+}
+
+function invariantsPage(): string {
+  return page(
+    "Invariants",
+    "What must be true at every moment, of the model and of any recorded trace. Each has a trace that " +
+      "violates it in [traces/violating](../../traces/violating), and mutants of the model that it catches.",
+    table(
+      ["Name", "Code", "What must be true", "Source", "Checks in all scopes", "Mutants it catches"],
+      allInvariants.map(({ code, id, statement, source }) => [
+        id,
+        code,
+        statement,
+        source,
+        checksOf(code),
+        mutants.filter(({ caughtBy }) => caughtBy === code).map(({ name }) => name).join(", "),
+      ]),
+    ),
+  );
+}
+
+/** How many checks an invariant passed in all scopes together. */
+function checksOf(code: string): string {
+  const checks = recordedSmallRuns.reduce((sum, run) => sum + (run.checks[code] ?? 0), 0);
+  return checks === 0 ? "traces only" : formatCount(checks);
+}
+
+function livenessPage(): string {
+  const assumptions = (names: readonly string[], assumes: (scope: string) => string) =>
+    [...Map.groupBy(names, assumes)]
+      .map(([assumption, of], _, all) =>
+        all.length === 1 ? assumption : `in ${of.join(", ")}: ${assumption}`
+      ).join("; ");
+  return page(
+    "Liveness",
+    "What must eventually happen in every fair behaviour of the model. `deno task verify " +
+      "--liveness` " +
+      "checks them.",
+    table(
+      ["Code", "What eventually happens", "Assumed", "Scopes", "Mutants it catches"],
+      livenessRequirements.map(({ code, statement, assumes, scopes, catches }) => [
+        code,
+        statement,
+        assumptions(scopes, (name) => assumes(storageScopes[name]!.bounds)),
+        scopes.join(", "),
+        catches.join(", "),
+      ]),
+    ),
+  );
+}
+
+function scopesPage(): string {
+  const head = ["Scope", "Made for", "Bounds", "States", "Copies told apart", "Steps", "Depth"];
+  return page(
+    "Scopes",
+    "Systems small enough to explore every reachable state. States that differ only in which of several " +
+      "like copies is which are counted once; the next column counts them all. A test counts again.",
+    table(
+      head,
+      recordedSmallRuns.map(({ scope, bounds, states, statesWithoutSymmetry, steps, depth }) => [
+        scope,
+        scopes[scope]!.summary,
+        bounds,
+        ...[states, statesWithoutSymmetry, steps, depth].map(formatCount),
+      ]),
+    ),
+    "These take minutes each, and are explored where they are named, or all of them with `--large`:",
+    table(
+      [...head, "Minutes"],
+      largeScopes.map((name) => {
+        const run = recordedRuns.find(({ scope }) => scope === name);
+        const row = [name, scopes[name]!.summary, run?.bounds ?? systemOfScope(name).size];
+        if (run === undefined) return [...row, "not yet counted", "", "", "", ""];
+        const { states, statesWithoutSymmetry, steps, depth, seconds } = run;
+        return [
+          ...row,
+          ...[states, statesWithoutSymmetry, steps, depth, Math.ceil(seconds / 60)].map(
+            formatCount,
+          ),
+        ];
+      }),
+    ),
+  );
+}
+
+function mutantsPage(): string {
+  return page(
+    "Mutants",
+    "Mistakes that an implementation could make: one rule of the model replaced. Each must be caught by " +
+      "an invariant or a liveness property. `deno task verify --mutant NAME` shows how.",
+    table(
+      ["Mutant", "The mistake", "Rule replaced", "Scope", "Caught by", "Steps"],
+      [...mutants, ...livenessMutants].map(({ name, summary, rule, scope, caughtBy }) => [
+        name,
+        summary,
+        rule,
+        scope,
+        caughtBy,
+        `${counterexampleLengths[name]}`,
+      ]),
+    ),
+  );
+}
+
+function drivenMutantsPage(): string {
+  const rows = mutantsOfFiveMechanisms.map((mutant) => [mutant.name, ...resultOf(mutant)]);
+  const [caught, missed] = ["caught", "missed"]
+    .map((wanted) => rows.filter(([, result]) => result === wanted).length) as [number, number];
+  return page(
+    "Mutants that `drive` catches",
+    "The mutants of the five mechanisms under `drive model --mutant NAME --values-only`, with the " +
+      "default seed and budget. Those of membership changes, garbage collection, the read path, undo " +
+      "and tail segments are left out. `deno task drive:mutants` measures this again; times are " +
+      "processor times.",
+    `Of ${caught + missed} mutants that may harm a client, ${caught} are caught ` +
+      `(${Math.floor(100 * caught / (caught + missed))}%).`,
+    table(["Mutant", "Result", "When, or why"], rows),
+  );
+}
+
+function generatedMutantsPage(): string {
+  const recorded = readTable();
+  const rows = rowsOf(recorded);
+  const counts = (paths: readonly string[]) => {
+    const [head, ...body] = countsBy(paths, rows);
+    return table(head!, body);
+  };
+  const missing = modelFiles().filter((file) => !recorded.has(file));
+  const allowances = rows.map((row) => allowanceOf(row));
+  return page(
+    "Generated mutants",
+    "How each small change to the model ended when it was last recorded. " +
+      "[Mutation testing](../mutation_testing.md) explains the columns.",
+    counts(["model"]),
+    ...missing.length > 0
+      ? [`Files that are not recorded, and not counted: ${missing.length}.`]
+      : [],
+    "## Survivors that are allowed",
+    table(
+      ["Why", "Survivors"],
+      ALLOWED.map((line) => [line.reason, `${allowances.filter((one) => one === line).length}`]),
+    ),
+    "## By file",
+    counts([...recorded.keys()]),
+  );
+}
+
+function witnessesPage(): string {
+  return page(
+    "Witnesses",
+    "Situations that a search must reach: without them, an invariant that holds says nothing.",
+    table(
+      ["Witness", "What must be reached", "Scopes"],
+      witnesses.map(({ id, summary, scopes }) => [id, summary, scopes.join(", ")]),
+    ),
+  );
+}
+
+function refutedPage(): string {
+  return page(
+    "Refuted claims",
+    "Claims about this storage that sound true and are false. Each has a shortest path to a state that " +
+      "refutes it, and a test walks there.",
+    table(
+      ["Sounds true", "Said by", "True instead", "Steps"],
+      refutedClaims.map(({ summary, claimedBy, instead, path }) => [
+        summary,
+        claimedBy,
+        instead,
+        `${path.length}`,
+      ]),
+    ),
+  );
+}
+
+function claimsPage(): string {
+  const reading = ({ says, isTrue, found }: Judgement["findings"][number]) =>
+    `${says} **${isTrue ?? "open"}**: ${found}.`;
+  const row = (one: Judgement) => [
+    one.id,
+    isChoice(one.id) ? `${one.says} (${one.source})` : one.says,
+    one.verdict,
+    basisOf(one),
+    [...one.findings.map(reading), ...one.instead ? [`_${one.instead}_`] : []].join("<br>"),
+  ];
+  const parts = Map.groupBy(recordedJudgements, headingOf);
+  return page(
+    "Claims on trial",
+    "What has been said about this storage, and the verdict that `deno task claims` computes. " +
+      "[How a claim is tried](../neighbours.md#claims-on-trial) explains the words.",
+    ...[...parts].flatMap(([title, same]) => [
+      `## ${title}`,
+      table(["", "Says", "Verdict", "Evidence", "Readings"], same.map(row)),
+    ]),
+  );
+}
+
+function comparisonPage(): string {
+  const comparison = compare();
+  const { workload, designs } = comparison;
+  return page(
+    "The designs side by side",
+    `What \`deno task compare\` counts. ${workload} A dash: not in the model of that design.`,
+    "![The same figures as bars](comparison.svg)",
+    table(
+      ["Design", "What it is", "Its rounds", "Explored in"],
+      designs.map((
+        { name, summary, wait, scope },
+      ) => [name, summary, wait?.chain.join(" → ") ?? "-", scope]),
+    ),
+    ...tablesOf(comparison).flatMap(({ title, columns, rows }) => [
+      `## ${title}`,
+      table(["Design", ...columns.map(({ title }) => title)], rows),
+      columns.map(({ title, meaning }) => `- **${title}**: ${meaning}`).join("\n"),
+    ]),
+    "## Beside the published figures",
+    "Reproduced means in direction or structure. No number is fitted.",
+    table(PUBLISHED_HEAD, publishedRows(comparison)),
+  );
+}
+
+function chartsPage(): string {
+  const charts = Object.entries(modelMachines).map(([name, machine]) =>
+    `## ${name}\n\n\`\`\`mermaid\n${toMermaid(chartOf(machine)).trim()}\n\`\`\``
+  );
+  return page(
+    "State charts",
+    "Every machine of the [model](../../model/README.md). `deno task chart NAME` draws one, as SVG, too.",
+    ...charts,
+  );
+}
+
+function page(title: string, says: string, ...parts: readonly string[]): string {
+  return [`# ${title}`, says, ...parts].join("\n\n");
+}
+
+function table(head: Row, rows: readonly Row[]): string {
+  const line = (cells: Row) =>
+    `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
+  return [line(head), line(head.map(() => "---")), ...rows.map(line)].join("\n");
+}
+
+const DIAGRAM = /<!-- diagram (\S+) -->(?:(?!<!-- diagram )[^])*?<!-- \/diagram -->/g;
+
+/** The text with each diagram between `<!-- diagram SCOPE/MUTANT/MOVE,... -->` and its end drawn again. */
+export function withCurrentDiagrams(text: string): string {
+  return text.replace(DIAGRAM, (_, trail: string) => {
+    const { system: scope, variant, path } = decodeTrail(trail);
+    const mutant = variant === undefined ? undefined : mutantNamed(variant);
+    const invariants = invariantsFor(systemOfScope(scope));
+    const { shown } = playPath({ scope, mutant, path, invariants });
+    const drawn = exportText("path.mmd", shown);
+    return `<!-- diagram ${trail} -->\n\n\`\`\`mermaid\n${drawn}\`\`\`\n\n<!-- /diagram -->`;
+  });
+}
+
+if (import.meta.main) {
+  for (const [path, text] of await currentPages()) {
+    await Deno.writeTextFile(new URL(path, root), text);
+  }
+}

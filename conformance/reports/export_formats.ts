@@ -1,0 +1,269 @@
+/**
+ * A path through the model as a file: a trace, JSON Lines, or a sequence diagram.
+ *
+ * @module
+ */
+import {
+  type Arrow,
+  type DiagramEnding,
+  type DiagramRow,
+  type Note,
+  numbered,
+  type Participant,
+  replay,
+  type SequenceDiagram,
+  toMermaid,
+  violationNote,
+} from "../../checker/mod.ts";
+import type { ObservableSystem } from "../../spec/mod.ts";
+import { traceOfPath } from "../../spec/verification.ts";
+import { print, printJson, printRule, type TraceEvent } from "../../traces/mod.ts";
+import { tryOutput, writeOutput } from "../runtime/files.ts";
+import type { Io } from "../cli/terminal.ts";
+
+/** A path, and what it shows. */
+export interface ExportedPath {
+  /** The system it leads through. */
+  readonly system: ObservableSystem;
+  /** What a diagram of it is called. */
+  readonly title: string;
+  /** Names of moves, from the first state. */
+  readonly path: readonly string[];
+  /** Whether nothing but faults can change anything behind it. */
+  readonly inTerminalState: boolean;
+  /** What its last step breaks. */
+  readonly ending?: DiagramEnding;
+}
+
+/** Is a file of this name a sequence diagram, as Mermaid text? */
+export function isDiagram(file: string): boolean {
+  return /\.(mmd|mermaid)$/.test(file);
+}
+
+const kindOf = (file: string) => isDiagram(file) ? "diagram" : "trace of the model";
+
+/** Throws a `UsageError` unless a path can be written to each of these files. */
+export async function tryExports(files: readonly string[] = []): Promise<void> {
+  for (const file of files) await tryOutput(file, kindOf(file));
+}
+
+/** Writes a path in the form that the name of the file asks for: a trace, unless it ends otherwise. */
+export async function exportPath(file: string, shown: ExportedPath, io: Io): Promise<void> {
+  await writeOutput(file, kindOf(file), exportText(file, shown), io);
+}
+
+/** A path in the form that the name of a file asks for. */
+export function exportText(file: string, shown: ExportedPath): string {
+  if (isDiagram(file)) return toMermaid(pathDiagram(shown));
+  const form = /\.jsonl(\.gz)?$/.test(file) ? printJson : print;
+  return traceOfPath(shown.system, shown.path, shown.inTerminalState).map((event) =>
+    `${form(event)}\n`
+  )
+    .join(
+      "",
+    );
+}
+
+function pathDiagram(
+  { system, title, path, inTerminalState, ending }: ExportedPath,
+): SequenceDiagram {
+  const moments = replay(system, path).transitions.map((edge, at) => ({
+    at: at + 1,
+    events: system.eventsOf(edge),
+  }));
+  const end = inTerminalState ? [{ at: path.length + 1, events: [{ kind: "end" } as const] }] : [];
+  return sequenceDiagram(title, [...moments, ...end], ending);
+}
+
+// What was seen of a storage system as a sequence diagram: the client, the writer, the copies by
+// AZ, and what passes between them.
+
+/** Events that belong together. */
+export interface EventGroup {
+  /** Number of the step, or of the line. */
+  readonly at: number;
+  /** In the order in which they became true. */
+  readonly events: readonly TraceEvent[];
+}
+
+/**
+ * The diagram of a path or of a short trace.
+ *
+ * @param ending What the last moment breaks, if it breaks something.
+ */
+export function sequenceDiagram(
+  title: string,
+  moments: readonly EventGroup[],
+  ending?: DiagramEnding,
+): SequenceDiagram {
+  const teller = new DiagramWriter(moments.flatMap(({ events }) => events));
+  const rows = moments.flatMap(({ at, events }) => numbered(at, teller.rows(events)));
+  const { participants } = teller;
+  return { title, participants, rows: [...rows, ...violationNote(participants, rows, ending)] };
+}
+
+const [CLIENT, WRITER] = ["client", "writer"] as const;
+
+const FAULT_TEXTS: Readonly<Record<string, string>> = {
+  crash: "crashes",
+  restart: "restarts",
+  freeze: "freezes",
+  thaw: "goes on",
+  "disk-loss": "loses its disk",
+};
+
+const POINTS: readonly string[] = ["pgcl", "vcl", "vdl", "pgmrpl"];
+
+class DiagramWriter {
+  readonly #azs = new Map<string, string | undefined>();
+  readonly #groups = new Set<string>();
+  /** Records in the queue of a segment, whose arrival is drawn already. */
+  readonly #received = new Set<string>();
+
+  /** Named volumes, each with a lane for its events. */
+  readonly #volumes = new Set<string>();
+
+  constructor(all: readonly TraceEvent[]) {
+    for (const event of all) {
+      if (event.kind === "clone") this.#volumes.add(event.of).add(event.as);
+      if (event.volume !== undefined) this.#volumes.add(event.volume);
+      if (event.kind !== "group") continue;
+      this.#groups.add(event.pg);
+      for (const { segment, az } of event.members) this.#azs.set(segment, az);
+    }
+  }
+
+  get participants(): Participant[] {
+    const byAz = Map.groupBy(this.#azs, ([, az]) => az);
+    const copies = [...byAz].flatMap(([az, members]) =>
+      members.map(([name]) => az === undefined ? { name } : { name, group: `AZ ${az}` })
+    );
+    const volumes = [...this.#volumes].map((name) => ({ name }));
+    return [{ name: CLIENT }, { name: WRITER }, ...volumes, ...copies];
+  }
+
+  /** The rows of one step; the consequences of an event are folded into its row. */
+  rows(events: readonly TraceEvent[]): DiagramRow[] {
+    const rows: DiagramRow[] = [];
+    for (const event of events) {
+      const last = rows.at(-1);
+      const more = last && this.#addition(last, event);
+      if (more !== undefined) rows[rows.length - 1] = { ...last!, text: `${last!.text}${more}` };
+      else rows.push(...this.#row(event));
+    }
+    return rows;
+  }
+
+  /** What an event adds to the row before it, or undefined where it is a row of its own. */
+  #addition(last: DiagramRow, event: TraceEvent): string | undefined {
+    const at = "over" in last ? last.over[0] : last.to;
+    if (event.kind === "scl" && at === event.seg) return ` (SCL ${event.lsn})`;
+    if (event.kind === "lal" && "over" in last) return `, LAL ${event.records}`;
+    const point = this.#point(event);
+    if (point && "over" in last && /^(PG|V)/.test(last.text)) return `, ${point}`;
+    return undefined;
+  }
+
+  #point(event: TraceEvent): string | undefined {
+    if (!POINTS.includes(event.kind)) return undefined;
+    const { kind, lsn, pg } = event as { kind: string; lsn: bigint; pg?: string };
+    return `${kind.toUpperCase()} ${lsn}${pg ? this.#ofGroup(pg) : ""}`;
+  }
+
+  /** The group is named only if there are several. */
+  #ofGroup(pg: string): string {
+    return this.#groups.size > 1 ? ` of ${pg}` : "";
+  }
+
+  #row(event: TraceEvent): DiagramRow[] {
+    const point = this.#point(event);
+    if (point !== undefined) return [noteOver(event.volume ?? WRITER, point)];
+    switch (event.kind) {
+      case "trace":
+      case "declares":
+      case "setting":
+        return [];
+      case "group": {
+        const [write, read] = [event.write, event.read].map((rule) => printRule(rule, String));
+        const copies = `${event.pg} has ${event.members.length} copies`;
+        return [noteOver(WRITER, `${copies}: write ${write}, read ${read}`)];
+      }
+      case "commit-requested":
+        return [arrow(CLIENT, WRITER, `commit ${event.txn}`)];
+      case "commit-acked":
+        return [replyArrow(WRITER, CLIENT, `${event.txn} is committed`)];
+      case "commit-failed":
+        return [replyArrow(WRITER, CLIENT, `${event.txn} failed`)];
+      case "commit-unknown":
+        return [noteOver(CLIENT, `cannot know what became of ${event.txn}`)];
+      case "write": {
+        const commits = event.commit ? [`commits ${event.txn}`] : [];
+        const says = [...commits, ...event.cpl ? ["CPL"] : []].join(", ");
+        const text = `writes LSN ${event.lsn}${this.#ofGroup(event.pg)}`;
+        return [noteOver(event.volume ?? WRITER, says === "" ? text : `${text} (${says})`)];
+      }
+      case "ship":
+      case "receive":
+      case "store":
+        return [this.#arrival(event)];
+      case "ack":
+        return [replyArrow(event.seg, WRITER, `ack LSN ${event.lsn}, SCL ${event.scl}`)];
+      case "gossip":
+        return [arrow(event.from, event.seg, `gossip LSN ${event.lsn}`)];
+      case "baseline":
+        return [arrow(event.from, event.seg, `baseline up to ${event.upto}`)];
+      case "scl":
+        return [noteOver(event.seg, `SCL ${event.lsn}`)];
+      case "clone":
+        return [arrow(event.of, event.as, `${event.full ? "full copy" : "clone"} at ${event.at}`)];
+      case "delete-volume":
+        return this.#volumes.has(event.name)
+          ? [noteOver(event.name, "is deleted")]
+          : [this.#plain(event)];
+      case "az-down":
+      case "az-up":
+        return [this.#outage(event.az, event.kind === "az-down" ? "is down" : "is back")];
+      case "end":
+        return [noteOver(WRITER, "nothing more can happen")];
+      default:
+        return [this.#plain(event)];
+    }
+  }
+
+  /** One arrow for each record and segment, however many events show it. */
+  #arrival(
+    { kind, seg, lsn }: Extract<TraceEvent, { kind: "ship" | "receive" | "store" }>,
+  ): DiagramRow {
+    const key = `${seg} ${lsn}`;
+    if (this.#received.has(key)) return noteOver(seg, `${kind}s LSN ${lsn}`);
+    this.#received.add(key);
+    return arrow(WRITER, seg, `${kind} LSN ${lsn}`);
+  }
+
+  #outage(az: string, what: string): Note {
+    const copies = [...this.#azs].filter(([, place]) => place === az).map(([name]) => name);
+    const [first = WRITER, last = first] = [copies[0], copies.at(-1)];
+    return { over: [first, last], text: `AZ ${az} ${what}` };
+  }
+
+  /** Any other event becomes a note over the node that it names. */
+  #plain(event: TraceEvent): Note {
+    const { seg, node } = event as { seg?: string; node?: string };
+    const place = [seg, node].find((name) => name !== undefined && this.#azs.has(name));
+    const line = place === undefined ? print(event) : print(event).replace(/ (seg|node)=\S+/, "");
+    const text = event.volume === undefined ? line : line.replace(/ volume=\S+/, "");
+    return noteOver(place ?? event.volume ?? WRITER, FAULT_TEXTS[text] ?? text);
+  }
+}
+
+function noteOver(over: string, text: string): Note {
+  return { over: [over], text };
+}
+
+function arrow(from: string, to: string, text: string): Arrow {
+  return { from, to, text };
+}
+
+function replyArrow(from: string, to: string, text: string): Arrow {
+  return { from, to, text, kind: "answer" };
+}

@@ -1,0 +1,296 @@
+/**
+ * The files of a command: the traces that it reads, and the outputs that it writes.
+ *
+ * @module
+ */
+import { mkdir, mkdtemp, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
+import { reasonOf, UsageError } from "../cli/command.ts";
+import { openStream } from "./file_system.ts";
+import { redoubt } from "../cli/installation.ts";
+import type { FileReport } from "../check/report.ts";
+import { type Io, printable } from "../cli/terminal.ts";
+
+/** A trace that can be read once. */
+export interface InputTrace {
+  /** As the user named it, or {@link STDIN}. */
+  readonly name: string;
+  /** Size of the file. Unit: bytes, as stored. */
+  readonly size?: number;
+  /** Its bytes. */
+  readonly open: () => Promise<ReadableStream<Uint8Array>>;
+  /** For a merged trace: maps the lines in its report back to the source files. */
+  readonly placed?: (report: FileReport) => FileReport;
+}
+
+/** What standard input is called. */
+export const STDIN = "standard input";
+
+/** What the logs of several nodes are called that are checked as one trace. */
+export const MERGED = "merged logs";
+
+/** How a command line names standard input. */
+export const STDIN_NAMES: readonly string[] = ["-", "/dev/stdin", "/dev/fd/0"];
+
+const TRACE_FILE_NAME = /\.(trace|jsonl)(\.gz)?$/;
+const LOG_FILE_NAME = /^(?!\.|.*\.(sql|md|trace(\.gz)?)$)/;
+
+/**
+ * The traces that `paths` name, folders walked in sorted order. Throws a {@link UsageError} for a
+ * path that does not exist or holds no trace.
+ */
+export async function findTraces(paths: readonly string[], io: Io): Promise<InputTrace[]> {
+  const found = new Map<string, InputTrace>();
+  for (const path of paths) {
+    const sources = STDIN_NAMES.includes(path)
+      ? [{ name: STDIN, open: () => Promise.resolve(io.stdin()) }]
+      : await tracesAt(path);
+    for (const source of sources) found.set(source.name, source);
+  }
+  for (const name of await tracesPassedOver(paths, found)) {
+    io.err(`note: ${printable(name)} is left out: name it, or let its name end in .trace\n`);
+  }
+  return [...found.values()];
+}
+
+/** The files of the named folders that begin as a trace does, but have another name. */
+async function tracesPassedOver(
+  paths: readonly string[],
+  found: ReadonlyMap<string, InputTrace>,
+): Promise<string[]> {
+  const passed: string[] = [];
+  for (const folder of paths.filter((path) => !found.has(path) && !STDIN_NAMES.includes(path))) {
+    for (const name of await filesIn(folder, /^[^.]/)) {
+      // A pipe must not be opened, and a file that cannot be read was not asked for.
+      const isFile = !found.has(name) && (await stat(name).catch(() => undefined))?.isFile();
+      if (isFile && BEGINNINGS.trace.test(await beginningOf(name).catch(() => ""))) {
+        passed.push(name);
+      }
+    }
+  }
+  return passed;
+}
+
+/** The trace in a file, or those in a folder. */
+export async function tracesAt(path: string): Promise<InputTrace[]> {
+  if (path === "") throw new UsageError("the name of a trace is empty");
+  const isFolder = (await readable(path, stat(path))).isDirectory();
+  const names = isFolder ? await readable(path, filesIn(path, TRACE_FILE_NAME)) : [path];
+  if (names.length === 0) {
+    throw new UsageError(
+      `${path} holds no trace: no file in it ends in .trace or .jsonl (or .gz)\n` +
+        `  other logs become a trace with ${redoubt("import")}`,
+    );
+  }
+  return await Promise.all(names.map(async (name) => {
+    const { size } = await readable(name, stat(name));
+    return { name, size, open: () => readable(name, openStream(name)) };
+  }));
+}
+
+/** The logs that `paths` name: of a folder, every file but hidden ones, mappings, traces and Markdown. */
+export async function findLogs(paths: readonly string[]): Promise<string[]> {
+  const found: string[] = [];
+  for (const path of paths) {
+    const isFolder = !STDIN_NAMES.includes(path) &&
+      (await readable(path, stat(path))).isDirectory();
+    const names = isFolder ? await readable(path, filesIn(path, LOG_FILE_NAME)) : [path];
+    if (names.length === 0) throw new UsageError(`${path} holds no log`);
+    found.push(...names);
+  }
+  return [...new Set(found)];
+}
+
+/** The files with such a name in a folder and below it, in sorted order. */
+export async function filesIn(folder: string, wanted: RegExp): Promise<string[]> {
+  const found: string[] = [];
+  const entries = await readdir(folder, { withFileTypes: true });
+  for (const entry of entries.sort((a, b) => a.name < b.name ? -1 : 1)) {
+    const path = `${folder.replace(/\/+$/, "")}/${entry.name}`;
+    if (entry.isDirectory()) found.push(...await filesIn(path, wanted));
+    else if (wanted.test(entry.name)) found.push(path);
+  }
+  return found;
+}
+
+/** The result of a read. Throws a {@link UsageError} with the reason if it fails. */
+export async function readable<T>(path: string, reading: Promise<T>): Promise<T> {
+  try {
+    return await reading;
+  } catch (error) {
+    const name = printable(path);
+    if (path === "") throw new UsageError("the name of a file is empty");
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ELOOP") {
+      throw new UsageError(`${name} leads to no file: its symbolic links form a loop`);
+    }
+    if (code === "ENOENT") throw new UsageError(`there is no file ${name}`);
+    throw new UsageError(`cannot read ${name}: ${reasonOf(error)}`);
+  }
+}
+
+/** Names the files that a command wrote: on standard error, since its output may be read by a program. */
+export function reportWritten(files: readonly string[], io: Io): void {
+  const named = files.filter((file) => !isStandardOutput(file));
+  if (named.length > 0) io.err(`Wrote ${printable(named.join(", "))}\n`);
+}
+
+// The files that a command writes. Each is written to a temporary file and renamed when complete,
+// and never replaces a file of another kind.
+
+/** How each kind of file begins, as only a command of ours writes it. */
+const BEGINNINGS = {
+  trace: /^(\s|#[^\n]*\n)*(trace version=|\{"kind":"trace","version":)/,
+  "trace of the model": /^(\s|#[^\n]*\n)*(trace |\{"kind":"trace",).*system\W+the model/,
+  diagram: /^---\ntitle: "scope .*\n---\nsequenceDiagram\n/,
+  "state chart":
+    /^(---\ntitle: .*\n---\nstateDiagram-v2\n|<svg [^>]*: state chart"|(\/\/|<\?xml.*\n<!--) A state chart by Redoubt|\{\s*"name": .*\s*"root": \{\s*"id":)/,
+  "chart of the comparison": /^<svg [^>]* class="comparison"/,
+  "page of the explorer": /^<!doctype html>[^]*?<title>Redoubt: /,
+  "JUnit report": /^<\?xml[^>]*>\s*<testsuites name="redoubt"/,
+  "ledger of scopes": /^\[\s*\{\s*"scope": .*\s*"bounds":/,
+  "ledger of mutants": /^\{\n( {2}"[\w-]+": \d+,\n)* {2}"ack-at-three": \d/,
+  "ledger of coverage": /^\{\s*"[\w-]+": \{\s*"rules": "/,
+  "ledger of claims": /^\[\s*\{\s*"id": .*\s*"says":/,
+  "proof obligation": /^; (quorums|start|step|lemma|theorem) [\w-]+: /,
+  "simulated run": /^\{\s*"simulation":/,
+  "result of a shard": /^\{\s*"redoubt":/,
+} as const;
+
+/** What a command can write. */
+export type OutputKind = keyof typeof BEGINNINGS;
+
+/** Do these words name standard output? */
+export function isStandardOutput(path: string | undefined): boolean {
+  return path === "-" || path === "/dev/stdout" || path === "/dev/fd/1";
+}
+
+/**
+ * Where a command reports that writes these files: on standard error if one of them is standard
+ * output, so that a program can read that.
+ */
+export function reportingBeside(files: readonly (string | undefined)[], io: Io): Io {
+  return files.some(isStandardOutput) ? { file: io.out, ...io, out: io.err, color: false } : io;
+}
+
+/** Throws, before the work begins, the {@link UsageError} that {@link writeOutput} would end it with. */
+export async function tryOutput(path: string, kind: OutputKind): Promise<void> {
+  if (isStandardOutput(path)) return;
+  await writable(path, async () => {
+    await using _ = await replacementOf(path, kind);
+  });
+}
+
+/** @throws {UsageError} If the folder cannot be made, or takes no new entries. */
+export async function tryFolder(path: string): Promise<void> {
+  await writable(path, async () => {
+    await mkdir(path, { recursive: true });
+    await rm(await mkdtemp(`${path}/.try`), { recursive: true });
+  });
+}
+
+/**
+ * Writes a file, compressed if its name ends in `.gz`.
+ *
+ * @throws {UsageError} if it cannot be written, or is there and of another kind.
+ */
+export async function writeOutput(
+  path: string,
+  kind: OutputKind,
+  text: string | Iterable<string>,
+  io: Io,
+): Promise<void> {
+  const pieces = typeof text === "string" ? [text] : text;
+  if (isStandardOutput(path)) {
+    for (const piece of pieces) (io.file ?? io.out)(piece);
+    return;
+  }
+  await writable(path, async () => {
+    await using replacement = await replacementOf(path, kind);
+    const bytes = ReadableStream.from(pieces).pipeThrough(new TextEncoderStream());
+    const stored = path.endsWith(".gz") ? bytes.pipeThrough(new CompressionStream("gzip")) : bytes;
+    await writeChunks(replacement?.path ?? path, stored);
+    await replacement?.moveIntoPlace();
+  });
+}
+
+/** A new file that is removed again unless it was moved. */
+interface Replacement extends AsyncDisposable {
+  readonly path: string;
+  readonly moveIntoPlace: () => Promise<void>;
+}
+
+/** An empty file beside the old one; none for a pipe or a device, which is written to as it is. */
+async function replacementOf(name: string, kind: OutputKind): Promise<Replacement | undefined> {
+  const old = await stat(name).catch((error) => {
+    if (error.code !== "ENOENT") throw error;
+  });
+  if (old?.isDirectory() || name.endsWith("/")) throw new Error("it is a folder");
+  if (old && !old.isFile()) return undefined;
+  const mode = (old?.mode ?? 0o666) & 0o777;
+  if ((mode & 0o222) === 0) throw new Error("it is read-only");
+  if (old && old.size > 0 && !BEGINNINGS[kind].test(await beginningOf(name))) {
+    throw new UsageError(
+      `${printable(name)} is there, and is no ${kind}: it stays as it is; ` +
+        "name another file, or move it away",
+    );
+  }
+  const target = await behindLinks(name);
+  await mkdir(folderOf(target), { recursive: true });
+  const path = `${folderOf(target)}${crypto.randomUUID()}.part`;
+  const file = await open(path, "wx", mode);
+  return {
+    path,
+    async moveIntoPlace() {
+      await file.sync(); // some file systems tell only now that they are full
+      await rename(path, target);
+    },
+    async [Symbol.asyncDispose]() {
+      await file.close();
+      await rm(path).catch(() => {}); // it was moved
+    },
+  };
+}
+
+const folderOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1) || "../";
+
+/** Resolves symbolic links, even dangling ones, so that a link is not replaced. */
+async function behindLinks(path: string): Promise<string> {
+  const next = await readlink(path).catch(() => undefined);
+  if (next === undefined) return path;
+  return await behindLinks(next.startsWith("/") ? next : folderOf(path) + next);
+}
+
+/** The first kilobytes of a file, unpacked if its name ends in `.gz`. */
+export async function beginningOf(path: string): Promise<string> {
+  await using file = await open(path);
+  const bytes = new Uint8Array(16_384);
+  const stored = bytes.subarray(0, (await file.read(bytes, 0, bytes.length)).bytesRead);
+  if (!path.endsWith(".gz")) return new TextDecoder().decode(stored);
+  const { gunzipSync, constants } = await import("node:zlib");
+  try {
+    return new TextDecoder().decode(gunzipSync(stored, { finishFlush: constants.Z_SYNC_FLUSH }));
+  } catch {
+    throw new Error("its name ends in .gz, but it holds no gzip data");
+  }
+}
+
+/** Throws a {@link UsageError} that says in plain words why a writing failed. */
+async function writable(path: string, writing: () => Promise<void>): Promise<void> {
+  if (path === "") throw new UsageError("the name of a file to write is empty");
+  try {
+    await writing();
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    throw new UsageError(`cannot write ${printable(path)}: ${reasonOf(error)}`);
+  }
+}
+
+/** Writes a file chunk by chunk, and throws if one does not fit: a full disk may take part of it. */
+export async function writeChunks(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  await using file = await open(path, "w");
+  for await (const chunk of chunks) {
+    for (let done = 0; done < chunk.length;) {
+      done += (await file.write(chunk.subarray(done))).bytesWritten;
+    }
+  }
+}

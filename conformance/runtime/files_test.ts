@@ -1,0 +1,184 @@
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { UsageError } from "../cli/command.ts";
+import { type OutputKind, tryOutput, writeOutput } from "./files.ts";
+import { capturedIo } from "../cli/terminal.ts";
+import { inTempFolder, runCli } from "../testing/commands.ts";
+
+const TRACE = "trace version=1 clock=order\nend\n";
+
+async function write(path: string, text = TRACE, kind: OutputKind = "trace"): Promise<string> {
+  const { io, written } = capturedIo();
+  await writeOutput(path, kind, text, io);
+  return written.out;
+}
+
+async function namesIn(folder: string): Promise<string[]> {
+  return await Array.fromAsync(Deno.readDir(folder), ({ name }) => name);
+}
+
+Deno.test("a file is written whole, into a folder that is made if need be", () =>
+  inTempFolder(async (folder) => {
+    await write(`${folder}/new/x.trace`);
+    assertEquals(await Deno.readTextFile(`${folder}/new/x.trace`), TRACE);
+    assertEquals(await namesIn(`${folder}/new`), ["x.trace"]);
+  }));
+
+Deno.test("a name that ends in .gz is compressed", () =>
+  inTempFolder(async (folder) => {
+    await write(`${folder}/x.trace.gz`);
+    await write(`${folder}/x.trace.gz`);
+    const file = await Deno.open(`${folder}/x.trace.gz`);
+    const text = new Response(file.readable.pipeThrough(new DecompressionStream("gzip"))).text();
+    assertEquals(await text, TRACE);
+  }));
+
+Deno.test("a command that fails leaves the file that was there, and no other one", () =>
+  inTempFolder(async (folder) => {
+    const path = `${folder}/x.trace`;
+    await write(path);
+    await tryOutput(path, "trace");
+    const failing = function* () {
+      yield "half";
+      throw new Error("no space");
+    };
+    await assertRejects(
+      () => writeOutput(path, "trace", failing(), capturedIo().io),
+      UsageError,
+      "no space",
+    );
+    assertEquals(await Deno.readTextFile(path), TRACE);
+    assertEquals(await namesIn(folder), ["x.trace"]);
+  }));
+
+Deno.test("a file of another kind is never written over", () =>
+  inTempFolder(async (folder) => {
+    const others: [OutputKind, string][] = [
+      ["ledger of mutants", '{\n  "port": 80,\n  "workers": 2\n}'],
+      ["ledger of scopes", await Deno.readTextFile("spec/catalogue/caught.json")],
+      ["state chart", '{ "name": "my-project" }'],
+      ["state chart", "<svg><circle/></svg>"],
+      ["diagram", "---\ntitle: My post\n---\n"],
+      ["JUnit report", '<?xml version="1.0"?>\n<testsuites name="mine">'],
+      ["trace", `${" ".repeat(100)}trace the bug`],
+      ["ledger of scopes", '{ "name": "my-project", "version": "1.0.0" }'],
+      ["JUnit report", '<?xml version="1.0"?>\n<project/>'],
+      ["state chart", "# Notes"],
+      ["diagram", "# Notes"],
+      ["trace", "old"],
+      ["trace of the model", TRACE],
+    ];
+    const path = `${folder}/mine`;
+    for (const [kind, mine] of others) {
+      await Deno.writeTextFile(path, mine);
+      const why = `${path} is there, and is no ${kind}: it stays as it is`;
+      await assertRejects(() => write(path, "new", kind), UsageError, why);
+      assertEquals(await Deno.readTextFile(path), mine);
+    }
+    await Deno.writeTextFile(path, "");
+    await write(path);
+    assertEquals(await Deno.readTextFile(path), TRACE);
+  }));
+
+Deno.test("a link stays a link, and leads to the new file", () =>
+  inTempFolder(async (folder) => {
+    await Deno.symlink("real.trace", `${folder}/link.trace`);
+    await write(`${folder}/link.trace`, "# old\ntrace version=1 clock=order\n");
+    await write(`${folder}/link.trace`);
+    assertEquals(await Deno.readTextFile(`${folder}/real.trace`), TRACE);
+    assertEquals((await Deno.lstat(`${folder}/link.trace`)).isSymlink, true);
+  }));
+
+Deno.test("standard output is a file, too, and a device is written to as it is", async () => {
+  assertEquals(await write("-"), TRACE);
+  assertEquals(await write("/dev/stdout"), TRACE);
+  assertEquals(await write("/dev/null"), "");
+});
+
+Deno.test("a path that cannot be written is refused before the work begins", () =>
+  inTempFolder(async (folder) => {
+    await Deno.writeTextFile(`${folder}/file`, "");
+    await Deno.writeTextFile(`${folder}/kept`, TRACE, { mode: 0o444 });
+    await write(`${folder}/backup.gz`, "mine");
+    for (
+      const path of [
+        `${folder}/kept`,
+        `${folder}/backup.gz`,
+        `${folder}/new/`,
+        `${folder}/file/x.trace`,
+        folder,
+        "",
+      ]
+    ) {
+      await assertRejects(() => tryOutput(path, "trace"), UsageError);
+    }
+  }));
+
+const BROKEN = "docs/examples/first_broken.trace";
+const MUTANT = ["tiny", "--mutant", "own-record-only", "--only", "C1"];
+
+/** Command lines that lack the name of a file, and such a name. */
+const WRITERS: readonly (readonly [args: readonly string[], name: string])[] = [
+  [["check", BROKEN, "--junit"], "x.xml"],
+  [["verify", "--replay", "tiny/volume.creates", "--out"], "x.trace"],
+  [["simulate", ...MUTANT, "--out"], "x.trace"],
+  [["chart", "segment", "--out"], "x.mmd"],
+  [["chart", "segment", "--format", "json", "--out"], "x.json"],
+];
+
+Deno.test("every command tries its file first, replaces its own, makes its folder, and gives standard output nothing else", () =>
+  inTempFolder(async (folder) => {
+    for (const [args, name] of WRITERS) {
+      const refused = await runCli(...args, `deno.json/${name}`);
+      assertEquals([refused.code, refused.out], [3, ""]);
+      const { code, out } = await runCli(...args, "-");
+      const path = `${folder}/${name}`;
+      await Deno.writeTextFile(path, out);
+      assertEquals((await runCli(...args, path)).code, code);
+      assertEquals(await Deno.readTextFile(path), out);
+      await runCli(...args, `${folder}/new/${args[0]}/${name}`);
+      assertEquals(await Deno.readTextFile(`${folder}/new/${args[0]}/${name}`), out);
+    }
+    for (
+      const [name, kind] of [["ledger", "ledger of scopes"], [
+        "caught",
+        "ledger of mutants",
+      ]] as const
+    ) {
+      await write(`${folder}/${name}`, await Deno.readTextFile(`spec/${name}.json`));
+      await tryOutput(`${folder}/${name}`, kind);
+    }
+    assertEquals((await runCli("verify", "tiny", "--out", "deno.json")).code, 3);
+    assertMatch((await runCli("verify", ...MUTANT, "--all", "--out", "-")).out, /^trace /);
+  }));
+
+Deno.test("no name of a file is taken for a bug, or drives the terminal", () =>
+  inTempFolder(async (folder) => {
+    await Deno.symlink(".", `${folder}/folder.trace`);
+    for (const name of ["deno.json/x", "x".repeat(300), folder]) {
+      assertEquals((await runCli("check", name, "--shrink")).code, 3, name);
+    }
+    await Deno.copyFile(BROKEN, `${folder}/\x1b[2J`);
+    const { out } = await runCli("check", `${folder}/\x1b[2J`);
+    assertEquals([out.includes("\x1b"), out.includes("/\\x1b\\x5b2J' --shrink")], [false, true]);
+  }));
+
+Deno.test("a trace that a folder has under another name is not left out without a word", () =>
+  inTempFolder(async (folder) => {
+    for (const name of ["a.trace", "b.trace.1", ".hidden"]) await write(`${folder}/${name}`);
+    await Deno.writeTextFile(`${folder}/notes.txt`, "trace the bug");
+    const { err } = await runCli("check", folder);
+    assertEquals(err.match(/^note: .*/gm), [
+      `note: ${folder}/b.trace.1 is left out: name it, or let its name end in .trace`,
+    ]);
+  }));
+
+Deno.test("the model writes over its own traces, in each format, and over no recording", () =>
+  inTempFolder(async (folder) => {
+    const verify = (name: string) =>
+      runCli("verify", "--mutant", "ack-at-three", "--only", "D1", "--out", `${folder}/${name}`);
+    for (const name of ["x.trace", "x.trace", "x.jsonl", "x.jsonl"]) {
+      assertMatch((await verify(name)).err, /^Wrote /m);
+    }
+    await write(`${folder}/mine.trace`);
+    assertMatch((await verify("mine.trace")).err, /is no trace of the model: it stays as it is/);
+  }));

@@ -1,0 +1,66 @@
+/**
+ * Every invariant, in the order in which a reader should meet them.
+ *
+ * @module
+ */
+import * as backtrack from "../backtrack/invariants.ts";
+import * as backup from "../backup/invariants.ts";
+import * as clones from "../clones/invariants.ts";
+import * as cluster from "../cluster/invariants.ts";
+import * as growth from "../growth/invariants.ts";
+import * as lifecycle from "../lifecycle/invariants.ts";
+import * as membership from "../membership/invariants.ts";
+import type { Invariant } from "../monitor/mod.ts";
+import * as followers from "../neighbours/follower_invariants.ts";
+import * as classic from "../neighbours/log_invariants.ts";
+import * as services from "../neighbours/service_invariants.ts";
+import * as quorum from "../quorum/invariants.ts";
+import * as reads from "../reads/invariants.ts";
+import * as results from "../reads/result_invariants.ts";
+import * as fencing from "../recovery/fencing_invariants.ts";
+import * as recovery from "../recovery/invariants.ts";
+import * as replica from "../replica/invariants.ts";
+import * as blocks from "../segment/block_invariants.ts";
+import * as segment from "../segment/invariants.ts";
+import * as answers from "../writer/answer_invariants.ts";
+import * as commits from "../writer/commit_invariants.ts";
+import * as log from "../writer/log_invariants.ts";
+import * as undo from "../writer/undo_invariants.ts";
+
+const ofLog = [quorum, membership, growth, log, segment, blocks, recovery, fencing];
+const ofClients = [commits, answers, undo, reads, results, replica];
+const ofVolumes = [cluster, lifecycle, backup, clones, backtrack];
+
+/**
+ * The letters of the codes: quorums, log, commits, recovery, pages, replicas, clusters, backups; then
+ * the neighbours. Of the violations on one line, the first in this order is reported as the cause.
+ */
+const AREAS = "QMNLCDRUPGSVETKBXJFWAH";
+
+/** Sorts `L9` before `L10`, and `D1a` before `D1b`. */
+const sortKey = ({ code }: Invariant) => {
+  const [, area, number, part] = /^(.)(\d+)(.?)$/.exec(code)!;
+  return AREAS.indexOf(area!) * 1e5 + Number(number) * 1e3 + (part!.codePointAt(0) ?? 0);
+};
+
+const sorted = (...files: Record<string, Invariant>[]) =>
+  files.flatMap((file) => Object.values(file)).sort((a, b) => sortKey(a) - sortKey(b));
+
+/** The invariants of a store, by area and then by code. */
+export const invariants: readonly Invariant[] = sorted(...ofLog, ...ofClients, ...ofVolumes);
+
+/** The invariants that only the neighbouring designs have. */
+export const neighbourInvariants: readonly Invariant[] = sorted(classic, followers, services);
+
+/** The invariants of a store, and those of the neighbouring designs. */
+export const allInvariants: readonly Invariant[] = [...invariants, ...neighbourInvariants];
+
+/** Of the invariants of a store, only the one about answers to clients applies to a neighbour. */
+const ofNeighbours = [answers.commitIsAnsweredOnce, ...neighbourInvariants];
+
+/** The invariants that apply to a trace with this `trace` line, or to a system of the model. */
+export function invariantsFor(
+  { profile }: { readonly profile?: string | undefined },
+): readonly Invariant[] {
+  return profile === "neighbours" ? ofNeighbours : invariants;
+}

@@ -1,0 +1,70 @@
+import { assertGreater, fail } from "@std/assert";
+import { it } from "@std/testing/bdd";
+import { locate, TraceError } from "../../traces/mod.ts";
+import { invariants } from "../catalogue/invariants.ts";
+import { Monitor } from "./mod.ts";
+import { Dice } from "../testing/simulators/run.ts";
+
+/** `N` stands for a number, `S` for a segment, `G` for a group; what is in brackets may be absent. */
+const LINES = [
+  "write lsn=N pg=G prev=N[ vprev=N][ page=Gx][ txn=tN][ undoes=N][ cpl][ commit] vepoch=N[ value=N]",
+  "write lsn=N pg=G prev=N cpl vepoch=N",
+  "recovery vepoch=N responders=S vcl=N vdl=N from=N to=N",
+  "backtrack[ target=N] actual=N",
+  "truncate seg=S vepoch=N from=N to=N",
+  "receive seg=S lsn=N",
+  "store seg=S lsn=N[ vepoch=N]",
+  "scl seg=S lsn=N",
+  "ack seg=S lsn=N scl=N[ vepoch=N]",
+  "vdl lsn=N",
+  "commit-acked txn=tN[ scn=N]",
+  "read page=Gx[ at=N][ seg=S][ instance=S][ lsn=N][ value=N][ txn=tN]",
+  "apply instance=S lsn=N",
+  "open instance=S role=writer[ vepoch=N]",
+  "disk-loss node=S",
+  "group pg=G members=a,b[,c] write=2/all read=2/all",
+  "clone of=v as=vN at=N",
+  "page page=Gx physical=fN[ lsn=N]",
+  "free physical=fN",
+  "collect seg=S upto=N",
+  "snapshot name=sN at=N",
+  "restore of=v as=vN at=N[ snapshot=sN]",
+];
+
+/** Few kinds of lines and few values, so that the lines meet each other. */
+function senselessTrace(dice: Dice): string {
+  const forms = LINES.filter((_, nth) => dice.chance(nth < 3 ? 0.8 : 0.3));
+  const values = { N: [..."0123456"], S: [..."abc"], G: dice.pick([["p"], ["p", "q"]]) };
+  const hasTerms = dice.chance(0.5);
+  const lines = Array.from(
+    { length: forms.length > 0 ? 30 : 0 },
+    () =>
+      `${dice.pick(forms)}[ by=S]${hasTerms ? " term=N" : ""} t=N`
+        .replace(/\[(.*?)\]/g, (_, field) => dice.chance(0.5) ? field : "")
+        .replace(/[NSG]/g, (letter) => dice.pick(values[letter as keyof typeof values])),
+  );
+  return [
+    `trace version=2 clock=${dice.pick(["order", "wall error=2"])} ${
+      hasTerms ? "terms" : "profile=aurora"
+    }`,
+    `declares kinds=${["end", ...new Set(forms.map((form) => /^[a-z-]+/.exec(form)![0]))]}`,
+    ...lines.filter((line) => !line.startsWith("write lsn=0")),
+    "end\n",
+  ].join("\n");
+}
+
+it("the monitor gives verdicts on a senseless trace or rejects it, and never fails", () => {
+  let checked = 0;
+  for (let seed = 1; seed <= 600; seed++) {
+    const dice = new Dice(seed);
+    const monitor = new Monitor(invariants, { retain: dice.pick([2, 1000]) });
+    const trace = senselessTrace(dice);
+    try {
+      for (const line of locate(trace)) monitor.take(line);
+      checked += Math.sign(monitor.finish().length);
+    } catch (error) {
+      if (!(error instanceof TraceError)) fail(`${(error as Error).stack}\n${trace}`);
+    }
+  }
+  assertGreater(checked, 100);
+});

@@ -1,0 +1,61 @@
+import { describe, it } from "@std/testing/bdd";
+import fc from "fast-check";
+import { conforming, satisfying, violating } from "../testing/examples.ts";
+import { examples } from "../testing/runs.ts";
+import { histories } from "../testing/simulators/branching_store.ts";
+import { Dice } from "../testing/simulators/run.ts";
+import { STORES, Trial } from "../testing/simulators/trials.ts";
+import { FullRecording } from "../testing/weakenings.ts";
+
+/** Tries two random weakenings of each family. */
+function assertSomeKeepVerdicts(trace: string, dice: Dice, name: string): void {
+  const full = new FullRecording(trace);
+  const some = Object.values(full.weakenings).flatMap((all) => dice.shuffled(all).slice(0, 2));
+  full.assertNoReversal(some, name);
+}
+
+describe("fewer kinds of events, a later start or a larger clock error reverse no verdict", () => {
+  for (const [folder, traces] of Object.entries({ satisfying, violating, conforming })) {
+    it(`on traces/${folder}`, () => {
+      for (const [name, trace] of traces) {
+        const full = new FullRecording(trace);
+        full.assertNoReversal(Object.values(full.weakenings).flat(), name);
+      }
+    });
+  }
+
+  it("on histories with clones, backtracks and restores", () => {
+    fc.sample(histories, { numRuns: examples(300, 20), seed: 1 }).forEach(({ lines }, i) => {
+      assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new Dice(i), `history ${i}`);
+    });
+  });
+
+  for (const [name, store] of Object.entries(STORES)) {
+    it(`on correct and faulty runs of a store like ${name}`, () => {
+      for (let seed = 1; seed <= examples(200, 20); seed++) {
+        const [dice, clock] = [new Dice(seed), seed % 4 === 0 ? "wall" as const : "order" as const];
+        for (const fault of [undefined, dice.pick(store.faults)]) {
+          const { trace } = new Trial({ store, seed, clock, fault });
+          assertSomeKeepVerdicts(trace, dice, `seed ${seed}, ${fault ?? "no fault"}`);
+        }
+      }
+    });
+  }
+});
+
+describe("no weakening reverses a verdict on a run that once had a reversal", () => {
+  const runs = [
+    ["Aurora", 3170, "low-cut"],
+    ["Aurora", 3533, "low-cut"],
+    ["Kafka", 1221, "unclean-election"],
+    ["Kafka", 1512, "early-ack"],
+    ["PostgreSQL", 1212, "early-ack"],
+  ] as const;
+  for (const [name, seed, fault] of runs) {
+    it(`${name}, ${fault}`, () => {
+      const { trace } = new Trial({ store: STORES[name]!, seed, clock: "order", fault });
+      const full = new FullRecording(trace);
+      full.assertNoReversal(Object.values(full.weakenings).flat(), `seed ${seed}`);
+    });
+  }
+});

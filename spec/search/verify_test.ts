@@ -1,0 +1,195 @@
+import { assert, assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { walkPath } from "../../checker/mod.ts";
+import { allInvariants } from "../catalogue/invariants.ts";
+import { counterexampleLengths, livenessMutants, mutants } from "../catalogue/mutants.ts";
+import { stateFactsOf } from "./observable_system.ts";
+import { modelProperties } from "./properties.ts";
+import { recoveryWitnesses } from "../recovery/witnesses.ts";
+import { largeScopes, recordedRuns, recordedSmallRuns, scopes, systemOfScope } from "./scopes.ts";
+import {
+  assertMutantIsCaught,
+  assertRefutedByNoShorterPath,
+  assertScopeHolds,
+  quicklyRefuted,
+  quickMutants,
+  quickScopes,
+  RECORD_COUNTS,
+} from "../testing/searches.ts";
+import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
+import { simulateScope, verify } from "./verify.ts";
+import { refutedClaims, witnesses } from "../catalogue/witnesses.ts";
+
+describe("every invariant holds in every state of", () => {
+  for (const scope of quickScopes) {
+    it(scope, () => void assertScopeHolds(scope));
+  }
+});
+
+describe("the ledger", () => {
+  it("has each scope with the bounds that it has now, but for large ones not yet counted", () => {
+    const codes = allInvariants.map(({ code }) => code);
+    const recorded = recordedRuns.map(({ scope }) => scope);
+    const due = Object.keys(scopes)
+      .filter((scope) => recorded.includes(scope) || !largeScopes.includes(scope));
+    assertEquals(recorded, due);
+    for (const { scope, bounds, checks, revision } of recordedRuns) {
+      assertEquals(bounds, systemOfScope(scope).size);
+      assertEquals(Object.keys(checks).filter((code) => !codes.includes(code)), []);
+      assertMatch(revision, /^[0-9a-f]{12}$/);
+    }
+  });
+
+  // Of one record a copy is in one of 3 conditions (absent, stored, known to the writer), of n in 3^n.
+  const choose3 = (n: number) => n * (n - 1) * (n - 2) / 6;
+
+  it("tiny is counted by hand", () => {
+    // Absent; created and empty. Then each of three copies, interchangeable, is in one of k conditions, which
+    // gives C(k + 2, 3) states.
+    const tiny = recordedSmallRuns.find(({ scope }) => scope === "tiny")!;
+    assertEquals(tiny.states, 2 + choose3(3 + 2) + choose3(9 + 2));
+    assertEquals(tiny.statesWithoutSymmetry, 2 + 3 ** 3 + 9 ** 3);
+  });
+
+  it("has a scope for each invariant that the model can put to the test", () => {
+    const asked = new Set(recordedSmallRuns.flatMap(({ checks }) => Object.keys(checks)));
+    const never = allInvariants.flatMap(({ code }) => asked.has(code) ? [] : [code]);
+    // The model has no failed commits, no values, no reads without a read point, no times, and no
+    // transaction that is recorded to begin before a backtrack.
+    assertEquals(never, ["C6", "P1b", "P1c", "P1d", "V5a", "B2b", "B3"], RECORD_COUNTS);
+  });
+});
+
+Deno.test("each witness is promised by scopes that there are", () => {
+  const promised = new Set(witnesses.flatMap((witness) => witness.scopes));
+  assertEquals([...promised].filter((scope) => !(scope in scopes)), []);
+});
+
+describe("a scope that takes minutes, and is explored by hand", () => {
+  for (const scope of largeScopes) {
+    it(`keeps every invariant in its first 2,000 states: ${scope}`, () => {
+      const { exploration } = verify(scope, { maxStates: 2000 });
+      assertEquals([exploration.violation, exploration.complete], [undefined, false]);
+    });
+  }
+
+  it("shows what three copies cannot: a record annulled on a copy, and alive after all", () => {
+    const first = ["b1", "c1", "d1"];
+    const second = ["b1", "c1", "e1"];
+    const path = [
+      ...["volume.creates", "writer.allocates", "a1.stores.1", "e1.stores.1", "recovery.starts"],
+      ...first.map((copy) => `${copy}.enters.epoch.2`),
+      ...["b1.answers", "c1.answers", "d1.answers", "recovery.computes"],
+      ...["a1.truncates.at.epoch.2", "recovery.crashes", "recovery.starts"],
+      ...second.map((copy) => `${copy}.enters.epoch.3`),
+      ...["b1.answers", "c1.answers", "e1.answers", "recovery.computes"],
+      ...["b1", "c1"].map((copy) => `${copy}.takes.back.1`),
+      ...second.map((copy) => `${copy}.truncates.at.epoch.3`),
+      "recovery.opens",
+    ];
+    const system = systemOfScope("recovery-of-five-twice");
+    const { sometimes, onTransition } = modelProperties(system, [], recoveryWitnesses);
+    const seen = walkPath(system, path)
+      .flatMap((transition) =>
+        onTransition(transition, () => true, () => true).witnessed.map((index) => sometimes[index])
+      );
+    assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
+  });
+});
+
+describe("random walks", () => {
+  it("find no way that is shorter than the shortest", () => {
+    for (const mutant of mutants.filter(({ scope }) => scope === "tiny")) {
+      const asked = allInvariants.filter(({ code }) => code === mutant.caughtBy);
+      const { violation } = simulateScope("tiny", { mutant, invariants: asked }).simulation;
+      const shortest = verify("tiny", { mutant, invariants: asked }).exploration.violation!.path;
+      assert(violation!.path.length >= shortest.length, mutant.name);
+    }
+  });
+
+  it("through tiny meet nearly every state, and ask whatever an exploration asks", () => {
+    const { simulation } = simulateScope("tiny", { steps: 20_000 });
+    const { exploration } = verify("tiny");
+    const { states } = simulation;
+    assert(states > exploration.states * 0.95 && states <= exploration.states, `${states}`);
+    assertEquals(simulation.charts, exploration.charts);
+    for (const [code, met] of Object.entries(exploration.checks)) {
+      assertEquals(simulation.checks[code]! > 0, met > 0, code);
+    }
+  });
+});
+
+describe("refuted claims", () => {
+  for (const { id, scope, path, holds } of refutedClaims) {
+    it(`${id} is refuted by the last step of its path`, () => {
+      const system = systemOfScope(scope);
+      const factsIn = stateFactsOf(system);
+      const verdicts = walkPath(system, path).map(({ after }) => holds(factsIn(after)) === true);
+      assertEquals(verdicts.indexOf(false), path.length - 1);
+    });
+  }
+
+  for (const claim of quicklyRefuted) {
+    it(`${claim.id} is refuted by no shorter path`, () => assertRefutedByNoShorterPath(claim));
+  }
+});
+
+describe("a state and the trace that leads to it give the same findings", () => {
+  for (const scope of quickScopes) {
+    it(`on random walks of ${scope}`, () => {
+      assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
+    });
+  }
+
+  it("unless the steps leave out an event", () => {
+    const system = systemOfScope("tiny");
+    const path = "volume.creates writer.allocates a1.stores.1 b1.stores.1 a1.acks.1 b1.acks.1";
+    const steps = walkPath(system, path.split(" "));
+    for (const hidden of ["write", "store", "ack", "vdl"]) {
+      const eventsOf: typeof system.eventsOf = (step) =>
+        system.eventsOf(step).filter(({ kind }) => kind !== hidden);
+      const assertIsQuiet = () => assertEquals(agreedAlarms({ ...system, eventsOf }, steps), []);
+      assertThrows(assertIsQuiet, AssertionError);
+    }
+  });
+});
+
+const all = [...mutants, ...livenessMutants];
+
+describe("mutants", () => {
+  for (const mutant of quickMutants) {
+    it(`${mutant.name} is caught by ${mutant.caughtBy}, in the model and in its trace`, () => {
+      assertMutantIsCaught(mutant);
+    });
+  }
+
+  it("old-writer-not-fenced loses a commit, because an ack goes to the sender of the write", () => {
+    const mutant = mutants.find(({ name }) => name === "old-writer-not-fenced")!;
+    const invariants = allInvariants.filter(({ code }) => code === "D1a");
+    const { violation } = verify(mutant.scope, { mutant, invariants }).exploration;
+    assertEquals(violation?.path.length, 15);
+  });
+
+  it("cover every invariant but some, which only traces violate", () => {
+    const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
+    assertEquals(
+      allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
+      "Q4a L5c C6 C7 C8 R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4 K2b B2a B2b B3",
+    );
+  });
+
+  it("are those of the catalogue of which there are machines, but for some", () => {
+    const numbers = new Set(all.map(({ number }) => number));
+    const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
+    // 26: no change of one rule makes it. 87: no scope moves the backtrack window. 88, 90 to 92: the
+    // backtrack of the model has no sessions or caches, never goes forward, and annuls as a recovery.
+    assertEquals(missing, [26, 87, 88, 90, 91, 92]);
+  });
+
+  it("have names of their own, and each a number of steps on record", () => {
+    const names = all.map(({ name }) => name);
+    assertEquals(new Set(names).size, names.length);
+    const hint = "they are recorded by deno task mutants --ledger spec/catalogue/caught.json";
+    assertEquals(Object.keys(counterexampleLengths).sort(), names.sort(), hint);
+  });
+});
