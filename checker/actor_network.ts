@@ -1,29 +1,30 @@
 /**
- * Runs machines one step at a time, with their messages really in flight. A search needs every move
- * beforehand; here actors come and go, so that a run can be as long and as large as one likes.
+ * Runs machines one step at a time, with explicit messages in flight. Unlike a search, which needs
+ * every move in advance, a network can add and remove actors, so a run can have any length and
+ * size.
  *
  * @module
  */
 import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
 import { type Delivery, type Event, type LocalState, type Machine, routed } from "./system.ts";
 
-/** An event that an actor has taken. */
+/** An event that an actor has processed. */
 export interface ActorStep {
   /** The name of the actor. */
   readonly actor: string;
-  /** The id of its machine. */
+  /** The id of the actor's machine. */
   readonly machine: string;
-  /** What it took. */
+  /** The event that the actor processed. */
   readonly event: Event;
-  /** Its state before the event. */
+  /** The actor's state before the event. */
   readonly before: LocalState;
-  /** Its state after the event. */
+  /** The actor's state after the event. */
   readonly after: LocalState;
-  /** What it emitted, whether or not that has a route. */
+  /** The events that the actor emitted, including events without a route. */
   readonly sent: readonly Event[];
 }
 
-/** Running XState actors by name. They send by emitting, and never wait for anything. */
+/** A set of running XState actors, by name. Actors send by emitting events and never block. */
 export class ActorNetwork {
   readonly #actors = new Map<string, AnyActorRef>();
   readonly #onStep: (step: ActorStep) => void;
@@ -43,7 +44,7 @@ export class ActorNetwork {
     this.#actors.set(name, actor.start());
   }
 
-  /** Ends an actor, which loses its state. */
+  /** Removes an actor and discards its state. */
   remove(name: string): void {
     this.#actors.delete(name);
   }
@@ -54,11 +55,11 @@ export class ActorNetwork {
   }
 
   /**
-   * Gives an event to an actor.
+   * Delivers an event to an actor.
    *
-   * @returns The messages that it sends along the routes of the delivery, which are the caller's to
-   * deliver; `undefined` if the actor does not exist, or refuses or ignores the event.
-   * @throws What a guard or an action of the actor throws.
+   * @returns The messages that the actor sends along the delivery's routes, which the caller must
+   * deliver; `undefined` if the actor does not exist, or rejects or ignores the event.
+   * @throws Any error thrown by a guard or an action of the actor.
    */
   give(delivery: Delivery): Delivery[] | undefined {
     const { to: actor, event } = delivery;

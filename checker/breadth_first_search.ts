@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { refusingImpurity, unwatched } from "./actors/impurity.ts";
+import { rejectingImpurity, unwatched } from "./actors/impurity.ts";
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
 import {
   type Counterexample,
@@ -35,28 +35,28 @@ import { TransitionSystem, withPath } from "./transition_system.ts";
  * @throws {Error} if a counterexample cannot be replayed through XState alone.
  */
 export function explore(system: System, options: ExploreOptions = {}): Exploration {
-  return refusingImpurity(() => {
+  return rejectingImpurity(() => {
     const search = startSearch(system, options);
     search.advance(Infinity);
     return search.result();
   });
 }
 
-/** An exploration that goes on when it is told to. States are numbered as they are found. */
+/** An exploration that runs in increments. States are numbered in order of discovery. */
 export interface Search {
-  /** How far it is. */
+  /** The current counts of the search. */
   readonly progress: Progress;
-  /** Expands at most this many more states. False once it is over. */
+  /** Expands at most `states` more states. Returns false once the search has ended. */
   advance(states: number): boolean;
-  /** What it has found so far. */
+  /** The results of the search so far. */
   result(): Exploration;
   /** A shortest path to a state. */
   pathTo(at: number): string[];
-  /** The state from which one was found, and those that its moves lead to; -1 for none yet. */
+  /** The parent of a state in the search, and its successors; -1 for a state not found yet. */
   neighbours(at: number): { parent: number; next: { move: string; to: number }[] };
 }
 
-/** Begins what {@link explore} does in one go. */
+/** Starts an incremental search. {@link explore} runs the same search to completion. */
 export function startSearch(system: System, options: ExploreOptions = {}): Search {
   return new BreadthFirstSearch(
     new TransitionSystem(system),
@@ -70,62 +70,63 @@ export interface ExploreOptions {
   /** The properties to check. Default: none, states are only counted. */
   readonly properties?: Properties;
   /**
-   * Continue after a violation, and drop that property from the next level on: the result then has
-   * a shortest counterexample for each property that can be violated. Default: stop at the first.
+   * Continue after a violation, and stop checking the violated property from the next level on: the
+   * result then has a shortest counterexample for each property that can be violated. Default: stop
+   * at the first.
    */
   readonly allViolations?: boolean | undefined;
-  /** Stop after this many states: the result then says that it is not complete. */
+  /** Stop after this many states, and report the result as incomplete. */
   readonly maxStates?: number | undefined;
   /** Called periodically during the search. */
   readonly onProgress?: (progress: Progress) => void;
 }
 
-/** How far an exploration is. */
+/** The progress of an exploration. */
 export interface Progress {
   /** States found so far, up to symmetry where the system declares one. */
   readonly states: number;
-  /** States found whose moves were not tried yet. */
+  /** States that were found but not yet expanded. */
   readonly frontier: number;
   /** Steps tried so far. */
   readonly transitions: number;
   /** Distance of the current state from the initial one. */
   readonly depth: number;
-  /** Memory that the states take, with the paths back to them. Unit: bytes. */
+  /** Memory used by the states and their parent links, in bytes. */
   readonly bytes: number;
-  /** How many states there are at each distance up to that one. */
+  /** The number of states at each distance from the initial state, up to `depth`. */
   readonly levels: readonly number[];
 }
 
-/** What an exploration found. */
+/** The result of an exploration. */
 export interface Exploration extends Progress {
   /** True if every reachable state was reached. */
   readonly complete: boolean;
   /** Order of the symmetry group: 1 if states were not merged. */
   readonly symmetry: number;
   /**
-   * How many states these are when interchangeable actors are told apart, all renamings counted:
-   * those that were expanded, which is all of them where the exploration is complete.
+   * The number of expanded states without symmetry reduction, counting every renaming. In a
+   * complete exploration, all states are expanded.
    */
   readonly statesWithoutSymmetry: number;
-  /** States in which nothing but faults can change anything. */
+  /** The number of states that only faults can change. */
   readonly terminalStates: number;
-  /** Checks made, property by property. */
+  /** The number of checks of each property. */
   readonly checks: Readonly<Record<string, number>>;
   /** A shortest path to each witness, or undefined where none was seen. */
   readonly witnesses: Readonly<Record<string, readonly string[] | undefined>>;
-  /** The first property found broken, with a shortest path to it. */
+  /** The first violation found, with a shortest path to it. */
   readonly violation?: Counterexample;
-  /** Every property found broken, the first one first: at most one, unless all were asked for. */
+  /** All violations in order of discovery: at most one unless `allViolations` is set. */
   readonly violations: readonly Counterexample[];
   /** How often each move was taken. */
   readonly timesTaken: Readonly<Record<string, number>>;
-  /** How often XState was asked for a step: all others were remembered. */
+  /** The number of transitions computed by XState. All other transitions came from the cache. */
   readonly computedTransitions: number;
   /** Which states and transitions of each chart were exercised, machine by machine. */
   readonly charts: readonly ChartCoverage[];
 }
 
-/** States between two reports of how far a search is. */
+/** The number of states between two progress reports. */
 const REPORT_EVERY = 4096;
 
 class BreadthFirstSearch implements Search {
@@ -136,7 +137,7 @@ class BreadthFirstSearch implements Search {
   readonly #symmetryCheck: SymmetryCheck | undefined;
   readonly #expansion: StateExpansion;
   readonly #vector: Int32Array;
-  /** Number of the first state of the level that comes next. */
+  /** Number of the first state of the next breadth-first level. */
   #nextLevel = 0;
   /** Number of the state that is expanded next. */
   #at = 0;
@@ -244,9 +245,9 @@ class BreadthFirstSearch implements Search {
   #result(at: number): Exploration {
     const evaluator = new PropertyEvaluator(this.#model, this.#checker.properties);
     const { statesWithoutSymmetry, terminalStates } = this.#expansion;
-    // First, as this also settles how often each property was checked.
+    // Call `taken()` first, because it also updates the check count of each property.
     const timesTaken = this.#expansion.taken();
-    // Counts come before findings: to walk a path computes more transitions.
+    // Read the counts before the findings, because building a path computes more transitions.
     return {
       ...this.#progress(at),
       complete: at === this.#store.size,
@@ -265,9 +266,9 @@ class BreadthFirstSearch implements Search {
   }
 }
 
-/** Expands states, and keeps count of what it sees. */
+/** Expands states, and counts the moves taken and the terminal states. */
 export class StateExpansion {
-  /** States so far, interchangeable actors told apart. */
+  /** States expanded so far, counted without symmetry reduction. */
   statesWithoutSymmetry = 0;
   terminalStates = 0;
   readonly #model: TransitionSystem;
@@ -276,7 +277,7 @@ export class StateExpansion {
   readonly #successors: Successors;
   readonly #sleepSets: SleepSets | undefined;
 
-  /** @param sleepSets Transitions that need not be taken. */
+  /** @param sleepSets Identifies redundant transitions, which are skipped. */
   constructor(
     model: TransitionSystem,
     checker: PropertyChecker,
@@ -335,7 +336,7 @@ export class StateExpansion {
     return this.#model.move(this.#model.transitions.moves[transition]!).fault === true;
   }
 
-  /** Sorts some transitions by their moves. By insertion, since they are few and nearly sorted. */
+  /** Sorts a range of transitions by move. Insertion sort suits a short, nearly sorted range. */
   #sort(ids: Int32Array, start: number, end: number): void {
     const { transitions: { moves }, order: { ranks } } = this.#model;
     for (let i = start + 1; i < end; i++) {
@@ -348,7 +349,7 @@ export class StateExpansion {
   }
 }
 
-/** What an exploration found, beside its counts. */
+/** The witnesses and violations of an exploration. */
 type SearchFindings = Pick<Exploration, "witnesses" | "violation" | "violations">;
 
 /** The order in which violations in the same state are reported. */
@@ -381,7 +382,7 @@ function findingsOf(
       if (shows(outcome)) return { path: [...path, model.move(move).name], outcome, rank };
     }
     throw new Error(
-      "A renamed state shows something else: are the renamed actors really interchangeable?",
+      "A renamed state has different property results: are the renamed actors really interchangeable?",
     );
   }
 
@@ -405,7 +406,7 @@ function findingsOf(
     path: one.path,
     inTerminalState: one.observation.moment === "terminal",
   }));
-  // Witnesses are sought without properties: one broken in the same step would hide the witness.
+  // Look for witnesses with properties disabled: a violation in the same step would hide them.
   const witnesses = properties.sometimes.map((name, index) => {
     const observation = witnessed[index];
     const isSeen = ({ witnessed }: PropertyResults) => witnessed.includes(index);

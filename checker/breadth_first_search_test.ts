@@ -73,7 +73,7 @@ describe("a search finds what a plain one finds, by paths of the same length", (
 
 const isNotFull = (state: GlobalState) => litresIn(state, "big") !== 5;
 
-/** What a property says that finds all these broken, those left out that are not asked. */
+/** Property results that report the first property in `broken` that is still checked. */
 function firstOf(broken: readonly number[], isChecked: (property: number) => boolean) {
   const property = broken.find(isChecked);
   const results: PropertyResults = { checks: [0, 0, 0, 0], witnessed: [] };
@@ -116,7 +116,7 @@ describe("violations", () => {
     const properties = stateProperties({ one: isNotFull, fine: () => true, two: isNotFull });
     const { violations, checks } = explore(dieHard, { properties, allViolations: true });
     assertEquals(violations.map(({ property }) => property), ["one", "two"]);
-    // The first state, and its six steps but for "fill.big": all are asked to the end of the level.
+    // The initial state and six steps (all but "fill.big"): checks continue to the level's end.
     assertEquals(checks, { one: 6, fine: 97, two: 6 });
   });
 
@@ -186,7 +186,7 @@ describe("a search", () => {
     assertThrows(
       () => explore({ name: "deaf", actors: { it: deaf }, moves }),
       ModelError,
-      'Machine "deaf" in state "b" has no answer to event "go"',
+      'Machine "deaf" in state "b" has no transition for event "go"',
     );
   });
 

@@ -1,5 +1,5 @@
 /**
- * The states and transitions of a chart, each with a name that a reader finds again in the machine.
+ * Lists the states and transitions of a chart, with names that match the machine's source.
  *
  * @module
  */
@@ -11,35 +11,35 @@ import type {
 } from "xstate";
 import type { Machine } from "./system.ts";
 
-/** What a prepared machine tells of a step: a state that it entered or a transition that it took. */
+/** A state that an instrumented machine entered, or a transition that it took, during a step. */
 export type CoverageMark = { readonly state: string } | { readonly transition: string };
 
-/** Told of each part of a chart, in the order in which it is written down. */
+/** Callbacks for each state and transition of a chart, in source order. */
 export interface ChartVisitor {
-  /** A state that can be active. */
+  /** Called for each state that can be active. */
   state(name: string, node: AnyStateNode): void;
-  /** A transition that can be taken: an event that is ignored explicitly has none. */
+  /** Called for each transition, except transitions that only ignore an event. */
   transition(name: string, definition: AnyTransitionDefinition): void;
-  /** What ignores an event: its guard is asked all the same. */
+  /** Called for each transition that only ignores an event. Its guard is still evaluated. */
   ignoring?(name: string, definition: AnyTransitionDefinition): void;
 }
 
 /**
  * Visits the parts of a chart. A state is named by its path, such as `on.x`, and the machine itself
  * by its id; a transition as `online --crash--> crashed`, with its guard where that has a name. A
- * transition without a target stays where it is. History states are never active, so they are
+ * transition without a target is named as a self-loop. History states are never active, so they are
  * targets only.
  */
 export function visitChart(machine: Machine, visitor: ChartVisitor): void {
   const none: AnyTransitionDefinition[] = [];
   for (const node of nodesFrom((machine as AnyStateMachine).root)) {
     if (node.type === "history") continue;
-    // The machine itself is always active: that says something only where it has no states.
+    // The root is always active, so report it only if it has no child states.
     if (node.parent !== undefined || Object.keys(node.states).length === 0) {
       visitor.state(stateName(node), node);
     }
     const taken = new Map<string, number>();
-    // Not by `flat`, which is several times slower.
+    // `concat` is several times faster than `flat`.
     for (const definition of none.concat(...node.transitions.values(), node.always ?? [])) {
       const text = transitionName(definition);
       if (definition.target === undefined && definition.actions.length === 0) {
@@ -53,7 +53,7 @@ export function visitChart(machine: Machine, visitor: ChartVisitor): void {
   }
 }
 
-/** A state and all within it, in the order in which they are written down. */
+/** A state and all its descendants, in source order. */
 export function nodesFrom(node: AnyStateNode, found: AnyStateNode[] = []): AnyStateNode[] {
   found.push(node);
   for (const child of Object.values(node.states)) nodesFrom(child, found);
@@ -67,7 +67,7 @@ function transitionName({ source, eventType, guard, target }: AnyTransitionDefin
   return `${stateName(source)} --${event}--> ${(target ?? [source]).map(stateName).join(", ")}`;
 }
 
-/** XState's own events are named as a chart has them: `done`, `after(500)`, `load.error`. */
+/** The display name of an event. Built-in events become `done`, `after(500)` or `load.error`. */
 function eventName(eventType: string, source: AnyStateNode): string {
   if (eventType === "") return "always";
   if (!eventType.startsWith("xstate.")) return eventType;
@@ -80,7 +80,7 @@ function eventName(eventType: string, source: AnyStateNode): string {
   return `${index < 0 ? id : invokedName(source, index)}.${outcome}`;
 }
 
-/** The name of an invoked actor without an id: that of its logic, else that of its state. */
+/** Names an invoked actor that has no id after its logic, or else after the invoking state. */
 export function invokedName(node: AnyStateNode, index: number): string {
   const { src } = [node.config.invoke!].flat()[index]!;
   if (typeof src === "string") return src;
@@ -93,7 +93,7 @@ export function stateName(node: AnyStateNode): string {
   return node.path.length > 0 ? node.path.join(".") : node.id;
 }
 
-/** Whether a transition could be for an event: by its name, as `*`, or as `prefix.*`. */
+/** Whether a transition's event type (a name, `*` or `prefix.*`) matches an event. */
 export function matchesEventType(eventType: string, { type }: AnyEventObject): boolean {
   if (eventType === type || eventType === "*") return true;
   return eventType.endsWith(".*") && `${type}.`.startsWith(eventType.slice(0, -1));

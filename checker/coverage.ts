@@ -1,6 +1,6 @@
 /**
- * Which states and transitions of each chart were exercised. Each step tells what it enters and
- * takes, so nothing is worked out a second time.
+ * Chart coverage: which states and transitions were exercised. Coverage is collected from the marks
+ * that each step records.
  *
  * @module
  */
@@ -15,19 +15,19 @@ export interface ChartCoverage {
   readonly machine: string;
   /** States of the chart that were active, in the order of the chart. */
   readonly reached: readonly string[];
-  /** States that never were. */
+  /** States of the chart that were never active. */
   readonly unreached: readonly string[];
   /** Transitions that were taken, such as `online --crash--> crashed`. */
   readonly taken: readonly string[];
-  /** Transitions that never were: dead, at least within these bounds. */
+  /** Transitions that were never taken. They are dead within the bounds of the search. */
   readonly never: readonly string[];
 }
 
 /**
- * What a system did so far, machine by machine. Only steps that happened count: an event that one
- * actor would take does not where another one refuses the same move.
+ * The coverage of each machine of a system so far. A transition counts only if its whole move was
+ * taken, that is, if no other actor rejected the move.
  *
- * @param marks What the actors of a machine entered and took. Default: in every step that was found.
+ * @param marks The coverage marks of a machine's actors. Default: the marks of every step found.
  */
 export function chartCoverageOf(
   { system, machines, actors: names }: TransitionSystem,
@@ -43,7 +43,7 @@ export function chartCoverageOf(
   });
 }
 
-/** The coverage of one chart, given what was entered and taken. */
+/** The coverage of one chart, computed from its coverage marks. */
 export function coverageOfMarks(
   machine: Machine,
   name: string,
@@ -53,7 +53,7 @@ export function coverageOfMarks(
   return coverageOf(machine, name, (part) => used.has(part));
 }
 
-/** @param isUsed Asked of each state and transition, by its name and as XState has it. */
+/** @param isUsed Called with the name and the XState object of each state and transition. */
 export function coverageOf(
   machine: Machine,
   name: string,
@@ -68,7 +68,7 @@ export function coverageOf(
   return { machine: name, reached, unreached, taken, never };
 }
 
-/** What several runs exercised together. A chart is known by the name of its machine. */
+/** Merges the coverage of several runs. Charts are matched by machine name. */
 export function mergeCoverage(runs: readonly (readonly ChartCoverage[])[]): ChartCoverage[] {
   return [...Map.groupBy(runs.flat(), ({ machine }) => machine)].map(([machine, charts]) => {
     const [reached, unreached] = merged(charts.map((one) => [one.reached, one.unreached]));
@@ -77,7 +77,7 @@ export function mergeCoverage(runs: readonly (readonly ChartCoverage[])[]): Char
   });
 }
 
-/** Of pairs of used and unused parts: those that any pair has as used, and the others. */
+/** Merges `[used, unused]` pairs. A part is used if any pair lists it as used. */
 function merged(pairs: readonly (readonly string[])[][]): [string[], string[]] {
   const used = new Set(pairs.flatMap(([used]) => used));
   const all = [...new Set(pairs.flat(2))];

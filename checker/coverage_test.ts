@@ -6,7 +6,7 @@ import { type ChartCoverage, mergeCoverage } from "./coverage.ts";
 import { symmetricTwoPhaseCommit } from "./examples/two_phase_commit.ts";
 import { exploreAlone, machine, withoutSymmetry } from "./testing/systems.ts";
 
-/** What one actor covers and leaves out that may get these events at any time. */
+/** The covered and uncovered parts of a machine that may receive `types` at any time. */
 function coverageOf(subject: AnyStateMachine, ...types: string[]) {
   const { reached, taken, unreached, never } = exploreAlone(subject, ...types).charts[0]!;
   return { done: [...reached, ...taken], undone: [...unreached, ...never] };

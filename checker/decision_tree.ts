@@ -1,7 +1,7 @@
 /**
- * A decision tree over state vectors: it finds the enabled transitions of a state, and what
- * properties say of them, without trying every move. Rules that read the same variable wait for its
- * value together, so that it is tested once for all of them.
+ * A decision tree over state vectors. The tree finds the enabled transitions of a state, and their
+ * property results, without trying every move. Rules that read the same variable share one test of
+ * that variable.
  *
  * @module
  */
@@ -17,35 +17,35 @@ import type { CountedResults, PropertyChecker } from "./property_checker.ts";
 import { doubled, PairTable } from "./state_compression.ts";
 import type { TransitionSystem, VectorTransition } from "./transition_system.ts";
 
-/** A rule that is not evaluated to the end: of a move, or of the properties on a transition. */
+/** A partly evaluated rule: either a move's plan, or the properties of a transition. */
 interface PendingRule {
   readonly rule: MemoizedRule<unknown>;
-  /** Where its evaluation stands: at a test or at the result. Undefined at its start. */
+  /** The node that the evaluation has reached: a test or the result. Undefined at the start. */
   readonly position: AnswerTree<unknown> | undefined;
   /** The transition on which properties are checked. */
-  readonly judges?: VectorTransition;
+  readonly checked?: VectorTransition;
 }
 
-/** What a test reads: a variable, or a part of its value. */
+/** The input of a test: a variable, or a part of its value. */
 interface Reading {
   readonly variable: number;
   readonly part: VariablePart | undefined;
 }
 
-/** A test of a state vector that rules wait for. */
+/** A test of a state vector, with the rules that need its result. */
 interface VariableTest extends Reading {
   readonly rules: PendingRule[];
-  /** The test whose value led to this one. */
+  /** The parent test in the tree. */
   readonly above: VariableTest | undefined;
-  /** How many tests stand above it. */
+  /** The number of ancestor tests. */
   readonly depth: number;
 }
 
-/** What follows from the values tested so far. */
+/** The transitions, results and further tests implied by the values tested so far. */
 interface DecisionNode {
   /** The enabled transitions. */
   readonly transitions: VectorTransition[];
-  /** The results of properties on them. */
+  /** The property results of the enabled transitions. */
   readonly results: CountedResults[];
   readonly tests: VariableTest[];
 }
@@ -53,10 +53,10 @@ interface DecisionNode {
 /** A variable with at most this many values is tested whole, not part by part. */
 const MAX_VALUES_AT_ONCE = 16;
 
-/** Below this depth parts are tested: whole values would multiply the nodes. */
+/** Deeper tests read parts of values, because whole values would multiply the nodes. */
 const MAX_DEPTH_OF_WHOLE_TESTS = 4;
 
-/** Finds the enabled transitions of each state, and has properties checked on them. */
+/** Finds the enabled transitions of each state, and checks the properties on them. */
 export class Successors {
   /** How often each move was taken, up to the last call of `settle`. */
   readonly taken: number[] = [];
@@ -70,9 +70,9 @@ export class Successors {
   #nodes: DecisionNode[] = [];
   /** The rules of the system's own moves, by the variable that they read first. */
   #moves: PendingRule[][] | undefined;
-  /** By set of messages, the first test of each variable. */
+  /** The first test of each variable, indexed by message set. */
   #starts: (readonly number[])[] = [];
-  /** The same by variable and the messages for its actor: sets that agree in these share a test. */
+  /** First tests by variable and its actor's inbox, so that message sets can share a test. */
   #sharedStarts = new Map<string, number>();
   /** The edition of the property checker whose results the nodes hold. */
   #edition = 0;
@@ -87,7 +87,7 @@ export class Successors {
     this.#begin();
   }
 
-  /** The numbers of the enabled transitions that may change the state: the first `size` count. */
+  /** Ids of the enabled transitions that may change the state. The first `size` are valid. */
   get found(): Int32Array {
     return this.#tree.found;
   }
@@ -103,7 +103,7 @@ export class Successors {
     );
   }
 
-  /** Finds the enabled transitions of a state, and has properties checked on them. */
+  /** Finds the enabled transitions of a state, and checks the properties on them. */
   find(at: number, vector: Int32Array): void {
     this.#at = at;
     this.#checker.refresh();
@@ -112,7 +112,7 @@ export class Successors {
     this.#tree.follow(vector, this.#starts[sent] ??= this.#startsOf(sent, vector));
   }
 
-  /** Adds up the passes through each node since the last call. */
+  /** Adds the node visits since the last call to the move and property counts. */
   settle(): void {
     this.#nodes.forEach(({ transitions, results }, node) => {
       const passes = this.#tree.passes(node);
@@ -122,7 +122,7 @@ export class Successors {
     this.#tree.resetPasses();
   }
 
-  /** Builds a new tree: at first, and when fewer properties are checked. */
+  /** Builds a new tree: initially, and whenever fewer properties are checked. */
   #begin(): void {
     if (this.#nodes.length > 0) this.settle();
     this.#edition = this.#checker.edition;
@@ -130,7 +130,7 @@ export class Successors {
     this.#tree = new DecisionTree((number, _value, isNew, vector) => {
       const test = this.#tests[number]!;
       if (!isNew) return this.#learn(test, vector);
-      // A value may never come again: the first time, rules are evaluated without a node.
+      // A value may never recur, so its first occurrence is evaluated without adding a node.
       this.#evaluateAll(test.rules, vector);
       return NO_NODE;
     });
@@ -141,7 +141,7 @@ export class Successors {
     const model = this.#model;
     this.#moves ??= this.#movesByVariable(vector);
     const inboxes = model.messageSets.byReceiver(sent);
-    // A delivery asks whether its message was sent: that is decided before any test.
+    // A delivery depends on whether its message was sent, which is known before any test.
     const above = {
       variable: this.#messages,
       part: undefined,
@@ -166,7 +166,7 @@ export class Successors {
     });
   }
 
-  /** A rule that reads nothing may stand anywhere. */
+  /** Groups move rules by the first variable read. Rules that read nothing go to variable 0. */
   #movesByVariable(vector: Int32Array): PendingRule[][] {
     const byVariable = Array.from(vector, (): PendingRule[] => []);
     for (const move of this.#model.system.moves.keys()) {
@@ -178,25 +178,25 @@ export class Successors {
   }
 
   #evaluateAll(rules: readonly PendingRule[], vector: Int32Array): void {
-    for (const { rule, position, judges } of rules) {
-      if (judges) this.#judge(judges, vector, position).times++;
+    for (const { rule, position, checked } of rules) {
+      if (checked) this.#check(checked, vector, position).times++;
       else {
         const transition = rule.ask(vector, position) as VectorTransition | undefined;
         if (transition === undefined) continue;
-        this.#judge(transition, vector).times++;
+        this.#check(transition, vector).times++;
         this.#count(transition.move, 1);
         this.#tree.find(transition.id);
       }
     }
   }
 
-  #judge(
+  #check(
     transition: VectorTransition,
     vector: Int32Array,
     position?: AnswerTree<unknown>,
   ): CountedResults {
     const from = position as AnswerTree<CountedResults> | undefined;
-    return this.#checker.judge(transition, this.#at, vector, from);
+    return this.#checker.check(transition, this.#at, vector, from);
   }
 
   #count(move: number, times: number): void {
@@ -204,7 +204,7 @@ export class Successors {
     this.taken[move] = (this.taken[move] ?? 0) + times;
   }
 
-  /** Makes a node: rules are evaluated up to their next test or to their result. */
+  /** Creates a node by evaluating each rule up to its next test or its result. */
   #learn(above: VariableTest, vector: Int32Array): number {
     const node: DecisionNode = { transitions: [], results: [], tests: [] };
     for (const rule of above.rules) this.#evaluate(rule, above, node, vector);
@@ -219,9 +219,9 @@ export class Successors {
     node: DecisionNode,
     vector: Int32Array,
   ): void {
-    const { rule, judges } = pending;
+    const { rule, checked } = pending;
     let { position } = pending;
-    if (judges) this.#judge(judges, vector, position);
+    if (checked) this.#check(checked, vector, position);
     else rule.ask(vector, position);
     position ??= rule.root!;
     while (position.variable >= 0 && isTested(position as AnswerBranch<unknown>, above)) {
@@ -239,14 +239,14 @@ export class Successors {
       return;
     }
     const { answer } = position as AnswerLeaf<unknown>;
-    if (judges) node.results.push(answer as CountedResults);
+    if (checked) node.results.push(answer as CountedResults);
     else if (answer !== undefined) {
       const transition = answer as VectorTransition;
       node.transitions.push(transition);
-      this.#judge(transition, vector);
-      const judgement = this.#checker.judgement(transition);
-      const judge = { rule: judgement, position: judgement.root!, judges: transition };
-      this.#evaluate(judge, above, node, vector);
+      this.#check(transition, vector);
+      const checkRule = this.#checker.ruleFor(transition);
+      const check = { rule: checkRule, position: checkRule.root!, checked: transition };
+      this.#evaluate(check, above, node, vector);
     }
   }
 
@@ -256,7 +256,7 @@ export class Successors {
       machine.states <= MAX_VALUES_AT_ONCE;
   }
 
-  /** The transitions that can change something, each change once, and once more as a fault. */
+  /** Ids of the transitions that change the state: one per distinct change and fault flag. */
   #changesOf(transitions: readonly VectorTransition[]): number[] {
     const { ranks } = this.#model.order;
     const kinds = new Set<string>();
@@ -269,7 +269,7 @@ export class Successors {
   }
 }
 
-/** Is a test decided by those above a node? A known value decides all its parts. */
+/** Whether an ancestor test already determines a reading. A whole value determines its parts. */
 function isTested(
   { variable, part }: Reading,
   above: VariableTest,
@@ -280,18 +280,18 @@ function isTested(
   return false;
 }
 
-// The tree in one array: to follow a state vector touches no object.
+// The tree is stored in one typed array, so that a traversal touches no objects.
 
-/** The value of a test that leads to no node. */
+/** Returned when a tested value has no node. */
 export const NO_NODE = -1;
 
-/** Most nodes of a tree. Each takes some hundred bytes. */
+/** The maximum number of nodes in a tree. Each node takes a few hundred bytes. */
 const MAX_NODES = 1 << 20;
 
 /**
  * Called for a value that has no node. Returns the number of a new node, or `NO_NODE`.
  *
- * @param isNew Was the test never answered so before?
+ * @param isNew True if the test has never seen this value.
  */
 type OnUnknownValue = (
   test: number,
@@ -300,24 +300,23 @@ type OnUnknownValue = (
   vector: Int32Array,
 ) => number;
 
-// The words of a node: how often it was passed, its first test if it has any, how many transitions it
-// enables, and these.
+// Layout of a node: its visit count, its first test (if any), the number of enabled transitions,
+// and then their ids.
 const PASSES = 0, NEXT = 1, COUNT = 2, NODE_WORDS = 3;
 
-// The words of a test: its variable, or the complement where a part is read; the test that comes
-// after it and all below it; the offset and the capacity of its answers; its number; how many
-// values it has seen.
+// Layout of a test: its variable (complemented if a part is read); the next test after its subtree;
+// the offset and capacity of its answers; its number; the count of values seen.
 const VARIABLE = 0, ANSWERS = 2, CAPACITY = 3, NUMBER = 4, SEEN = 5, TEST_WORDS = 6;
 
-// An answer is one of these, or the offset of a node.
+// A test's answer for a value is NEVER_SEEN, SEEN_ONCE, or the offset of a node.
 const NEVER_SEEN = 0, SEEN_ONCE = 1;
 
-/** The offset of the first test, and what comes after the last test below a start. */
+/** The offset of the first test, and the marker that ends a chain of tests. */
 const FIRST_TEST = 2, END = 0;
 
-/** The tests and nodes of a decision tree. Each knows the test after it, so no stack is needed. */
+/** The tests and nodes of a decision tree. Each test links to the next, so no stack is needed. */
 export class DecisionTree {
-  /** The transitions of the vector followed last: the first `size` count. */
+  /** The enabled transitions of the last vector followed. The first `size` entries are valid. */
   found: Int32Array<ArrayBuffer> = new Int32Array(64);
   size = 0;
   #words = new Int32Array(1024);
@@ -329,9 +328,9 @@ export class DecisionTree {
   /** The answers to values too sparse for an array, by the number of the pair (test, value). */
   readonly #sparse: number[] = [];
   readonly #sparsePairs = new PairTable();
-  /** How many of the starts were taken for the vector at hand. */
+  /** The number of root tests already run for the current vector. */
   #started = 0;
-  /** The test that comes after the node that is being made, and after all below it. */
+  /** The test that follows the subtree of the node under construction. */
   #following = END;
   readonly #onUnknown: OnUnknownValue;
   readonly #most: number;
@@ -349,7 +348,7 @@ export class DecisionTree {
     return this.#nodes.length;
   }
 
-  /** How often a node was passed since the last reset. */
+  /** How often a node was visited since the last reset. */
   passes(node: number): number {
     return this.#words[this.#nodes[node]! + PASSES]!;
   }
@@ -358,7 +357,7 @@ export class DecisionTree {
     for (const node of this.#nodes) this.#words[node + PASSES] = 0;
   }
 
-  /** Adds a test below no node, which gets the next number, and gives where to start for it. */
+  /** Adds a root test with the next test number, and returns its offset. */
   start(test: Reading): number {
     const start = this.#end;
     this.#following = END;
@@ -376,7 +375,7 @@ export class DecisionTree {
     return this.#nodes.push(node) - 1;
   }
 
-  /** Passes all nodes that the values of a state vector lead to, and collects their transitions. */
+  /** Visits all nodes that match a state vector, and collects their transitions. */
   follow(vector: Int32Array, starts: readonly number[]): void {
     this.size = this.#started = 0;
     for (let test = END; (test = this.#run(test, vector, starts)) !== END;) {
@@ -391,7 +390,7 @@ export class DecisionTree {
     this.found[this.size++] = transition;
   }
 
-  /** The fast path: goes on up to a test whose array has no node for its value. */
+  /** The fast path: runs tests until one has no node for its value in its answer array. */
   #run(test: number, vector: Int32Array, starts: readonly number[]): number {
     const words = this.#words, { found } = this;
     let { size } = this, started = this.#started;
@@ -402,7 +401,7 @@ export class DecisionTree {
       if (value >= words[test + CAPACITY]!) break;
       const node = words[words[test + ANSWERS]! + value]!;
       if (node <= SEEN_ONCE) break;
-      // As `#pass`. Two words are copied whatever the count: a branch on it is hard to predict.
+      // Inlined `#pass`. Always copy two words, because a branch on the count predicts badly.
       const count = words[node + COUNT]!;
       if (size + count + 2 > found.length) break;
       found[size] = words[node + NODE_WORDS]!;
@@ -423,7 +422,7 @@ export class DecisionTree {
     return this.#parts[this.#words[test + NUMBER]!]!.of(vector[~variable]!);
   }
 
-  /** Passes a node, and gives its first test, or `END`. */
+  /** Visits a node, and returns its first test or `END`. */
   #pass(node: number): number {
     const words = this.#words;
     words[node + PASSES]!++;
@@ -462,7 +461,7 @@ export class DecisionTree {
     return this.#nodes[node]!;
   }
 
-  /** Values are an index into an array as long as about a sixteenth of it is used. */
+  /** Whether a value belongs in the answer array, which should stay at least 1/16 full. */
   #isDense(test: number, value: number): boolean {
     return value < Math.max(this.#words[test + CAPACITY]!, 16 * (this.#words[test + SEEN]! + 1));
   }

@@ -10,7 +10,7 @@ import type { GlobalState, LocalState, System } from "./system.ts";
 import { assigns, machine } from "./testing/systems.ts";
 import { TransitionSystem } from "./transition_system.ts";
 
-/** More values than are asked for at once: parts of them are asked for. */
+/** Exceeds the limit for testing a value whole, so the tree tests parts of it. */
 const TOP = 24;
 const LOW = 20;
 
@@ -21,7 +21,7 @@ const parts = [
   (state: LocalState) => Number(number(state) > TOP / 2),
 ];
 
-/** A question about the number of an actor: a part of it, or the whole after the last part. */
+/** A test of an actor's counter: one part of it, or the whole value if `part` is out of range. */
 interface Look {
   readonly actor: string;
   readonly part: number;
@@ -42,7 +42,7 @@ const looks = fc.array(fc.record({ actor, part: fc.nat(parts.length), is: fc.nat
   maxLength: 3,
 });
 
-/** Moves of two counters, and what a property asks before or after each of them. */
+/** Random moves of two counters, and the reads of a property before or after each move. */
 const cases = fc.array(
   fc.record({
     when: looks,
@@ -54,7 +54,7 @@ const cases = fc.array(
   { minLength: 3, maxLength: 6 },
 );
 
-/** The same counts, each move tried in each state. */
+/** Reference counts, computed by trying each move in each state. */
 function plainCounts(system: System, properties: Properties) {
   const model = new TransitionSystem(system);
   const states = new StateStore(model);

@@ -1,6 +1,6 @@
 /**
- * The transitions of one XState machine, as numbers. XState alone says what a step does: it is
- * asked once for each distinct pair of local state and event, and the answer is remembered.
+ * The transitions of one XState machine, as numbers. XState computes each distinct pair of local
+ * state and event once, and the result is cached.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import {
   StateMachine,
 } from "xstate";
 import { ImpurityError } from "./actors/impurity.ts";
-import { refuseImpureRule } from "./actors/observed_machine.ts";
+import { rejectImpureRule } from "./actors/observed_machine.ts";
 import type { StateNames } from "./actors/state_names.ts";
 import { type CoverageMark, matchesEventType, visitChart } from "./chart_parts.ts";
 import type { VariablePart } from "./memoized_rule.ts";
@@ -28,11 +28,11 @@ import { PairTable } from "./state_compression.ts";
 export class MachineTransitions {
   /** The outputs of entering the initial state. */
   readonly initialOutputs: readonly Output[];
-  /** Id of the first state. */
+  /** The id of the initial state. */
   readonly initial: number;
   /** The coverage marks of entering the initial state. */
   readonly initialMarks: readonly CoverageMark[];
-  /** How often XState computed a step: all others were remembered. */
+  /** The number of steps computed by XState. All other steps came from the cache. */
   computed = 0;
   readonly #values: ValueTable;
   readonly #states: LocalStateTable;
@@ -45,8 +45,8 @@ export class MachineTransitions {
   readonly #keys: (string | undefined)[] = [];
 
   /**
-   * @param values What contexts and events are made of: machines of one system may share it.
-   * @param names The states and tags that its local states may be asked for; default: any.
+   * @param values Interns contexts and events. The machines of one system may share a table.
+   * @param names The state names and tags that may be queried. Default: any.
    */
   constructor(
     machine: AnyStateMachine,
@@ -70,12 +70,12 @@ export class MachineTransitions {
     return this.#pure.machine;
   }
 
-  /** How many local states were met so far. */
+  /** The number of local states found so far. */
   get states(): number {
     return this.#states.size;
   }
 
-  /** How large the values of its contexts and events are, in fields and characters. */
+  /** The total size of the interned contexts and events, in fields and characters. */
   get valueSize(): number {
     return this.#values.size;
   }
@@ -84,7 +84,7 @@ export class MachineTransitions {
     return this.machine.id;
   }
 
-  /** The local state with an id. */
+  /** Looks up a local state by id. */
   snapshot(id: number): AnyMachineSnapshot {
     return this.#states.at(id);
   }
@@ -107,7 +107,7 @@ export class MachineTransitions {
     );
   }
 
-  /** The event with an id. */
+  /** Looks up an event by id. */
   event(id: number): AnyEventObject {
     return this.#events[id]!;
   }
@@ -127,7 +127,7 @@ export class MachineTransitions {
     return this.#events.push(this.#values.at(number) as AnyEventObject) - 1;
   }
 
-  /** The id of a state in which everything has another name, the states of the chart excepted. */
+  /** The id of a local state after renaming its context and output. State names do not change. */
   renamed(state: number, rename: (value: unknown) => unknown): number {
     const { context, ...others } = this.snapshot(state);
     const rest = { ...others, output: rename(others.output) };
@@ -138,17 +138,17 @@ export class MachineTransitions {
     );
   }
 
-  /** All of a local state as one string: equal states, equal strings. */
+  /** A string that is equal for two local states exactly when the states are equal. */
   keyOf(id: number): string {
     const state = this.snapshot(id);
-    // `deepFreeze` keeps the keys of all parts, most of which other states have, too.
+    // `deepFreeze` caches the keys of all parts, most of which are shared with other states.
     return this.#keys[id] ??= `${keyOf(deepFreeze(state.context))},${keyWithoutContext(state)}`;
   }
 
   /**
    * The state after an event, or `REFUSED`.
    *
-   * An event that is taken may change nothing; one that is refused by a guard, or ignored
+   * An event that is taken may change nothing; an event that is rejected by a guard, or ignored
    * explicitly (`on: { event: {} }`), is not taken. A machine that is done takes no event.
    *
    * @throws {ModelError} when a rule throws, or when no active state mentions the event.
@@ -161,19 +161,19 @@ export class MachineTransitions {
     return this.#answer(state, event).outputs;
   }
 
-  /** The coverage marks of that transition. */
+  /** The coverage marks of the transition for `event` in `state`. */
   marksOf(state: number, event: number): readonly CoverageMark[] {
     return this.#answer(state, event).marks;
   }
 
-  /** Notes that such a step happened: every other actor of its move took part. */
+  /** Records that a transition was taken as part of a move that every actor accepted. */
   took(state: number, event: number): void {
     this.#answer(state, event).isTaken = true;
   }
 
-  /** What the machine entered and took in steps that happened, and before the first one. */
+  /** The coverage marks of the initial state and of all transitions taken. */
   marks(): ReadonlySet<CoverageMark> {
-    // Most steps of a machine show what others show: their marks are the same array.
+    // Most steps share their array of marks, so deduplicate the arrays first.
     const happened = new Set([this.initialMarks]);
     for (const answers of this.#answers) {
       answers?.forEach(({ isTaken, marks }) => isTaken && happened.add(marks));
@@ -186,7 +186,9 @@ export class MachineTransitions {
     return known[event] ??= this.compute(this.snapshot(state), this.event(event));
   }
 
-  /** Asks XState, and remembers only the state after. */
+  /**
+   * Computes a transition with XState. Interns the next state but does not cache the transition.
+   */
   compute(before: AnyMachineSnapshot, event: AnyEventObject): MachineTransition {
     if (before.status !== "active") return REFUSED_TRANSITION;
     this.computed++;
@@ -215,15 +217,15 @@ export class MachineTransitions {
 
 /** What a machine does with an event in a local state. */
 export interface MachineTransition {
-  /** The number of the state after, or `REFUSED`. */
+  /** The id of the next state, or `REFUSED`. */
   readonly next: number;
   readonly outputs: readonly Output[];
   readonly marks: readonly CoverageMark[];
-  /** True once it was part of a transition of the whole system. */
+  /** True once this transition was part of a transition of the whole system. */
   isTaken: boolean;
 }
 
-/** The next state where a machine does not take an event. */
+/** Stands for the next state when a machine does not accept an event. */
 export const REFUSED = -1;
 
 const NO_OUTPUTS: readonly Output[] = [];
@@ -237,28 +239,27 @@ const REFUSED_TRANSITION: MachineTransition = {
 
 // XState without side effects: a machine computes its next state, and nothing else happens.
 
-/** A custom action that a step returned: how a machine speaks to the rest of its system. */
+/** A custom action returned by a step. Machines use outputs to communicate with the system. */
 export interface Output {
   /** Name of the action, such as `send`. */
   readonly type: string;
-  /** Its parameters: plain data. */
+  /** The parameters of the action, as plain data. */
   readonly params: unknown;
 }
 
-/** An action as XState hands it out. */
+/** An action as returned by XState. */
 interface XStateAction {
   readonly type: string;
   readonly params: unknown;
 }
 
-/** The output that is an event, emitted by XState's own `emit`. */
+/** The output type of an event emitted with XState's `emit`. */
 export const EMIT = "xstate.emit";
 
 /**
- * The outputs among the actions that XState returns: custom actions, and events that are emitted.
- * Its other actions do not change a state.
+ * Converts an XState action to outputs. Only custom actions and emitted events are outputs.
  *
- * @throws {Error} for a delay: time is not modelled, so that it would never end.
+ * @throws {Error} for a delay, which would never end because time is not modelled.
  */
 function outputsOf({ type, params }: XStateAction): Output[] {
   if (!type.startsWith("xstate.")) return [{ type, params }];
@@ -273,13 +274,12 @@ function outputsOf({ type, params }: XStateAction): Output[] {
 
 const OR_ALONE = "or explore the machine by itself with verifyMachine";
 
-/** Microsteps in one step beyond which a machine is taken to go round in circles. */
+/** A step with more microsteps than this is treated as an infinite loop. */
 const MAX_MICROSTEPS = 1000;
 
 /**
- * The same machine, made ready to be asked: it fails where its `always` rules or raised events come
- * to no end (its own `options.maxIterations` comes first), and it tells by marks which states it
- * enters and which transitions it takes.
+ * A copy of a machine that records coverage marks, and throws if `always` transitions or raised
+ * events loop for ever. The machine's own `options.maxIterations` overrides the default limit.
  */
 function instrumented({ config, implementations }: AnyStateMachine): AnyStateMachine {
   const options = { maxIterations: MAX_MICROSTEPS, ...config.options };
@@ -297,20 +297,20 @@ function instrumented({ config, implementations }: AnyStateMachine): AnyStateMac
 
 const COVERAGE_MARK = "xstate.mark";
 
-/** An action that does nothing: XState hands it out where it runs those of the machine. */
+/** A no-op action that carries a coverage mark. XState returns it among the machine's actions. */
 function coverageMark(params: CoverageMark): XStateAction {
   return { type: COVERAGE_MARK, params };
 }
 
-/** The marks among what XState hands out. */
+/** The coverage mark that an action carries, if any. */
 function coverageMarksOf({ type, params }: XStateAction): CoverageMark[] {
   return type === COVERAGE_MARK ? [params as CoverageMark] : [];
 }
 
-/** What XState makes of an event. */
+/** The result of one XState step. */
 interface XStateStep {
   readonly after: AnyMachineSnapshot;
-  /** False for an event that is refused, by a guard or explicitly. */
+  /** False if a guard rejected the event, or the machine explicitly ignores it. */
   readonly isTaken: boolean;
   readonly outputs: readonly Output[];
   readonly marks: readonly CoverageMark[];
@@ -318,9 +318,9 @@ interface XStateStep {
 
 /** Runs a machine through XState, and collects its outputs and coverage marks. */
 class PureMachine {
-  /** The machine, prepared. */
+  /** The machine, instrumented with coverage marks. */
   readonly machine: AnyStateMachine;
-  /** XState's own, which `stateIn` asks: that is false for a name that no state has. */
+  /** XState's original `matches`, used by `stateIn`. It returns false for unknown state names. */
   #matches!: AnyMachineSnapshot["matches"];
   #outputs: Output[] = [];
   #marks: CoverageMark[] = [];
@@ -333,7 +333,7 @@ class PureMachine {
     this.machine = instrumented(machine);
   }
 
-  /** The first state, entered. */
+  /** Enters the initial state. */
   enter(): XStateStep {
     const [after, actions] = initialTransition(this.machine);
     if (after.status === "error") throw after.error;
@@ -344,9 +344,9 @@ class PureMachine {
   }
 
   /**
-   * A whole step.
+   * Computes the macrostep for an event.
    *
-   * @throws Whatever a rule throws.
+   * @throws Any error thrown by a guard or an action.
    * @throws {ModelError} for an event that no active state mentions.
    */
   step(state: AnyMachineSnapshot, event: AnyEventObject): XStateStep {
@@ -365,7 +365,7 @@ class PureMachine {
       return this.machine.transition(before, event, this.#scope);
     } catch (error) {
       if (error instanceof ImpurityError) {
-        refuseImpureRule(
+        rejectImpureRule(
           this.machine,
           (copy) => copy.transition(copy.resolveState(before), event, this.#scope),
         );
@@ -386,8 +386,10 @@ class PureMachine {
       return;
     }
     throw new ModelError(
-      `Machine "${this.machine.id}" in state ${JSON.stringify(snapshot.value)} has no answer to ` +
-        `event "${event.type}": take it, or ignore it explicitly with on: { "${event.type}": {} }`,
+      `Machine "${this.machine.id}" in state ${
+        JSON.stringify(snapshot.value)
+      } has no transition for ` +
+        `event "${event.type}": handle it, or ignore it explicitly with on: { "${event.type}": {} }`,
     );
   }
 }
@@ -414,10 +416,9 @@ function actorScope(tell: (action: XStateAction) => void): ActorScope {
 }
 
 /**
- * What the system sends is an event of the model.
+ * Checks that a system may send an event.
  *
- * @throws {TypeError} for an event of XState itself, such as the one that stops a machine, and for
- * the pattern that stands for any event.
+ * @throws {TypeError} for XState's built-in events, such as the stop event, and for the wildcard.
  */
 function assertModelEvent({ type }: AnyEventObject): void {
   if (type.startsWith("xstate.")) {
@@ -428,7 +429,7 @@ function assertModelEvent({ type }: AnyEventObject): void {
 
 // The local states of one machine, numbered.
 
-/** An exact set of local states: a state is a pair, its context and the rest of it. */
+/** Interns local states without hashing. A state is a pair of context and control state. */
 class LocalStateTable {
   readonly #values: ValueTable;
   readonly #names: StateNames | undefined;
@@ -436,7 +437,7 @@ class LocalStateTable {
   readonly #pairs = new PairTable();
   readonly #states: AnyMachineSnapshot[] = [];
 
-  /** @param values Whatever contexts are made of. */
+  /** @param values Interns the contexts. */
   constructor(values: ValueTable, names?: StateNames) {
     this.#values = values;
     this.#names = names;
@@ -446,15 +447,15 @@ class LocalStateTable {
     return this.#states.length;
   }
 
-  /** The state with a number. */
+  /** Looks up a local state by id. */
   at(id: number): AnyMachineSnapshot {
     return this.#states[id]!;
   }
 
   /**
-   * The number of a state.
+   * Returns the id of a local state, adding the state if it is new.
    *
-   * @param make Makes the state, where it is new, with the context that is kept.
+   * @param make Builds a new state from the interned context.
    */
   intern(
     rest: StateWithoutContext,
@@ -486,16 +487,16 @@ export type StateWithoutContext = Pick<
 export function keyWithoutContext(
   { value, status, historyValue, output, error }: StateWithoutContext,
 ): string {
-  // XState keeps what it remembers in the order in which states were left; no rule can read that.
+  // Sort the history: XState orders it by exit time, which no guard or action can observe.
   const history = Object.fromEntries(
     Object.entries(historyValue).map(([id, nodes]) => [id, nodes.map((node) => node.id).sort()]),
   );
   return [value, status, history, output, error].map(keyOf).join();
 }
 
-// A part of the local states of a machine: what a pure function makes of each, numbered.
+// Projections of a machine's local states by a pure function, as numbers.
 
-/** Equal parts have equal numbers, so that a rule that reads only a part does not see the rest. */
+/** Numbers the projections of local states, so that a rule depends only on the part it reads. */
 class LocalStatePart implements VariablePart {
   readonly #state: (id: number) => unknown;
   readonly #of: (state: never) => unknown;
@@ -506,8 +507,8 @@ class LocalStatePart implements VariablePart {
   readonly #known = new Map<number, number>();
 
   /**
-   * @param state The local state with an id.
-   * @param all What local states are made of.
+   * @param state Looks up a local state by id.
+   * @param all Interns the projected values.
    */
   constructor(state: (id: number) => unknown, of: (state: never) => unknown, all: ValueTable) {
     this.#state = state;
@@ -520,7 +521,7 @@ class LocalStatePart implements VariablePart {
     return known === undefined ? this.#learn(id) : known;
   }
 
-  /** The part with a number. */
+  /** Looks up a projected value by number. */
   value(number: number): unknown {
     return this.#values[number];
   }
@@ -548,10 +549,10 @@ export class ReplyPart implements VariablePart {
   readonly #numbers: number[] = [];
   /** Numbers by reply; 0 stands for a state that the event changes. */
   readonly #known = new Map<number, number>();
-  /** By number, the first state that answers so. */
+  /** For each reply number, the first state that gave that reply. */
   readonly #states: (number | undefined)[] = [undefined];
 
-  /** @param all What answers are made of. */
+  /** @param all Interns the replies. */
   constructor(answer: (state: number) => MachineTransition, all: ValueTable) {
     this.#answer = answer;
     this.#all = all;
@@ -562,7 +563,7 @@ export class ReplyPart implements VariablePart {
     return known === undefined ? this.#learn(id) : known;
   }
 
-  /** A state that gives this answer and stays as it is; undefined if the event changes it. */
+  /** A state that gives this reply without changing; undefined if the event changes the state. */
   stateWith(number: number): number | undefined {
     return this.#states[number];
   }

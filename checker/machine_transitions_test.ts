@@ -53,10 +53,9 @@ describe("the transitions of a machine", () => {
   });
 });
 
-// What may mislead whoever explores XState machines. First: what is part of a state, and when two
-// states are one.
+// XState pitfalls for a model checker: what belongs to a state, and when two states are equal.
 
-/** A switch that remembers where it was. */
+/** A switch with a history state. */
 const side = (name: string) => ({
   initial: "on",
   states: {
@@ -182,7 +181,7 @@ it("a context is the same whatever the order of its fields", () => {
   assertEquals(exploreAlone(ordered, "ab", "ba").states, 2);
 });
 
-// Second: who takes an event.
+// XState pitfalls for a model checker: which state handles an event.
 
 describe("always", () => {
   it("is taken in the step of the event, with what was raised, and its outputs are in order", () => {
@@ -247,7 +246,7 @@ describe("an event", () => {
     assertThrows(() => valuesAlong(mouse, "mousetrap"), ModelError, "mousetrap");
   });
 
-  // Where two regions are side by side: what each does, and the state around both.
+  // Cases for two parallel regions: the transitions of each region and of their parent.
   const region = (on: object) => ({ initial: "a", states: { a: { on }, b: {} } });
   const [ignores, goes, leaves] = [{ go: {} }, { go: "b" }, { go: "out" }];
   for (
@@ -268,7 +267,7 @@ describe("an event", () => {
   }
 });
 
-// Third: what a step says.
+// XState pitfalls for a model checker: the outputs of a step.
 
 describe("the outputs of a step", () => {
   const outputs = (actions: unknown): unknown[] => {

@@ -1,6 +1,6 @@
 /**
- * Memoized functions of state vectors: a result is remembered by the variables that were read for
- * it, so that it holds for all states that agree in these.
+ * Memoized functions of state vectors. A result is cached under the variables that were read to
+ * compute it, so it applies to all states that agree on those variables.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { ModelError } from "./model_error.ts";
 
 /** A part of the value of a variable, as a number. */
 export interface VariablePart {
-  /** The number of the part of the value with an id. */
+  /** Maps the id of a value to the number of its part. */
   of(id: number): number;
 }
 
@@ -22,7 +22,7 @@ export type AnswerTree<T> = AnswerBranch<T> | AnswerLeaf<T>;
 export interface AnswerBranch<T> {
   /** Which variable is read. */
   readonly variable: number;
-  /** Which part of it: undefined for the whole. */
+  /** The part of the variable that is read; undefined for the whole value. */
   readonly part: VariablePart | undefined;
   readonly next: (AnswerTree<T> | undefined)[];
 }
@@ -39,9 +39,9 @@ interface RecordedRead {
 }
 
 /**
- * Runs a function only for values that it has not read before. Its result is filed under the values
- * it read, in their order. This is sound if the function has no input but the state; a function
- * that is seen to read in another order after the same values has one, and is a ModelError.
+ * Caches a function's results under the values that it read, in reading order. This is sound only
+ * if the state is the function's sole input. A function that reads a different variable after the
+ * same values must have another input, and causes a ModelError.
  */
 export class MemoizedRule<T> {
   #root: AnswerTree<T> | undefined;
@@ -51,7 +51,7 @@ export class MemoizedRule<T> {
     this.#compute = compute;
   }
 
-  /** The tree of results, once there is one. */
+  /** The tree of cached results; undefined before the first call. */
   get root(): AnswerTree<T> | undefined {
     return this.#root;
   }
@@ -72,7 +72,7 @@ export class MemoizedRule<T> {
     );
   }
 
-  /** The result for another rule, which then has read what this one read. */
+  /** Evaluates this rule inside another rule, recording its reads through `read`. */
   askThrough(read: ReadVariable): T {
     let node = this.#root;
     while (node !== undefined) {
@@ -145,7 +145,7 @@ function impureRuleError(): ModelError {
   );
 }
 
-/** Numbers for all that rules read of state vectors: variables, or parts of their values. */
+/** Assigns a number to each variable, or part of a variable, that rules read. */
 export class ReadSets {
   readonly #parts: (VariablePart | undefined)[] = [];
   readonly #byVariable: number[][] = [];
@@ -154,7 +154,7 @@ export class ReadSets {
     return this.#parts.length;
   }
 
-  /** The number of a variable, or of a part. One that is new gets the next number. */
+  /** The number of a variable or part, assigned on first use. */
   number(variable: number, part: VariablePart | undefined): number {
     const known = this.#byVariable[variable] ??= [];
     const found = known.find((reading) => this.#parts[reading] === part);
@@ -173,7 +173,7 @@ export class ReadSets {
   }
 }
 
-/** A part that only some states have may fail: then it counts as different. */
+/** Whether a part differs between two values. A part that throws counts as different. */
 function distinguishes(part: VariablePart, before: number, after: number): boolean {
   try {
     return part.of(before) !== part.of(after);

@@ -4,7 +4,7 @@ import { describe, it } from "@std/testing/bdd";
 import { MemoizedRule, ReadSets, type ReadVariable } from "./memoized_rule.ts";
 import { ModelError } from "./model_error.ts";
 
-/** A function of a state vector that reads where what it read sends it. */
+/** A function of a state vector in which each value read selects the next variable to read. */
 type Tree = { variable: number; branches: Tree[] } | { answer: number };
 
 const tree: fc.Arbitrary<Tree> = fc.letrec<{ tree: Tree }>((tie) => ({
@@ -51,7 +51,7 @@ describe("a memoized rule", () => {
     assertEquals([ask(1, 1, 9), asked], [{ second: 9 }, 3]);
   });
 
-  it("refuses a function that reads something else at another time", () => {
+  it("rejects a function that reads something else at another time", () => {
     const cases: readonly ((read: ReadVariable) => number)[] = [
       (read) => read(1),
       () => 0,

@@ -8,7 +8,7 @@ import { ModelError } from "./model_error.ts";
 import { deepFreeze, keyOf } from "./plain_values.ts";
 import type { Event, Message } from "./system.ts";
 
-/** Sets of messages, numbered in the order in which they are met. Set 0 is empty. */
+/** Sets of messages, numbered in order of discovery. Set 0 is empty. */
 export class MessageSets {
   readonly #messages: Message[] = [];
   readonly #messageIds = new Map<string, number>();
@@ -23,29 +23,29 @@ export class MessageSets {
     this.#onNew = onNew;
   }
 
-  /** The messages of a set, by the name of the actor that they are for. */
+  /** The messages of a set, grouped by the name of the receiving actor. */
   byReceiver(set: number): Map<string, number[]> {
     return Map.groupBy(this.#sets[set]!, (message) => this.#messages[message]!.to);
   }
 
-  /** Whether a message is in a set, as something that can be read of it. */
+  /** A projection of message sets: 1 if the set contains `message`, otherwise 0. */
   part(message: number): VariablePart {
     return { of: (set) => this.#sets[set]!.has(message) ? 1 : 0 };
   }
 
-  /** The set with one more message: a set that has it stays the same. */
+  /** The id of `set` with `message` added. */
   with(set: number, message: number): number {
     return this.#grown[set]![message] ??= this.#intern([...this.#sets[set]!, message]);
   }
 
-  /** The set with more messages. */
+  /** The id of `set` with all `messages` added. */
   withAll(set: number, messages: readonly number[]): number {
     let all = set;
     for (const message of messages) all = this.with(all, message);
     return all;
   }
 
-  /** The set in which all messages have other names. */
+  /** The id of `set` after applying `rename` to each message. */
   renamed(set: number, rename: (message: unknown) => unknown): number {
     return this.#intern(
       [...this.#sets[set]!].map((id) => this.id(rename(this.#messages[id]!))),
@@ -61,7 +61,7 @@ export class MessageSets {
   /**
    * The number of a message.
    *
-   * @throws {ModelError} for what is no message.
+   * @throws {ModelError} if the value is not a valid message.
    */
   id(message: unknown): number {
     assertMessage(message);
@@ -70,7 +70,7 @@ export class MessageSets {
     if (known !== undefined) return known;
     const id = this.#messages.length;
     this.#onNew(id, deepFreeze(message), messageName(message));
-    // Stored last: if `onNew` throws, the message is refused again next time.
+    // Store the message last, so that if `onNew` throws, it is rejected again next time.
     this.#messages.push(message);
     this.#messageIds.set(key, id);
     return id;
@@ -111,12 +111,12 @@ export function messageName({ to, event }: Message): string {
   return all.includes(undefined) ? `${to}.${keyOf(event)}` : all.join(".");
 }
 
-/** A name as it stands, if it cannot be taken for anything else. */
+/** Returns `text` if it is an identifier that cannot be mistaken for a literal. */
 function unambiguousName(text: string): string | undefined {
   return /^[a-z_][\w-]*$/i.test(text) && !LITERALS.includes(text) ? text : undefined;
 }
 
-/** A value that has a short form: no text looks like a number, nor like true. */
+/** The short form of a value in a message name, or undefined if that would be ambiguous. */
 function unambiguousValue(value: unknown): string | undefined {
   if (typeof value === "string") return unambiguousName(value);
   const word = typeof value === "object" && value !== null ? "" : keyOf(value);

@@ -1,6 +1,7 @@
 /**
  * A model checker for XState machines that are composed into a system: it explores every reachable
- * state and tells whether properties hold, with exact counts and a shortest path to each violation.
+ * state and reports whether properties hold, with exact counts and a shortest path to each
+ * violation.
  *
  * @example Two traffic lights at a crossing that know nothing of each other
  * ```ts

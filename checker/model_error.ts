@@ -1,28 +1,28 @@
 /**
- * The error of a model that cannot be explored, and how other errors become one.
+ * The error for a model that cannot be explored, and helpers that wrap other errors in it.
  *
  * @module
  */
 
 /**
  * An error in the model itself: a rule threw, no active state mentions an event, or a state holds
- * something that is no plain data. The message names the machine, the state and the event, and the
+ * something that is not plain data. The message names the machine, the state and the event, and the
  * actor where one is known; `cause` is what the rule threw.
  */
 export class ModelError extends Error {
-  /** What kind of error it is. */
+  /** The name of the error class. */
   override readonly name = "ModelError";
-  /** Names of the moves that lead to it from the first state, the failing one last, if known. */
+  /** The moves from the initial state to the error, ending with the failing move, if known. */
   readonly path?: readonly string[];
 
-  /** An error with a `cause`, what went wrong inside, and a `path`, how to get there. */
+  /** Creates an error with an optional underlying `cause` and the `path` that leads to it. */
   constructor(message: string, options: ErrorOptions & { path?: readonly string[] } = {}) {
     super(message, options);
     if (options.path) this.path = options.path;
   }
 }
 
-/** Runs a rule of the model; what it throws becomes a ModelError that begins with `what`. */
+/** Runs model code, and wraps any error in a ModelError whose message begins with `what()`. */
 export function asModelError<T>(what: () => string, run: () => T): T {
   try {
     return run();
@@ -32,7 +32,7 @@ export function asModelError<T>(what: () => string, run: () => T): T {
   }
 }
 
-/** Runs what concerns one actor: a ModelError then names it. */
+/** Calls `run`, and prefixes the message of any ModelError with the actor's name. */
 export function withActorName<T>(actor: string, run: () => T): T {
   try {
     return run();
@@ -43,7 +43,7 @@ export function withActorName<T>(actor: string, run: () => T): T {
   }
 }
 
-/** The ModelError that is thrown, if one is. */
+/** Calls `run`, and returns the ModelError that it throws, if any. */
 export function modelErrorOf(run: () => unknown): ModelError | undefined {
   try {
     run();

@@ -11,7 +11,7 @@ const bug = (): never => {
   throw new RangeError("out of cheese");
 };
 
-/** A machine that goes from a to b, and fails on what comes next. */
+/** A machine that goes from a to b, and fails on the next event. */
 const walker = machine({
   id: "walker",
   initial: "a",
@@ -27,7 +27,7 @@ const walker = machine({
   },
 });
 
-/** What is wrong with a system of two actors. */
+/** The ModelError from exploring a system of two actors. */
 function errorOf(second: AnyStateMachine, ...moves: readonly Move[]): ModelError {
   const system: System = { name: "two", actors: { other: walker, it: second }, moves };
   return assertThrows(() => explore(system), ModelError);
@@ -44,7 +44,8 @@ describe("the error of a search names actor, machine, state, event and path", ()
     go: 'Machine "walker" in state "b" fails on event "go": out of cheese',
     shout: 'System "two" has no actor "nobody", it has other, it',
     mumble: 'The params of "send" are { to: actor, event: { type, ... } }, not {"word":"x"}',
-    sing: 'Machine "walker" in state "b" has no answer to event "sing": take it, or ignore ' +
+    sing:
+      'Machine "walker" in state "b" has no transition for event "sing": handle it, or ignore ' +
       'it explicitly with on: { "sing": {} }',
     "xstate.stop": 'Machine "walker" cannot be sent event "xstate.stop": names that begin ' +
       'with "xstate." are XState\'s own',
@@ -82,7 +83,7 @@ describe("the error of a search names actor, machine, state, event and path", ()
   });
 });
 
-/** What goes wrong when a machine takes `go` in its first state. */
+/** The ModelError from sending `go` to a machine in its initial state. */
 function errorOnGo(subject: AnyStateMachine): ModelError {
   return assertThrows(() => {
     const transitions = new MachineTransitions(subject);

@@ -12,8 +12,8 @@ import { doubled, PairTable } from "./state_compression.ts";
  * A field that is undefined differs from one that is absent, and -0 from 0: rules can tell them
  * apart. Only the order of fields has no meaning.
  *
- * @throws {TypeError} for what has no honest key: a Map, a Set, a function, a symbol, an instance of
- * a class, an array with holes.
+ * @throws {TypeError} for a value that a key cannot represent: a Map, a Set, a function, a symbol,
+ * an instance of a class, an array with holes.
  */
 export function keyOf(value: unknown): string {
   switch (typeof value) {
@@ -43,10 +43,10 @@ function keyOfObject(value: object): string {
 }
 
 /**
- * Rejects a value with anything that a key would miss. Does not descend into its fields.
+ * Rejects a value with content that its key would omit. Does not check nested values.
  *
- * @param fields How many fields of a record are in plain sight.
- * @throws {TypeError} for a value that does not.
+ * @param fields The number of enumerable fields, if the value is a record.
+ * @throws {TypeError} if the value is not plain.
  */
 function assertPlain(value: unknown, fields = 0): void {
   if (typeof value === "function" || typeof value === "symbol") {
@@ -85,7 +85,7 @@ function assertNoHoles(items: readonly unknown[]): void {
   }
 }
 
-/** Keys of frozen objects: states share most of what they hold. */
+/** Cached keys of frozen objects. States share most of their objects. */
 const keysOfFrozen = new WeakMap<object, string>();
 
 /** Freezes a plain value and all it holds, so that a rule that changes an old state throws. */
@@ -98,24 +98,24 @@ export function deepFreeze<T>(value: T): T {
   return value;
 }
 
-// Plain values, numbered: equal values have equal numbers, and one of them stands for all.
+// Interning of plain values: equal values get the same number and share one instance.
 
-/** The names of fields in the order in which an object has them, name by name. */
+/** A trie node for the field names of an object, in the object's own order. */
 interface FieldOrder {
   readonly names: readonly string[];
   readonly next: Map<string, FieldOrder>;
-  /** The same fields whatever their order: undefined until it is needed. */
+  /** The order-independent shape of these fields, computed on first use. */
   shape: RecordShape | undefined;
 }
 
 /** The fields of a record, whatever their order. */
 interface RecordShape {
   readonly names: readonly string[];
-  /** The sequence that begins the record. */
+  /** The id of the sequence that records of this shape start with. */
   readonly start: number;
 }
 
-/** What sequences begin with: a record is no array. */
+/** Distinct start markers, so that a record never equals an array. */
 const RECORD_START = -1;
 const ARRAY_START = -2;
 
@@ -123,29 +123,28 @@ const ZERO = 0;
 const MINUS_ZERO = 1;
 
 /**
- * An exact set of plain values: nothing is hashed away, and nothing is written out. A record is the
- * sequence of its fields in the order of their names, an array that of its items, and a sequence is
- * a pair: the sequence before, and the number of what comes last.
+ * Interns plain values exactly, without lossy hashing or serialization. A record is the sequence of
+ * its fields in name order, and an array is the sequence of its items. A sequence is stored as a
+ * pair: its prefix and the number of its last element.
  *
- * What is new is frozen. A part for which an equal one is known is replaced by that one, so that
- * states share all that they have in common.
+ * New values are frozen. A nested value is replaced by its interned equal, so states share memory.
  */
 export class ValueTable {
   readonly #values: unknown[] = [0, -0];
   readonly #numbers = new Map<unknown, number>();
   readonly #sequences = new PairTable();
-  /** The number of the value that ends with a sequence, plus one. 0: none does. */
+  /** For each sequence, 1 plus the number of the value that it encodes; 0 if there is none. */
   #ends = new Int32Array(1 << 8);
   readonly #noNames: FieldOrder = { names: [], next: new Map(), shape: undefined };
   readonly #shapes = new Map<string, RecordShape>();
   #characters = 0;
 
-  /** How much is kept, in fields and characters. */
+  /** The size of the table, in fields and characters. */
   get size(): number {
     return this.#sequences.size + this.#characters;
   }
 
-  /** The value with a number: frozen, as are all its parts. */
+  /** The deeply frozen value with the given number. */
   at(number: number): unknown {
     return this.#values[number];
   }
@@ -153,7 +152,7 @@ export class ValueTable {
   /**
    * The number of a value.
    *
-   * @throws {TypeError} for what is not plain.
+   * @throws {TypeError} if the value is not plain.
    */
   of(value: unknown): number {
     if (value === 0) return Object.is(value, -0) ? MINUS_ZERO : ZERO;
@@ -162,7 +161,7 @@ export class ValueTable {
     let number: number;
     if (typeof value === "object" && value !== null) {
       number = this.#object(value);
-      // Of equal objects only one is remembered: the others are replaced, and gone.
+      // Cache only the interned instance by identity, so that duplicates can be garbage collected.
       if (this.#values[number] !== value) return number;
     } else {
       assertPlain(value);
@@ -173,7 +172,7 @@ export class ValueTable {
     return number;
   }
 
-  /** As `of`, without the lookup by identity: for a value that was just made. */
+  /** Like `of`, but skips the lookup by identity. Use it for a newly created value. */
   whole(value: unknown): number {
     return typeof value === "object" && value !== null ? this.#object(value) : this.of(value);
   }
@@ -232,7 +231,7 @@ export class ValueTable {
   }
 }
 
-/** The same error, with one more name at the front of the path to the value. */
+/** Copies an error, prepending `name` to the field path in its message. */
 function inField({ message }: TypeError, name: string | number): TypeError {
   const [what, inner] = message.split(", in the field ");
   return new TypeError(`${what}, in the field ${name}${inner ? `.${inner}` : ""}`);

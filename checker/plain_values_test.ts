@@ -18,7 +18,7 @@ const anyPlainValue = fc.letrec((tie) => ({
   ),
 })).value;
 
-/** The same value, its fields in the opposite order. */
+/** Copies a value with its fields in reverse order. */
 function turned(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(turned);
   if (typeof value !== "object" || value === null) return value;
@@ -27,14 +27,14 @@ function turned(value: unknown): unknown {
   );
 }
 
-/** Values that are nearly the same. */
+/** Values that look alike but must have different keys. */
 const UNLIKE: readonly unknown[] = [
   ...[1, "1", 1n, "1n", 0, -0, null, undefined, "null", NaN, "NaN"],
   ...[{}, [], { a: undefined }, ["a"], { 0: "a" }, [["a"]], [["a", "b"]], ["a", "b"], ["a,b"]],
   ...[['a","b'], { a: { b: 1 } }, { a: 1, b: 1 }, ["a", []], [[], "a"], [[]], [{}], { a: {} }],
 ];
 
-/** What is no plain value, with a word of the message that refuses it. */
+/** Values that are not plain, each with a word expected in its error message. */
 const REFUSED: readonly (readonly [word: string, value: unknown])[] = [
   ["Map", new Map()],
   ["Set", new Set()],
@@ -80,7 +80,7 @@ describe("a key, and a number in a table of values,", () => {
       const values = new ValueTable();
       assertThrows(() => deepFreeze({ at: [{ depth: value }] }), TypeError, word);
       for (const wrong of [value, { at: [{ depth: value }] }, [value]]) {
-        // A table refuses it the second time as well.
+        // Try the table twice: it must also reject the value the second time.
         for (const refuse of [keyOf, ...Array(2).fill(values.of.bind(values))]) {
           assertMatch(assertThrows(() => refuse(wrong), TypeError).message, new RegExp(word));
         }
@@ -109,7 +109,7 @@ describe("a table of values", () => {
     }
   });
 
-  it("refuses a hidden field in a value of which an equal one is known in plain sight", () => {
+  it("rejects a hidden field in a value of which an equal one is known in plain sight", () => {
     const values = new ValueTable();
     values.of({ a: 1 });
     const wrong = Object.defineProperty({ a: 1 }, "b", { value: 2 });

@@ -8,11 +8,11 @@ import type { GlobalState, Move } from "./system.ts";
 
 /** One transition of the system: the only input that a property may read. */
 export interface Transition {
-  /** What happened. */
+  /** The move that was taken. */
   readonly move: Move;
-  /** The state it happened in. */
+  /** The state before the move. */
   readonly before: GlobalState;
-  /** The state it led to. */
+  /** The state after the move. */
   readonly after: GlobalState;
 }
 
@@ -20,7 +20,7 @@ export interface Transition {
 export interface PropertyViolation {
   /** Index of the property. */
   readonly property: number;
-  /** One sentence. */
+  /** A one-sentence explanation of the violation. */
   readonly why: string;
 }
 
@@ -30,16 +30,16 @@ export interface PropertyResults {
   readonly checks: readonly number[];
   /** Indices of the witnesses that were seen. */
   readonly witnessed: readonly number[];
-  /** The property that is broken, if one is. */
+  /** The violated property, if any. */
   readonly violation?: PropertyViolation;
 }
 
-/** Is a witness, by its index, still to be seen? */
+/** Whether the witness with this index is still being looked for. */
 export type IsWitnessSought = (witness: number) => boolean;
 
 /**
- * Is a property, by its index, still checked? Skip those that are not: only the first violation is
- * reported.
+ * Whether the property with this index is still checked. Skip unchecked properties, because a
+ * result reports only its first violation.
  */
 export type IsPropertyChecked = (property: number) => boolean;
 
@@ -67,8 +67,8 @@ export interface Properties {
 export type StatePredicate = (state: GlobalState) => boolean;
 
 /**
- * Properties of single states: each property must be true, each witness must be true somewhere.
- * Each property has one check in the first state, and one in each step.
+ * Builds properties from state predicates. Each property must hold in every state, and each witness
+ * in some state. A property is checked once in the initial state and once after each step.
  */
 export function stateProperties(
   always: Readonly<Record<string, StatePredicate>>,
@@ -102,17 +102,17 @@ export const noProperties: Properties = {
   onTransition: () => NO_RESULTS,
 };
 
-/** The results of a state that no property looks at. */
+/** Empty results: no checks, witnesses or violation. */
 export const NO_RESULTS: PropertyResults = { checks: [], witnessed: [] };
 
 /** A path to a state or a transition that violates a property. */
 export interface Counterexample {
-  /** The property. */
+  /** The name of the violated property. */
   readonly property: string;
-  /** One sentence. */
+  /** A one-sentence explanation of the violation. */
   readonly why: string;
-  /** Names of the moves that lead there from the first state. */
+  /** Names of the moves from the initial state to the violation. */
   readonly path: readonly string[];
-  /** True if it shows in the last state, which is terminal, and not in the last step. */
+  /** True if the violation is in the terminal state at the end of the path, not in a step. */
   readonly inTerminalState: boolean;
 }

@@ -1,6 +1,6 @@
 /**
- * Evaluates properties on transitions and states. What a property says is remembered by what it
- * read of the state, so that each distinct answer is computed once, and then only counted.
+ * Evaluates properties on transitions and states. Results are memoized by the variables that were
+ * read, so each distinct result is computed once and afterwards only counted.
  *
  * @module
  */
@@ -30,19 +30,19 @@ export interface FirstObservation {
 /** Evaluates properties on the states of a search, and counts the checks. */
 export class PropertyChecker {
   readonly properties: Properties;
-  /** Grows when fewer properties or witnesses are evaluated: older results are void then. */
+  /** Incremented when fewer properties or witnesses are evaluated, invalidating cached results. */
   edition = 0;
   /** Where each violated property was violated first. */
   readonly broken: Map<number, FirstObservation> = new Map();
   /** Where each witness was seen first. */
   readonly witnessed: (FirstObservation | undefined)[];
-  /** Go on after the first violation? */
+  /** Whether to continue after the first violation. */
   readonly all: boolean;
   readonly #model: TransitionSystem;
   readonly #onNew: ((vector: Int32Array, move: number) => void) | undefined;
   /** Properties that are not evaluated any more. */
   readonly #dismissed = new Set<number>();
-  #judged: (MemoizedRule<CountedResults> | undefined)[] = [];
+  #rules: (MemoizedRule<CountedResults> | undefined)[] = [];
   #terminal: MemoizedRule<CountedResults>;
   readonly #counted: CountedResults[] = [];
   /** Witnesses that are still looked for. */
@@ -52,9 +52,9 @@ export class PropertyChecker {
   readonly #isChecked = (property: number) => !this.#dismissed.has(property);
 
   /**
-   * @param all Goes on after a violation: the other properties are still evaluated, even in the
+   * @param all Continue after a violation: the other properties are still evaluated, even in the
    * same transition.
-   * @param onNew Told of transitions with results that none had before.
+   * @param onNew Called for each transition whose results have not occurred before.
    */
   constructor(
     model: TransitionSystem,
@@ -67,10 +67,10 @@ export class PropertyChecker {
     this.properties = properties;
     this.witnessed = properties.sometimes.map(() => undefined);
     this.all = all;
-    this.#terminal = this.#judgeTerminalStates();
+    this.#terminal = this.#checkTerminalStates();
   }
 
-  /** Is there nothing left to look for? */
+  /** True if a violation has ended the search. */
   get isOver(): boolean {
     return this.broken.size > 0 && !this.all;
   }
@@ -81,7 +81,7 @@ export class PropertyChecker {
     for (const property of properties) this.#dismissed.add(property);
     if (this.#dismissed.size === before) return;
     this.#isStale = true;
-    this.#terminal = this.#judgeTerminalStates();
+    this.#terminal = this.#checkTerminalStates();
   }
 
   /** Checks the initial state. */
@@ -98,29 +98,29 @@ export class PropertyChecker {
     if (!this.#isStale) return;
     this.#isStale = false;
     this.edition++;
-    this.#judged = [];
+    this.#rules = [];
     this.#sought = new Set(
       this.witnessed.keys().filter((witness) => this.witnessed[witness] === undefined),
     );
   }
 
   /** The results of the properties on a transition, memoized by the variables that they read. */
-  judgement(transition: VectorTransition): MemoizedRule<CountedResults> {
-    return this.#judged[transition.id] ??= this.#judge(transition);
+  ruleFor(transition: VectorTransition): MemoizedRule<CountedResults> {
+    return this.#rules[transition.id] ??= this.#check(transition);
   }
 
   /**
    * Checks a transition, and records new violations and witnesses. The caller counts `times`.
    *
-   * @param from The node of `judgement(transition)` to resume from.
+   * @param from The node of `ruleFor(transition)` to resume from.
    */
-  judge(
+  check(
     transition: VectorTransition,
     at: number,
     before: Int32Array,
     from?: AnswerTree<CountedResults>,
   ): CountedResults {
-    const counted = this.judgement(transition).ask(before, from);
+    const counted = this.ruleFor(transition).ask(before, from);
     if (!counted.isKnown) this.#onNew?.(before, transition.move);
     this.#note(counted, at, "step");
     return counted;
@@ -133,7 +133,7 @@ export class PropertyChecker {
     this.#note(counted, at, "terminal");
   }
 
-  /** Checks made, property by property. */
+  /** The number of checks of each property. */
   checks(): Record<string, number> {
     const sums = this.properties.always.map(() => 0);
     const timesOf = new Map<readonly number[], number>();
@@ -146,8 +146,8 @@ export class PropertyChecker {
     );
   }
 
-  /** The values of the actors that take part are fixed by the transition, and need not be read. */
-  #judge(
+  /** Builds a transition's property rule. The transition fixes its actors' values, saving reads. */
+  #check(
     { move: index, known, variables, values }: VectorTransition,
   ): MemoizedRule<CountedResults> {
     const move = this.#model.move(index);
@@ -165,14 +165,14 @@ export class PropertyChecker {
     });
   }
 
-  #judgeTerminalStates(): MemoizedRule<CountedResults> {
+  #checkTerminalStates(): MemoizedRule<CountedResults> {
     return new MemoizedRule((read) => {
       const state = this.#model.globalStateThrough(read);
       return this.#count((isChecked) => this.properties.onTerminalState?.(state, isChecked));
     });
   }
 
-  /** A broken property hides the properties after it: they are asked again without it. */
+  /** A violation hides later properties, so evaluate again without each violated property. */
   #count(ask: (isChecked: IsPropertyChecked) => PropertyResults | undefined): CountedResults {
     const broken: number[] = [];
     const seen = new Set<number>();
@@ -205,7 +205,7 @@ export class PropertyChecker {
     for (const witness of counted.seen) this.#see(witness, { at, moment });
   }
 
-  /** Memoized results become stale: without this witness they depend on fewer variables. */
+  /** Records a witness, and marks cached results as stale: they now depend on fewer variables. */
   #see(witness: number, observation: FirstObservation): void {
     if (this.witnessed[witness]) return;
     this.witnessed[witness] = observation;
@@ -219,10 +219,10 @@ export interface CountedResults {
   readonly checks: readonly number[];
   /** Witnesses that were seen. */
   readonly seen: readonly number[];
-  /** Properties that are broken. */
+  /** Indices of the violated properties. */
   readonly broken: readonly number[];
   times: number;
-  /** True once its violations and witnesses are recorded. */
+  /** True once the violations and witnesses of this result are recorded. */
   isKnown: boolean;
 }
 

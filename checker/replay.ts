@@ -1,7 +1,7 @@
 /**
  * Replays paths independently of the search: XState's own `initialTransition` and `transition` on
  * whole snapshots, with no interning, memoization or symmetry. A counterexample is reported only if
- * it happens here, too.
+ * this replay reproduces it.
  *
  * @module
  */
@@ -30,43 +30,43 @@ import {
 
 /** One step of a replay. */
 export interface ReplayedTransition extends Transition {
-  /** Who took which event. */
+  /** The events delivered in this step, with their receivers. */
   readonly deliveries: readonly Delivery[];
-  /** For each delivery, the state of its actor when it came. */
+  /** For each delivery, the receiver's state before the event. */
   readonly receivers: readonly LocalState[];
-  /** The actor that sent what was delivered, where it is a message. */
+  /** The sending actor, if the step delivers a message. */
   readonly from?: string;
 }
 
-/** The step of a path that cannot happen. */
+/** A step of a path that is not enabled. */
 export interface ImpossibleStep {
-  /** Its place on the path, from 1. */
+  /** The position of the step in the path, from 1. */
   readonly step: number;
-  /** Its name. */
+  /** The name of the step's move. */
   readonly name: string;
-  /** Why it is not enabled, in a few words. */
+  /** A short explanation of why the step is not enabled. */
   readonly why: string;
 }
 
-/** An event of a move that its actor does not take. */
+/** An event of a move that the receiving actor rejects. */
 export interface Refusal extends Message {
   /** The name of the move. */
   readonly move: string;
-  /** The state of the actor when the event came. */
+  /** The state of the actor when the event arrived. */
   readonly state: LocalState;
 }
 
-/** What became of a path. */
+/** The result of replaying a path. */
 export interface Replay {
-  /** The first state. */
+  /** The initial state. */
   readonly start: GlobalState;
-  /** The steps, as far as they can happen. */
+  /** The steps that were replayed, up to the first impossible step. */
   readonly transitions: readonly ReplayedTransition[];
-  /** The step that cannot happen, if one cannot. */
+  /** The first step that is not enabled, if any. */
   readonly impossible?: ImpossibleStep;
   /** Names of the moves that are enabled after the last step. */
   possible(): string[];
-  /** The steps that can follow and change something, those that do not, and the refused events. */
+  /** The next steps that change the state, the next steps that do not, and the rejected events. */
   outlook(): {
     readonly steps: ReplayedTransition[];
     readonly stutters: ReplayedTransition[];
@@ -77,7 +77,7 @@ export interface Replay {
 }
 
 /**
- * Plays a path of named moves from the first state.
+ * Replays a path of named moves from the first state.
  *
  * @param path Names of moves.
  * @throws {ModelError} for a machine that fails on entering its first state.
@@ -87,9 +87,9 @@ export function replay(system: System, path: readonly string[]): Replay {
 }
 
 /**
- * {@link replay} for many paths that begin alike, as when someone walks through a system: XState is
- * asked once for each snapshot and event. Events must be plain values, as in a search. No
- * counterexample is confirmed by it.
+ * {@link replay} with a cache, for many paths with common prefixes, as in interactive use. XState
+ * computes each pair of snapshot and event once. Events must be plain values. Counterexamples are
+ * never confirmed with this cache.
  *
  * @throws {ModelError} for a machine that fails on entering its first state.
  */
@@ -108,7 +108,7 @@ export function memoizedReplay(system: System): (path: readonly string[]) => Rep
   return (path) => play(player, path);
 }
 
-/** The next snapshot of an actor and the actions on the way; undefined if it refuses the event. */
+/** An actor's next snapshot and the actions executed; undefined if it rejects the event. */
 type Response = readonly [AnyMachineSnapshot, Actions] | undefined;
 
 function respond(local: AnyMachineSnapshot, event: Event): Response {
@@ -163,7 +163,7 @@ function play(player: Player, path: readonly string[]): Replay {
 
 interface SnapshotState {
   readonly locals: Readonly<Record<string, AnyMachineSnapshot>>;
-  /** By name: a message stays sent. */
+  /** The messages sent so far, by name. Delivery does not remove a message. */
   readonly sent: Readonly<Record<string, SentMessage>>;
 }
 
@@ -229,7 +229,7 @@ function globalStateIn({ locals }: SnapshotState): GlobalState {
   });
 }
 
-/** The moves of the system, and the arrival of whatever was sent. */
+/** The declared moves of the system, and one delivery move for each message sent. */
 function* candidateMoves({ moves }: Player, { sent }: SnapshotState): Generator<CandidateMove> {
   for (const move of moves) yield { move };
   for (const [name, { from, message }] of Object.entries(sent)) {
@@ -284,13 +284,13 @@ function emittedIn(actions: Actions): Event[] {
   return events;
 }
 
-/** What an actor emits as it takes an event; nothing where it refuses the event. */
+/** The events that an actor emits when it processes `event`; none if it rejects the event. */
 export function emittedBy(state: LocalState, event: Event): Event[] {
   const snapshot = state as AnyMachineSnapshot;
   return emittedIn(transition(snapshot.machine, snapshot, event)[1]);
 }
 
-/** What the actors do in a transition, in order. Of the state, it reads only those actors. */
+/** The actors' steps within a transition, in order. Reads only the states of those actors. */
 export function actorStepsOf({ move, before }: Transition): ActorStep[] {
   const steps: ActorStep[] = [];
   const waiting = [...move.plan(before) ?? []];
@@ -327,7 +327,7 @@ function contentOf({ locals, sent }: SnapshotState): unknown {
   return [states, Object.keys(sent).sort()];
 }
 
-/** Compares plain values without the keys of the search, so that a fault in those would show. */
+/** Compares plain values without `keyOf`, so that replay can expose a bug in the search's keys. */
 function isEqual(one: unknown, other: unknown): boolean {
   if (Object.is(one, other)) return true;
   if (!one || !other || typeof one !== "object" || typeof other !== "object") return false;
@@ -342,10 +342,10 @@ function isEqual(one: unknown, other: unknown): boolean {
 // Confirming counterexamples.
 
 /**
- * Plays a counterexample again through XState alone, and asks the property of every step.
+ * Replays a counterexample through XState alone, checking the property at every step.
  *
- * @throws {Error} where the property does not break in the last step, in the same words, and in no
- * step before: then search and replay contradict each other, and nothing can be believed.
+ * @throws {Error} unless the property is first violated in the last step, with the same
+ * explanation. Search and replay then disagree, so the result cannot be trusted.
  */
 export function confirmByReplay(
   system: System,
@@ -356,12 +356,12 @@ export function confirmByReplay(
   if (why === undefined) return;
   const moves = found.path.length > 0 ? `by the path ${found.path.join(" ")}` : "at the start";
   throw new Error(
-    `The search breaks "${found.property}" ${moves}, but its replay through XState does not: ` +
-      `${why}; has a rule another input than the state?`,
+    `The search violates "${found.property}" ${moves}, but its replay through XState does not: ` +
+      `${why}; does a rule read anything besides the state?`,
   );
 }
 
-/** What is wrong with a counterexample that was played again, or undefined. */
+/** How a replay contradicts a counterexample, or undefined if it confirms the counterexample. */
 function contradictionIn(
   replay: Replay,
   properties: Properties,
@@ -385,7 +385,7 @@ function contradictionIn(
   return verdicts[first] === found.why ? undefined : `it says that ${verdicts[first]}`;
 }
 
-/** What is said of the first state, of each step, and of the last state if it is terminal. */
+/** The property results for the initial state, each step, and the terminal state if any. */
 function resultsAlong(
   { start, transitions }: Replay,
   properties: Properties,
@@ -400,23 +400,23 @@ function resultsAlong(
   ];
 }
 
-// A path as one word: for a command line, a test, or the fragment of a URL.
+// Encoding of a path as one word, for a command line, a test, or a URL fragment.
 
 /** A path and the system it leads through. */
 export interface Trail {
   /** Name of the system, such as a scope. */
   readonly system: string;
-  /** Name of what is changed in the system, such as a mutant. */
+  /** The name of a variant of the system, such as a mutant. */
   readonly variant?: string;
   /** Names of moves, from the first state. */
   readonly path: readonly string[];
 }
 
 /**
- * The names of a path with commas between them. Of letters, digits and `.` `_` `-` each stands for
- * itself, all else is percent-encoded: neither a shell nor an address reads anything into it.
+ * Encodes a path as comma-separated move names. Everything except letters, digits, `.`, `_` and `-`
+ * is percent-encoded, so the result is safe in shells and URLs.
  *
- * @throws {URIError} for a move without a name, or with half a character in its name.
+ * @throws {URIError} for an empty move name, or a name with a lone surrogate.
  */
 export function encodePath(path: readonly string[]): string {
   if (path.includes("")) throw new URIError("A move without a name cannot stand in a path");
@@ -424,9 +424,9 @@ export function encodePath(path: readonly string[]): string {
 }
 
 /**
- * The names of a path. White space in the text has no meaning: a path may be broken into lines.
+ * Decodes a path into move names. White space is ignored, so a path may span lines.
  *
- * @throws {URIError} for a text that is no path, with the name that is wrong.
+ * @throws {URIError} for a malformed path. The message identifies the invalid name.
  */
 export function decodePath(text: string): string[] {
   const plain = text.replace(/\s+/g, "");
@@ -461,7 +461,7 @@ export function decodeTrail(text: string): Trail {
   };
 }
 
-/** `encodeURIComponent` leaves some characters alone that a shell reads. */
+/** Percent-encodes a name, including the shell characters that `encodeURIComponent` skips. */
 function encodeName(name: string): string {
   try {
     return encodeURIComponent(name).replace(
@@ -469,7 +469,7 @@ function encodeName(name: string): string {
       (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
     );
   } catch {
-    throw new URIError(`${JSON.stringify(name)} has half a character in it: no text can carry it`);
+    throw new URIError(`${JSON.stringify(name)} has a lone surrogate and cannot be encoded`);
   }
 }
 

@@ -10,44 +10,44 @@ import type { Event, LocalState, System } from "./system.ts";
 
 /** One column of a diagram. */
 export interface Participant {
-  /** Its name; no other participant has it. */
+  /** The participant's unique name. */
   readonly name: string;
-  /** Neighbours of one group stand in a box that has this title. */
+  /** The title of the box drawn around adjacent participants of the same group. */
   readonly group?: string;
 }
 
-/** Something goes from one participant to another. */
+/** A message from one participant to another. */
 export interface Arrow {
-  /** Name of the participant it comes from. */
+  /** The name of the sender. */
   readonly from: string;
-  /** Name of the participant it goes to. */
+  /** The name of the receiver. */
   readonly to: string;
-  /** Its label. */
+  /** The label of the arrow. */
   readonly text: string;
   /** An answer is dashed, a fault has a cross. Default: neither. */
   readonly kind?: "answer" | "fault";
 }
 
-/** Something happens to participants. */
+/** A note placed over one or more participants. */
 export interface Note {
-  /** Names of the first participant it stands over, and of the last. */
+  /** The names of the first and last participant that the note spans. */
   readonly over: readonly [string, string?];
-  /** What happens. */
+  /** The text of the note. */
   readonly text: string;
-  /** True for what must be seen first. */
+  /** True to highlight the note. */
   readonly alarm?: boolean;
 }
 
 /** One line of a diagram. */
 export type DiagramRow = Arrow | Note;
 
-/** A whole diagram. */
+/** A sequence diagram, independent of its output format. */
 export interface SequenceDiagram {
-  /** What it shows. */
+  /** The title of the diagram. */
   readonly title: string;
-  /** From left to right. */
+  /** The participants, from left to right. */
   readonly participants: readonly Participant[];
-  /** From top to bottom. */
+  /** The rows, from top to bottom. */
   readonly rows: readonly DiagramRow[];
 }
 
@@ -105,23 +105,23 @@ function noteLines({ over: [first, last], text, alarm }: Note, of: IdOf): string
   return alarm ? ["rect rgba(255, 0, 0, 0.2)", `  ${line}`, "end"] : [line];
 }
 
-/** Words that Mermaid's grammar takes for itself, in any case. */
+/** Mermaid's reserved words, which are case-insensitive. */
 const RESERVED_WORDS: ReadonlySet<string> = new Set([
   ..."accdescr acctitle activate actor alt and as autonumber box break create critical".split(" "),
   ..."deactivate destroy details else end left link links loop note off opt option over".split(" "),
   ..."par par_over participant properties rect right sequencediagram title".split(" "),
 ]);
 
-/** A name stands for itself where Mermaid can read it. */
+/** The Mermaid id of a participant: its name if that is a valid id, otherwise a generated id. */
 function idOf(name: string, at: number): string {
   const isWord = /^[A-Za-z]\w*$/.test(name) && !RESERVED_WORDS.has(name.toLowerCase());
   return isWord && !/^participant\d+$/.test(name) ? name : `participant${at + 1}`;
 }
 
-/** Widest line of a text, by where it stands. Unit: characters. */
+/** The maximum line width for each kind of label, in characters. */
 const WIDTHS = { arrow: 36, note: 32, wide: 64 } as const;
 
-/** Text in lines of bearable width. A number stays with the word before it. */
+/** Wraps text to `width`. A number stays on the line of the preceding word. */
 function wrapped(text: string, width: number): string {
   const lines: string[] = [];
   for (const word of text.split(/\s+(?!\d)/)) {
@@ -133,22 +133,22 @@ function wrapped(text: string, width: number): string {
   return lines.map(escaped).join("<br/>");
 }
 
-/** Text with all that Mermaid, HTML or a formula would read as its own escaped. */
+/** Escapes the characters that are special in Mermaid, HTML or formulas. */
 function escaped(text: string): string {
   return text.replace(/[<>&#;%$\\`]|(?<=^(no)?wrap):/gi, (char) => `#${char.charCodeAt(0)};`);
 }
 
 // Any path of any system as a sequence diagram.
 
-/** What a diagram ends with: a property that the last step breaks. */
+/** The violation that ends a diagram. */
 export type DiagramEnding = Pick<Counterexample, "property" | "why">;
 
 /**
- * What the steps of a path show: each event that is taken as an arrow, from the actor that sent it
- * or from the environment, and what it changes as notes. Rows are numbered as the steps are.
+ * Draws a path as a sequence diagram. Each event is an arrow from its sender or the environment,
+ * and each state change is a note. Rows carry the step numbers.
  *
- * @param transitions The steps, as a replay gives them.
- * @param ending What the last step breaks, if it breaks something.
+ * @param transitions The steps of a replay.
+ * @param ending The violation in the last step, if any.
  */
 export function sequenceDiagramOf(
   system: System,
@@ -168,7 +168,7 @@ export function sequenceDiagramOf(
   };
 }
 
-/** The rows of one step: its number stands before the first of them. */
+/** Prefixes the first row of a step with the step number. */
 export function numbered(step: number, [first, ...others]: readonly DiagramRow[]): DiagramRow[] {
   return first === undefined ? [] : [{ ...first, text: `${step} ${first.text}` }, ...others];
 }
@@ -186,7 +186,7 @@ export function violationNote(
   return [{ over: [first.name, last.name], text, alarm: true }];
 }
 
-/** Each event, and behind the last one that an actor takes what changed in it. */
+/** The rows of a step: an arrow for each event, and each actor's changes after its last event. */
 function rowsOf(transition: ReplayedTransition, environment: string): DiagramRow[] {
   const { move, deliveries } = transition;
   if (deliveries.length === 0) return [{ over: [environment], text: words(move.name) }];
@@ -256,7 +256,7 @@ function contextChanges(old: Fields, now: Fields): string[] {
     .map((field) => `${field} ${shortText(now[field])}`);
 }
 
-/** Longest value that is shown in full. Unit: characters. */
+/** The longest value that is shown in full, in characters. */
 const MAX_VALUE_LENGTH = 30;
 
 function shortText(value: unknown): string {

@@ -1,9 +1,9 @@
 /**
- * Random walks through a system that is too large to be explored to the end.
+ * Random walks through a system that is too large to explore exhaustively.
  *
  * @module
  */
-import { refusingImpurity, unwatched } from "./actors/impurity.ts";
+import { rejectingImpurity, unwatched } from "./actors/impurity.ts";
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
 import { EMIT, type MachineTransitions, REFUSED } from "./machine_transitions.ts";
 import type { CoverageMark } from "./chart_parts.ts";
@@ -20,43 +20,41 @@ import { StateStore } from "./state_store.ts";
 import { type Event, type Move, routed, type System } from "./system.ts";
 import { TransitionSystem, type VectorTransition, withPath } from "./transition_system.ts";
 
-/** How far a simulation goes, and which way. */
+/** The seed, limits and properties of a simulation. */
 export interface SimulateOptions {
-  /** Same seed, same walks. A whole number from 0 to 2^53 - 1. Default: 1. */
+  /** The random seed, an integer from 0 to 2^53 - 1. Equal seeds give equal walks. Default: 1. */
   readonly seed?: number;
   /** The properties to check. Default: none. */
   readonly properties?: Properties;
-  /** Steps after which a walk ends, and another one begins. Default: 200. */
+  /** The maximum number of steps in one walk. Default: 200. */
   readonly depth?: number;
-  /** Steps of all walks together. Default: 100,000. */
+  /** The total number of steps in all walks. Default: 100,000. */
   readonly steps?: number;
   /** The relative probability of a move among the enabled ones. Default: uniform. */
   readonly weight?: (move: Move) => number;
-  /** Called periodically: false ends the simulation, as for a time limit. */
+  /** Called periodically. Return false to end the simulation, for example at a time limit. */
   readonly keepGoing?: () => boolean;
   /** Called periodically during the simulation. */
   readonly onProgress?: (progress: SimulationProgress) => void;
 }
 
-/** How far a simulation is. */
+/** The progress of a simulation. */
 export interface SimulationProgress {
   /** Walks begun. */
   readonly walks: number;
   /** Steps taken. */
   readonly steps: number;
-  /** Distinct states met, up to symmetry where the system declares one. */
+  /** Distinct states visited, up to symmetry where the system declares one. */
   readonly states: number;
 }
 
-/** What a simulation found. */
+/** The result of a simulation. */
 export interface Simulation extends SimulationProgress {
-  /** The seed that gives the same again. */
+  /** The seed that reproduces this simulation. */
   readonly seed: number;
-  /**
-   * Why it ended: a property broke, all steps were taken, it was told to, or no step was possible.
-   */
+  /** Why the simulation ended: a violation, the step limit, `keepGoing`, or no possible step. */
   readonly ended: "broken" | "steps" | "told" | "nowhere";
-  /** How many states there are, estimated from below: see `estimateByRepeatVisits`. */
+  /** A low estimate of the total number of states: see `estimateByRepeatVisits`. */
   readonly estimatedStates: number;
   /** Steps of the longest walk. */
   readonly longest: number;
@@ -64,15 +62,15 @@ export interface Simulation extends SimulationProgress {
   readonly terminalStates: number;
   /** How often each move was taken. */
   readonly timesTaken: Readonly<Record<string, number>>;
-  /** Checks made, property by property. */
+  /** The number of checks of each property. */
   readonly checks: Readonly<Record<string, number>>;
   /** Witnesses that were not seen. */
   readonly unseen: readonly string[];
   /** Which states and transitions of each chart were exercised, machine by machine. */
   readonly charts: readonly ChartCoverage[];
-  /** The property that broke, with a path from which no step can be left out. */
+  /** The violation, with a minimized path from which no single step can be removed. */
   readonly violation?: Counterexample;
-  /** The walk on which it broke, from 1, and the steps it had taken. */
+  /** The walk that found the violation, counted from 1, and its length in steps. */
   readonly brokenAt?: { readonly walk: number; readonly steps: number };
 }
 
@@ -85,7 +83,7 @@ export interface Simulation extends SimulationProgress {
  * @throws {RangeError} for an invalid seed or weight.
  */
 export function simulate(system: System, options: SimulateOptions = {}): Simulation {
-  const found = refusingImpurity(() =>
+  const found = rejectingImpurity(() =>
     new RandomWalker(new TransitionSystem(system), options).run()
   );
   if (found.violation) confirmByReplay(system, options.properties ?? noProperties, found.violation);
@@ -157,7 +155,7 @@ class RandomWalker {
   #take({ transition }: EnabledTransition): void {
     this.#path.push(transition.move);
     this.#checker.refresh();
-    this.#checker.judge(transition, this.#steps, this.#vector).times++;
+    this.#checker.check(transition, this.#steps, this.#vector).times++;
     this.#stopIfViolated();
     this.#statistics.step(this.#vector, transition);
     this.#model.step(this.#vector, transition.move, this.#vector);
@@ -214,7 +212,7 @@ class RandomWalker {
     const found = attempt(minimized(this.#path, (moves) => attempt(moves)?.path));
     if (found === undefined) {
       throw new Error(
-        "A walk that broke a property does not break it again: has a rule another input?",
+        "A walk's violation cannot be reproduced: does a rule read anything besides the state?",
       );
     }
     const { path, why } = found;
@@ -242,7 +240,7 @@ function validWeight(weight: (move: Move) => number, move: Move): number {
 
 interface EnabledTransition {
   readonly transition: VectorTransition;
-  /** Whether it changes anything. */
+  /** Whether the transition changes the state. */
   readonly changes: boolean;
   readonly fault: boolean;
 }
@@ -269,7 +267,7 @@ function isTerminal(enabled: readonly EnabledTransition[]): boolean {
 class WalkStatistics {
   readonly #model: TransitionSystem;
   readonly #states: StateStore;
-  /** How many walks met each state, and the last that did. */
+  /** For each state, how many walks visited it, and the last walk that did. */
   readonly #met: number[] = [];
   readonly #last: number[] = [];
   #once = 0;
@@ -288,7 +286,7 @@ class WalkStatistics {
     return this.#met.length;
   }
 
-  /** How many states there are, estimated from below. */
+  /** A low estimate of the total number of states. */
   fromBelow(walks: number): number {
     return estimateByRepeatVisits(walks, this.states, this.#once, this.#twice);
   }
@@ -301,12 +299,12 @@ class WalkStatistics {
     );
   }
 
-  /** What the actors of a machine entered and took. */
+  /** The coverage marks of a machine in all walks so far. */
   marks(machine: MachineTransitions): ReadonlySet<CoverageMark> {
     return new Set([...machine.initialMarks, ...this.#marks.get(machine) ?? []]);
   }
 
-  /** Notes that a walk stands in a state. */
+  /** Records that a walk visited a state. */
   visit(vector: Int32Array, walk: number): void {
     const state = this.#states.add(vector);
     if (this.#last[state] === walk) return;
@@ -318,7 +316,7 @@ class WalkStatistics {
     if (times === 2) this.#twice--;
   }
 
-  /** Notes a step before it is taken. */
+  /** Records a step. Call this before applying the step to the state vector. */
   step(before: Int32Array, { id, move }: VectorTransition): void {
     this.#taken[move] = (this.#taken[move] ?? 0) + 1;
     if (this.#seenTransitions.has(id)) return;
@@ -345,16 +343,16 @@ class WalkStatistics {
 // Estimating the size of a state space from a sample.
 
 /**
- * How many states there are, estimated from below: if independent walks met some states only once
- * and some only twice, the more they met once, the more they never met. What is hard to reach is
- * missed, so that the truth is higher as a rule; but a rule is no bound. Source: Chao, "Estimating
- * the population size for capture-recapture data with unequal catchability", Biometrics 43, 1987
+ * A low estimate of the number of states, from repeat visits by independent walks. The more states
+ * were visited only once, the more were probably never visited. Hard-to-reach states are missed, so
+ * the true number is usually higher, but the estimate is not a bound. Source: Chao, "Estimating the
+ * population size for capture-recapture data with unequal catchability", Biometrics 43, 1987
  * (Chao2, in its bias-corrected form).
  *
- * @param walks How many walks there were.
- * @param seen States that were met.
- * @param once Of these, states that one walk met.
- * @param twice States that two walks met.
+ * @param walks The number of walks.
+ * @param seen The number of states visited.
+ * @param once The number of states visited by exactly one walk.
+ * @param twice The number of states visited by exactly two walks.
  */
 export function estimateByRepeatVisits(
   walks: number,
@@ -366,7 +364,7 @@ export function estimateByRepeatVisits(
   return Math.round(seen + (walks - 1) / walks * once * (once - 1) / (2 * (twice + 1)));
 }
 
-/** Takes those of the moves that are enabled in turn, until the property is violated, if it is. */
+/** Takes the moves in order, skipping disabled moves, until the property is violated. */
 function replayMoves(
   evaluator: PropertyEvaluator,
   moves: readonly number[],
@@ -396,12 +394,12 @@ function replayMoves(
 }
 
 /**
- * Leaves out what a path does not need: halves of it first, then smaller and smaller pieces, until
- * no single step can be spared. Source: Zeller and Hildebrandt, "Simplifying and Isolating
- * Failure-Inducing Input", 2002 (delta debugging).
+ * Shrinks a path by removing halves, then ever smaller pieces, until no single step can be removed.
+ * Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002 (delta
+ * debugging).
  *
- * @param attempt What of a path leads to the end, in order: it may leave out more, such as steps
- * that can no longer happen. Undefined where the path does not lead there.
+ * @param attempt Returns the steps of a candidate path that reproduce the failure, which may omit
+ * steps that are no longer enabled. Returns undefined if the failure does not occur.
  */
 export function minimized<T>(
   path: readonly T[],
@@ -411,7 +409,7 @@ export function minimized<T>(
   let size = Math.ceil(path.length / 2);
   while (size >= 1) {
     const before = best.length;
-    // From the end: what comes late is needed least often for what comes before.
+    // Remove pieces from the end first, because earlier steps do not depend on later steps.
     for (let end = best.length; end > 0; end -= size) {
       const left = [...best.slice(0, Math.max(0, end - size)), ...best.slice(end)];
       best = attempt(left) ?? best;
@@ -425,12 +423,12 @@ export function minimized<T>(
 
 // Random numbers that are the same for the same seed, on every machine.
 
-/** Rounds after seeding: as many as the author of the generator takes. */
+/** The number of warm-up rounds after seeding, as used by the author of sfc32. */
 const SEEDING_ROUNDS = 12;
 
 /**
- * The generator sfc32, "small fast counter": 128 bits of state, of which 32 count, so that no
- * sequence repeats before 2^32 numbers. Good for walks, not for secrets. Source: Chris
+ * The generator sfc32, "small fast counter": 128 bits of state, including a 32-bit counter, so that
+ * no sequence repeats before 2^32 numbers. Not suitable for cryptography. Source: Chris
  * Doty-Humphrey, PractRand (public domain).
  */
 export class Random {
@@ -469,7 +467,7 @@ export class Random {
 
 const walked = new WeakMap<System, TransitionSystem>();
 
-/** Walks through one system share what XState has answered. */
+/** The cached transition system of `system`, so that walks share computed transitions. */
 function transitionSystemOf(system: System): TransitionSystem {
   if (!walked.has(system)) walked.set(system, new TransitionSystem(system));
   return walked.get(system)!;
@@ -479,7 +477,7 @@ function transitionSystemOf(system: System): TransitionSystem {
  * The steps of a path, from the first state.
  *
  * @param path Names of moves.
- * @throws {ModelError} for a name that is no move, or a move that cannot happen there.
+ * @throws {ModelError} for an unknown move name, or a move that is not enabled.
  */
 export function walkPath(system: System, path: readonly string[]): Transition[] {
   const model = transitionSystemOf(system);
@@ -497,15 +495,15 @@ export function walkPath(system: System, path: readonly string[]): Transition[] 
 }
 
 /**
- * The steps of a walk that takes, again and again, one of the moves that can happen: the one at
- * `choices[n]`, counted round. It ends where the choices end, or where nothing can happen.
+ * The steps of a walk that takes the enabled move at index `choices[n]` (modulo their count) in
+ * step n. The walk ends when the choices run out or no move is enabled.
  */
 export function randomWalk(system: System, choices: readonly number[]): Transition[] {
   const model = transitionSystemOf(system);
   const transitions: Transition[] = [];
   let vector = model.initial;
   for (const choice of choices) {
-    // The numbers of deliveries depend on the walks before, their ranks do not.
+    // Sort by rank, because the numbers of delivery moves depend on earlier walks.
     const { ranks } = model.order;
     const possible = [...model.successors(vector)]
       .sort((one, other) => ranks[one.move]! - ranks[other.move]!);

@@ -64,7 +64,7 @@ describe("a violation on a walk", () => {
   });
 
   for (
-    const [times, message] of ["does not break it again", "its replay through XState"].entries()
+    const [times, message] of ["cannot be reproduced", "its replay through XState"].entries()
   ) {
     it(`is told only if it happens again: ${message}`, () => {
       let asked = 0;
@@ -79,7 +79,7 @@ describe("a violation on a walk", () => {
   }
 });
 
-/** Does it happen on a path, where steps that cannot be taken are left out? */
+/** Whether a predicate holds somewhere along a path, skipping steps that are not enabled. */
 function happensOn(system: System, path: readonly string[], is: StatePredicate): boolean {
   const taken: string[] = [];
   return path.some((name) => {
@@ -137,7 +137,7 @@ describe("a simulation", () => {
       const weigh = ({ name }: Move) => name.startsWith("counter1") ? weight : 1;
       return Object.values(simulate(counters(4, 9), { ...options, weight: weigh }).timesTaken);
     };
-    // Five standard deviations of 10,000 draws with a chance of one half are 250, of others less.
+    // For 10,000 draws, five standard deviations are at most 250 (at probability one half).
     for (const [weight, first] of [[1, 2500], [0, 0], [3, 5000]] as const) {
       const [one, ...others] = shares(weight);
       assert(Math.abs(one! - first) < 250, `${one}`);
@@ -288,7 +288,7 @@ describe("an estimate of the number of states", () => {
   });
 
   it("by levels says nothing of few levels, or where the growth does not slow down", () => {
-    // Growth 8, 7.5, 7 is the beginning of a search only: it would be 10 to the 17th.
+    // Growth of 8, 7.5, 7 is too early to extrapolate: the estimate would be 10^17.
     for (const levels of [[1, 2, 3], [1, 2, 4, 8, 16], [1, 1, 1, 1], [1, 8, 60, 420]]) {
       assertEquals(estimateByLevels(levels), undefined);
     }
@@ -311,7 +311,7 @@ describe("Random", () => {
     return Array.from({ length: count }, () => random.next());
   };
 
-  /** The same generator a second time, in whole numbers of any size. */
+  /** A reference implementation of the random generator, using bigints. */
   function plainly(seed: bigint, count: number): number[] {
     const cut = (n: bigint) => n & 0xffff_ffffn;
     let [a, b, c, counter] = [0n, cut(seed), seed >> 32n, 1n];
@@ -331,7 +331,7 @@ describe("Random", () => {
     }
   });
 
-  it("refuses a seed that is no whole number", () => {
+  it("rejects a seed that is no whole number", () => {
     for (const seed of [-1, 0.5, NaN, Infinity, 2 ** 53]) {
       assertThrows(() => new Random(seed), RangeError);
     }

@@ -1,17 +1,16 @@
 /**
- * Sleep sets: steps that need not be taken from a state, since what they lead to is in store. From
- * one state, two steps that do not disturb each other lead to the same in both orders. A search in
- * the order of discovery has followed one order before it comes to the other.
+ * Sleep sets identify steps that can be skipped because their target state is already stored. Two
+ * independent steps reach the same state in either order, and a breadth-first search follows one
+ * order before the other.
  *
- * Source: Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", 1996, ch. 5.
- * Here each state has the sleep set of the step that found it. Nothing is ever left out by that: if
- * step b sleeps in state t that was found by step a from s, then b was taken from s before a, or
- * sleeps in s. So b leads from s to a state t' with a lower number than t. As b does not disturb a,
- * a is a step of t', and it leads to where b leads from t. That is in store, since all steps of t'
- * were taken, or slept themselves, before t is looked at. What undoes a sleeps in t, too: s is in
- * store.
+ * Source: Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", 1996, ch.
+ * 5.
  *
- * @module
+ * Each state gets the sleep set of the step that found it. No state is missed. Suppose step b
+ * sleeps in state t, which step a found from s. Then b was taken from s before a, or sleeps in s,
+ * so b leads from s to a state t' with a lower number than t. Because b does not disturb a, a is
+ * enabled in t' and leads to the same state as b from t. That state is stored, because t' is
+ * expanded before t. The inverse of a also sleeps in t, because s is stored.
  */
 import type { ReadSets } from "./memoized_rule.ts";
 import { doubled } from "./state_compression.ts";
@@ -25,15 +24,15 @@ const MAX_WORDS = 1 << 26;
 export class SleepSets {
   /** Number of the first state whose sleep set is known. */
   #first = -1;
-  /** Sleep sets in a ring: how many changes sleep, and which. */
+  /** A ring buffer of sleep sets. Each is a count followed by that many change numbers. */
   #words = new Int32Array(1 << 10);
   #start = 0;
   #end = 0;
-  /** How many states were found before the step at hand. */
+  /** The number of states stored before the current step. */
   #size = 0;
-  /** By change, the last state in which it sleeps. Nothing sleeps in state 0. */
+  /** For each change, the last state in which it sleeps. Nothing sleeps in state 0. */
   #sleepsIn = new Int32Array(64);
-  /** By transition, the change that undoes it: -1 if there is none. */
+  /** For each transition, the change that undoes it, or -1 if there is none. */
   readonly #undoing: number[] = [];
   readonly #store: StateStore;
   readonly #model: TransitionSystem;
@@ -49,8 +48,8 @@ export class SleepSets {
   }
 
   /**
-   * Moves the transitions that sleep in a state to the front, and gives their number. States must
-   * come in their order.
+   * Moves a state's sleeping transitions to the front of `ids`, and returns their count. Call this
+   * for each state in order.
    */
   partition(at: number, ids: Int32Array, size: number): number {
     this.#size = this.#store.size;
@@ -76,8 +75,8 @@ export class SleepSets {
    * Computes the sleep set of the state that a transition has just found: its inverse, and the
    * transitions independent of it that sleep in the current state or were taken earlier.
    *
-   * @param ids The transitions from the state at hand: first those that sleep, then the others.
-   * @param nth Which of them was taken.
+   * @param ids The transitions of the current state, sleeping transitions first.
+   * @param nth The index in `ids` of the transition taken.
    */
   took(ids: Int32Array, nth: number): void {
     if (this.#store.size === this.#size) return;
@@ -92,7 +91,7 @@ export class SleepSets {
       dependence.select(taken);
       for (let i = 0; i <= nth; i++) {
         if (i === nth ? undoing < 0 : dependence.disturbs(ids[i]!)) continue;
-        // It sleeps by the name that it has in the new state.
+        // Rename the change to match the canonical form of the new state.
         const renamed = encoder.renamedChange(i === nth ? undoing : changes[ids[i]!]!);
         if (renamed >= 0) words[end++ & mask] = renamed;
       }
@@ -101,7 +100,7 @@ export class SleepSets {
     this.#end = end;
   }
 
-  /** The change that undoes a transition, or -1: what was sent stays sent. */
+  /** The change that undoes a transition, or -1 if it sends messages, which cannot be undone. */
   #undo(transition: number): number {
     const { variables, sends, known } = this.#model.transitions.get(transition);
     if (sends.length > 0) return -1;
@@ -120,7 +119,7 @@ export class SleepSets {
   }
 }
 
-/** Words of bits by transition: for what is read, and as many for what is changed. */
+/** The size in words of a transition's read set, and of its write set. */
 const WORDS_PER_SET = 4;
 
 /**
@@ -129,9 +128,9 @@ const WORDS_PER_SET = 4;
  */
 export class Dependence {
   #bits = new Int32Array(64 * 2 * WORDS_PER_SET);
-  /** How many readings there were when the bits of a transition were set. */
+  /** For each transition, the number of known readings when its bits were computed. */
   #learned = new Int32Array(64);
-  /** What the transition at hand reads. */
+  /** The read set of the selected transition, as four words. */
   #reads0 = 0;
   #reads1 = 0;
   #reads2 = 0;
@@ -155,7 +154,7 @@ export class Dependence {
     this.#reads3 = bits[reads + 3]!;
   }
 
-  /** Does a transition disturb the selected one? One that only sends is taken to disturb all. */
+  /** Whether a transition disturbs the selected transition. A send-only transition disturbs all. */
   disturbs(transition: number): boolean {
     if (this.#learned[transition] !== this.#readings.size) this.#learn(transition);
     const bits = this.#bits;
@@ -164,7 +163,7 @@ export class Dependence {
       bits[changes + 2]! & this.#reads2 | bits[changes + 3]! & this.#reads3) !== 0;
   }
 
-  /** Sets the bits of a transition: with each new reading it may be seen to change more. */
+  /** Computes a transition's read and write bits. Each new reading can extend the write set. */
   #learn(transition: number): void {
     const known = this.#readings;
     while (transition >= this.#learned.length) {

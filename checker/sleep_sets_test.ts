@@ -20,7 +20,7 @@ import { TransitionSystem } from "./transition_system.ts";
 
 const numberOf = ({ context }: LocalState): number => context.n;
 
-/** Questions about an actor, each asked in another way. */
+/** Predicates on an actor, each of which reads the state in a different way. */
 const LOOKS: readonly ((state: GlobalState, actor: string, is: number) => boolean)[] = [
   (state, actor, is) => state.local(actor).value === `s${is}`,
   (state, actor, is) => state.local(actor).matches(`s${is}`),
@@ -97,8 +97,8 @@ class CountingStore extends StateStore {
 }
 
 /**
- * A search of 3,200 states at most, with sleep sets or without: every state with its parent, and how
- * often one was looked up.
+ * Searches at most 3,200 states, with or without sleep sets. Returns each state with its parent,
+ * and the number of lookups.
  *
  * @param most Memory limit of the sleep sets, in words.
  */

@@ -1,18 +1,20 @@
 /**
- * Pairs of numbers, numbered in the order in which they are met, and kept in few bytes.
+ * Compact interning of pairs of numbers, and of state vectors built from such pairs.
  *
  * @module
  */
 
-/** Entries of a table of hashes up to which time counts more than memory: 16 MB. */
+/** The hash table size (16 MB) up to which growth favours speed over memory. */
 const SMALL_TABLE = 1 << 22;
 
-/** An exact set of pairs: nothing is hashed away. In a large one a pair takes at most 17 bytes. */
+/** Interns pairs exactly, without lossy hashing. A large table uses at most 17 bytes a pair. */
 export class PairTable {
   size = 0;
   /** The pairs, by number. There is room for three quarters of the entries of the table. */
   #pairs = new Int32Array(2 * 48);
-  /** Open addressing. 0 is free; else the number plus one, and above it bits of the hash. */
+  /**
+   * An open-addressing table. An entry is 0 if free, or hash bits above the pair's number plus 1.
+   */
   #table = new Int32Array(64);
   /** Bits of an entry that hold the number. */
   #numberBits = 8;
@@ -32,7 +34,7 @@ export class PairTable {
     return this.#pairs[2 * at + 1]!;
   }
 
-  /** The number of a pair. One that was not known gets the next number: the size before. */
+  /** The number of a pair. A new pair is added and gets the next number. */
   intern(left: number, right: number): number {
     const place = this.#find(left, right);
     if (place >= 0) return (this.#table[place]! & ((1 << this.#numberBits) - 1)) - 1;
@@ -53,7 +55,7 @@ export class PairTable {
     return place < 0 ? -1 : (this.#table[place]! & ((1 << this.#numberBits) - 1)) - 1;
   }
 
-  /** The place of a pair in the table; the complement of a free place if there is none. */
+  /** The table index of a pair, or the complement of a free index if the pair is absent. */
   #find(left: number, right: number): number {
     const table = this.#table;
     const bits = this.#numberBits;
@@ -94,19 +96,19 @@ export class PairTable {
   }
 }
 
-/** Spreads hashes over a table of any length: its tag is made of other bits than its place. */
+/** Maps a hash to an index in a table of any length, using its high bits. Tags use the low bits. */
 function tableIndexOf(hash: number, length: number): number {
   return (hash >>> 0) * length * 2 ** -32 | 0;
 }
 
-/** A copy of twice the length. */
+/** Copies an array into a new array of twice the length. */
 export function doubled(array: Int32Array): Int32Array<ArrayBuffer> {
   const larger = new Int32Array(array.length * 2);
   larger.set(array);
   return larger;
 }
 
-/** Spreads pairs over the numbers of 32 bits. */
+/** Hashes a pair to 32 bits. */
 function hashPair(left: number, right: number): number {
   let h = Math.imul(left, 0x9e3779b1) ^ Math.imul(right + 0x7f4a7c15, 0x85ebca77);
   h = Math.imul(h ^ (h >>> 15), 0xc2b2ae3d);
@@ -118,9 +120,9 @@ function hashPair(left: number, right: number): number {
 // one pair. Source: Blom, Lisser, van de Pol, Weber, "A Database Approach to Distributed State
 // Space Generation", PDMC 2007 (tree compression). Small values need no numbering: they are packed.
 
-/** The numbered state vectors of some variables. */
+/** Assigns ids to the combined values of a subset of the variables. */
 export interface StateCompression {
-  /** The variables of a state vector that belong to the block. */
+  /** The variables of a state vector that this compression covers. */
   readonly variables: readonly number[];
   /** Memory in use. */
   readonly bytes: number;
@@ -132,14 +134,14 @@ export interface StateCompression {
   with(id: number, variable: number, value: number): number;
 }
 
-/** The bits of an id in which small values stand side by side. */
+/** The number of id bits available for packing small values directly. */
 const PACKED_BITS = 30;
 
 /**
  * The compression of a list of variables, which may be empty.
  *
- * @param bits Values that all fit in so many bits are their own id, and need no table. With 0, ids
- * have no gaps.
+ * @param bits Values that all fit in this many bits are packed into the id, and need no table. With
+ * 0, ids have no gaps.
  */
 export function compressionOf(
   variables: readonly number[],
@@ -197,7 +199,7 @@ class VariableTree implements StateCompression {
   readonly #places: number[] = [];
   readonly #middle: number;
   readonly #bits: number;
-  /** Ids below this one are packed values, the first variable lowest. The others number pairs. */
+  /** Lower ids are packed values, first variable in the low bits. Ids from here on are pairs. */
   readonly #firstPair: number;
 
   constructor(variables: readonly number[], bits: number) {

@@ -1,5 +1,5 @@
 /**
- * How large a system is, before it is explored: the beginning of a search, and some random walks.
+ * Estimates the size of a state space from a partial search and some random walks.
  *
  * @module
  */
@@ -7,29 +7,29 @@ import { explore } from "./breadth_first_search.ts";
 import { simulate } from "./simulate.ts";
 import type { System } from "./system.ts";
 
-/** How much is looked at. */
+/** The sample sizes and seed of a size estimate. */
 export interface SizeEstimateOptions {
-  /** States of the search. Default: 20,000. */
+  /** The state limit of the partial search. Default: 20,000. */
   readonly states?: number;
-  /** Steps of the walks. Default: 20,000. */
+  /** The total steps of the random walks. Default: 20,000. */
   readonly steps?: number;
-  /** Same seed, same walks. Default: 1. */
+  /** The random seed of the walks. Default: 1. */
   readonly seed?: number;
 }
 
-/** How large a system is, as far as one can tell. Unit: states, up to symmetry. */
+/** The estimated number of states of a system, up to symmetry. */
 export interface SizeEstimate {
-  /** States that were met. */
+  /** The number of states visited. */
   readonly seen: number;
-  /** True if these are all. */
+  /** True if the search was complete, so that `seen` is exact. */
   readonly exact: boolean;
-  /** How many there are, estimated from below by the walks: see `estimateByRepeatVisits`. */
+  /** A low estimate of the total, from the random walks: see `estimateByRepeatVisits`. */
   readonly byRepeatVisits: number;
-  /** About how many there are, from the growth of the search: see `estimateByLevels`. */
+  /** An estimate of the total, from the growth of the search: see `estimateByLevels`. */
   readonly byLevels: number | undefined;
 }
 
-/** Looks at a part of a system and tells how large the whole may be. */
+/** Estimates the number of states of a system by exploring a part of it. */
 export function estimateSize(
   system: System,
   { states = 20_000, steps = 20_000, seed = 1 }: SizeEstimateOptions = {},
@@ -53,19 +53,20 @@ export function estimateSize(
   };
 }
 
-/** How many of the last growth ratios are looked at. */
+/** The number of recent growth ratios used for the fit. */
 const FITTED_RATIOS = 3;
 
-/** A search that would have to grow by more than this cannot be foreseen. */
+/** No estimate is given if it would exceed the known states by more than this factor. */
 const MAX_EXTRAPOLATION = 1000;
 
 /**
  * About how many states a breadth-first search will find, from the sizes of its levels so far: the
  * number of states at each distance from the first one. Most state spaces grow and shrink like a
- * bell, whose logarithm is a parabola, so that the logarithm of the growth from level to level falls
- * along a line. The line is fitted to the last three by least squares, and followed to the end.
+ * bell curve, whose logarithm is a parabola, so that the logarithm of the growth from level to
+ * level falls along a line. The line is fitted to the last three ratios by least squares, and
+ * extrapolated.
  *
- * @returns Undefined while the growth does not slow down: then nothing can be said.
+ * @returns Undefined while the growth is not slowing down.
  */
 export function estimateByLevels(levels: readonly number[]): number | undefined {
   if (levels.length <= FITTED_RATIOS) return undefined;
@@ -83,7 +84,7 @@ export function estimateByLevels(levels: readonly number[]): number | undefined 
   return Math.round(total);
 }
 
-/** The line of least squares through values at 0, 1, 2... */
+/** The least-squares line through `values`, taken at x = 0, 1, 2 and so on. */
 function lineThrough(
   values: readonly number[],
 ): { readonly start: number; readonly slope: number } {

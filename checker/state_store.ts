@@ -10,20 +10,20 @@ import { CanonicalStates } from "./symmetry/canonical_state.ts";
 import type { Machine } from "./system.ts";
 import type { TransitionSystem, VectorTransition } from "./transition_system.ts";
 
-/** States between two marks. */
+/** The number of states between two index marks in `ParentLinks`. */
 const STATES_PER_MARK = 256;
-/** Counts in one piece of memory. */
+/** The number of child counts in one allocated chunk. */
 const CHUNK_BITS = 16, CHUNK = 1 << CHUNK_BITS;
 
 /**
  * The state from which each state was found. A breadth-first search numbers states in the order of
- * discovery and expands them in the same order, so that the number of children of each state says
- * it all: one byte a state.
+ * discovery and expands them in the same order, so that the number of children of each state
+ * determines all links, at one byte per state.
  */
 export class ParentLinks {
   /** How many children each state has, modulo 256. */
   readonly #counts: Uint8Array<ArrayBuffer>[] = [];
-  /** The rest of a count that one byte does not hold. */
+  /** The overflow of child counts that do not fit in one byte. */
   readonly #more = new Map<number, number>();
   /** For every 256th state, the number of its first child. */
   readonly #marks: number[] = [];
@@ -33,7 +33,7 @@ export class ParentLinks {
     return this.#counts.length * CHUNK + this.#marks.length * 8 + this.#more.size * 32;
   }
 
-  /** The next state, in the order of their numbers, is found from a parent. Parents never decrease. */
+  /** Records the parent of the next state. Successive parents must not decrease. */
   add(parent: number): void {
     this.#markUpTo(parent);
     const counts = this.#counts[parent >>> CHUNK_BITS]!;
@@ -42,7 +42,7 @@ export class ParentLinks {
     this.#children++;
   }
 
-  /** The parent of a state: -1 for the first one. */
+  /** The parent of a state, or -1 for the initial state. */
   of(at: number): number {
     if (at === 0) return -1;
     const mark = this.#lastMarkUpTo(at);
@@ -63,7 +63,7 @@ export class ParentLinks {
     while (this.#marks.length * STATES_PER_MARK <= parent) this.#marks.push(this.#children);
   }
 
-  /** The last mark whose first child is not after a state. */
+  /** The last index mark whose first child is at most state `at`. */
   #lastMarkUpTo(at: number): number {
     let [low, high] = [0, this.#marks.length - 1];
     while (low < high) {
@@ -125,12 +125,12 @@ export class StateStore {
     this.encoder.read(this.#left, this.#right, vector);
   }
 
-  /** The state that a state was found from: -1 for the first one. */
+  /** The state from which the search found state `at`, or -1 for the initial state. */
   parentOf(at: number): number {
     return this.#parents.of(at);
   }
 
-  /** The number of a state, up to renaming. A new state is stored. */
+  /** Returns the number of a state, up to renaming, and stores the state if it is new. */
   add(vector: Int32Array): number {
     this.encoder.make(vector);
     return this.#put(-1);
@@ -150,14 +150,14 @@ export class StateStore {
     return made !== UNCHANGED;
   }
 
-  /** Distance of a state from the first one. */
+  /** The distance of a state from the initial state. */
   depth(at: number): number {
     let depth = this.#levels.length - 1;
     while (this.#levels[depth]! > at) depth--;
     return depth;
   }
 
-  /** How many states there are at each distance, as far as that is known when a state is at hand. */
+  /** The number of states at each depth, up to the depth of state `at`. */
   levels(at: number): number[] {
     const known = this.#levels.slice(0, this.depth(at) + 1);
     return known.map((first, depth) => (this.#levels[depth + 1] ?? this.size) - first);
@@ -195,7 +195,7 @@ export class StateStore {
     this.#right = this.#states.right(at);
   }
 
-  /** The number of the pair that was made last. */
+  /** Stores the pair encoded last, if it is new, and returns its state number. */
   #put(parent: number): number {
     const at = this.#states.intern(this.encoder.left, this.encoder.right);
     if (at < this.#known) return at;
@@ -212,7 +212,7 @@ export class StateStore {
       if (this.indexOf(next) === orbit) return [move, next];
     }
     throw new ModelError(
-      `The way to state ${orbit} is lost: the declared symmetry does not hold`,
+      `No path leads to state ${orbit}: the declared symmetry does not hold`,
     );
   }
 }
@@ -222,23 +222,23 @@ export const [ENCODED, REPEATED, UNCHANGED] = [0, 1, 2] as const;
 
 /** Encodes state vectors as pairs of numbers: renamings of one state have the same pair. */
 export class StateEncoder {
-  /** Local states of the other actors, and the messages sent. */
+  /** Compresses the local states of non-interchangeable actors, and the messages sent. */
   readonly rest: StateCompression;
   /** Local states of interchangeable actors. */
   readonly symmetric: StateCompression;
-  /** The pair that was made last. */
+  /** The most recently encoded pair. */
   left = 0;
   right = 0;
-  /** The same before it was renamed. */
+  /** The most recently encoded pair, before it was made canonical. */
   #rest = 0;
   #symmetric = 0;
   readonly #model: TransitionSystem;
   readonly #symmetry: CanonicalStates | undefined;
-  /** Is a variable one of the rest? */
+  /** For each variable, whether it belongs to `rest`. */
   readonly #isRest: readonly boolean[];
   /** The variable that holds the set of messages sent. */
   readonly #messages: number;
-  /** The last state from which a change was taken, plus one. */
+  /** For each change, 1 plus the last state in which it was applied. */
   #taken = new Int32Array(64);
 
   constructor(model: TransitionSystem) {
@@ -247,7 +247,7 @@ export class StateEncoder {
     const { rest, symmetric } = splitVariables(model);
     this.#isRest = Array.from({ length: model.width }, (_, variable) => rest.includes(variable));
     const isSymmetric = (model.system.symmetry ?? []).length > 0;
-    // The canonical form of a rest is kept in arrays, by its id.
+    // Use dense ids under symmetry, because canonical forms are cached in arrays by id.
     this.rest = isSymmetric ? compressionOf(rest, 0) : compressionOf(rest);
     this.symmetric = compressionOf(symmetric);
     if (isSymmetric) this.#symmetry = new CanonicalStates(model, this.rest, this.symmetric);
@@ -267,17 +267,17 @@ export class StateEncoder {
     this.symmetric.read(right, vector);
   }
 
-  /** Makes the pair of a state vector. */
+  /** Encodes a state vector into `left` and `right`. */
   make(vector: Int32Array): void {
     this.#put(this.rest.intern(vector), this.symmetric.intern(vector));
   }
 
   /**
-   * Makes the pair of the state to which a transition leads.
+   * Encodes the target state of a transition into `left` and `right`.
    *
-   * @param at Number of the state before.
-   * @param rest Its pair, and `symmetric`.
-   * @param vector The state itself.
+   * @param at The number of the source state.
+   * @param rest The left half of the source state's pair; `symmetric` is the right half.
+   * @param vector The source state.
    */
   after(
     at: number,
@@ -304,12 +304,12 @@ export class StateEncoder {
     return ENCODED;
   }
 
-  /** How many states differ from that of a pair by a renaming only, itself included. */
+  /** The size of an encoded state's orbit: the number of its distinct renamings. */
   renamings(rest: number, symmetric: number): number {
     return this.#symmetry?.orbitSize(rest, symmetric) ?? 1;
   }
 
-  /** The number of a change after the renaming that made the last pair canonical. -1: not known. */
+  /** The number of a change under the renaming that made the last pair canonical; -1 if unknown. */
   renamedChange(change: number): number {
     if (this.#symmetry === undefined) return change;
     return this.#symmetry.renamedChange(this.#rest, this.#symmetric, change);
@@ -326,8 +326,8 @@ export class StateEncoder {
 }
 
 /**
- * Splits a state vector in two. Interchangeable actors stand together, as few combinations of their
- * states occur.
+ * Splits a state vector in two. Interchangeable actors share one half, because few combinations of
+ * their states occur.
  */
 function splitVariables(
   { system, actors, width }: TransitionSystem,

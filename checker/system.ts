@@ -1,16 +1,16 @@
 /**
- * What can be explored: XState machines composed into one system.
+ * The input of the checker: XState machines composed into one system.
  *
  * @module
  */
 
 /** An XState machine, as `createMachine` or `setup` makes it. */
 export interface Machine {
-  /** Its name, in messages. */
+  /** The machine's name, used in error messages. */
   readonly id: string;
-  /** The table it was made from. */
+  /** The configuration that the machine was created from. */
   readonly config: object;
-  /** Its named rules. */
+  /** The machine's named actions and guards. */
   readonly implementations: {
     readonly actions: Readonly<Record<string, unknown>>;
     readonly guards: Readonly<Record<string, unknown>>;
@@ -34,24 +34,25 @@ export interface LocalState {
   can(event: Event): boolean;
 }
 
-/** What an actor takes: plain data with a name. */
+/** An event that an actor can receive: plain data with a type. */
 export interface Event {
   /** Name of the event. */
   readonly type: string;
-  /** Its payload. */
+  /** The payload of the event. */
   readonly [field: string]: unknown;
 }
 
 /**
- * The state of a whole system, seen through the names of its actors. What a rule reads here is
- * remembered, so a rule must have no other input.
+ * The state of a whole system, accessed by actor name. Results are cached by what was read here, so
+ * plans and properties must have no other input.
  */
 export interface GlobalState {
   /** The local state of one actor. */
   local(actor: string): LocalState;
   /**
-   * A part of it: plain data made by a pure function, which must be the same function each time. A
-   * rule that reads only parts is asked once for all states that differ in the rest.
+   * A projection of an actor's state to plain data. `of` must be pure, and the same function object
+   * on every call. A rule that reads only projections is evaluated once for all states that agree
+   * on them.
    */
   part<T>(actor: string, of: (state: LocalState) => T): T;
 }
@@ -64,15 +65,15 @@ export interface Delivery {
   readonly event: Event;
   /**
    * Who receives what `to` emits (XState's `emit`), by the type of the event, and what the receivers
-   * emit in turn: `{ ask: "server", answer: "client" }`. It arrives in the same step, with the name
-   * of its sender as `from`. An event without a route leaves the system.
+   * emit in turn: `{ ask: "server", answer: "client" }`. A routed event arrives in the same step,
+   * with the name of its sender as `from`. An event without a route leaves the system.
    */
   readonly routes?: Readonly<Record<string, string | readonly string[]>>;
-  /** Whether a routed event that is refused is lost; otherwise the move cannot happen. */
+  /** If true, a rejected routed event is dropped. Otherwise the rejection disables the move. */
   readonly lossy?: boolean;
 }
 
-/** The deliveries of an event that an actor emits. A route is used up, so that every chain ends. */
+/** The deliveries of an emitted event. Each route is used only once, so every chain ends. */
 export function routed(
   { to: from, routes = {}, lossy = false }: Delivery,
   sent: Event,
@@ -82,13 +83,13 @@ export function routed(
   return [receivers].flat().map((to) => ({ to, event: { ...sent, from }, lossy, ...onward }));
 }
 
-/** One thing that can happen: one or more actors take an event, all of them or none. */
+/** An atomic step in which one or more actors each process an event: either all do, or none. */
 export interface Move {
-  /** A unique name: paths consist of these. */
+  /** The unique name by which paths refer to the move. */
   readonly name: string;
-  /** A fault is done to the system; a system without any other move left is terminal. */
+  /** True for a fault, such as a crash. A state that only faults can change is terminal. */
   readonly fault?: boolean;
-  /** Who takes which event in this state, or undefined where the move cannot happen. */
+  /** The events that the move delivers in `state`, or undefined if the move is disabled. */
   plan(state: GlobalState): readonly Delivery[] | undefined;
 }
 
@@ -96,11 +97,11 @@ export interface Move {
 export interface Message {
   /** The receiving actor. */
   readonly to: string;
-  /** What it receives. */
+  /** The event to deliver. */
   readonly event: Event;
 }
 
-/** Other names for actors: a permutation of some of them. Actors not named keep their names. */
+/** A permutation of actor names. Actors that are not listed keep their names. */
 export type Renaming = Readonly<Record<string, string>>;
 
 /** A composition of XState machines that can be explored. */
@@ -109,12 +110,12 @@ export interface System {
   readonly name: string;
   /** The actors, by name. Actors that share a machine share its interned states. */
   readonly actors: Readonly<Record<string, Machine>>;
-  /** What can happen, in the order in which it is tried. Deliveries of messages come after these. */
+  /** The moves, in the order in which they are tried. Message deliveries are tried afterwards. */
   readonly moves: readonly Move[];
   /**
    * Which actors are interchangeable: the generators of a group of renamings. States that differ
    * by a renaming only are explored once. Machines, moves and properties must treat all these
-   * names alike: what is seen to make a difference is a ModelError.
+   * names alike: a detected difference causes a ModelError.
    */
   readonly symmetry?: readonly Renaming[];
 }

@@ -1,5 +1,5 @@
 /**
- * The tables of the checker, for a search that keeps them from one system to the next.
+ * The checker's internal tables, for searches that reuse them across systems.
  *
  * @module
  */

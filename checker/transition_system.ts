@@ -27,11 +27,11 @@ import {
 
 /**
  * The order in which moves are tried: those of the system, then deliveries by the text of their
- * message. It does not depend on which message was met first.
+ * message. It does not depend on which message was found first.
  */
 export class MoveOrder {
   readonly moves: number[] = [];
-  /** The place of each move. */
+  /** The position of each move in the order. */
   readonly ranks: number[] = [];
   /** The keys of the messages, sorted. */
   readonly #keys: string[] = [];
@@ -66,15 +66,15 @@ interface PlannedMove {
 
 /** Computes the transitions between state vectors. */
 export class TransitionSystem {
-  /** The system itself. */
+  /** The system being explored. */
   readonly system: System;
-  /** Names of the actors, variable by variable. */
+  /** The actor names, indexed by state variable. */
   readonly actors: readonly string[];
-  /** Numbers in a state vector. */
+  /** The length of a state vector. */
   readonly width: number;
-  /** The machine of each actor, variable by variable. */
+  /** The machine of each actor, indexed by state variable. */
   readonly machines: readonly MachineTransitions[];
-  /** The first state vector. */
+  /** The initial state vector. */
   readonly initial: Int32Array;
   /** The sets of messages that the last number of a state vector stands for. */
   readonly messageSets: MessageSets = new MessageSets((id, message, name) =>
@@ -84,12 +84,12 @@ export class TransitionSystem {
   readonly transitions: TransitionTable;
   /** The order in which moves are tried. */
   readonly order: MoveOrder = new MoveOrder();
-  /** What rules of moves were seen to read. */
+  /** The variables and parts that moves have read so far. */
   readonly readSets: ReadSets = new ReadSets();
   readonly #variables: ReadonlyMap<string, number>;
   readonly #plans: PlannedMove[] = [];
   readonly #moveNames = new Set<string>();
-  /** The moves that deliver messages, message by message. */
+  /** The number of the delivery move of each message. */
   readonly #arrivals: number[] = [];
 
   constructor(system: System) {
@@ -119,12 +119,12 @@ export class TransitionSystem {
     this.initial[this.width - 1] = this.messageSets.withAll(0, sent);
   }
 
-  /** How many moves are known by now: a message that was never sent before adds one. */
+  /** The number of moves known so far. Each new message adds a delivery move. */
   get moves(): number {
     return this.#plans.length;
   }
 
-  /** The move with a number. */
+  /** Looks up a move by number. */
   move(index: number): Move {
     return this.#plans[index]!.move;
   }
@@ -134,7 +134,7 @@ export class TransitionSystem {
     return this.#arrivals[message]!;
   }
 
-  /** What a move does, by what it reads of a state vector. */
+  /** The memoized rule that computes a move's transition from a state vector. */
   ruleOf(move: number): MemoizedRule<VectorTransition | undefined> {
     return this.#plans[move]!.rule;
   }
@@ -170,7 +170,7 @@ export class TransitionSystem {
   /**
    * The place of an actor in a state vector.
    *
-   * @throws {ModelError} for the name of no actor.
+   * @throws {ModelError} for an unknown actor name.
    */
   variable(actor: string): number {
     const variable = this.#variables.get(actor);
@@ -210,7 +210,7 @@ export class TransitionSystem {
     return { variable, event: this.#eventId(variable, delivery.event), mayBeLost, route };
   }
 
-  /** A reader that notes what is read. */
+  /** Wraps a variable reader so that it records its read set. */
   #noting(
     vector: ReadVariable,
   ): { readonly read: ReadVariable; readonly readings: readonly number[] } {
@@ -227,7 +227,7 @@ export class TransitionSystem {
     return withActorName(this.actors[variable]!, () => this.machines[variable]!.eventId(event));
   }
 
-  /** The delivery of a message: what was sent may arrive late, twice, in any order or never. */
+  /** Plans a message's delivery. A sent message may arrive late, twice, out of order or never. */
   #delivery(message: number, { to, event }: Message, name: string): PlannedMove {
     const index = this.#plans.length;
     this.#arrivals[message] = index;
@@ -241,7 +241,7 @@ export class TransitionSystem {
     return { move: { name, plan: () => [{ to, event }] }, rule };
   }
 
-  /** Names must be unique, because a path is a list of them. */
+  /** Registers a move. Its name must be unique, because paths are lists of move names. */
   #add(plan: PlannedMove): number {
     const { name } = plan.move;
     if (this.#moveNames.has(name)) {
@@ -256,7 +256,7 @@ function deliveriesOf(move: Move, state: GlobalState): readonly Delivery[] | und
   return asModelError(() => `The plan of move "${move.name}" fails`, () => move.plan(state));
 }
 
-// A state vector as a global state, and rules about global states that remember their answers.
+// Views of state vectors as global states, and memoized functions of global states.
 
 /** A state vector as the global state that rules read, by the names of actors. */
 class StateVectorView implements GlobalState {
@@ -291,8 +291,8 @@ export function memoizeRule<T>(rule: (state: GlobalState) => T): (state: GlobalS
 }
 
 /**
- * The same for a rule about steps, move by move. Both global states are read as one state vector:
- * the state after stands behind the state before.
+ * Memoizes a function of a transition, separately for each move. The states before and after are
+ * read as one concatenated state vector.
  */
 export function memoizeTransitionRule<T>(
   rule: (transition: Transition) => T,
@@ -324,7 +324,7 @@ export function memoizeTransitionRule<T>(
   };
 }
 
-/** The answers of a rule in each transition system: numbers mean something else in another one. */
+/** Memoizes a rule separately for each transition system, because ids differ between systems. */
 function memoizeInModel<T>(
   compute: (model: TransitionSystem, read: ReadVariable) => T,
 ): (model: TransitionSystem) => MemoizedRule<T> {
@@ -338,7 +338,7 @@ function memoizeInModel<T>(
   };
 }
 
-// What a move does to a state vector.
+// The effect of a move on a state vector.
 
 /** The values of some variables. */
 export class VariableValues {
@@ -350,7 +350,7 @@ export class VariableValues {
     this.#values = values;
   }
 
-  /** The value of a variable, if it is one of these. */
+  /** The value of a variable, or undefined if the variable is not included. */
   get(variable: number): number | undefined {
     const at = this.variables.indexOf(variable);
     return at < 0 ? undefined : this.#values[at];
@@ -368,18 +368,18 @@ export interface StateUpdate {
 
 /** A transition: a move, with the values that it needs and the changes that it makes. */
 export interface VectorTransition extends StateUpdate {
-  /** Its number: no other transition has it. */
+  /** The unique number of the transition. */
   readonly id: number;
   readonly move: number;
-  /** The number of what changes: transitions that change the same have the same. */
+  /** The number of the state update. Transitions with equal updates share this number. */
   readonly change: number;
   /** The variables of the actors that take part, with their values before. */
   readonly known: VariableValues;
-  /** Its read set, without the set of messages: a message that was sent stays sent. */
+  /** The transition's read set. Excludes the message set, because messages are never removed. */
   readonly readings: readonly number[];
 }
 
-/** A delivery in numbers. */
+/** A delivery whose receiver and event are given by number. */
 interface NumberedDelivery {
   readonly variable: number;
   readonly event: number;
@@ -392,12 +392,12 @@ const NO_MESSAGES: readonly number[] = [];
 
 /**
  * All transitions found, by number, made of the steps of the actors that take part. Their moves and
- * changes stand in flat arrays, for speed.
+ * changes are stored in flat arrays, for speed.
  */
 export class TransitionTable {
-  /** By transition, its move. */
+  /** The move of each transition. */
   moves: Int32Array<ArrayBuffer> = new Int32Array(64);
-  /** By transition, the number of what it changes. */
+  /** The change number of each transition. */
   changes: Int32Array<ArrayBuffer> = new Int32Array(64);
   readonly #transitions: VectorTransition[] = [];
   readonly #names: readonly string[];
@@ -405,12 +405,12 @@ export class TransitionTable {
   readonly #messages: MessageSets;
   /** Sequences of changes: a change is a variable and a value, or what is sent. */
   readonly #sequences = new PairTable();
-  /** What changes, by the number of the change. */
+  /** The state update for each change number. */
   readonly #updates: StateUpdate[] = [];
 
   /**
-   * @param names Names of the actors, variable by variable.
-   * @param machines Their machines.
+   * @param names The actor names, indexed by state variable.
+   * @param machines The machine of each actor.
    */
   constructor(
     names: readonly string[],
@@ -423,7 +423,7 @@ export class TransitionTable {
   }
 
   /**
-   * The transition that some deliveries make: undefined if an actor refuses its event.
+   * The transition produced by some deliveries, or undefined if an actor rejects its event.
    *
    * @param readings The read set so far; `read` adds to it.
    */
@@ -473,14 +473,14 @@ export class TransitionTable {
     if (!isHeard && sends.length === 0 && variables.every((_, at) => after[at] === before[at])) {
       return undefined;
     }
-    // Only now: a move that one actor refuses happens for none.
+    // Record coverage last, because a move that one actor rejects happens for no actor.
     for (const { variable, event, local } of taken) this.#machines[variable]!.took(local, event);
     return this.#transition(move, variables, before, after, sends, readings);
   }
 
   /**
-   * A local state that answers as the present one does, of which only the answer is read: so the
-   * step is the same for all that answer alike. Undefined if the event changes the state.
+   * A representative local state with the same reply to `event` as the current state, so that the
+   * transition depends only on the reply. Undefined if the event changes the state.
    */
   #asked(variable: number, event: number, read: ReadVariable): number | undefined {
     return withActorName(this.#names[variable]!, () => {
@@ -508,7 +508,7 @@ export class TransitionTable {
     readings: readonly number[],
   ): VectorTransition {
     const changed = all.filter((_, at) => after[at] !== before[at]).sort(ascending);
-    // Most transitions are kept, and lists that have grown keep room to grow: copies do not.
+    // Copy the arrays to drop their spare capacity, because most transitions are kept.
     const actors = all.slice();
     const variables = changed.length === 1 && all.length === 1 ? actors : changed.slice();
     const values = variables.map((variable) => after[all.indexOf(variable)]!);
@@ -527,17 +527,17 @@ export class TransitionTable {
     return transition;
   }
 
-  /** The transition with a number. */
+  /** Looks up a transition by number. */
   get(id: number): VectorTransition {
     return this.#transitions[id]!;
   }
 
-  /** The numbers of all changes are below this one. */
+  /** An exclusive upper bound on change numbers. */
   get changeCount(): number {
     return this.#sequences.size;
   }
 
-  /** The change with a number. */
+  /** Looks up a state update by its change number. */
   change(number: number): StateUpdate {
     return this.#updates[number]!;
   }
@@ -549,7 +549,7 @@ export class TransitionTable {
     return change;
   }
 
-  /** Numbers that stand for a sequence are below zero, so that they are no variables. */
+  /** Interns a change. Sequence ids are encoded as negative numbers, to differ from variables. */
   #numberOf(
     variables: readonly number[],
     values: readonly number[],
@@ -574,10 +574,10 @@ function ascending(one: number, other: number): number {
 // Errors of the model, with the path that leads to them.
 
 /**
- * The same error with the path in its message. The moves are tried again to find the one that
- * fails: no error is remembered, and each comes back.
+ * Returns the error with its path added to the message. Errors are never cached, so the failing
+ * move is found by trying the moves again.
  *
- * @param vector The state in which it happened.
+ * @param vector The state in which the error occurred.
  * @param pathTo Names of the moves that lead to that state.
  */
 export function withPath(

@@ -28,7 +28,7 @@ const lights = (...moves: Move[]): System => ({
   moves,
 });
 
-/** Names of the moves that can happen after some others. */
+/** Names of the moves that are enabled after `path`. */
 function namesAfter(system: System, ...path: string[]): string[] {
   const model = new TransitionSystem(system);
   const enabled = (vector: Int32Array) =>
@@ -107,7 +107,7 @@ describe("a message", () => {
     assertThrows(() => namesAfter(toNose), ModelError, 'no actor "nose"');
   });
 
-  // All that it says, in short where that leaves no doubt.
+  // A message's name contains all its fields, in short form where that is unambiguous.
   const names: Readonly<Record<string, object>> = {
     "ear.hear": {},
     "ear.hear.from.writer.lsn.3n": { lsn: 3n, from: "writer" },
@@ -135,7 +135,7 @@ describe("a message", () => {
       event: fc.tuple(word, fc.dictionary(word, value, { maxKeys: 2 }))
         .map(([type, fields]) => ({ ...fields, type })),
     });
-    // Names are told apart in one large heap: two at a time would seldom be near to each other.
+    // Compare all names in one map, because a random pair would seldom collide.
     const names = new Map<string, string>();
     fc.assert(
       fc.property(message, (message) => {
@@ -173,7 +173,7 @@ describe("the order of moves", () => {
   });
 });
 
-/** Counts how often it is asked, and answers with the count. */
+/** A machine that answers each request with the number of requests so far. */
 const clerk = setup({
   types: {
     context: {} as { readonly asked: number },
@@ -191,7 +191,7 @@ const clerk = setup({
   on: { ask: { guard: "isPatient", actions: ["count", "answer"] } },
 });
 
-/** Notes the first two answers. */
+/** A machine that records the first two answers. */
 const client = setup({
   types: {
     context: {} as { readonly heard: readonly string[] },
@@ -234,7 +234,7 @@ describe("what an actor emits", () => {
     assertEquals(explore(asked).states, 4);
   });
 
-  it("stops the step where a receiver refuses it, unless it may be lost", () => {
+  it("stops the step where a receiver rejects it, unless it may be lost", () => {
     const strict = office({ routes: { answer: ["client", "client"] } });
     assertEquals([replay(strict, ["asks", "asks"]).impossible?.step, explore(strict).states], [
       2,

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# XState 5.33.3: where the `always` transitions of two parallel regions become true together, the
+# XState 5.33.4: where the `always` transitions of two parallel regions become true together, the
 # region whose state was entered first wins. One would guess the one that is written first, as in
 # SCXML. That order is in neither `value` nor the persisted snapshot, so an actor that is restored
 # from its own snapshot takes another transition than the live one. Seen: live bWins, restored
@@ -9,7 +9,7 @@ box=$(mktemp -d)
 trap 'rm -rf "$box"' EXIT
 cd "$box"
 npm init -y >/dev/null
-npm install --silent --no-audit --no-fund xstate@5.33.3
+npm install --silent --no-audit --no-fund xstate@5.33.4
 cat >try.mjs <<'JS'
 import { assign, createActor, createMachine } from "xstate";
 

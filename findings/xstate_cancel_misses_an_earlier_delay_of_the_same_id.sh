@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# XState 5.33.3: a delayed event is raised twice with one id, then that id is cancelled. One would
+# XState 5.33.4: a delayed event is raised twice with one id, then that id is cancelled. One would
 # guess that the second replaces the first, or that both are cancelled. Only the second is: the
 # first still arrives. Seen: [1].
 set -eu
@@ -7,7 +7,7 @@ box=$(mktemp -d)
 trap 'rm -rf "$box"' EXIT
 cd "$box"
 npm init -y >/dev/null
-npm install --silent --no-audit --no-fund xstate@5.33.3
+npm install --silent --no-audit --no-fund xstate@5.33.4
 cat >try.mjs <<'JS'
 import { cancel, createActor, createMachine, raise, SimulatedClock } from "xstate";
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# XState 5.33.3: in a parallel machine, a transition of one region to its own child with `reenter: true`
+# XState 5.33.4: in a parallel machine, a transition of one region to its own child with `reenter: true`
 # resets the other regions, too. One would guess that a region leaves its siblings alone. It follows from
 # SCXML: the region is left and entered again, and what is left is the nearest state around it that is
 # not parallel, here the whole machine. Seen: {"a":"one","b":"one"}, where b was in "two" before.
@@ -8,7 +8,7 @@ box=$(mktemp -d)
 trap 'rm -rf "$box"' EXIT
 cd "$box"
 npm init -y >/dev/null
-npm install --silent --no-audit --no-fund xstate@5.33.3
+npm install --silent --no-audit --no-fund xstate@5.33.4
 cat >try.mjs <<'JS'
 import { createMachine, initialTransition, transition } from "xstate";
 

@@ -1,12 +1,13 @@
 /**
- * A user's machine with all its actors, run by XState's own `createActor`, and put back into any
- * state that it was in. Only what waits for the world is replaced: timers, promises, callbacks and
- * observables wait for a move instead. All that leans on the insides of XState's actors is here.
+ * Runs a user's machine and its actors with XState's `createActor`, and can restore any earlier
+ * state. Timers, promises, callbacks and observables are replaced by stand-ins that wait for a
+ * move. All code that depends on XState's actor internals is in this module.
  *
  * @module
  */
 import { type AnyStateMachine, createActor } from "xstate";
 import { invokedName } from "../chart_parts.ts";
+import { ModelError } from "../model_error.ts";
 import type { Event } from "../system.ts";
 import { InternalEvents } from "./internal_events.ts";
 import { ObservedMachine, type Observer, type Untyped } from "./observed_machine.ts";
@@ -17,42 +18,42 @@ import type { Place, StepRecord } from "./step_record.ts";
 import { holdsUnknown, isComputedFromUnknown, unknownUses, watched } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
 
-/** An actor of XState, with its insides. */
+/** An XState actor, including its private fields. */
 export type Actor = Untyped;
 
-/** What an actor runs. A reducer is any pure logic, such as that of `fromTransition`. */
+/** The kind of an actor's logic. A reducer is any pure logic, such as that of `fromTransition`. */
 export type ActorKind = "machine" | "reducer" | "promise" | "observable" | "events" | "callback";
 
-/** Whether actors of a kind are really run. The others wait for moves. */
+/** Whether actors of a kind are executed. Other kinds are replaced, and driven by moves. */
 export function isRun(kind: ActorKind): boolean {
   return kind === "machine" || kind === "reducer";
 }
 
-/** What does not change in the life of an actor. */
+/** The properties of an actor that never change. */
 export interface ActorFacts {
   readonly kind: ActorKind;
-  /** Its name in moves, behind those of its parents; the root has the empty one. */
+  /** The actor's name in moves, prefixed by its parents' names. The root's name is empty. */
   readonly name: string;
-  /** The same number for actors that behave the same. */
+  /** The id of the actor's logic. Actors that behave the same share an id. */
   readonly logic: number;
-  /** The entry of `outcomes` that is about it. */
+  /** The key in `outcomes` that applies to this actor. */
   readonly offer: string | undefined;
 }
 
-/** An event that waits for a move: a delayed one, or the end of a child machine. */
+/** An event that is delivered by a later move: a delayed event, or a child machine's done event. */
 export interface WaitingEvent {
   readonly source: Actor;
   readonly target: Actor;
   readonly event: Event;
-  /** Unit: milliseconds. Absent for the end of a child. */
+  /** The delay in milliseconds. Absent for a child's done event. */
   readonly delay?: number;
-  /** By which it can be cancelled. */
+  /** The id by which the event can be cancelled. */
   readonly id?: string | undefined;
-  /** True once it cannot be cancelled any more. */
+  /** True once the event can no longer be cancelled. */
   readonly isForgotten?: boolean;
 }
 
-/** What XState keeps in an actor between two events. */
+/** The internal state of an XState actor between two events. */
 export interface SavedActor {
   readonly actor: Actor;
   readonly snapshot: Untyped;
@@ -61,7 +62,7 @@ export interface SavedActor {
   readonly observers: readonly unknown[];
 }
 
-/** A state to come back to. The root is the first actor. */
+/** A saved state of all actors that can be restored. The root is the first actor. */
 export interface Checkpoint {
   readonly actors: readonly SavedActor[];
   readonly waiting: readonly WaitingEvent[];
@@ -75,7 +76,7 @@ export function isRunning(actor: Actor): boolean {
   return actor._processingStatus === RUNNING;
 }
 
-/** The event by which an actor that is not run is given its next snapshot. */
+/** The event that gives a stand-in actor its next snapshot. */
 export const SETTLE = "xstate.settle";
 
 /** The actors of one machine. */
@@ -85,13 +86,15 @@ export class ActorSystem implements Observer {
   readonly blindRules = new Set<string>();
   readonly skippedActions = new Set<string | undefined>();
   readonly internalEvents = new InternalEvents();
-  /** The machines that were started so far, by their originals. */
+  /** The observed copy of each machine started so far, keyed by the original. */
   readonly machines = new Map<unknown, ObservedMachine>();
-  /** The names by which `outcomes` could speak of the actors so far. */
+  /** The keys that `outcomes` may use for the actors seen so far. */
   readonly offerNames = new Set<string>();
   readonly facts = new WeakMap<Actor, ActorFacts>();
+  /** For each root snapshot ended by an error, a sentence that names the rule and the error. */
+  readonly faults = new WeakMap<object, string>();
   readonly fieldWriter: FieldWriter;
-  /** Those of the root, once it is started. */
+  /** The parallel regions of the root machine, set when it starts. */
   regions!: Regions;
   /** The actors of the present state, the root first. */
   actors: Actor[] = [];
@@ -99,8 +102,8 @@ export class ActorSystem implements Observer {
   /** The actors with a `systemId`. */
   registered: ReadonlyMap<string, Actor> = new Map();
   readonly #logics = new Map<unknown, number>();
-  /** Where each error of this step arose; nowhere in an actor that is not run. */
-  #failures: { readonly error: unknown; readonly place: Place | undefined }[] = [];
+  /** The errors of the current step and their locations. Errors of stand-ins have no location. */
+  #failures: { error: unknown; place?: Place; readsUnknown?: boolean }[] = [];
 
   constructor(readonly machine: AnyStateMachine, readonly environment: Environment) {
     this.fieldWriter = new FieldWriter(environment.ordered, environment.structural);
@@ -115,7 +118,7 @@ export class ActorSystem implements Observer {
     return this.#logics.size;
   }
 
-  /** Starts the machine anew. */
+  /** Starts the machine from its initial state. */
   start(record: StepRecord): void {
     this.restore({ actors: [], waiting: [], registered: new Map() });
     const inspect = ({ actorRef }: Untyped) => {
@@ -124,40 +127,55 @@ export class ActorSystem implements Observer {
     };
     const { input } = this.environment;
     this.step(record, () => createActor(this.machine, { input, inspect }).start());
+    const fault = this.faults.get(this.root._snapshot);
+    if (fault === undefined) return;
+    const advice = '. It was started without an "input": export one, or give it as an option';
+    throw new ModelError(
+      `Machine "${record.place.machine}": ${fault}${this.missesInput ? advice : ""}`,
+    );
+  }
+
+  /** Whether the root machine has read its input although none was given. */
+  get missesInput(): boolean {
+    return this.machines.get(this.machine)!.missesInput;
   }
 
   /**
-   * Lets something happen, with all that follows at once.
+   * Runs one move to completion. A rule that throws and ends the machine is added to `faults`.
    *
-   * @throws {ModelError} for a rule that is impure, or that throws and thereby ends the machine.
+   * @throws {ModelError} for an impure rule, and for an error that the exploration itself may have
+   * caused: the rule read the unknown value, or the machine was started without its parent.
    */
   step(record: StepRecord, happen: () => void): void {
     [this.record, this.#failures] = [record, []];
-    const seen = unknownUses.seen;
     try {
       record.listen(happen);
     } finally {
       this.record = undefined;
     }
+    if (record.isDropped) return;
     if (record.refusal) throw record.refusal;
     record.assertPure();
     const { status, error } = this.root._snapshot;
-    const place = this.#failures.find((one) => one.error === error)?.place;
+    const { place, readsUnknown } = this.#failures.find((one) => one.error === error) ?? {};
     if (status !== "error" || !place) return;
-    const why = error instanceof Error ? error.message.split("\n").at(-1) : displayed(error);
-    const needsInput = record.tracked === undefined && this.environment.input === undefined &&
-      (typeof this.machine.config.context === "function" || error instanceof TypeError);
-    const advice = needsInput
-      ? '. It was started without an "input": export one beside the machine, or give it as an option'
-      : why?.includes("#_parent")
-      ? ". It has no parent: explore a machine that invokes it"
-      : unknownUses.seen > seen
-      ? '. It read an unknown value: offer values in "events" or "outcomes"'
-      : "";
-    record.refuse(`throws: ${why?.replace(/\.$/, "")}${advice}`, place);
+    const why = error instanceof Error ? error.message.split("\n").at(-1)! : displayed(error);
+    const what = `throws: ${why.replace(/\.$/, "")}`;
+    if (why.includes("#_parent") && place.machine === this.machines.get(this.machine)!.name) {
+      record.refuse(`${what}. It has no parent: explore a machine that invokes it`, place);
+    }
+    if (readsUnknown) {
+      const advice = 'It read an unknown value: offer values in "events" or "outcomes"';
+      record.refuse(`${what}. ${advice}`, place);
+    }
+    // XState reports no transition for a step that throws, and the rule tree cannot repeat the step.
+    [record.isTaken, record.calls] = [true, undefined];
+    const owner = place.state ?? place.machine;
+    const rule = place.rule.includes("-->") ? place.rule : `${place.rule} (in ${owner})`;
+    this.faults.set(this.root._snapshot, `${rule} ${what}`);
   }
 
-  /** Delivers an event that waited. */
+  /** Delivers a waiting event. */
   release(one: WaitingEvent): void {
     this.waiting = forgetting(this.waiting.filter((other) => other !== one), one);
     this.send(one.target, one.event);
@@ -170,7 +188,7 @@ export class ActorSystem implements Observer {
     if (this.facts.has(target)) target._send(event);
   }
 
-  /** @param actors Those that are part of the state: others have ended, and are forgotten. */
+  /** @param actors The actors that belong to the state. Other actors have ended and are dropped. */
   save(actors: readonly Actor[]): Checkpoint {
     return {
       actors: actors.map((actor) => ({
@@ -185,7 +203,7 @@ export class ActorSystem implements Observer {
     };
   }
 
-  /** @param rootSnapshot Stands in for that of the root. */
+  /** @param rootSnapshot Replaces the saved snapshot of the root. */
   restore({ actors, waiting, registered }: Checkpoint, rootSnapshot?: unknown): void {
     [this.waiting, this.registered] = [waiting, registered];
     this.actors = actors.map(({ actor, snapshot, status, mailbox, observers }) => {
@@ -199,7 +217,7 @@ export class ActorSystem implements Observer {
     if (rootSnapshot) this.root._snapshot = rootSnapshot;
   }
 
-  /** Lets each read of the unknown value in the present state be counted. */
+  /** Instruments the current state so that each read of the unknown value is counted. */
   watchUnknown(): void {
     for (const actor of this.actors) {
       for (const field of ["context", "output", "error"]) {
@@ -211,14 +229,14 @@ export class ActorSystem implements Observer {
     }
   }
 
-  /** Replaces the parts of XState's system that have a state of their own. */
+  /** Replaces the stateful parts of XState's actor system. */
   #takeOver(system: Untyped): void {
     const cancel = (isMeant: (one: WaitingEvent) => boolean) => {
       this.waiting = this.waiting.filter((one) => one.isForgotten || !isMeant(one));
     };
     Object.assign(system, {
       _sendInspectionEvent: ({ type, actorRef, event, _transitions }: Untyped) => {
-        if (type === "@xstate.microstep") this.internalEvents.sent.add(event.type); // raised ones
+        if (type === "@xstate.microstep") this.internalEvents.sent.add(event.type); // raised events
         if (type === "@xstate.actor") this.#adopt(actorRef);
         else if (_transitions?.length > 0) this.record!.isTaken = true;
       },
@@ -253,7 +271,7 @@ export class ActorSystem implements Observer {
     });
   }
 
-  /** The end of a child machine is a move of its own, where that changes the order of nothing. */
+  /** Whether a child's done event can become a separate move without reordering any events. */
   #isLastInStep(source: Actor, { type }: Event): boolean {
     return type === `xstate.done.actor.${source?.id}` &&
       this.facts.get(source)!.kind === "machine" &&
@@ -262,7 +280,7 @@ export class ActorSystem implements Observer {
       );
   }
 
-  /** Ids are given again, or a machine that spawns and stops actors would have no end of states. */
+  /** The lowest unused actor id. Reusing ids keeps the states finite when actors are respawned. */
   #freeId(): string {
     const taken = new Set(this.actors.map(({ id }) => id));
     let number = 1;
@@ -314,7 +332,9 @@ export class ActorSystem implements Observer {
     record.enter({ machine, rule: "its context" });
   }
 
-  /** A rule that gets hold of the root's snapshot may read any region. */
+  /**
+   * Tracks reads of the root's regions. Taking the root's snapshot counts as reading all of them.
+   */
   #watchRegions(root: Actor): void {
     const read = (region: Region) => void this.record?.tracked?.reads.add(region);
     this.regions = new Regions(root.logic, read);
@@ -325,9 +345,11 @@ export class ActorSystem implements Observer {
   }
 
   #noteErrors(actor: Actor, kind: ActorKind): void {
-    actor._reportError = (error: unknown) =>
-      this.#failures.push({ error, place: isRun(kind) ? this.record!.place : undefined });
-    // XState reports an error of the first snapshot only at the start, when other rules have run.
+    actor._reportError = (error: unknown) => {
+      const { place, readsUnknown } = this.record!;
+      this.#failures.push(isRun(kind) ? { error, place, readsUnknown } : { error });
+    };
+    // XState reports an initial error only on start, after other rules have run. Report it now.
     const { _initState } = actor;
     actor._initState = () => {
       _initState.call(actor);
@@ -336,14 +358,17 @@ export class ActorSystem implements Observer {
   }
 }
 
-/** XState keeps one timer for each id: when one starts or runs out, it loses hold of the others. */
+/**
+ * Marks timers with the given source and id as uncancellable. XState tracks one timer per id, and
+ * loses the others when a timer with that id starts or fires.
+ */
 function forgetting(all: readonly WaitingEvent[], { source, id }: WaitingEvent): WaitingEvent[] {
   return all.map((one) =>
     id !== undefined && one.id === id && one.source === source ? { ...one, isForgotten: true } : one
   );
 }
 
-/** Whether the copy of XState that made a machine tells which transitions it takes. */
+/** Whether the XState version that created a machine reports its microsteps to an inspector. */
 export function isInspectable(machine: Untyped): boolean {
   const told: string[] = [];
   createActor(new machine.constructor({}), { inspect: ({ type }) => told.push(type) })
@@ -351,7 +376,7 @@ export function isInspectable(machine: Untyped): boolean {
   return told.includes("@xstate.microstep");
 }
 
-/** XState does not label its kinds of logic: they are told apart by the events that they take. */
+/** Infers the kind of actor logic from the events it accepts, since XState does not label it. */
 function kindOf(logic: Untyped): ActorKind {
   if (logic.root && logic.provide) return "machine";
   if (!logic.start) return "reducer";
@@ -368,7 +393,7 @@ function kindOf(logic: Untyped): ActorKind {
   return takes("xstate.observable.complete") ? "events" : "callback";
 }
 
-/** Logic that starts nothing, and does what moves tell it. */
+/** Stand-in actor logic that starts nothing, and changes only when a move settles it. */
 function standIn({ getInitialSnapshot, getPersistedSnapshot }: Untyped): unknown {
   const transition = (snapshot: object, { type, fields }: Untyped) => {
     if (type === "xstate.stop") return { ...snapshot, status: "stopped" };

@@ -1,33 +1,34 @@
 /**
- * The function of an `enqueueActions` as a guard with many answers: each list of actions that it
- * gives is one. It makes its assignments anew each time, so they are recognised by their code.
+ * Treats an `enqueueActions` callback as a guard with many answers, one for each list of actions
+ * that it enqueues. The callback creates new assignments on every call, so assignments are
+ * identified by their source code.
  *
  * @module
  */
 
-/** An assignment of the machine. */
+/** An `assign` action of the machine. */
 export interface Assignment {
-  /** A function, or an object of functions and values. Of an enqueued one, the latest. */
+  /** A function, or an object of functions and values. If enqueued, the most recent instance. */
   rule: unknown;
-  /** How often XState has called it. */
+  /** How often XState has called the assignment. */
   calls: number;
 }
 
-/** The lists of actions that differ by nothing but the values and closures of their assignments. */
+/** A class of action lists that differ only in the values and closures of their assignments. */
 interface Choice {
   readonly answer: number;
   readonly code: readonly unknown[];
-  /** By place in the list; undefined for any other action. */
+  /** The assignment at each position of the list; undefined for other actions. */
   readonly assignments: readonly (Assignment | undefined)[];
 }
 
-/** What one `enqueueActions` has chosen so far. */
+/** The distinct action lists that one `enqueueActions` has produced so far. */
 export class Choices {
   readonly #byCode = new Map<string, Choice>();
-  /** Most often it is chosen again, and to compare is much quicker than to look up. */
+  /** The most recent choice. It usually repeats, and comparing is much faster than a lookup. */
   #latest: Choice | undefined;
 
-  /** The choice that some actions are. Its assignments become theirs. */
+  /** Returns the choice for a list of actions, and updates its assignments from that list. */
   of(actions: readonly unknown[]): Choice {
     const [code, latest] = [codeOf(actions), this.#latest];
     const isLatest = latest?.code.length === code.length &&
@@ -55,7 +56,9 @@ function isAssign(action: unknown): action is Assign {
   return typeof action === "function" && "assignment" in action;
 }
 
-/** Of each action its name, or null; of an assignment how many fields it has, and their code. */
+/**
+ * The signature of a list of actions: each name (or null), or an assignment's fields and source.
+ */
 function codeOf(actions: readonly unknown[]): unknown[] {
   const code: unknown[] = [];
   for (const action of actions) {
@@ -70,7 +73,7 @@ function codeOf(actions: readonly unknown[]): unknown[] {
   return code;
 }
 
-/** Not by conversion to a string, which would count as a use of the unknown value. */
+/** The source of a function. Avoids string conversion, which counts as using the unknown value. */
 function sourceOf(rule: unknown): string {
   return typeof rule === "function" ? Function.prototype.toString.call(rule) : "";
 }

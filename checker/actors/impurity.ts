@@ -1,17 +1,17 @@
 /**
- * Notices a rule that reads the clock or draws at random. Comparing results would find it by luck
- * only, so the functions themselves are replaced while a search runs.
+ * Detects rules that read the clock or use randomness. Comparing results would be unreliable, so
+ * the impure global functions are replaced while a search runs.
  *
  * @module
  */
 
-/** Told of each call: gives what the caller gets. */
+/** Called for each call of an impure function. Its result is returned to the caller. */
 export type ImpurityListener = (sentence: string, real: () => unknown) => unknown;
 
 const CLOCK = "reads the clock";
 const RANDOM = "draws at random";
 const LATER = "acts outside of XState";
-/** Harmless, but thousands of lines would bury the report. */
+/** Printing is harmless, but thousands of lines would bury the report. */
 const PRINTS = "prints";
 
 const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
@@ -57,15 +57,16 @@ type Global = any;
 
 let listener: ImpurityListener | undefined;
 
-/** Each is told of the clocks and random numbers that are used outside of rules. */
+/** Listeners that are called when a clock or randomness is used outside of rules. */
 export const onImpurityOutsideRules: Set<(sentence: string) => void> = new Set();
 
-/** The replacement of each function, and of each replacement itself. */
+/** Maps each impure function to its replacement, and each replacement to itself. */
 const replacements = new WeakMap<object, object>();
 
 /**
- * Replaces the functions, and gives the way to undo that. Outside of rules they work as ever. A
- * module that is loaded meanwhile is noticed even through an alias: `const now = Date.now`.
+ * Replaces the impure functions, and returns a function that restores them. Outside of rules they
+ * work normally. A module loaded meanwhile is detected even through an alias: `const now =
+ * Date.now`.
  */
 export function watchImpureFunctions(): () => void {
   const undo = Object.entries(IMPURE_FUNCTIONS).flatMap(([path, verb]) => {
@@ -83,13 +84,13 @@ export function watchImpureFunctions(): () => void {
     return [() => own ? Object.defineProperty(owner, name, own) : delete owner[name]];
   });
   undo.push(watchDateFormat());
-  // Without this, `import { randomInt }` keeps the function that it had.
+  // Sync the built-in ES modules, or `import { randomInt }` keeps the old function.
   const updateImports = () => builtIn("node:module")?.syncBuiltinESMExports();
   updateImports();
   return () => [...undo, updateImports].forEach((restore) => restore());
 }
 
-/** Without a date, `format` reads the clock. It is a getter, with a function for each formatter. */
+/** Watches the `Intl.DateTimeFormat` getter `format`, which reads the clock if given no date. */
 function watchDateFormat(): () => void {
   const { prototype } = Intl.DateTimeFormat;
   const own = Object.getOwnPropertyDescriptor(prototype, "format")!;
@@ -102,12 +103,12 @@ function watchDateFormat(): () => void {
   return () => Object.defineProperty(prototype, "format", own);
 }
 
-/** The real time, whatever is watched. Unit: milliseconds. */
+/** The real time in milliseconds, read without being reported as impure. */
 export const clockTime: () => number = unwatched((globalThis as Global).Date.now as () => number)!;
 
 /**
- * Waits until the clock has left a time, so that a copy of `Date.now` that was made before it could
- * be watched gives another result. A test's fake clock never does, so the wait has an end.
+ * Waits until the clock moves past `time`, so that an unwatched alias of `Date.now` returns a new
+ * value. The wait is bounded, because a test's fake clock never moves.
  */
 export function awaitClockTick(time: number): void {
   for (let tries = 0; tries < 100_000 && clockTime() === time; tries++);
@@ -150,7 +151,7 @@ export function watchedFunction<F extends object>(rule: F): F {
   return (replacements.get(rule) ?? rule) as F;
 }
 
-/** What an impure function throws in a search. */
+/** The error that an impure function throws during a search. */
 export class ImpurityError extends Error {}
 
 function refuse(sentence: string): never {
@@ -158,7 +159,7 @@ function refuse(sentence: string): never {
 }
 
 /** Runs a search in which each impure function throws, so that the rule that calls it fails. */
-export function refusingImpurity<T>(search: () => T): T {
+export function rejectingImpurity<T>(search: () => T): T {
   const restore = watchImpureFunctions();
   try {
     return listening(refuse, search);
@@ -167,14 +168,14 @@ export function refusingImpurity<T>(search: () => T): T {
   }
 }
 
-/** A callback of a search that is no rule, and may read the clock. */
+/** Wraps a callback that is not a rule, so that it may read the clock during a search. */
 export function unwatched<Args extends unknown[], T>(
   callback: ((...args: Args) => T) | undefined,
 ): typeof callback {
   return callback && ((...args) => listening(undefined, () => callback(...args)));
 }
 
-/** Runs code of the user's, and tells of each impure function that it calls. */
+/** Runs user code, and reports each call of an impure function to `heard`. */
 export function listening<T>(heard: ImpurityListener | undefined, run: () => T): T {
   const outer = listener;
   listener = heard;
@@ -185,12 +186,12 @@ export function listening<T>(heard: ImpurityListener | undefined, run: () => T):
   }
 }
 
-/** Runs a rule as if at another time and with other luck, to see which of its results change. */
+/** Runs a rule with low or high fake times and random numbers, to see which results change. */
 export function underOtherLuck<T>(luck: "low" | "high", run: () => T): T {
   let calls = 0;
   return listening((sentence, real) => {
     const value = real();
-    // A loop that draws until it finds a free number must end.
+    // Return real values eventually, so that a loop that draws until it finds a free number ends.
     if (calls++ > 100) return value;
     if (sentence.includes("Math.random")) return luck === "low" ? 0 : 0.999;
     const time = luck === "low" ? 0 : 9_876_543_219_876;

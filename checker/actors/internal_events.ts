@@ -1,13 +1,13 @@
 /**
- * An event that never comes from outside needs a sender. If that is a callback or a promise, which
- * are not run, the search misses all that follows from the event, and has to say so.
+ * Tracks internal events that nothing sends. Their real sender may be a callback or a promise,
+ * which the search does not run, so the report must warn that states may be missing.
  *
  * @module
  */
 import { matchesEventType } from "../chart_parts.ts";
 import { about } from "./state_space.ts";
 
-/** Which internal events the states so far waited for, and who may have sent them. */
+/** The internal events that states have waited for, and their possible senders. */
 export class InternalEvents {
   /** The types, or patterns of types, for which an active state had a transition. */
   readonly awaited = new Set<string>();
@@ -23,7 +23,7 @@ export class InternalEvents {
     );
   }
 
-  /** Why states are likely to be missing. */
+  /** The reason why states are probably missing from the search, if there is one. */
   get doubt(): string | undefined {
     const [actor] = this.silentActors;
     if (actor === undefined) return undefined;
@@ -31,7 +31,7 @@ export class InternalEvents {
     return type && `${actor} is not run, and may send ${type}: list its "sends" in "outcomes"`;
   }
 
-  /** What the results lean on, a sentence each. */
+  /** The assumptions about internal events, one sentence each. */
   assumptions(): string[] {
     const silent = this.awaited.size > 0 ? this.silentActors : [];
     return [

@@ -21,7 +21,7 @@ function reportOn(open: LooseConfig, environment: Environment = {}) {
 const invoke = { id: "socket", src: fromCallback(mustNotRun) };
 
 describe("an internal event that nothing sends", () => {
-  it("leaves properties unjudged where a callback or an observable may send it", () => {
+  it("leaves properties unknown where a callback or an observable may send it", () => {
     for (const src of [invoke.src, fromEventObservable(mustNotRun)]) {
       for (const outcomes of [{}, { socket: { error: [] } }]) {
         assertEquals(
@@ -32,14 +32,16 @@ describe("an internal event that nothing sends", () => {
     }
   });
 
-  it("is judged once the callback's events are listed", () => {
+  it("is checked once the callback's events are listed", () => {
     const verdictFor = (...sends: { type: string }[]) =>
       reportOn({ invoke }, { outcomes: { socket: { sends } } }).verdict;
     assertEquals([verdictFor({ type: "closed" }), verdictFor()], ["violated", "holds"]);
   });
 
   it("is an assumption where only a promise could send it", () => {
-    const { verdict, assumed } = reportOn({ invoke: { src: fromPromise(mustNotRun) } });
+    const { verdict, assumed } = reportOn({
+      invoke: { src: fromPromise(mustNotRun), onError: {} },
+    });
     assertEquals([verdict, assumed], ["holds", 'nothing sends these "internal" events: closed']);
   });
 });

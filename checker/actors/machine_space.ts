@@ -25,7 +25,7 @@ import {
 import { StepRecord } from "./step_record.ts";
 import { displayed } from "./value_text.ts";
 
-/** What a search may use unless it is given a limit: some seconds, and some hundred megabytes. */
+/** The default resource limits of a search: a few seconds, and a few hundred megabytes. */
 const BUDGET = {
   work: 10_000_000,
   characters: 30_000_000,
@@ -34,7 +34,7 @@ const BUDGET = {
   states: 2_000_000,
 };
 
-/** The states of a machine. Impure functions must be watched while it is used. */
+/** The states of a machine. Impure functions must be watched while this class is in use. */
 export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   readonly firstEchoes: readonly string[];
   readonly #system: ActorSystem;
@@ -42,7 +42,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   readonly #steps: MachineSteps;
   readonly #names = new StateNames("the machine has no");
   readonly #childNames = new StateNames("no child has a");
-  /** By control state, for those that have no regions among their variables. */
+  /** Cached chart state text, for control states that have no regions among their variables. */
   readonly #chartStates = new Map<object, string>();
 
   /** @throws {ModelError} for a machine that cannot be started. */
@@ -110,7 +110,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     return system.root.getSnapshot();
   }
 
-  /** The root's snapshot, with all actors in that state. */
+  /** Restores all actors to state `at`, and returns the root's snapshot. */
   #snapshot(at: number): AnyMachineSnapshot {
     this.#watchUnknown(this.#restore(at));
     return this.#system.root.getSnapshot();
@@ -137,6 +137,14 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
 
   status(at: number): "active" | "done" | "error" {
     return this.#states.load(at).control.checkpoint.actors[0]!.snapshot.status;
+  }
+
+  fault(at: number): string | undefined {
+    return this.#system.faults.get(this.#states.load(at).control.checkpoint.actors[0]!.snapshot);
+  }
+
+  isGuessed(move: number): boolean {
+    return this.#steps.namedMoves.get(this.moves[move]!)!.answers.length > 0;
   }
 
   chartStates(at: number): string {
@@ -194,6 +202,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
       !this.#steps.externalTypes.has(type)
     );
     return [
+      ...this.#system.missesInput ? ['the input is undefined (offer values in "inputs")'] : [],
       ...about(
         this.#steps.unknownMoves,
         'one unknown value stands for the data of % (offer values in "events" or "outcomes")',
@@ -203,6 +212,10 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
         'the rules of % ask for no other type of event (else list it in "events")',
       ),
       ...about(this.#steps.guessedGuards, "guards that read it go both ways: %"),
+      ...about(
+        this.#steps.droppedMoves,
+        "no real value gives these answers, with which a step would never end: %",
+      ),
       ...about(
         [...this.#steps.sentTypes].filter((type) => this.#steps.externalTypes.has(type)),
         'what actors send each other may come from outside, too: % (else list it in "internal")',
@@ -226,7 +239,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     const what = this.#states.growth();
     const [, child] = /^context of (.+)/.exec(what ?? "") ?? [];
     if (child === undefined) return what;
-    // The context of a child is kept as one text: its fields are told apart in some of the states.
+    // A child's context is stored as one text, so sample some states to find the growing field.
     const contexts = Array.from({ length: 200 }, (_, i) => Math.floor(i * this.size / 200))
       .flatMap((at) => this.describe(at).filter(({ actor }) => actor === child))
       .map(({ context }) => context);
@@ -243,7 +256,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     const root = this.#snapshot(at);
     if (!named) return root.matches(state);
     const actors = this.#system.actors.filter((actor) => this.#isNamed(actor, named));
-    // An actor that has ended may be gone.
+    // An actor that has ended may no longer be part of the state.
     return actors.length === 0 || actors.some((actor) => actor.getSnapshot().matches?.(state));
   }
 
@@ -261,11 +274,10 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
 
   obstacle(at: number, line: LoggedEvent): string | undefined {
     const refusedBy: string[] = [];
-    const [step] = this.follow(at, line, refusedBy);
+    const [step] = this.#stepsFor(at, line, refusedBy);
     if (step) {
-      return `it leads to ${stateText(this.#snapshot(step.to).value)}, not to ${
-        stateText(line.state!)
-      }`;
+      return this.fault(step.to) ??
+        `it leads to ${stateText(this.#snapshot(step.to).value)}, not to ${stateText(line.state!)}`;
     }
     if (refusedBy.length > 0) return `it is refused by ${[...new Set(refusedBy)].join(", ")}`;
     if (this.status(at) !== "active") return "the machine has ended";
@@ -275,7 +287,12 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
     return isThere ? undefined : `no machine named ${named} is running`;
   }
 
-  follow(at: number, line: LoggedEvent, refusedBy?: string[]): LoggedStep[] {
+  follow(at: number, line: LoggedEvent): LoggedStep[] {
+    return this.#stepsFor(at, line).filter(({ to }) => this.fault(to) === undefined);
+  }
+
+  /** The transitions for a line of a log, including those in which a rule throws. */
+  #stepsFor(at: number, line: LoggedEvent, refusedBy?: string[]): LoggedStep[] {
     const from = this.#states.load(at);
     const take = (move: ActorMove) =>
       this.#steps.tried(from, move, refusedBy).map((result) => this.#loggedStep(result));

@@ -31,19 +31,21 @@ function lengthOf(scalar: unknown): number {
   return typeof scalar === "string" ? scalar.length : 0;
 }
 
-/** A control state. Configurations share it only if its key stands apart from their objects. */
+/** A control state. Configurations share it only if `key.standsApart` is true. */
 export interface Control {
   readonly key: StateKey;
   readonly checkpoint: Checkpoint;
-  /** What each place of a vector stands for: first the scalars, by name, and then the regions. */
+  /** The meaning of each vector position: first the scalar fields, by name, then the regions. */
   readonly variables: readonly (string | Region)[];
   /** The values of each scalar. */
   readonly fields: readonly ScalarField[];
-  /** All configurations with the text of its key, by the text of their objects. */
+  /** All configurations that have this key text, indexed by the text of their objects. */
   readonly configurations: Map<string, Configuration>;
 }
 
-/** The objects are kept together, as one run has left them: two fields may hold the same one. */
+/**
+ * A control state with the context's objects, stored together because fields may share an object.
+ */
 export interface Configuration {
   readonly id: number;
   readonly control: Control;
@@ -52,26 +54,26 @@ export interface Configuration {
   readonly objects: readonly StateField[];
 }
 
-/** A state, told by how it differs from the one at hand. */
+/** A successor state, described relative to the current state. */
 export interface Successor {
   readonly to: Configuration;
   /** For each variable: its place in the vector before, or the complement of its new value. */
   readonly sources: readonly number[];
 }
 
-/** The states that were found, numbered. One of them is at hand. */
+/** The numbered states found so far. `load` selects the current state. */
 export class MachineStates {
-  /** The variables of the state at hand. */
+  /** The variables of the current state. */
   vector = new Int32Array(0);
   /** The length of all texts, the deepest nesting, and the most values of one scalar. */
   readonly used = { characters: 0, depth: 0, values: 0 };
-  /** True once states were merged that differ by the order within a map, a set or an object. */
+  /** True once states that differ only in the order of a map, set or object have been merged. */
   ignoredOrder = false;
   readonly #configurations: Configuration[] = [];
   /** The first control state with each text. */
   readonly #controls = new Map<string, Control>();
   readonly #fields = new Map<string, ScalarField>();
-  /** A vector is a pair: all but its last number, and that one. */
+  /** Interns each vector as a pair of its prefix and its last number. */
   readonly #vectors = new PairTable();
   readonly #states = new PairTable();
 
@@ -81,7 +83,7 @@ export class MachineStates {
     return this.#states.size;
   }
 
-  /** Makes a state the one at hand. */
+  /** Makes state `at` the current state. */
   load(at: number): Configuration {
     const configuration = this.#configurations[this.#states.left(at)]!;
     const { length } = configuration.control.variables;
@@ -93,7 +95,7 @@ export class MachineStates {
     return configuration;
   }
 
-  /** The number of a state; one that is new gets the next. */
+  /** The number of a successor state. A new state gets the next number. */
   numberOf({ to, sources }: Successor): number {
     let vector = 0;
     for (let i = 0; i < sources.length; i++) {
@@ -104,21 +106,21 @@ export class MachineStates {
     return this.#states.intern(to.id, vector);
   }
 
-  /** A copy of the root's context in the state at hand. */
+  /** A copy of the root's context in the current state. */
   contextOf({ context, control: { key: { scalars }, fields } }: Configuration): Context {
     const copy = { ...context };
     for (let i = 0; i < scalars.length; i++) copy[scalars[i]!] = fields[i]!.values[this.vector[i]!];
     return copy;
   }
 
-  /** The root's snapshot in the state at hand. */
+  /** The root's snapshot in the current state. */
   snapshotOf({ checkpoint, key }: Control, context: Context): AnyMachineSnapshot {
     const snapshot = { ...checkpoint.actors[0]!.snapshot, context };
     if (key.regions.length === 0) return snapshot;
     return withRegions(snapshot, key.regions, this.vector.subarray(key.scalars.length));
   }
 
-  /** The configuration that the actors are in. It may keep the context. */
+  /** The current configuration of the actors. May retain a reference to `context`. */
   configurationOf(key: StateKey, context: Context): Configuration {
     const first = this.#controls.get(key.text);
     const known = first?.configurations.get(objectsText(key.objects));
@@ -128,7 +130,7 @@ export class MachineStates {
     return this.configurationIn(control, context, key.objects);
   }
 
-  /** The configuration of a control state with other objects. */
+  /** The configuration that combines a control state with the given context objects. */
   configurationIn(
     control: Control,
     context: Context,
@@ -148,7 +150,7 @@ export class MachineStates {
     return added;
   }
 
-  /** The sources of the scalars of a context, as a step from a control state has left it. */
+  /** The `Successor.sources` entries for the scalar fields of a context after a step. */
   scalarSources(to: Control, context: Context, from?: Control, tracked?: TrackedContext): number[] {
     return to.key.scalars.map((field, i) => {
       if (tracked?.isUntouched(context, field)) return from!.variables.indexOf(field);
@@ -160,7 +162,7 @@ export class MachineStates {
     });
   }
 
-  /** What has the most values, if anything is to blame for many states. */
+  /** The part of the state with the most distinct values, if one explains the number of states. */
   growth(): string | undefined {
     const texts = new Map<string, Set<unknown>>();
     const note = (what: string, text: unknown) =>
@@ -197,7 +199,7 @@ export class MachineStates {
   }
 }
 
-/** One text for the objects of a context: equal texts, equal objects. */
+/** A text that is equal for two contexts exactly when their objects are equal. */
 export function objectsText(objects: readonly StateField[]): string {
   return objects.length === 1 ? objects[0]!.text : objects.map(({ text }) => text).join("\n");
 }

@@ -1,6 +1,6 @@
 /**
- * Where the moves of a machine's states lead. XState is asked, unless it has answered before: for
- * the same values of all variables that the step reads, or for the same answers of its guards.
+ * Computes the successors of a machine's states. XState computes a step unless a cached result
+ * exists for the same values of the variables read, or for the same guard results.
  *
  * @module
  */
@@ -19,16 +19,16 @@ import { type Impurity, inPlaceText, type Place, StepRecord, unstableText } from
 import { TrackedContext } from "./tracked_context.ts";
 import { unknownUses } from "./unknown.ts";
 
-/** Where a move leads. It has several results where a guard reads the unknown value. */
+/** One result of a move. A move has several results if a guard reads the unknown value. */
 export interface Result extends Successor {
   readonly name: string;
-  /** The number of the name; -1 for a line of a log. */
+  /** The index of `name` in the list of move names; -1 for a line of a log. */
   move: number;
   readonly answers: readonly boolean[];
   readonly echoes: readonly string[];
 }
 
-/** What the name of a result stands for: a move, and the guesses that it rests on. */
+/** A move together with its guessed guard results, as identified by a result's name. */
 interface NamedMove {
   readonly number: number;
   readonly move: string;
@@ -39,17 +39,17 @@ interface NamedMove {
 /** A move of a control state. */
 export interface KnownMove {
   readonly move: ActorMove;
-  /** Absent until XState has been asked once: most control states have one state only. */
+  /** Created only after XState has run the move once, since most control states have one state. */
   tree: RuleTree<StepEnd> | undefined;
-  /** Its results by the variables that it reads, for each configuration by its id. */
+  /** For each configuration id, the move's results memoized by the variables read. */
   results: Map<number, MemoizedRule<readonly Result[]>> | undefined;
-  /** How often those had a result, less how often they had none. */
+  /** Cache hits minus cache misses of `results`. */
   balance: number;
 }
 
-/** How a step has ended that XState took. */
+/** The outcome of a step that XState computed. */
 interface StepEnd {
-  /** Absent for an event that nothing took. */
+  /** Absent if no transition handled the event. */
   readonly result: Result | undefined;
   /** The fields of the context afterwards, in their order. */
   readonly names: readonly string[];
@@ -57,28 +57,30 @@ interface StepEnd {
   readonly rules: number;
 }
 
-/** The work of each thing, in about microseconds. It is counted, so that every run stops alike. */
+/** Approximate cost of each operation, in microseconds. Counting makes the limit deterministic. */
 const WORK = { actor: 15, node: 1, rule: 1, field: 1, character: 0.06, lookup: 0.05 };
 
-/** Of guesses within one step. */
+/** The maximum number of combinations of guessed guard results in one step. */
 const MAX_COMBINATIONS = 1024;
 
-/** Below this balance, to note what a move reads costs more than it saves. */
+/** Below this cache balance, tracking a move's reads costs more than it saves. */
 const MIN_BALANCE = -64;
 
 const NO_RESULTS: readonly Result[] = [];
 
-/** The steps of one machine. Each starts in the state that is at hand. */
+/** Computes the steps of one machine, starting from the current state. */
 export class MachineSteps {
   /** The names of the results so far, by number. */
   readonly names: string[] = [];
   readonly namedMoves = new Map<string, NamedMove>();
   /** The moves whose unknown data was used. */
   readonly unknownMoves = new Set<string>();
-  /** The moves that stand for all types that a wildcard takes, and have run a rule. */
+  /** The wildcard moves, each representing all matching event types, that have run a rule. */
   readonly wildcardMoves = new Set<string>();
   readonly guessedGuards = new Set<string>();
-  /** The types of the events that were taken from outside, and of those that actors sent. */
+  /** The moves, with their guesses, that were left out because their step never ends. */
+  readonly droppedMoves = new Set<string>();
+  /** The event types accepted from outside, and the event types that actors sent. */
   readonly externalTypes = new Set<string>();
   readonly sentTypes = new Set<string>();
   hasRacingTimers = false;
@@ -115,7 +117,7 @@ export class MachineSteps {
 
   resultsOf(from: Configuration, known: KnownMove): readonly Result[] {
     const { length } = from.control.variables;
-    // Without variables a configuration is one state: nothing would be asked twice.
+    // Without variables, a configuration is a single state, so memoizing cannot help.
     if (length === 0) return this.#repeated(from, known) ?? this.#asked(from, known);
     const repeated = known.balance < MIN_BALANCE && this.#repeated(from, known);
     if (repeated) return repeated;
@@ -133,12 +135,12 @@ export class MachineSteps {
     return results;
   }
 
-  /** The results of a move that a line of a log stands for. */
+  /** The results of the move that corresponds to a line of a log. */
   tried(from: Configuration, move: ActorMove, refusedBy?: string[]): Result[] {
     return this.#ask(from, move, (record) => refusedBy?.push(...record.refusedBy));
   }
 
-  /** Without XState, if it has taken the same course before. */
+  /** Computes a move's results from its rule tree, if XState has taken the same path before. */
   #repeated(
     from: Configuration,
     { move, tree }: KnownMove,
@@ -172,7 +174,7 @@ export class MachineSteps {
     result.move = this.namedMoves.get(name)!.number;
   }
 
-  /** Undefined if anything at all is unlike the steps that XState has taken. */
+  /** The results of a rule run, or undefined if it differs in any way from XState's known steps. */
   #resultsOfRun(
     from: Configuration,
     move: ActorMove,
@@ -200,7 +202,7 @@ export class MachineSteps {
     return [{ name, move: number, to, sources, answers, echoes }];
   }
 
-  /** Remembers the course of a step, if its rules alone give the very same result. */
+  /** Adds a step to the rule tree, if its rules alone reproduce exactly the same result. */
   #learn(
     from: Configuration,
     move: ActorMove,
@@ -221,20 +223,23 @@ export class MachineSteps {
     if (again && isSame(again[0], result)) tree.add(questions, end);
   }
 
-  /** Not left to XState's step: a second `reverse()` undoes the first, and a rule may draw once. */
+  /**
+   * Rejects a mutating or impure rule directly. Repeating the step in XState could hide the
+   * problem: a second `reverse()` undoes the first, and a rule may draw a random number only once.
+   */
   #refuse(from: Configuration, move: ActorMove, changed?: StateField, impurity?: Impurity): never {
-    // That step names the fields of an impure rule, though, if it is impure again.
+    // Still try the step in XState: if the rule is impure again, that error names its fields.
     if (!changed) this.tried(from, move);
     const record: StepRecord = new StepRecord(this.machine);
     try {
-      if (impurity) record.refuseImpurity(impurity);
+      if (impurity) record.rejectImpurity(impurity);
       record.refuse(inPlaceText(changed!.path), this.#placeOf(from, move));
     } catch (error) {
       throw withMove(error, move);
     }
   }
 
-  /** Asks XState, once for each combination of guesses. */
+  /** Runs a move in XState, once for each combination of guessed guard results. */
   #ask(
     from: Configuration,
     move: ActorMove,
@@ -271,14 +276,16 @@ export class MachineSteps {
     return new StepRecord(this.machine, answers, tracked);
   }
 
-  /** Finds the impure rules that cannot be asked twice by themselves, such as one that spawns. */
+  /**
+   * Repeats a whole step to detect impure rules that cannot be rerun alone, such as spawning rules.
+   */
   #assertRepeats(from: Configuration, move: ActorMove, result: Result, first: StepRecord): void {
     const { to, sources, answers } = result;
     if (first.hasOtherRules || first.spawned > 0) awaitClockTick(clockTime());
     const record = this.#recordFor(from, answers);
     const { logics } = this.system;
     const again = this.#attempt(from, move, record);
-    // A function that makes a child's machine makes another one each time.
+    // A factory function creates a new child machine on each call, so skip the comparison then.
     if (this.system.logics > logics || isSame(again, result)) return;
     const fields = to.control.key.scalars.filter((_, i) =>
       again && again.sources[i] !== sources[i]
@@ -314,14 +321,15 @@ export class MachineSteps {
     if (move.isUnknown && (unknownUses.seen > seen || record.assignsUnknown)) {
       this.unknownMoves.add(move.name);
     }
+    const name = guesses.length === 0 ? move.name : `${move.name} [${guesses.join(", ")}]`;
+    if (record.isDropped) return void this.droppedMoves.add(name);
     if (move.isExternal && !record.isTaken) return undefined;
     const first = record.delivered.shift()!;
     if (move.isExternal) this.externalTypes.add(first);
-    // The event that brings an outcome is the move itself, and no echo of it.
+    // The event that delivers an outcome is the move itself, so it does not count as an echo.
     else if (first === SETTLE && move.types.includes(record.delivered[0]!)) {
       record.delivered.shift();
     }
-    const name = guesses.length === 0 ? move.name : `${move.name} [${guesses.join(", ")}]`;
     return this.#resultOf(name, record, from, first);
   }
 
@@ -338,16 +346,18 @@ export class MachineSteps {
     const to = this.states.configurationOf(key, { ...context });
     const sources = this.states.scalarSources(to.control, context, from?.control, tracked);
     sources.push(...this.#regionSources(key, tracked?.reads, from?.control));
-    // An event that is only passed on does come from outside.
+    // A forwarded event still comes from outside, so it does not count as sent by an actor.
     for (const type of record.delivered) if (type !== cause) this.sentTypes.add(type);
     const answers = [...record.guesses.values()];
     return { name, move: -1, to, sources, answers, echoes: record.delivered };
   }
 
-  /** A region that a step has not read stays as it was. */
+  /**
+   * The `Successor.sources` entries for regions. A region that the step did not read is unchanged.
+   */
   #regionSources({ regions }: StateKey, reads = new Set<unknown>(), from?: Control): number[] {
     const { root } = this.system;
-    // A region that is a variable no more has become part of the configuration.
+    // A region that is no longer a variable is now part of the configuration, so it counts as read.
     for (const region of from?.key.regions ?? []) if (!regions.includes(region)) reads.add(region);
     return regions.map((region) => {
       if (!reads.has(region) && from?.variables.includes(region)) {
@@ -360,7 +370,7 @@ export class MachineSteps {
   }
 }
 
-/** Reads the variables that a step has read, in its order. */
+/** Reads the variables that a step has read, in the same order. */
 function readAll({ reads }: TrackedContext, { variables }: Control, read: ReadVariable): void {
   for (const one of reads) {
     const variable = variables.indexOf(one as string | Region);

@@ -1,15 +1,21 @@
 /**
- * A user's machine, one path or a few states at a time: for replays, and for people who explore it.
+ * Explores a user's machine one path or a few states at a time, for replays and interactive use.
  *
  * @module
  */
 import type { Search } from "../breadth_first_search.ts";
 import { asModelError, ModelError } from "../model_error.ts";
 import type { LocalState, Machine, System } from "../system.ts";
-import { refusingImpurity } from "./impurity.ts";
+import { rejectingImpurity } from "./impurity.ts";
 import type { LogReport } from "./replay_log.ts";
 import type { Specification } from "./specification.ts";
-import { anonymous, type LoggedEvent, type LoggedStep, type StateSpace } from "./state_space.ts";
+import {
+  anonymous,
+  errorIn,
+  type LoggedEvent,
+  type LoggedStep,
+  type StateSpace,
+} from "./state_space.ts";
 import { withStateSpace } from "./subject.ts";
 import { unknownUses } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
@@ -18,32 +24,36 @@ import type { PropertyVerdict, Run } from "./verify_machine.ts";
 /** The snapshot of each machine, by the name of its actor; the root has the empty name. */
 export type Snapshots = Readonly<Record<string, LocalState>>;
 
-/** What one path shows. */
+/** The result of following one path. */
 export interface MachineWalk {
-  /** Its moves and states. */
+  /** The moves and states of the path. */
   readonly run: Run;
   /** The moves that can follow. */
   readonly possible: readonly string[];
-  /** The state after so many of its moves. */
+  /** The state after the given number of moves. */
   snapshots(moves: number): Snapshots;
   /** The verdicts on this path alone; `run` ends where a property is decided. */
   readonly properties: readonly PropertyVerdict[];
+  /** The unhandled error with which the path ends, if there is one. */
+  readonly error: string | undefined;
 }
 
-/** Walks along paths, and searches breadth-first when it is told to. */
+/** Follows paths through a machine, and runs a breadth-first search in increments. */
 export class MachineWalker {
   /** How many states the search has found at each distance from the first. */
   readonly levels: number[] = [1];
-  /** How many transitions it has tried. */
+  /** How many transitions the search has tried. */
   transitions = 0;
   readonly #space: StateSpace<unknown>;
   readonly #specification: Specification<unknown>;
-  /** The states of the search in their order. A walk numbers them otherwise in the space. */
+  /**
+   * The states found, in search order. `at` is the state's number in the space, which may differ.
+   */
   readonly #found = [{ at: 0, parent: -1, move: "", depth: 0 }];
   readonly #numbers = new Map([[0, 0]]);
   #expanded = 0;
 
-  /** Starts the machine. This and all methods throw a {@link ModelError} where it is refused. */
+  /** Starts the machine. The constructor and all methods may throw a {@link ModelError}. */
   constructor(machine: Machine | System, specification: Specification<unknown>, name: string) {
     this.#specification = specification;
     this.#space = withStateSpace(machine, specification, name, (space) => space);
@@ -54,10 +64,10 @@ export class MachineWalker {
     return this.#found.length;
   }
 
-  /** Follows a path. A move that cannot happen is a {@link ModelError}, too. */
+  /** Follows a path. Throws a {@link ModelError} for a move that is not enabled. */
   walk(path: readonly string[]): MachineWalk {
     const states = [0];
-    const stepsFromLast = () => refusingImpurity(() => this.#stepsFrom(states.at(-1)!));
+    const stepsFromLast = () => rejectingImpurity(() => this.#stepsFrom(states.at(-1)!));
     for (const move of path) {
       const steps = stepsFromLast();
       if (!steps.has(move)) {
@@ -73,16 +83,16 @@ export class MachineWalker {
   }
 
   /**
-   * The run that `replayLog` has found for a log. It has a step for each move that was filled in,
-   * and one for each event that is explained, even if that only tells of the step before.
+   * The run that `replayLog` found for a log. It has a step for each inferred move and for each
+   * explained event, including events that only echo the previous step.
    */
   walkLog(log: readonly LoggedEvent[], report: LogReport): Omit<MachineWalk, "possible"> {
     const space = this.#space;
     const hidden = Map.groupBy(report.hidden, ({ before }) => before);
-    // An event may have several outcomes, and only later lines tell which it was.
+    // An event may have several outcomes, and only later lines show which one occurred.
     let ends: LinkedStep[] = [{ move: "", to: 0, echoes: space.firstEchoes }];
     const extend = (stepsAfter: (end: LoggedStep) => LoggedStep[]) => {
-      const all = refusingImpurity(() =>
+      const all = rejectingImpurity(() =>
         ends.flatMap((earlier) => stepsAfter(earlier).map((step) => ({ ...step, earlier })))
       );
       ends = [...new Map(all.map((one) => [`${one.to} ${one.echoes}`, one])).values()];
@@ -105,6 +115,7 @@ export class MachineWalker {
     const run = { path, states: states.map((at) => this.#space.describe(at)) };
     return {
       run,
+      error: errorIn(this.#space, states.at(-1)!),
       snapshots: (moves) => this.#space.snapshots(states[moves]!),
       properties: (["always", "sometimes", "eventually"] as const).flatMap((kind) =>
         Object.entries(this.#specification[kind] ?? {}).map(([name, condition]) =>
@@ -114,10 +125,10 @@ export class MachineWalker {
     };
   }
 
-  /** Expands at most this many more states. False once there are no more. */
+  /** Expands at most `states` more states. Returns false once the search has ended. */
   advance(states: number): boolean {
     const { within } = this.#specification;
-    return refusingImpurity(() => {
+    return rejectingImpurity(() => {
       for (let i = 0; i < states && this.#expanded < this.states; i++) {
         const parent = this.#expanded++;
         const depth = this.#found[parent]!.depth + 1;
@@ -134,12 +145,12 @@ export class MachineWalker {
     });
   }
 
-  /** A state that the search has found. */
+  /** The snapshots of a state that the search has found. */
   snapshots(state: number): Snapshots {
     return this.#space.snapshots(this.#found[state]!.at);
   }
 
-  /** A shortest path to it. */
+  /** A shortest path to a state that the search has found. */
   pathTo(state: number): string[] {
     const path = [];
     for (let one = this.#found[state]!; one.parent >= 0; one = this.#found[one.parent]!) {
@@ -148,10 +159,10 @@ export class MachineWalker {
     return path.reverse();
   }
 
-  /** As in a {@link Search}. */
+  /** The parent and the successors of a state, as in a {@link Search}. */
   neighbours(state: number): ReturnType<Search["neighbours"]> {
     const { at, parent } = this.#found[state]!;
-    const steps = refusingImpurity(() => this.#stepsFrom(at));
+    const steps = rejectingImpurity(() => this.#stepsFrom(at));
     return {
       parent,
       next: [...steps].map(([move, to]) => ({ move, to: this.#numbers.get(to) ?? -1 })),
@@ -164,7 +175,9 @@ export class MachineWalker {
     return steps;
   }
 
-  /** Undefined where it reads the unknown value. */
+  /**
+   * Evaluates a condition in a state. Returns undefined if the condition reads the unknown value.
+   */
   #answer(name: string, condition: (state: unknown) => boolean, at: number): boolean | undefined {
     const state = this.#space.view(at);
     const seen = unknownUses.seen;
@@ -211,7 +224,7 @@ function verdictOn(
   return {
     kind,
     name,
-    verdict: "unjudged",
+    verdict: "unknown",
     reason: answers.includes(undefined) ? "its answer is unknown" : "not true yet on this path",
   };
 }

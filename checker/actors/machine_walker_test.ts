@@ -15,14 +15,14 @@ const counter = createMachine({
 const below = (most: number) => (state: unknown) =>
   (state as SnapshotFrom<typeof counter>).context.n < most;
 
-Deno.test("a walk judges its own path, and names the step that cannot happen", () => {
+Deno.test("a walk checks its own path, and names the step that cannot happen", () => {
   const walker = new MachineWalker(counter, {
     always: { small: below(3), finite: below(9) },
     sometimes: { negative: below(0) },
   }, "counter");
   assertEquals(
     walker.walk(["one", "two", "one"]).properties.map(({ verdict, run }) => [verdict, run?.path]),
-    [["violated", ["one", "two"]], ["holds", undefined], ["unjudged", undefined]],
+    [["violated", ["one", "two"]], ["holds", undefined], ["unknown", undefined]],
   );
   assertThrows(
     () => walker.walk(["one", "six"]),

@@ -1,6 +1,5 @@
 /**
- * What can happen to a user's actors: an event from outside, the outcome of a promise, a delay that
- * runs out.
+ * The moves of a user's actors: external events, outcomes of promises, and expiring timers.
  *
  * @module
  */
@@ -20,28 +19,28 @@ import { areOutcomes, type Outcomes } from "./specification.ts";
 import { UNKNOWN, withUnknownPayload } from "./unknown.ts";
 import { displayed } from "./value_text.ts";
 
-/** One thing that can happen in a state. */
+/** A move that is possible in a state. */
 export interface ActorMove {
-  /** Such as `go`, `child.step`, `load.done(1)` or `waiting.after(1000)`. */
+  /** The name of the move, such as `go`, `child.step`, `load.done(1)` or `waiting.after(1000)`. */
   readonly name: string;
-  /** What moves share that differ by a value or an outcome only. */
+  /** The name shared by moves that differ only in a value or an outcome. */
   readonly action: string;
-  /** True for a delay that runs out. */
+  /** True if the move fires a timer. */
   readonly isTimer?: boolean;
-  /** True for an event from outside: it is a move only where an actor takes it. */
+  /** True for an external event, which is a move only if an actor accepts it. */
   readonly isExternal: boolean;
-  /** Its name without values, and XState's type of its event: a log may have either. */
+  /** The event types that match this move in a log: its name without values, and XState's type. */
   readonly types: readonly string[];
-  /** True if it brings the unknown value. */
+  /** True if the move carries the unknown value. */
   readonly isUnknown?: boolean;
-  /** Lets it happen, with the values of a line of a log if there is one. */
+  /** Executes the move, using the values of the logged event if one is given. */
   happen(logged?: Event): void;
 }
 
 /** The moves of the present state, with unique names. */
 export function movesOf(system: ActorSystem): ActorMove[] {
   if (!isRunning(system.root)) return [];
-  // XState tells a parent of the end of its child before anything else can happen.
+  // XState notifies a parent that its child is done before anything else can happen.
   const end = system.waiting.find(({ delay }) => delay === undefined);
   if (end) return [waitingMove(system, end)];
   const moves = [
@@ -67,14 +66,17 @@ function actorMoves(system: ActorSystem, actor: Actor): ActorMove[] {
   return knownEventMoves.get(_nodes)!;
 }
 
-/** By the active states of an actor: XState keeps that list through a step that only assigns. */
+/**
+ * Cached event moves by an actor's list of active states, which XState reuses if only context
+ * changes.
+ */
 const knownEventMoves = new WeakMap<object, ActorMove[]>();
 
 function eventMoves(system: ActorSystem, actor: Actor): ActorMove[] {
   const { events = [] } = system.environment;
   const snapshot = actor.getSnapshot();
   noteAwaited(system, actor, snapshot._nodes);
-  // The moves are the same whatever state a region is in: an event that none takes leads nowhere.
+  // Offer the same moves for all states of a region. An unhandled event yields no step.
   const regions = actor === system.root ? system.regions.activeIn(snapshot) : [];
   const nodes: AnyStateNode[] = [...snapshot._nodes, ...regions.flatMap(({ nodes }) => [...nodes])]
     .sort((one, other) => one.order - other.order);
@@ -84,19 +86,22 @@ function eventMoves(system: ActorSystem, actor: Actor): ActorMove[] {
   const others = [...events.map(({ type }) => type), ...actor.logic.events].filter((type) =>
     isAnyHeard || handled.some((pattern) => matchesEventType(pattern, { type }))
   );
-  return [...new Set([...handled, ...others])].flatMap((type) => {
+  // Wildcards come last, so that a shortest path names a real event where there is one.
+  const types = [...new Set([...handled, ...others])]
+    .sort((one, other) => Number(one.endsWith("*")) - Number(other.endsWith("*")));
+  return types.flatMap((type) => {
     if (isInternal(system, actor, type)) return [];
     const offered = type === ROUTE
       ? routesOf(actor)
       : events.filter((event) => event.type === type);
     if (offered.length > 0) return offered.map((event) => externalMove(system, actor, event));
-    // The development build of XState refuses an event named `*`.
+    // The development build of XState rejects an event named `*`.
     const event = withUnknownPayload(type === "*" ? "(other)" : type);
     return [{ ...externalMove(system, actor, event), isUnknown: true }];
   });
 }
 
-/** Notes the internal events for which some active states of an actor have a transition. */
+/** Records the internal events for which the given states of an actor have a transition. */
 export function noteAwaited(
   system: ActorSystem,
   actor: Actor,
@@ -139,7 +144,7 @@ export function externalMove(system: ActorSystem, actor: Actor, event: Event): A
   };
 }
 
-/** An event as it stands in the name of a move: `add({item: "tea"})`. */
+/** An event as written in the name of a move: `add({item: "tea"})`. */
 export function eventText({ type, ...payload }: Event): string {
   return Object.keys(payload).length === 0 ? type : `${type}(${displayed(payload)})`;
 }
@@ -184,7 +189,10 @@ function outcomeMoves(system: ActorSystem, actor: Actor): ActorMove[] {
   return [...sending, ...settling];
 }
 
-/** Any promise may fail. Other actors are taken to fail only where their parent expects it. */
+/**
+ * The possible outcomes of an actor. By default, only promises fail unless the parent handles
+ * errors.
+ */
 function outcomesOf(system: ActorSystem, actor: Actor): Outcomes {
   const { kind, offer } = system.facts.get(actor)!;
   const error = { type: `xstate.error.actor.${actor.id}` };
@@ -215,7 +223,7 @@ function afterOf(
   }
 }
 
-/** How many timers run out before one: those of the same state began at the same time. */
+/** How many timers must fire before `timer`: the shorter timers started by the same state. */
 export function timersBefore(timer: WaitingEvent, all: readonly WaitingEvent[]): number {
   if (!timer.event.type.startsWith("xstate.after")) return 0;
   const shorter = all.filter(({ source, delay }) =>

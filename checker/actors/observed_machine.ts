@@ -1,6 +1,6 @@
 /**
- * A copy of a user's machine that reports what it does: the states it enters, the transitions it
- * takes, and the rule at work. XState still decides all of that.
+ * An instrumented copy of a user's machine, which reports the states entered, the transitions
+ * taken, and the rule being run. XState still executes the machine.
  *
  * @module
  */
@@ -26,49 +26,46 @@ import { displayed, isScalar } from "./value_text.ts";
 // deno-lint-ignore no-explicit-any
 export type Untyped = any;
 
-/** The first calls of each rule are made twice: one that counts in a variable outside shows it. */
+/** The first calls of each rule are run twice, to detect a dependency on outside variables. */
 const REPEATED_CALLS = 16;
 
-/** The very first call is made so often: a coin that cannot be watched shows both sides. */
+/** The first call of a rule is repeated this many times to detect hidden randomness. */
 const FIRST_CALLS = 64;
 
 const ENQUEUE = "xstate.enqueueActions";
 
-/** What an observed machine reports to. */
+/** The receiver of an instrumented machine's reports. */
 export interface Observer {
   readonly environment: Environment;
-  /** The step at hand; none while a property asks `can`. */
+  /** The current step; undefined while a property calls `can`. */
   readonly record: StepRecord | undefined;
   /** The custom actions that were not run, by name. */
   readonly skippedActions: Set<string | undefined>;
-  /** The rules that choose by the unknown value, and of which only one choice was followed. */
+  /** The rules that branch on the unknown value, and for which only one branch was followed. */
   readonly blindRules: Set<string>;
   /** True once any context has held the unknown value. */
   keepsUnknown: boolean;
-  /** Notes what `stateIn` reads of a snapshot. */
+  /** Tracks the regions that `stateIn` reads from a snapshot. */
   readonly regions?: { watched(snapshot: unknown): unknown };
 }
 
-/** Source text by which a custom action shows that it is more than a side effect. */
-const AFFECTS_ACTORS =
-  /\.send\(|\bcontext(\.\w+|\[.*?\])+(\s*([-+*/]?=(?!=)|\+\+|--)|\.(push|add|set|delete|splice|pop|shift)\()/;
-
-/** Source text by which a rule shows that it has several branches. */
-const BRANCHES = /\b(if|switch)\s*\(|(?<!\?)\?(?![.?])|&&|[=!]==/;
-
-/** One machine of the user's, and its copy. */
+/** A user's machine and its instrumented copy. */
 export class ObservedMachine {
   readonly copy: AnyStateMachine;
-  /** What was entered and taken so far. */
+  /** The states entered and the transitions taken so far. */
   readonly marks = new Set<CoverageMark>();
+  /** True once a rule has read the machine's input and found it undefined. */
+  missesInput = false;
   readonly #observer: Observer;
-  /** The assignments so far, by place and fields: `enqueue.assign` makes a new one each time. */
+  /**
+   * The assignments seen, keyed by location and fields, as `enqueue.assign` creates new objects.
+   */
   readonly #assigning = new Set<string>();
 
   constructor(readonly original: AnyStateMachine, readonly name: string, observer: Observer) {
     this.#observer = observer;
     const { actions, guards, delays } = original.implementations;
-    // By `provide`, so that the copy is run by the user's own version of XState.
+    // Copy with `provide`, so that the user's own version of XState runs the copy.
     this.copy = original.provide({
       actions: mapValues(actions, (action) => this.#builtIn(action)),
       guards: mapValues(guards, (guard, name) => this.#guard(guard, name)),
@@ -76,7 +73,8 @@ export class ObservedMachine {
     });
     const { config, root } = this.copy;
     if (typeof config.context === "function") {
-      this.copy.config = { ...config, context: this.#assigner(config.context) };
+      const context = (args: Untyped) => config.context(this.#watchInput({ ...args }));
+      this.copy.config = { ...config, context: this.#assigner(context) };
     }
     if (Object.keys(root.states).length > 0) this.#observeState(stateName(root), root);
     visitChart(this.copy, {
@@ -84,6 +82,20 @@ export class ObservedMachine {
       transition: (transition, definition) => this.#observeTransition(transition, definition),
       ignoring: (transition, definition) => this.#observeGuard(transition, definition),
     });
+    // The actions and guards of the first step can read the input from the initial event.
+    root.entry.unshift(changed({}, {
+      resolve: (_: unknown, snapshot: unknown, { event }: Untyped) => {
+        if (event.type === "xstate.init") this.#watchInput(event);
+        return [snapshot];
+      },
+    }));
+  }
+
+  /** Sets `missesInput` when an undefined `input` is read from the holder. */
+  #watchInput(holder: { input?: unknown }): object {
+    if (holder.input !== undefined) return holder;
+    const get = () => void (this.missesInput = true);
+    return Object.defineProperty(holder, "input", { get, enumerable: false });
   }
 
   get #record(): StepRecord {
@@ -141,7 +153,7 @@ export class ObservedMachine {
     definition.guard = and([enter, this.#guard(guard, name)]);
   }
 
-  /** Each action behind one that says where it stands. */
+  /** Instruments a list of actions so that each records its location before it runs. */
   #actions(actions: readonly Untyped[], state: string, where: string): Untyped[] {
     return actions.map((action) => {
       const name = nameOf(action);
@@ -167,7 +179,7 @@ export class ObservedMachine {
     });
   }
 
-  /** Whether an action is an assignment, or does the same whatever the context is. */
+  /** Whether an action is an assignment, or does not depend on the context. */
   #isPlain(action: Untyped): boolean {
     const { delays } = this.original.implementations;
     const { type, event, id, sendId, delay } = codeOf(this.original, action) ?? action;
@@ -176,19 +188,13 @@ export class ObservedMachine {
       parts.every((part) => typeof part !== "function");
   }
 
-  /** Custom actions are side effects, such as a mail that is sent: they run only if asked to. */
+  /** Whether to run an action. Custom actions have side effects, so they run only on request. */
   #isRun(action: Untyped): boolean {
     const [name, code] = [nameOf(action), codeOf(this.original, action)];
     if (code?.resolve && this.#isMissing(code.src)) this.#record.refuse(needs(code.src));
     if (code?.resolve) return code.type !== "xstate.log";
     const { environment: { runActions }, skippedActions } = this.#observer;
     if (code && (runActions === true || runActions && runActions.includes(name!))) return true;
-    if (runActions === undefined && AFFECTS_ACTORS.test(`${code}`)) {
-      this.#record.refuse(
-        "seems to send an event or to change the context, and custom actions are not run. " +
-          `Say whether to run it: runActions = ${name ? `["${name}"]` : "true"}, or false`,
-      );
-    }
     skippedActions.add(name);
     return false;
   }
@@ -210,7 +216,7 @@ export class ObservedMachine {
   #enqueueActions(action: Untyped): Untyped {
     const choices = new Choices();
     const collect = (args: Untyped, ...rest: unknown[]) => {
-      // It reads the snapshot, which only XState has.
+      // `check` reads the snapshot, so the rule tree cannot repeat this step without XState.
       const check = (guard: unknown) => (this.#record.noteOtherRule(), args.check(guard));
       return action.collect({ ...args, check }, ...rest);
     };
@@ -219,8 +225,7 @@ export class ObservedMachine {
       const [seen, place] = [unknownUses.seen, record.place];
       const watched = this.#observer.regions?.watched(snapshot) ?? snapshot;
       const run = (...both: unknown[]) => action.resolve(scope, watched, ...both, { collect })[2];
-      const actions: Untyped[] = run(args, params);
-      this.#watchedRun(run, args, params);
+      const actions: Untyped[] = this.#runAndWatch(run, args, params);
       if (unknownUses.seen > seen) this.#noteBlind(place);
       const { answer, assignments } = choices.of(actions);
       record.hasOtherRules = true;
@@ -230,7 +235,7 @@ export class ObservedMachine {
       });
       const prepared = actions.flatMap((one, i) => {
         if (assignments[i]) return this.#assign(one, assignments[i]);
-        // A choice tells actions apart by their names only.
+        // A choice identifies actions by name, so a step with an unnamed action cannot be cached.
         if (typeof one !== "string") record.calls = undefined;
         if (!this.#isRun(one)) return [];
         if (!this.#isPlain(one)) record.calls = undefined;
@@ -249,25 +254,39 @@ export class ObservedMachine {
     return rule?.params ? { ...rule, params: this.#blurring(rule.params) } : rule;
   }
 
-  /** A function for params, an input or the like: what it computes from the unknown value is unknown. */
+  /**
+   * Wraps a function for params or input, so that a result derived from the unknown value is
+   * unknown.
+   */
   #blurring(rule: Untyped, blur = blurred): Untyped {
     if (typeof rule !== "function") return rule;
     return (args: Untyped, params: unknown) => {
       const before = { ...unknownUses };
       this.#observer.record?.noteOtherRule();
-      const value = rule(args, params);
-      this.#watchedRun(rule, args, params);
+      const value = this.#runAndWatch(rule, args, params);
       return isComputedFromUnknown(value, before) ? blur(value) : value;
     };
   }
 
-  /** `===` and `if` do not ask the unknown value: only a run on watched data shows that it is read. */
+  /** Runs a rule, and counts its reads of the unknown value even if the rule throws. */
+  #runAndWatch(rule: Untyped, args: Untyped, params: unknown): Untyped {
+    try {
+      return rule(args, params);
+    } finally {
+      this.#watchedRun(rule, args, params);
+    }
+  }
+
+  /**
+   * Reruns a rule on proxies to detect reads of the unknown value, which `===` and `if` do not
+   * reveal.
+   */
   #watchedRun(rule: Untyped, args: Untyped, params: unknown): Untyped {
     if (!this.#mayReadUnknown(args, params)) return undefined;
     try {
       return rule(watchedArguments(args), watchedIfUnknown(params));
     } catch {
-      return undefined; // Such as `structuredClone`, which takes no proxy.
+      return undefined; // Such as `structuredClone`, which rejects proxies.
     }
   }
 
@@ -297,7 +316,10 @@ export class ObservedMachine {
     return changed(action, { resolve });
   }
 
-  /** An assignment as one function, which refuses what is not a function of its arguments. */
+  /**
+   * Wraps an assignment in a function that rejects it unless it is a pure function of its
+   * arguments.
+   */
   #assigner(
     assignment: Untyped,
     known: Assignment = { rule: assignment, calls: 0 },
@@ -308,10 +330,17 @@ export class ObservedMachine {
       const [before, place, seen] = [effects(), record.place, unknownUses.seen];
       const run = () => assignedBy(assignment, args);
       const wasImpure = record.impurity !== undefined;
-      const assigned = run();
+      let assigned: Context;
+      try {
+        assigned = run();
+      } catch (error) {
+        // The error may come from a comparison with the unknown value.
+        this.#watchedRun((...both: unknown[]) => assignedBy(assignment, both), args[0], args[1]);
+        throw error;
+      }
       record.place = place;
       for (const field in assigned) record.writers.set(field, place);
-      // The fields are then those of the rule that was impure, which may be spawning this actor.
+      // An impure rule is already running and may be spawning this actor, so report its fields.
       if (wasImpure) return assigned;
       const isRepeatable = effects() === before;
       if (record.impurity) {
@@ -336,7 +365,7 @@ export class ObservedMachine {
     };
   }
 
-  /** Makes unknown the fields that an assignment has decided by the unknown value. */
+  /** Sets to unknown each assigned field that depends on the unknown value. */
   #blurDecided(assignment: Untyped, [args, params]: Untyped[], assigned: Context): void {
     const { context = {} } = args;
     const run = (first: object, second: unknown) => {
@@ -347,21 +376,22 @@ export class ObservedMachine {
     for (const field in again) if (again[field] === UNKNOWN) assigned[field] = UNKNOWN;
   }
 
-  /** Whether a rule with branches read the unknown value, and gave something that counts as known. */
+  /**
+   * Whether an assignment read the unknown value and still produced a known field. Such a field may
+   * come from one branch of an `if`, which cannot be observed.
+   */
   #mayHaveBranched(assignment: Untyped, [args, params]: Untyped[], assigned: Context): boolean {
     if (!this.#mayReadUnknown(args, params)) return false;
     const rules = Object.keys(assigned).filter((field) => assigned[field] !== UNKNOWN)
       .map((field) => typeof assignment === "function" ? assignment : assignment[field]);
     const { seen } = unknownUses;
     for (const rule of new Set(rules)) {
-      if (typeof rule === "function" && BRANCHES.test(`${rule}`)) {
-        this.#watchedRun(rule, args, params);
-      }
+      if (typeof rule === "function") this.#watchedRun(rule, args, params);
     }
     return unknownUses.seen > seen;
   }
 
-  /** Runs an assignment again, which must give the same and change nothing. */
+  /** Reruns an assignment, and checks that it returns the same result and mutates nothing. */
   #assertStable(
     run: () => Context,
     assigned: Context,
@@ -384,7 +414,7 @@ export class ObservedMachine {
 
   readonly #guardNames = new Map<string, unknown[]>();
 
-  /** A guard that reads the unknown value has both answers: each is a move of its own. */
+  /** Instruments a guard. If it reads the unknown value, true and false become separate moves. */
   #guard(guard: Untyped, label: string): Untyped {
     if (typeof guard !== "function") {
       if (nameOf(guard)! in this.original.implementations.guards) return this.#withParams(guard);
@@ -436,7 +466,7 @@ export class ObservedMachine {
  *
  * @throws {ModelError} that names the rule and its context fields, if the step is impure again.
  */
-export function refuseImpureRule(
+export function rejectImpureRule(
   machine: AnyStateMachine,
   step: (copy: AnyStateMachine) => unknown,
 ): void {
@@ -452,13 +482,12 @@ export function refuseImpureRule(
   record.assertPure();
 }
 
-/** Whether an action is a custom one of which nothing is run, not even a function for `params`. */
+/** Whether an action is a custom action that runs no code, not even a `params` function. */
 export function isSideEffect(machine: AnyStateMachine, action: Untyped): boolean {
-  const code = codeOf(machine, action);
-  return !code?.resolve && typeof action.params !== "function" && !AFFECTS_ACTORS.test(`${code}`);
+  return !codeOf(machine, action)?.resolve && typeof action.params !== "function";
 }
 
-/** What a name stands for, if anything. */
+/** The implementation of an inline or named action, if there is one. */
 function codeOf({ implementations }: AnyStateMachine, action: Untyped): Untyped {
   return typeof action === "function" ? action : implementations.actions[nameOf(action)!];
 }
@@ -471,7 +500,7 @@ function watchedArguments(args: Untyped): Untyped {
   return { ...args, context: watched(args.context), event: watched(args.event) };
 }
 
-/** An assignment with its event and params, for any context. */
+/** Binds an assignment to its event and params, so that it can run on any context. */
 function withoutActors(
   assignment: Assignment,
   [{ event }, params]: Untyped[],
@@ -484,7 +513,7 @@ function withoutActors(
     ]);
 }
 
-/** What an `enqueueActions` gives, for any context. */
+/** The actions that an `enqueueActions` enqueues for a given context, computed without actors. */
 function enqueuedWithoutActors(
   action: Untyped,
   context: Context,
@@ -496,7 +525,7 @@ function enqueuedWithoutActors(
   return action.resolve(scope, standIn, { context, event }, params, action)[2];
 }
 
-/** The fields that an assignment sets. What is computed from the unknown value is unknown. */
+/** The fields that an assignment sets. A field computed from the unknown value is unknown. */
 function assignedBy(assignment: Untyped, args: Untyped[]): Context {
   const call = (rule: Untyped) => {
     if (rule.length > 1 && args[1] === UNKNOWN) unknownUses.seen++;
@@ -528,7 +557,7 @@ function hasAllFields(assigned: Context, context: Context): boolean {
   return Object.keys(context).every((field) => field in assigned);
 }
 
-/** Actors are never forgotten: they go on running. */
+/** Replaces a value with the unknown value, unless it holds an actor, which keeps running. */
 function blurred(value: unknown): unknown {
   return displayed(value).includes("Actor") ? value : UNKNOWN;
 }
@@ -537,7 +566,7 @@ function fieldsThatDependOnLuck(run: () => Context): string[] {
   return differing(underOtherLuck("low", run), underOtherLuck("high", run));
 }
 
-/** By descriptors, so that a tracked field does not count as read. */
+/** The values of a context, read through descriptors so that tracking records no read. */
 function storedValues(context: Context): Context {
   return mapValues(Object.getOwnPropertyDescriptors(context), ({ value }) => value);
 }
@@ -548,7 +577,9 @@ function differing(one: Context, other: Context): string[] {
   );
 }
 
-/** XState takes a delay that is no number for none at all. NaN is ordered with no other delay. */
+/**
+ * Maps an unknown delay to NaN, which has no order. XState would treat a non-number as no delay.
+ */
 function knownDelay(delay: Untyped): Untyped {
   if (typeof delay !== "function") return delay;
   return (...args: unknown[]) => {
@@ -557,17 +588,17 @@ function knownDelay(delay: Untyped): Untyped {
   };
 }
 
-/** An action that XState runs at once, in its turn; the actions that it gives follow. */
+/** Creates an action that XState resolves immediately. The actions that `run` returns follow it. */
 export function builtIn(run: () => Untyped[] | undefined): Untyped {
   return changed({}, { resolve: (_: unknown, snapshot: unknown) => [snapshot, undefined, run()] });
 }
 
-/** XState's own actions and guards are functions with fields. */
+/** Copies a built-in XState action or guard (a function with fields), overriding some fields. */
 export function changed(rule: object, fields: object): Untyped {
   return Object.assign(() => {}, rule, fields);
 }
 
-/** Undefined for a rule that is written inline. */
+/** The name of an action or a guard; undefined if it is an inline function. */
 export function nameOf(rule: Untyped): string | undefined {
   return typeof rule === "function" ? undefined : rule.type ?? rule;
 }

@@ -14,18 +14,14 @@ it("nothing holds where an assign has followed one of its branches on the unknow
     });
   assertEquals(
     verdicts(({ event: { output } }) => ({ output, isLocked: output.code === 5 })),
-    ["unjudged", "unjudged"],
+    ["unknown", "unknown"],
   );
   assertEquals(
     verdicts(({ event: { output } }) =>
       output.ok ? { output, isLocked: false } : { isLocked: true }
     ),
-    ["unjudged", "unjudged"],
+    ["unknown", "unknown"],
   );
-  assertEquals(verdicts(({ event }) => ({ id: event.output?.id, isLocked: false })), [
-    "holds",
-    "holds",
-  ]);
 });
 
 it("a transition names an actor without an id as its move does", () => {

@@ -1,6 +1,6 @@
 /**
- * The states of a plain chart: one without a context, regions, histories, actors or any rule that is
- * run. There is nothing to watch or to put back, so the user's own machine takes each step, once.
+ * A fast path for plain charts, which have no context, regions, history, actors or executed rules.
+ * Nothing needs instrumenting or restoring, so the user's own machine computes each step once.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type { Environment } from "./specification.ts";
 import { StateNames, stateText } from "./state_names.ts";
 import { type SearchSpace, skippedText } from "./state_space.ts";
 
-/** Undefined for any other machine. */
+/** The state space of a plain chart, or undefined if the machine is not plain. */
 export function plainChart(
   machine: AnyStateMachine,
   name: string,
@@ -37,7 +37,7 @@ export function plainChart(
 function spaceOf(machine: AnyStateMachine, name: string, assumed: string[]): SearchSpace<unknown> {
   const used = new Set<unknown>();
   const _sendInspectionEvent = ({ _transitions }: Untyped) => used.add(_transitions[0]);
-  // In place of an actor: it runs no action, and hears of each transition.
+  // A stub actor scope that runs no actions and records each transition.
   const scope: Untyped = {
     self: {},
     system: { _sendInspectionEvent },
@@ -65,7 +65,7 @@ function spaceOf(machine: AnyStateMachine, name: string, assumed: string[]): Sea
     get size() {
       return snapshots.length;
     },
-    // There are no more states than the chart has.
+    // No budget is needed, because there are no more states than the chart has.
     used: { time: 0, memory: 0 },
     expand(at, visit) {
       for (const type of eventTypesOf(snapshots[at]!)) {
@@ -84,7 +84,7 @@ function spaceOf(machine: AnyStateMachine, name: string, assumed: string[]): Sea
   };
 }
 
-/** The events for which an active state has a transition, those of the outermost first. */
+/** The event types for which an active state has a transition, outermost state first. */
 function eventTypesOf({ status, _nodes }: AnyMachineSnapshot): Set<string> {
   const types = new Set<string>();
   if (status !== "active") return types;

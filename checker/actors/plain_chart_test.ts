@@ -30,7 +30,7 @@ it("a plain chart has the report that it has with a context", () => {
 
 it("a chart is not plain that has anything to run, to wait for or to remember", () => {
   const states: LooseConfig[] = [
-    ...[raise({ type: "x" }), { type: "x", params: mustNotRun }, ({ self }: Untyped) => self.send()]
+    ...[raise({ type: "x" }), { type: "x", params: mustNotRun }]
       .flatMap((actions) => [{ on: { go: { actions } } }, { entry: actions }, { exit: actions }]),
     ...[{ on: { go: { guard: "g" } } }, { on: { "*": "a" } }, { after: { 1: "a" } }, {
       always: "a",

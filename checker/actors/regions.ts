@@ -1,7 +1,7 @@
 /**
- * The parallel regions of a machine as variables of a state vector. A step is the same in all
- * states that agree on the regions that it reads, so XState is asked once for all of them. Nothing
- * here says what a step does: it only notes each place where XState looks at a region.
+ * Treats the parallel regions of a machine as variables of a state vector. A step has the same
+ * effect in all states that agree on the regions it reads, so XState computes it once for all of
+ * them. This module only records where XState reads a region.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { builtIn, changed, type Untyped } from "./observed_machine.ts";
 
 /** One child of a parallel state, and the combinations of active states within it, numbered. */
 export class Region {
-  /** The states within it, active or not. */
+  /** All states within the region, active or not. */
   readonly nodes: ReadonlySet<AnyStateNode>;
   readonly states: { readonly nodes: readonly AnyStateNode[]; readonly value: StateValue }[] = [];
   readonly #numbers = new Map<string, number>();
@@ -20,7 +20,7 @@ export class Region {
     this.nodes = new Set(nodesFrom(root).slice(1));
   }
 
-  /** Its part of the value of a snapshot; undefined where it is not active. */
+  /** The region's part of a snapshot's state value; undefined if the region is not active. */
   valueIn({ value }: Untyped): StateValue | undefined {
     for (const key of this.root.path) {
       if (typeof value !== "object" || !Object.hasOwn(value, key)) return undefined;
@@ -29,7 +29,7 @@ export class Region {
     return value;
   }
 
-  /** The number of its state in a snapshot. */
+  /** The number of the region's state in a snapshot. */
   numberIn(snapshot: Untyped): number {
     const nodes = snapshot._nodes.filter((node: AnyStateNode) => this.nodes.has(node));
     const text = nodesText(nodes);
@@ -47,7 +47,7 @@ export class Regions {
   readonly #onRead: (region: Region) => void;
 
   /**
-   * @param machine A copy, which is changed so that it tells of its reads.
+   * @param machine A copy of the machine, which is modified to report its reads.
    * @param onRead Called before anything happens that depends on the state of a region.
    */
   constructor(machine: AnyStateMachine, onRead: (region: Region) => void) {
@@ -61,12 +61,12 @@ export class Regions {
     this.#watchMachine(machine);
   }
 
-  /** Those that are active in a snapshot. */
+  /** The regions that are active in a snapshot. */
   activeIn(snapshot: Untyped): Region[] {
     return this.all.filter((region) => region.valueIn(snapshot) !== undefined);
   }
 
-  /** The same snapshot, but `stateIn` reads the regions that it names. */
+  /** Wraps a snapshot so that `stateIn` records a read of each region that it names. */
   watched(snapshot: Untyped): Untyped {
     if (this.all.length === 0) return snapshot;
     const watch = (node: AnyStateNode | undefined, value: Untyped): StateValue => {
@@ -84,7 +84,9 @@ export class Regions {
     if (region) this.#onRead(region);
   }
 
-  /** To enter or leave a state reads its region; a final state asks whether others are done, too. */
+  /**
+   * Entering or leaving a state reads its region. A final state also reads regions that can finish.
+   */
   #watchState(node: AnyStateNode): void {
     const ending = node.type !== "final"
       ? []
@@ -113,7 +115,7 @@ export class Regions {
       });
       return getTransitionData.call(machine, snapshot, event);
     };
-    // That is how `stateIn("#id")` finds its state.
+    // `stateIn("#id")` looks up its state through `getStateNodeById`.
     machine.getStateNodeById = (id) => {
       const node = getStateNodeById.call(machine, id);
       this.#read(node);
@@ -138,14 +140,14 @@ export function withRegions(
   return { ...snapshot, value, _nodes, tags: new Set(_nodes.flatMap(({ tags }) => tags)) };
 }
 
-/** The active states of a snapshot that lie within none of some regions. */
+/** The active states of a snapshot that lie outside the given regions. */
 export function nodesOutside(regions: readonly Region[], { _nodes }: Untyped): AnyStateNode[] {
   return _nodes.filter((node: AnyStateNode) => !regions.some(({ nodes }) => nodes.has(node)));
 }
 
 /**
- * The innermost regions that can stand apart. None has an `always` within or above it: XState tries
- * those after every step, in the order in which the states of all regions were entered.
+ * The innermost regions that can be separate variables. A region with an `always` within or above
+ * it is excluded, because XState tries `always` transitions after every step, in entry order.
  */
 function regionsBelow(node: AnyStateNode): Region[] {
   if (node.always) return [];
@@ -158,7 +160,7 @@ function replaced(value: Untyped, [key, ...rest]: readonly string[], part: State
   return key === undefined ? part : { ...value, [key]: replaced(value[key], rest, part) };
 }
 
-/** Some states as a text, whatever their order. */
+/** A text for a set of states, independent of their order. */
 export function nodesText(nodes: readonly AnyStateNode[]): string {
   return nodes.map(({ order }) => order).sort((one, other) => one - other).join();
 }

@@ -8,7 +8,7 @@ import type { Untyped } from "./observed_machine.ts";
 import { textOf } from "./value_text.ts";
 import { verifyMachine } from "./verify_machine.ts";
 
-/** A region that an event switches on and off. `going` is added to the way to `on`. */
+/** A region that an event switches on and off. `going` extends the transition to `on`. */
 function toggle(event: string, going: LooseConfig = {}, on: LooseConfig = {}): LooseConfig {
   return {
     initial: "off",
@@ -24,7 +24,7 @@ function both(a: LooseConfig, b = toggle("b"), more: LooseConfig = {}): LooseCon
   return { initial: undefined, type: "parallel", context: { n: 0 }, states: { a, b }, ...more };
 }
 
-/** Each event must lead from each state to where it leads a new actor of XState on the same path. */
+/** Asserts that each event leads from each state to the same state as in a real XState actor. */
 function assertAsXState(config: LooseConfig): void {
   const machine = machineOf(config);
   const space = new MachineSpace(machine, "m", { runActions: true });
@@ -51,7 +51,7 @@ it("XState is asked for a step of one region once, whatever the others are in", 
   const outer = { initial: "inner", states: { inner: { type: "parallel", states } } };
   const machine = createMachine({ type: "parallel", states: { outer } } as never);
   const report = verifyMachine(machine, { runActions: true });
-  // A transition that is taken for the first time is taken twice, to see that it repeats.
+  // A transition runs twice on first use, to check that it is deterministic.
   assertEquals([report.states, report.transitions, asked], [64, 6 * 64, 2 * 6]);
 });
 
@@ -119,7 +119,7 @@ describe("a step depends on another region", () => {
 });
 
 it("a timer that outlives its state is no move of that state", () => {
-  // The history state enters `b.off` a second time, and XState loses hold of its first timer.
+  // The history state enters `b.off` a second time, so XState can no longer cancel its first timer.
   const b = { initial: "off", states: { off: { after: { 5: {} }, on: { b: "on" } }, on: {} } };
   const a = { initial: "off", states: { off: { on: { a: "#h" } }, on: {} } };
   const h = { id: "h", type: "history", target: "all.a.on" };

@@ -1,5 +1,5 @@
 /**
- * A log against a machine: is there a run of the machine that shows these events in this order?
+ * Checks whether a machine has a run that produces a log's events in the same order.
  *
  * @module
  */
@@ -19,27 +19,29 @@ import { displayed } from "./value_text.ts";
 
 /** A move that the log does not show, and that must have happened. */
 export interface HiddenMove {
-  /** Its name. */
+  /** The name of the move. */
   readonly move: string;
-  /** The index of the event that it comes before. */
+  /** The index of the logged event that the move precedes. */
   readonly before: number;
 }
 
 /** The first event that no state allows. */
 export interface RefusedEvent {
-  /** Its index in the log. */
+  /** The index of the event in the log. */
   readonly index: number;
-  /** The first few states that the machine can be in by then, by the number of hidden moves. */
+  /**
+   * The first few states that the machine may be in before the event, fewest hidden moves first.
+   */
   readonly states: readonly (readonly ActorDescription[])[];
-  /** How many more there are. */
+  /** The number of possible states not listed in `states`. */
   readonly moreStates: number;
-  /** The moves that are possible in any of them. */
+  /** The moves that are enabled in any of the possible states. */
   readonly possible: readonly string[];
-  /** What stands in its way, such as a guard. */
+  /** What blocks the event, such as a guard. */
   readonly obstacle?: string;
-  /** The fewest moves after which it would be allowed, if a short search finds any. */
+  /** The fewest moves after which the event would be allowed, if a short search finds any. */
   readonly missing?: readonly string[];
-  /** The state from which these moves begin. */
+  /** The state from which the `missing` moves begin. */
   readonly missingFrom?: readonly ActorDescription[];
 }
 
@@ -47,15 +49,15 @@ export interface RefusedEvent {
 export interface LogReport {
   /** The name of the machine. */
   readonly machine: string;
-  /** Unjudged: an event is refused, but not all hidden moves could be tried. */
-  readonly verdict: "holds" | "violated" | "unjudged";
+  /** "unknown": an event is rejected, but not all hidden moves could be tried. */
+  readonly verdict: "holds" | "violated" | "unknown";
   /** How many events are explained. */
   readonly events: number;
-  /** The moves that were filled in to explain them. */
+  /** The moves that were inferred to explain the events. */
   readonly hidden: readonly HiddenMove[];
-  /** The state after them. */
+  /** The state after the last explained event. */
   readonly state: readonly ActorDescription[];
-  /** The event after them, if there is one. */
+  /** The first event that could not be explained, if any. */
   readonly refused?: RefusedEvent;
 }
 
@@ -64,7 +66,7 @@ export interface LogReport {
  *
  * An event is allowed where an active state has a transition for it whose guard is true.
  *
- * @throws {ModelError} for an empty log, and for a machine that cannot be explored honestly.
+ * @throws {ModelError} for an empty log, and for a machine that cannot be explored soundly.
  */
 export function replayLog(
   machine: Machine | System,
@@ -86,7 +88,7 @@ export function replayLog(
     ? {}
     : { ordered: true, ...type === "xstate.init" && { input } };
   return withStateSpace(machine, { ...defaults, ...environment }, name, (space) => {
-    // A timer that counts has no end of hidden moves: few are tried first.
+    // A counting timer allows unbounded hidden moves, so start with a narrow search.
     let reached = replayWithin(space, log, 8, Infinity);
     const time = 2 * space.used.time + 1;
     for (let width = 64; reached.events < log.length && reached.isCut; width *= 8) {
@@ -114,7 +116,7 @@ export function replayLog(
     const states = [...new Set(candidates.map(({ at }) => at))];
     return {
       ...report,
-      verdict: isCut ? "unjudged" : "violated",
+      verdict: isCut ? "unknown" : "violated",
       refused: { index: events, ...refusalOf(space, states, log[events]!) },
     };
   });
@@ -124,12 +126,12 @@ function isStateValue(value: unknown): boolean {
   return typeof value === "string" || isPlain(value) && Object.values(value).every(isStateValue);
 }
 
-/** XState's inspection tells of the start of each actor, and of the insides of promises, too. */
+/** False for inspection events that are not moves: actor start and stop, and promise internals. */
 function isMove({ event }: LoggedEvent): boolean {
   return !/^xstate\.(init|stop|promise\.|observable\.)/.test(event.type);
 }
 
-/** What one pass over a log may use: memory in that of searches, and states beyond ten a line. */
+/** The limits of one pass over a log: memory in search budgets, and states beyond ten per line. */
 const BUDGET = { memory: 4, states: 1_000_000 };
 
 /** How many states are kept between two events at most. */
@@ -182,7 +184,7 @@ function replayWithin(
 
 type Steps = Pick<StateSpace<unknown>, "hidden" | "follow" | "isIn">;
 
-/** A long log comes to the same states with the same events again and again. */
+/** Caches steps, because a long log often repeats the same event in the same state. */
 function remembering(space: Steps): Steps {
   const known = new Map<string, LoggedStep[]>();
   const once = (key: string, find: () => LoggedStep[]) => {
@@ -238,10 +240,10 @@ function withHiddenMoves(
 
 const MAX_STATES_SHOWN = 5;
 
-/** How many states are searched for one that allows a refused event. */
+/** The number of states searched to find a state that allows a rejected event. */
 const NEAR_STATES = 2000;
 
-/** What that may use, as a part of what a whole search may. */
+/** The fraction of a full search budget available for explaining a rejected event. */
 const NEAR_BUDGET = 0.2;
 
 function refusalOf(
@@ -271,11 +273,11 @@ function refusalOf(
         }
       });
     } catch (error) {
-      // A rule that the log never came to must not hide the finding.
+      // An error in a rule that the log never reached must not hide the rejected event.
       if (!(error instanceof ModelError)) throw error;
     }
   }
-  // States that differ by timers only look alike.
+  // Deduplicate, because states that differ only in timers have the same description.
   const described = states.slice(0, MAX_STATES_SHOWN).map((at) => space.describe(at));
   const shown = new Map(described.map((one) => [displayed(one), one]));
   return {

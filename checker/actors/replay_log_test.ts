@@ -86,7 +86,7 @@ describe("a log", () => {
     assertEquals(refused?.index, 4);
   });
 
-  it("gets many hidden moves, and is unjudged where they have no end", () => {
+  it("gets many hidden moves, and is unknown where they have no end", () => {
     const tick = {
       target: "a",
       reenter: true,
@@ -103,7 +103,7 @@ describe("a log", () => {
       },
     });
     assertEquals(replayLog(machine, logOf({ type: "at", n: 30 })).hidden.length, 30);
-    assertEquals(replayLog(machine, logOf({ type: "at", n: -1 })).verdict, "unjudged");
+    assertEquals(replayLog(machine, logOf({ type: "at", n: -1 })).verdict, "unknown");
   });
 
   it("may have an event from outside while a delayed one of that type waits", () => {

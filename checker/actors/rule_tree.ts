@@ -1,10 +1,10 @@
 /**
- * What XState does with a move, remembered by the answers of its guards.
+ * Caches XState's handling of a move by the results of its guards.
  *
- * XState never looks into a context. In a step whose only functions are guards and assignments, the
- * answers so far therefore decide which rule it calls next, and where it ends. Once it has shown
- * that for some answers, the same rules can be called without it, on any other context. An
- * `enqueueActions` counts as a guard, whose answer is what it enqueues.
+ * XState never inspects a context. If a step's only functions are guards and assignments, the guard
+ * results so far determine the next rule and the final state. Once XState has shown that sequence,
+ * the same rules can be called on any other context without XState. An `enqueueActions` counts as a
+ * guard whose result is the list of actions that it enqueues.
  *
  * @module
  */
@@ -14,15 +14,15 @@ import { type Impurity, noActors, type RuleCall, type StepRecord } from "./step_
 import type { Context, TrackedContext } from "./tracked_context.ts";
 import { holdsUnknown } from "./unknown.ts";
 
-/** A look at the state of a region, which has this place in the state vector. */
+/** A read of a region's state. `variable` is the region's position in the state vector. */
 interface RegionRead {
   readonly rule: Region;
   readonly variable: number;
-  /** The number of that state. */
+  /** The number of the region's state. */
   readonly answer: number;
 }
 
-/** One thing that the course of a step depends on, with the answer that it got. */
+/** A rule call or a region read that a step depends on, with its result. */
 export type Question = RuleCall | RegionRead;
 
 /** An inner node has a question, and a child for each answer so far. A leaf has an end. */
@@ -32,7 +32,7 @@ interface Node<End> {
   readonly next: Node<End>[];
 }
 
-/** The courses that XState has taken with one move, from states that differ by variables only. */
+/** The sequences of rule calls seen for one move, from states that differ only in variables. */
 export class RuleTree<End> {
   readonly #root = emptyNode<End>();
 
@@ -40,7 +40,7 @@ export class RuleTree<End> {
     return this.#root.question === undefined && this.#root.end === undefined;
   }
 
-  /** A course that contradicts an earlier one is left out. */
+  /** Adds a sequence of questions and its end, unless it contradicts an earlier sequence. */
   add(questions: readonly Question[], end: End): this {
     let node = this.#root;
     for (const question of questions) {
@@ -53,14 +53,14 @@ export class RuleTree<End> {
     return this;
   }
 
-  /** Where the answers of a run lead; undefined where XState has to be asked. */
+  /** The end that a run's answers lead to; undefined if XState must compute the step. */
   follow(run: RuleRun): End | undefined {
     const { uses } = noActors;
     let node: Node<End> | undefined = this.#root;
     try {
       while (node?.question) node = node.next[run.answer(node.question)];
     } catch {
-      return undefined; // It is for XState to say what comes of a rule that throws.
+      return undefined; // Let XState handle a rule that throws.
     }
     return noActors.uses > uses ? undefined : node?.end;
   }
@@ -94,7 +94,7 @@ export class RuleRun {
   impurity: Impurity | undefined;
   #call: RuleCall | undefined;
 
-  /** @param tracked Absent where nobody wants to know what the step reads. */
+  /** @param tracked Records the step's reads. Absent if the reads are not needed. */
   constructor(
     public context: Context,
     readonly vector: Int32Array,
@@ -121,7 +121,7 @@ export class RuleRun {
       this.context = Object.assign({}, context, result);
       return 0;
     }
-    // As the observed machine does: that reads a context which is kept within the result.
+    // Like the observed machine, scan the result: this reads any context nested in it.
     holdsUnknown(result);
     tracked.isCopying = true;
     this.context = Object.assign({}, context, result);

@@ -46,7 +46,7 @@ const ACTIONS: Untyped[] = [
   { type: "set", params: ({ context }: Untyped) => context.list.length % 3 },
 ];
 
-/** Small charts with many contexts, so that each course of a step is taken again and again. */
+/** Generates small charts with many contexts, so that each path of a rule tree is reused often. */
 function randomMachine(seed: number): x.AnyStateMachine {
   const random = new Random(seed);
   const pick = (...items: Untyped[]) => items[random.next() % items.length];
@@ -88,7 +88,7 @@ function assertSameSteps(machine: x.AnyStateMachine, states: number): void {
   const actor: Untyped = x.createActor(machine);
   for (let at = 0; at < Math.min(space.size, states); at++) {
     const { value, context, _nodes: active } = space.view(at);
-    // Their order decides which region tries its `always` first.
+    // The order of active states decides which region tries its `always` first.
     const _nodes = active.map(({ id }) => machine.getStateNodeById(id));
     const state = actor._snapshot = { ...machine.resolveState({ value, context }), _nodes };
     const targets = new Map<string, number>();
@@ -189,7 +189,6 @@ describe("a rule is refused that only in a late step", () => {
       "changes context.other in place",
     ],
     "keeps a function": [() => [mustNotRun], "puts a function into context.list.0"],
-    "throws": [mustNotRun, "throws: it was run"],
   };
   for (const [name, [rule, text]] of Object.entries(rules)) {
     it(name, () => {
@@ -201,11 +200,11 @@ describe("a rule is refused that only in a late step", () => {
 });
 
 describe("a late step", () => {
-  it("that reads the unknown value leaves a property unjudged", () => {
+  it("that reads the unknown value leaves a property unknown", () => {
     const machine = growing(({ event }, length) =>
       length === 50 && event.isSet === true ? [] : undefined
     );
-    assertEquals(verifyMachine(machine, { always: { any: () => true } }).verdict, "unjudged");
+    assertEquals(verifyMachine(machine, { always: { any: () => true } }).verdict, "unknown");
   });
 
   it("that sends and hides its failure is still XState's", () => {
@@ -251,7 +250,7 @@ describe("a late step", () => {
 
 it("a promise has the input of its own run, whatever other runs gave it", () => {
   const input = ({ context }: Untyped) => context.list;
-  const loading = { invoke: { id: "load", src: x.fromPromise(mustNotRun), input } };
+  const loading = { invoke: { id: "load", src: x.fromPromise(mustNotRun), input, onError: {} } };
   const add = x.assign({ list: ({ context }) => [...context.list, 1].slice(0, 3) });
   const states = { idle: { on: { add: { actions: add }, go: "loading" } }, loading };
   const same = ({ context, children: { load } }: Untyped) =>
@@ -268,4 +267,9 @@ it("a list of actors holds those of its own run", () => {
   const same = ({ context, children }: Untyped) => context.jobs?.[0] === children.job;
   const outcomes = { job: { done: [], error: [] } };
   assertEquals(verifyMachine(machine, { always: { same }, outcomes }).verdict, "holds");
+});
+
+it("a rule that throws only in a late step is a violation in that step only", () => {
+  const report = verifyMachine(growing((_, length) => length === 50 ? mustNotRun() : undefined));
+  assertEquals(report.unhandledErrors.map(({ run }) => run.path.length), [51]);
 });

@@ -1,16 +1,17 @@
 /**
- * What a user says about a machine: the world around it, and what must be true of it.
+ * A user's specification of a machine: its environment and its properties.
  *
  * @module
  */
-import { ModelError } from "../model_error.ts";
+import { asModelError, ModelError } from "../model_error.ts";
 import type { Event } from "../system.ts";
+import { isPlain } from "./unknown.ts";
 
-/** What an actor that is not run may do: a promise, a callback or an observable. */
+/** The possible outcomes of an actor that is not run: a promise, a callback or an observable. */
 export interface Outcomes {
   /** The values that a promise resolves with. Default: one unknown value. */
   readonly done?: readonly unknown[];
-  /** The errors that it fails with; `[]` if it never fails. Default: one unknown value. */
+  /** The errors that the actor fails with; `[]` if it never fails. Default: one unknown value. */
   readonly error?: readonly unknown[];
   /** The values that an observable emits. Default: one unknown value. */
   readonly next?: readonly unknown[];
@@ -18,10 +19,12 @@ export interface Outcomes {
   readonly sends?: readonly Event[];
 }
 
-/** The world around a machine. All of it is optional. */
+/** The environment of a machine. All fields are optional. */
 export interface Environment {
   /** The input that the machine starts with. */
   readonly input?: unknown;
+  /** Several inputs, used unless `input` is given. A search tries each; a log or a path, the first. */
+  readonly inputs?: readonly unknown[] | undefined;
   /** Events with their payloads. Other events of the charts are sent with an unknown payload. */
   readonly events?: readonly Event[];
   /** Events that never come from outside: types, or moves such as `child.*`. */
@@ -31,7 +34,7 @@ export interface Environment {
   readonly outcomes?: Readonly<Record<string, Outcomes | ((input: any) => Outcomes)>>;
   /** The custom actions that are really run: by name, all or none. Default: none. */
   readonly runActions?: boolean | readonly string[];
-  /** True where the order within a `Map`, a `Set` or an object tells states apart. */
+  /** True if states that differ in the order of a `Map`, a `Set` or an object are distinct. */
   readonly ordered?: boolean;
   /** True compares functions by their source, and instances by their public fields. */
   readonly structural?: boolean;
@@ -40,15 +43,15 @@ export interface Environment {
 /** Conditions on a state, by name. */
 export type Conditions<State> = Readonly<Record<string, (state: State) => boolean>>;
 
-/** The world around a machine, its properties, and the bounds of the search. */
+/** The environment of a machine, its properties, and the bounds of the search. */
 export interface Specification<State> extends Environment {
-  /** What is true in every reachable state. */
+  /** Conditions that must hold in every reachable state. */
   readonly always?: Conditions<State>;
-  /** What is true in at least one reachable state. */
+  /** Conditions that must hold in at least one reachable state. */
   readonly sometimes?: Conditions<State>;
-  /** What becomes true in every run that puts off no move that stays possible. */
+  /** Conditions that must become true in every run that is weakly fair to all moves. */
   readonly eventually?: Conditions<State>;
-  /** Moves that happen if they are possible again and again (strong fairness); `*` is any text. */
+  /** Strongly fair moves, which are taken if enabled infinitely often. `*` matches any text. */
   readonly fair?: readonly string[];
   /** Bounds the search: states in which this is false are left out. */
   readonly within?: (state: State) => boolean;
@@ -75,9 +78,10 @@ export const areOutcomes: Test = (value) =>
 
 const CONDITIONS = [recordOf(isFunction), '{ "its name": (state) => ... }'] as const;
 
-/** Each field, how it is recognised, and an example. */
+/** For each field of a specification, a validator and an example. */
 const SHAPES: Readonly<Record<keyof Specification<never>, readonly [Test, string]>> = {
   input: [() => true, ""],
+  inputs: [(value) => Array.isArray(value) && value.length > 0, "[{ size: 1 }, { size: 2 }]"],
   events: [areEvents, '[{ type: "add", item: "tea" }]'],
   internal: [areNames, '["pong", "child.*"]'],
   outcomes: [
@@ -103,8 +107,15 @@ export function assertSpecification(specification: object): void {
     if (!Object.hasOwn(SHAPES, field)) {
       throw new ModelError(`There is no "${field}"; there is ${specificationFields.join(", ")}`);
     }
+    asModelError(() => `A getter in "${field}" throws`, () => readDeeply(value));
     const [isRight, example] = SHAPES[field as keyof typeof SHAPES];
     if (value === undefined || isRight(value)) continue;
     throw new ModelError(`"${field}" must look like ${example}`);
   }
+}
+
+/** Reads every field of nested plain data, so that a getter that throws does so before the search. */
+function readDeeply(value: unknown): void {
+  const parts = new Set([value]);
+  for (const part of parts) if (isPlain(part)) Object.values(part).forEach((one) => parts.add(one));
 }

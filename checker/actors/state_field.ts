@@ -1,5 +1,5 @@
 /**
- * One value of a state, as it was when the state was reached.
+ * Records a value of a state as it was when the state was reached, to detect later mutation.
  *
  * @module
  */
@@ -9,20 +9,20 @@ import { textOf, type TextOptions } from "./value_text.ts";
 /** One value of a state, and its text. */
 export interface StateField {
   readonly actor: object;
-  /** Such as `context.items`. */
+  /** The location of the value, such as `context.items`. */
   readonly path: string;
   readonly value: unknown;
   readonly text: string;
-  /** The order within its maps, sets and objects, where the text ignores it. */
+  /** The order within the value's maps, sets and objects, if the text ignores that order. */
   readonly order: string;
-  /** How deep it is nested. */
+  /** The nesting depth of the value. */
   readonly depth: number;
   readonly hasActors: boolean;
-  /** Each object in it, the number of its parts, and these. Absent if one has more than parts. */
+  /** Each nested object, its part count and its parts. Absent if an object has other state too. */
   readonly imprint: readonly unknown[] | undefined;
 }
 
-/** Writes the fields of a machine's states, one after the other. */
+/** Converts the values of a machine's states to {@link StateField} records. */
 export class FieldWriter implements TextOptions {
   readonly isCompact = true;
   #numberOf: NumberOfActor | undefined;
@@ -30,7 +30,7 @@ export class FieldWriter implements TextOptions {
   #depth = 0;
   #hasActors = false;
   readonly #imprint: unknown[] = [];
-  /** How much of the imprint is that of the value at hand; -1 if it has none. */
+  /** The length of the current value's imprint; -1 if the value has no imprint. */
   #imprinted = 0;
 
   constructor(readonly ordered: boolean | undefined, readonly structural: boolean | undefined) {}
@@ -74,12 +74,12 @@ export class FieldWriter implements TextOptions {
   }
 }
 
-/** Undefined for what is no actor. */
+/** Returns the number of an actor, or undefined if the value is not an actor. */
 type NumberOfActor = (value: unknown) => number | undefined;
 
 /**
- * Whether each object of a field still has the very same parts: that is much quicker than to write
- * its text again. False proves no change: a part may have been replaced by an equal one.
+ * Whether every object of a field still has identical parts, which is much faster than recomputing
+ * its text. False does not prove a change: a part may have been replaced by an equal part.
  */
 export function isIntact({ imprint }: StateField): boolean {
   if (imprint === undefined) return false;

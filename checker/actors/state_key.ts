@@ -1,5 +1,5 @@
 /**
- * By what a state of a user's actors is recognised: all that can make a difference later.
+ * The key that identifies a state of a user's actors: everything that can affect later behaviour.
  *
  * @module
  */
@@ -18,15 +18,15 @@ export class StateKey {
   readonly text: string;
   /** The actors that run or are referred to, in an order that equal states share. */
   readonly actors: Actor[];
-  /** The fields of the root's context that have no parts, sorted. */
+  /** The names of the scalar fields of the root's context, sorted. */
   readonly scalars: string[] = [];
-  /** Its other fields. */
+  /** The non-scalar fields of the root's context. */
   readonly objects: StateField[] = [];
-  /** The values that are in the text. */
+  /** The values that are included in `text`. */
   readonly fields: StateField[] = [];
-  /** The regions that are left out. */
+  /** The regions that are excluded from `text`. */
   readonly regions: readonly Region[];
-  /** The order within those values, where the text ignores it. */
+  /** The order within the values of `fields`, if the text ignores that order. */
   readonly order: string;
   /**
    * True if the rest of the state has no rules of its own, and shares no object with the root's
@@ -77,7 +77,7 @@ export class StateKey {
       !this.objects.some(({ hasActors }) => hasActors);
   }
 
-  /** A field that is not what it was: a rule has changed it in place. */
+  /** The first field that a rule has mutated in place, if any. */
   changedField(objects: readonly StateField[]): StateField | undefined {
     for (const field of objects) if (this.#isChanged(field)) return field;
     for (const field of this.fields) if (this.#isChanged(field)) return field;
@@ -165,7 +165,7 @@ export class StateKey {
   #contextText(actor: Actor, record: StepRecord): string {
     const { context } = actor.getSnapshot();
     const isRoot = actor === this.#system.root;
-    // A rule can assign to the fields of a child's context in place; the root is given a copy.
+    // A rule can mutate a child's context in place. The root's rules get a copy of the context.
     if (!isRoot) return this.#field(actor, "context", context, record);
     const names = Object.keys(context);
     return (this.#system.environment.ordered ? names : names.sort()).map((name) => {
@@ -209,7 +209,9 @@ export class StateKey {
   }
 }
 
-/** XState hands on the objects that a step does not assign. Actors may get other numbers. */
+/**
+ * The known field for an object that a step did not replace, unless it holds renumberable actors.
+ */
 function unchanged(
   known: readonly StateField[],
   path: string,
@@ -218,12 +220,12 @@ function unchanged(
   return known.find((one) => one.value === value && one.path === path && !one.hasActors);
 }
 
-/** A tracked field is not read for this. */
+/** Whether a context field is a scalar. The check does not count as a tracked read. */
 function isScalarIn(context: Context, name: string, tracked: TrackedContext | undefined): boolean {
   return tracked?.isUntouched(context, name) || isScalar(context[name]);
 }
 
-/** Whether an actor is the root, or only waits for a move; and nothing listens to it. */
+/** Whether an actor has no observers, and is either the root or a stand-in without input. */
 function isBare({ root, facts }: ActorSystem, actor: Actor): boolean {
   if (actor.observers.size > 0) return false;
   return actor === root ||
@@ -236,8 +238,8 @@ function isBareEvent({ waiting }: ActorSystem, value: unknown): boolean {
 }
 
 /**
- * The regions that are variables. There are none while an observer sees them all in each step, nor
- * while a timer may outlive its state, which decides when it is due.
+ * The regions that are state variables. There are none while the root has an observer, which reads
+ * all regions, or while an uncancellable timer may outlive the state that started it.
  */
 function regionsApart({ root, regions, waiting }: ActorSystem): Region[] {
   if (root.observers.size > 0 || waiting.some(({ isForgotten }) => isForgotten)) return [];

@@ -28,7 +28,7 @@ describe('"structural"', () => {
     assertEquals(verifyMachine(machine, { structural }).states, 3);
   });
 
-  it("refuses a rule that changes an instance in place", () => {
+  it("rejects a rule that changes an instance in place", () => {
     const machine = boxed((box) => (box.n++, box));
     assertStringIncludes(refusalOf(machine, { structural }), "changes context.box in place");
   });

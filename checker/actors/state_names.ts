@@ -1,6 +1,6 @@
 /**
- * XState answers `matches` and `hasTag` with false for a name that the machine does not have, so a
- * property such as `!state.matches("fialed")` would hold whatever the machine does.
+ * Detects misspelled state and tag names. XState's `matches` and `hasTag` return false for unknown
+ * names, so a property such as `!state.matches("fialed")` would always hold.
  *
  * @module
  */
@@ -11,23 +11,20 @@ type Matches = (this: { value: StateValue }, value: StateValue) => boolean;
 
 type Questions = Pick<AnyMachineSnapshot, "matches" | "hasTag">;
 
-/**
- * The states and tags of some machines. A property may ask each of several actors for a name that
- * only one of them has.
- */
+/** The state names and tags of a set of machines. A name is valid if any of the machines has it. */
 export class StateNames {
   readonly #machines = new Set<AnyStateMachine>();
   /** For each machine, the value that it would have if all its states were active at once. */
   readonly #values: { value: StateValue }[] = [];
-  /** The states that were asked for and found, so that none is looked for twice. */
+  /** A cache of the state names already found valid. */
   readonly #found = new Set<string>();
   readonly #tags = new Set<string>();
-  /** `matches` splits a name at its dots, also that of a state. */
+  /** True if a state name contains a dot. `matches` splits at dots, so names cannot be checked. */
   #hasDots = false;
-  /** All snapshots share them, so that none takes more memory. */
+  /** The checking `matches` and `hasTag` functions, shared by all snapshots to save memory. */
   #questions: Questions | undefined;
 
-  /** @param lacks The words before a name that is unknown, such as `the machine has no`. */
+  /** @param lacks The start of the error for an unknown name, such as `the machine has no`. */
   constructor(readonly lacks: string) {}
 
   add(machine: AnyStateMachine): this {
@@ -41,7 +38,7 @@ export class StateNames {
     return this;
   }
 
-  /** Adds the machines that a machine invokes or has in its `setup`, and theirs in turn. */
+  /** Recursively adds the child machines that a machine invokes or declares in `setup`. */
   addChildrenOf({ root, implementations }: AnyStateMachine): this {
     const invoked = nodesFrom(root).flatMap(({ config }) => config.invoke ?? []);
     for (

@@ -94,7 +94,7 @@ it("stateIn stays XState's: it is false for a state that no actor has", () => {
   assertEquals(explore({ name: "s", actors, moves }).states, 2);
 });
 
-it("a replay refuses a misspelled name, too", () => {
+it("a replay rejects a misspelled name, too", () => {
   const always = { safe: (state: unknown) => !(state as State).matches("bussy") };
   const walker = new MachineWalker(machine, { always }, "m");
   assertThrows(() => walker.walk([]), ModelError, '"safe" fails: the machine has no state bussy');

@@ -1,19 +1,18 @@
 /**
- * The states of a user's machine or system, numbered as they are found: what a search and the
- * replay of a log need to know of either.
+ * The interface through which searches and log replay access the states of a machine or a system.
  *
  * @module
  */
 import type { ChartCoverage } from "../coverage.ts";
 import type { Event, LocalState } from "../system.ts";
 
-/** One actor in one state, for people. */
+/** A readable description of one actor in one state. */
 export interface ActorDescription {
-  /** Its name; empty for the machine itself. */
+  /** The name of the actor; empty for the root machine. */
   readonly actor: string;
-  /** Its innermost active states, such as `bold.on, italic.off`. */
+  /** The actor's innermost active states, such as `bold.on, italic.off`. */
   readonly state: string;
-  /** The text of each field of its context. */
+  /** The text of each field of the actor's context. */
   readonly context: Readonly<Record<string, string>>;
 }
 
@@ -21,9 +20,9 @@ export interface ActorDescription {
 export interface LoggedEvent {
   /** The event; or the name of a move as its `type`. */
   readonly event: Event;
-  /** The actor that got it. Default: the machine itself, else any actor that takes it. */
+  /** The receiving actor. Default: the root machine, or else any actor that accepts the event. */
   readonly actor?: string;
-  /** The state that the machine was in afterwards, as `matches` takes it. */
+  /** The machine's state after the event, in the form accepted by `matches`. */
   readonly state?: string | object;
 }
 
@@ -31,20 +30,20 @@ export interface LoggedEvent {
 export interface LoggedStep {
   readonly move: string;
   readonly to: number;
-  /** The types of the events that actors sent each other meanwhile: a log may have these, too. */
+  /** The types of the events that actors exchanged during the step. A log may also list them. */
   readonly echoes: readonly string[];
 }
 
-/** States by their numbers; 0 is the first. `State` is what properties read. */
+/** A state space with numbered states; 0 is the initial state. Properties read a `State`. */
 export interface SearchSpace<State> {
   readonly name: string;
   /** How many states were found. */
   readonly size: number;
   /** The names of the moves that were found, by number. */
   readonly moves: readonly string[];
-  /** Estimates of what was used so far; at 1 a search takes the states to have no end. */
+  /** The estimated fractions of the budget used so far. At 1, a search stops as incomplete. */
   readonly used: { readonly time: number; readonly memory: number };
-  /** True if states were merged that differ by the order within a map, a set or an object. */
+  /** True if states that differ only in the order of a map, set or object were merged. */
   readonly ignoredOrder?: boolean;
   /** Why states may be missing though the search has ended. */
   readonly doubt?: string | undefined;
@@ -52,39 +51,43 @@ export interface SearchSpace<State> {
   expand(at: number, visit: (move: number, to: number) => void): void;
   /** A state as properties read it, which throws for a misspelled name. Valid until the next call. */
   view(at: number): State;
-  /** A field of a state that has been changed in place since. */
+  /** A field of a state that was mutated in place after the state was stored, if any. */
   changedField?(at: number): string | undefined;
   status(at: number): "active" | "done" | "error";
-  /** The same text for states whose charts are in the same states. */
+  /** The rule and its error, for a state in which a throwing rule has ended the machine. */
+  fault?(at: number): string | undefined;
+  /** True for a move in which a guard read the unknown value, so that its answer was guessed. */
+  isGuessed?(move: number): boolean;
+  /** A text that is equal for states with the same active chart states. */
   chartStates(at: number): string;
-  /** @param show Writes a value of a context. */
+  /** @param show Formats a context value. */
   describe(at: number, show?: (value: unknown) => string): ActorDescription[];
-  /** The state after a path, without anything that was remembered; undefined if it is impossible. */
+  /** Replays a path without caches, and returns its last state; undefined if it is impossible. */
   play(path: readonly string[]): State | undefined;
   charts(): ChartCoverage[];
-  /** What the results so far lean on, a sentence each. */
+  /** The assumptions behind the results so far, one sentence each. */
   assumptions(): string[];
-  /** What has the most values, if anything is to blame for many states. */
+  /** The part of the state with the most distinct values, if one explains the number of states. */
   growth?(): string | undefined;
   /** True for a move that need never happen, such as a fault. */
   isOptional?(move: number): boolean;
-  /** The name of a move without the values that it brings. */
+  /** The name of a move without its values. */
   actionOf(move: number): string;
 }
 
-/** The same, with what a log and a walk need. */
+/** A {@link SearchSpace} with the extra operations needed to replay logs and follow paths. */
 export interface StateSpace<State> extends SearchSpace<State> {
   /** The snapshot of each machine, by the name of its actor. */
   snapshots(at: number): Record<string, LocalState>;
   /** The types of the events that actors sent each other at the start. */
   readonly firstEchoes: readonly string[];
-  /** Whether a state is the `state` of a line. */
+  /** Whether state `at` matches the `state` of a log line. */
   isIn(at: number, line: LoggedEvent): boolean;
-  /** The transitions of a state that the event of a line of a log stands for. */
+  /** The transitions from a state that match the event of a log line. */
   follow(at: number, line: LoggedEvent): LoggedStep[];
   /** The transitions of a state that a log may leave out. */
   hidden(at: number): LoggedStep[];
-  /** Why a state does not allow a line, if more can be said than that. */
+  /** Why a state does not allow a log line, if a specific reason is known. */
   obstacle(at: number, line: LoggedEvent): string | undefined;
 }
 
@@ -93,19 +96,25 @@ export function chartStates(actors: readonly ActorDescription[]): string {
   return actors.map(({ actor, state }) => `${actor} ${state}`).join();
 }
 
-/** The id of an actor, or the type of an event about it, without a number that XState made up. */
+/** An actor id or an event type, with any XState-generated actor number removed. */
 export function anonymous(name: string): string {
   return name.replace(/(?<=^|^xstate\..*\.)x:\d+$/, "x:");
 }
 
-/** An assumption about some names, which stand in place of its `%`; none without names. */
+/** Formats an assumption by replacing `%` with the names. Returns nothing if there are no names. */
 export function about(names: Iterable<string>, sentence: string): string[] {
   const list = [...new Set(names)].join(", ");
   return list === "" ? [] : [sentence.replace("%", () => list)];
 }
 
-/** What is assumed of the custom actions with these names, if there are any. */
+/** The assumption about the custom actions that were not run, if there are any. */
 export function skippedText(names: Iterable<string | undefined>): string[] {
   const shown = Array.from(names, (name) => name ?? "inline functions");
   return about(shown, 'custom actions change no state: % (else see "runActions")');
+}
+
+/** Why the machine has ended with an error in a state; undefined if it has not. */
+export function errorIn(space: SearchSpace<unknown>, at: number): string | undefined {
+  if (space.status(at) !== "error") return undefined;
+  return space.fault?.(at) ?? "an actor fails, and no onError handles the error";
 }

@@ -1,57 +1,58 @@
 /**
- * What is seen of one step of a user's machine, and the words in which a rule is refused.
+ * The record of one step of a user's machine, and the error messages for rejected rules.
  *
  * @module
  */
 import { ModelError } from "../model_error.ts";
 import { listening } from "./impurity.ts";
 import type { Context, TrackedContext } from "./tracked_context.ts";
+import { unknownUses } from "./unknown.ts";
 
-/** Where a rule stands. */
+/** The location of a rule (a guard or an action) in a machine. */
 export interface Place {
   readonly machine: string;
   readonly state?: string;
-  /** Such as `action "add" of idle --go--> busy`. */
+  /** A description of the rule, such as `action "add" of idle --go--> busy`. */
   readonly rule: string;
 }
 
 /** An impure call. */
 export interface Impurity {
-  /** Such as `reads the clock (Date.now)`. */
+  /** A description of the call, such as `reads the clock (Date.now)`. */
   readonly sentence: string;
   readonly place: Place;
 }
 
 /** One call of a guard, an assignment, or the function of an `enqueueActions`. */
 export interface RuleCall {
-  /** The same for all calls of one rule. */
+  /** The identity of the rule, shared by all its calls. */
   readonly rule: unknown;
   readonly place: Place;
-  /** 1 for a guard that was true; the number of what was enqueued; else 0. */
+  /** 1 for a true guard, the choice number for an `enqueueActions`, and otherwise 0. */
   readonly answer: number;
-  /** How many variables the step had read by then. */
+  /** How many variables the step had read at the time of the call. */
   readonly reads: number;
-  /** Makes the same call with another context: gives the answer, or the fields that are assigned. */
+  /** Repeats the call with another context. Returns the answer, or the assigned fields. */
   again(context: Context): number | Context;
 }
 
-/** In such a call, stands for `self`, `system` and `spawn`, which only XState can give. */
+/** A throwing stand-in for `self`, `system` and `spawn` when a rule is called without XState. */
 export const noActors: { uses: number; readonly standIn: unknown } = {
   uses: 0,
-  standIn: new Proxy(() => {}, new Proxy({}, { get: refuseActors })),
+  standIn: new Proxy(() => {}, new Proxy({}, { get: rejectActors })),
 };
 
-function refuseActors(): never {
+function rejectActors(): never {
   noActors.uses++;
   throw new Error("it uses an actor of another step");
 }
 
-/** Rules in one step beyond which it is taken to go round in circles. */
+/** A step that runs more rules than this is treated as an infinite loop. */
 const MAX_RULES = 10_000;
 
-/** What is seen of one step. */
+/** The observations made during one step of a machine. */
 export class StepRecord {
-  /** The rule at work. */
+  /** The location of the rule that is running. */
   place: Place;
   /** Why the machine cannot be explored. Kept here, because XState catches what a rule throws. */
   refusal: ModelError | undefined;
@@ -61,9 +62,9 @@ export class StepRecord {
   isTaken = false;
   /** The types of the events that actors were sent. */
   readonly delivered: string[] = [];
-  /** How many actors were made. */
+  /** How many actors were created. */
   spawned = 0;
-  /** The answer that was assumed of each guard that read the unknown value. */
+  /** The guessed result of each guard that read the unknown value. */
   readonly guesses = new Map<string, boolean>();
   /** The guards that were false. */
   readonly refusedBy: string[] = [];
@@ -77,10 +78,13 @@ export class StepRecord {
   assignsUnknown = false;
   /** How many rules were run. */
   rules = 0;
-  /** The calls so far. Absent once there is more to the step than their results. */
+  /** The rule calls so far. Undefined once the step depends on more than their results. */
   calls: RuleCall[] | undefined = [];
-  /** Whether a function has run that is not asked twice by itself, as guards and assignments are. */
+  /** Whether the step ran a function that, unlike guards and assignments, is not rerun alone. */
   hasOtherRules = false;
+  /** True for an endless step with guessed guards. The search assumes that no value causes it. */
+  isDropped = false;
+  #unknownUsesBefore = unknownUses.seen;
   readonly #firstTypes = new Map<string, string>();
 
   /** @param answers The first guesses; later ones are true. */
@@ -92,22 +96,28 @@ export class StepRecord {
     this.place = { machine, rule: "its context" };
   }
 
+  /** Whether the running rule has read the unknown value. */
+  get readsUnknown(): boolean {
+    return unknownUses.seen > this.#unknownUsesBefore;
+  }
+
   enter(place: Place): void {
     if (this.refusal) throw this.refusal;
     this.place = place;
+    this.#unknownUsesBefore = unknownUses.seen;
     if (++this.rules <= MAX_RULES) return;
     this.assertPure();
-    const advice = this.guesses.size > 0 ? ", with a guard on an unknown value: offer values" : "";
-    this.refuse(`is part of a step that never ends, or not within ${MAX_RULES} rules${advice}`);
+    this.isDropped = this.guesses.size > 0;
+    this.refuse(`is part of a step that never ends, or not within ${MAX_RULES} rules`);
   }
 
-  /** Notes a call of the rule at work. */
+  /** Records a call of the rule that is running. */
   noteCall(rule: unknown, answer: number, again: RuleCall["again"]): void {
     const reads = this.tracked?.reads.size ?? 0;
     this.calls?.push({ rule, place: this.place, answer, reads, again });
   }
 
-  /** Notes a function that only XState can call, such as one for `params`. */
+  /** Records a function that only XState can call, such as a `params` function. */
   noteOtherRule(): void {
     this.hasOtherRules = true;
     this.calls = undefined;
@@ -126,25 +136,27 @@ export class StepRecord {
     }, step);
   }
 
-  /** Refuses the machine if an impure function was called. Default: all fields of that action. */
+  /**
+   * Rejects the machine if an impure function was called. `fields` defaults to those it assigned.
+   */
   assertPure(fields?: readonly string[]): void {
     const { impurity, writers } = this;
     if (!impurity) return;
     fields ??= [...writers.keys()].filter((field) => writers.get(field) === impurity.place);
-    this.refuseImpurity(impurity, fields);
+    this.rejectImpurity(impurity, fields);
   }
 
-  refuseImpurity({ sentence, place }: Impurity, fields: readonly string[] = []): never {
+  rejectImpurity({ sentence, place }: Impurity, fields: readonly string[] = []): never {
     this.refuse(`${sentence}${forFields(fields)}. ${purityAdvice(place)}`, place);
   }
 
-  /** Refuses the machine if the state before the step is not what it was. */
+  /** Rejects the machine if the step mutated its source state. */
   assertUnchanged(place: Place): void {
     const field = this.changedField?.();
     if (field) this.refuse(inPlaceText(field), place);
   }
 
-  /** A guard keeps its answer within a step, unless it is asked about another event. */
+  /** Guesses a guard's result. The guess is fixed within a step for each event type. */
   guess(name: string, type: string): boolean {
     if (!this.#firstTypes.has(name)) this.#firstTypes.set(name, type);
     const guard = this.#firstTypes.get(name) === type ? name : `${name} on ${type}`;
@@ -153,7 +165,9 @@ export class StepRecord {
   }
 }
 
-/** `provide` replaces only rules that have a name, and never the first context. */
+/**
+ * Advice for fixing an impure rule. `provide` replaces only named rules, not the initial context.
+ */
 function purityAdvice(place?: Place): string {
   return place?.rule === "its context"
     ? 'Let "input" bring the value, or explore a copy with a fixed context: ' +
@@ -161,7 +175,7 @@ function purityAdvice(place?: Place): string {
     : "Let an event bring the value, or replace the rule by its name with machine.provide()";
 }
 
-/** Why a rule is refused that changes the state which it was given. */
+/** The error text for a rule that mutates the state. */
 export function inPlaceText(field: string): string {
   return `changes ${field} in place: assign a changed copy instead`;
 }
@@ -170,7 +184,7 @@ function forFields(fields: readonly string[]): string {
   return fields.length === 0 ? "" : ` for ${fields.map((field) => `context.${field}`).join(", ")}`;
 }
 
-/** Why a rule is refused whose result is not a function of its arguments. */
+/** The error text for a rule whose result is not a function of its arguments. */
 export function unstableText(fields: readonly string[], place?: Place): string {
   return `gives two results${
     forFields(fields)

@@ -8,7 +8,7 @@ import { nodesFrom } from "../chart_parts.ts";
 import { asModelError, ModelError } from "../model_error.ts";
 import type { GlobalState, Machine, System } from "../system.ts";
 import { isInspectable } from "./actor_system.ts";
-import { refusingImpurity } from "./impurity.ts";
+import { rejectingImpurity } from "./impurity.ts";
 import { MachineSpace } from "./machine_space.ts";
 import { assertSpecification, type Environment } from "./specification.ts";
 import type { StateSpace } from "./state_space.ts";
@@ -18,10 +18,10 @@ import { SystemSpace } from "./system_space.ts";
 export type StateOf<Subject> = Subject extends
   { getInitialSnapshot(...args: never[]): infer Snapshot } ? Snapshot : GlobalState;
 
-/** Whether a value is a machine of XState 5, of whichever copy of the library. */
+/** Whether a value is an XState 5 machine, from any installed copy of the library. */
 export function isMachine(value: unknown): value is Machine {
-  const { provide, getInitialSnapshot, root } = (value ?? {}) as Partial<AnyStateMachine>;
-  return typeof provide === "function" && typeof getInitialSnapshot === "function" && !!root;
+  const { provide, implementations, root } = (value ?? {}) as Partial<AnyStateMachine>;
+  return typeof provide === "function" && !!implementations && !!root;
 }
 
 /** Whether a value is a {@link System}. */
@@ -31,9 +31,9 @@ export function isSystem(value: unknown): value is System {
 }
 
 /**
- * Lends the state space of a subject, while clocks and random numbers are watched.
+ * Calls `use` with the state space of a subject, while clocks and randomness are watched.
  *
- * @param simpler Gives another space, for the machines that it can.
+ * @param simpler Returns a faster state space, for the machines that it supports.
  */
 export function withStateSpace<T, Simpler = never>(
   subject: Machine | System,
@@ -44,9 +44,17 @@ export function withStateSpace<T, Simpler = never>(
 ): T {
   assertSpecification(environment);
   if (isSystem(subject)) {
-    const field =
-      (["input", "events", "internal", "outcomes", "runActions", "ordered", "structural"] as const)
-        .find((field) => environment[field] !== undefined);
+    const field = ([
+      "input",
+      "inputs",
+      "events",
+      "internal",
+      "outcomes",
+      "runActions",
+      "ordered",
+      "structural",
+    ] as const)
+      .find((field) => environment[field] !== undefined);
     if (field) throw new ModelError(`A system takes no "${field}": its moves say what can happen`);
   } else if (!isMachine(subject)) {
     throw new ModelError("Expected a machine of XState 5, or a system with actors and moves");
@@ -55,7 +63,7 @@ export function withStateSpace<T, Simpler = never>(
       `Machine "${subject.id}" was made by an early XState 5: 5.7 or later is needed`,
     );
   }
-  // XState looks for an initial state only when it is first asked for it.
+  // XState resolves initial states lazily, so resolve them now to report errors early.
   for (const machine of isSystem(subject) ? Object.values(subject.actors) : [subject]) {
     const parents = nodesFrom((machine as AnyStateMachine).root).filter(({ config }) =>
       config.initial
@@ -63,11 +71,13 @@ export function withStateSpace<T, Simpler = never>(
     asModelError(() => `Machine "${machine.id}"`, () => parents.map(({ initial }) => initial));
   }
   try {
-    return refusingImpurity(() => {
+    return rejectingImpurity(() => {
       if (isSystem(subject)) return use(new SystemSpace(subject));
       const machine = subject as AnyStateMachine;
       const id = machine.config.id ?? name ?? "machine";
-      return use(simpler?.(machine, id, environment) ?? new MachineSpace(machine, id, environment));
+      const { inputs, input = inputs?.[0] } = environment;
+      const world = { ...environment, input };
+      return use(simpler?.(machine, id, world) ?? new MachineSpace(machine, id, world));
     });
   } catch (cause) {
     if (!(cause instanceof RangeError)) throw cause;

@@ -135,7 +135,7 @@ export class SystemSpace implements StateSpace<GlobalState> {
     );
   }
 
-  /** Faults, and the deliveries of messages. */
+  /** The steps that a log may omit: faults and message deliveries. */
   hidden(at: number): LoggedStep[] {
     return this.#steps(
       at,

@@ -1,6 +1,6 @@
 /**
- * Which scalar fields of a context a step reads and writes. A step is the same in all states that
- * agree on what it reads, so XState is asked once for all of them.
+ * Tracks which scalar context fields a step reads and writes. A step has the same effect in all
+ * states that agree on what it reads, so XState computes it once for all of them.
  *
  * @module
  */
@@ -12,7 +12,7 @@ export type Context = Record<string, unknown>;
 export class TrackedContext {
   /** The fields that were read before they were written, and the regions, in that order. */
   readonly reads = new Set<string | object>();
-  /** True while XState copies the context in `assign`: that reads nothing. */
+  /** True while XState copies the context in `assign`. Copying does not count as reading. */
   isCopying = false;
   /** The context that the step starts with. */
   readonly context: Context = {};
@@ -26,13 +26,13 @@ export class TrackedContext {
     }
   }
 
-  /** Whether a field of some context still is what it was when the step started. */
+  /** Whether a field of `context` has not been written since the step started. */
   isUntouched(context: Context, field: string): boolean {
     const get = this.#getters.get(field)?.get;
     return get !== undefined && Object.getOwnPropertyDescriptor(context, field)?.get === get;
   }
 
-  /** Goes on tracking in the copy that an `assign` of some fields made. */
+  /** Continues tracking in the context copy that an `assign` created. */
   carryOver(before: Context, assigned: Context, after: Context): void {
     for (const [field, getter] of this.#getters) {
       if (Object.hasOwn(assigned, field) || !this.isUntouched(before, field)) continue;

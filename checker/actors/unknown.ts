@@ -1,26 +1,29 @@
 /**
- * The value that stands for data that nobody offered: a payload, or what a promise brings.
+ * The unknown value, which stands for data that the user did not specify, such as an event payload
+ * or the result of a promise.
  *
  * @module
  */
 import type { Event } from "../system.ts";
 
-/** Counters: whoever runs a rule compares them before and after. */
+/** Counts uses of the unknown value. Callers compare the counts before and after running a rule. */
 export const unknownUses = {
-  /** The unknown value was obtained. */
+  /** How often the unknown value was read. */
   seen: 0,
-  /** It was turned into a number, a text or a list: what was made of that is arbitrary. */
+  /**
+   * How often the unknown value was converted to a number, string or list, with arbitrary result.
+   */
   converted: 0,
 };
 
-/** Any data. Each of its fields is unknown again, and so is what each of its methods returns. */
+/** Stands for any data. Its fields, and the results of its methods, are unknown too. */
 export const UNKNOWN: unknown = new Proxy(() => {}, {
   get(_, field) {
     unknownUses.seen++;
     if (field === Symbol.toPrimitive) return () => converted("unknown");
     if (field === "toJSON") return () => converted("unknown");
     if (field === Symbol.iterator) return () => converted([UNKNOWN].values());
-    // With a `then` it would be a promise that never ends.
+    // With a `then` method, the unknown value would act as a promise that never settles.
     return typeof field === "symbol" || field === "then" ? undefined : UNKNOWN;
   },
   apply: () => UNKNOWN,
@@ -34,7 +37,7 @@ function converted<T>(value: T): T {
   return value;
 }
 
-/** The events that make up their payload when asked for it: they hold nothing. */
+/** The events created by `withUnknownPayload`. They store no payload. */
 const bareEvents = new WeakSet<object>();
 
 /** An event of which only the type is known. */
@@ -55,8 +58,8 @@ export function withUnknownPayload(type: string): Event {
 }
 
 /**
- * The same data, counting each time that the unknown value is read from it. The value cannot do
- * that itself: `===` and `if` do not ask it.
+ * Wraps data in a proxy that counts each read of the unknown value from it. The unknown value
+ * cannot count these reads itself, because `===` and `if` trigger no proxy trap.
  */
 export function watched<T>(data: T): T {
   if (data === UNKNOWN || data instanceof Map || data instanceof Set) unknownUses.seen++;
@@ -89,7 +92,9 @@ export function holdsUnknown(value: unknown, visited?: Set<unknown>): boolean {
   return false;
 }
 
-/** As {@link holdsUnknown}, but it does not count as a use, and is quick for the usual event. */
+/**
+ * Like {@link holdsUnknown}, but does not count as a use, and is fast for events without payload.
+ */
 export function bringsUnknown(value: unknown): boolean {
   if (bareEvents.has(value as object)) return false;
   const { seen } = unknownUses;
@@ -98,7 +103,7 @@ export function bringsUnknown(value: unknown): boolean {
   return holds;
 }
 
-/** Whether a rule has read the unknown value since `before`, and done more than to pass it on. */
+/** Whether a rule has read the unknown value since `before`, and did more than pass it on. */
 export function isComputedFromUnknown(result: unknown, before: typeof unknownUses): boolean {
   return unknownUses.converted > before.converted ||
     unknownUses.seen > before.seen && !holdsUnknown(result);

@@ -1,17 +1,17 @@
 /**
- * The data of a user's machine as text: equal texts, equal values. People read it, too.
+ * Converts a machine's data to readable text. Equal texts imply equal values.
  *
  * @module
  */
 import { isPlain, UNKNOWN } from "./unknown.ts";
 
-/** A value that has more to it than can be seen: a function, a socket. */
+/** Thrown for a value with hidden state that cannot be compared, such as a function or a socket. */
 export class IncomparableError extends Error {
-  /** The fields that lead to it, the outermost first. */
+  /** The path of fields to the value, outermost first. */
   readonly fields: string[] = [];
 }
 
-/** How a text is written. */
+/** Options for converting a value to text. */
 export interface TextOptions {
   /** Keeps the order within objects, maps and sets. */
   readonly ordered?: boolean | undefined;
@@ -19,16 +19,16 @@ export interface TextOptions {
   readonly structural?: boolean | undefined;
   /** Leaves out some spaces, which takes much less time. */
   readonly isCompact?: boolean;
-  /** The text of a value that is no data, such as an actor; undefined if it has none. */
+  /** The text of a value that is not data, such as an actor; undefined if it has none. */
   readonly other?: (value: unknown) => string | undefined;
-  /** Told of the items of a map or a set, or the names in an object, before they are sorted. */
+  /** Called with the items of a map or set, or the keys of an object, before they are sorted. */
   readonly onOrder?: (parts: readonly string[]) => void;
-  /** Told of each object, and how deep it lies. */
+  /** Called with each object and its nesting depth. */
   readonly onObject?: (object: unknown, depth: number) => void;
 }
 
 /**
- * Writes all of a value.
+ * Converts a whole value to text.
  *
  * @throws {IncomparableError} for a function, a symbol, or an instance of a class other than `Map`,
  * `Set`, `Date`, `RegExp`, `URL`, `Error`, typed arrays and snapshots.
@@ -52,7 +52,7 @@ export function textOf(value: unknown, options: TextOptions = {}, above: unknown
   throw new IncomparableError(`a ${kindOf(value)}`.replace(/^a(?= [AEIO])/i, "an"));
 }
 
-/** The text of any value, for people only: what cannot be compared is named by its kind. */
+/** The text of any value, for display only. A value that cannot be compared shows as its type. */
 export function displayed(value: unknown): string {
   return textOf(value, { ordered: true, other: kindOf });
 }
@@ -64,7 +64,7 @@ export function isScalar(value: unknown): boolean {
     type !== "object" && type !== "function" && type !== "symbol";
 }
 
-/** The instances that a text has so far: each is written once, however many refer to it. */
+/** The instances already written in each text, so that each instance is written only once. */
 const instancesOfText = new WeakMap<unknown[], Map<unknown, number>>();
 
 function structureOf(value: unknown, options: TextOptions, above: unknown[]): string {
@@ -79,7 +79,7 @@ function kindOf(value: unknown): string {
   return typeof value === "object" && value?.constructor?.name || typeof value;
 }
 
-/** Whether a value is a list without objects, of which JSON loses nothing. */
+/** Whether a value is a list of primitives that JSON represents exactly. */
 function isJsonList(list: unknown): boolean {
   if (!Array.isArray(list)) return false;
   for (const item of list) {

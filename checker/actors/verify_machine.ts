@@ -1,10 +1,10 @@
 /**
- * Explores a user's machine, and tells what is wrong with it: violated properties, dead ends,
+ * Explores a user's machine, and reports what is wrong with it: violated properties, dead ends,
  * errors that nothing handles, and the parts of its charts that are never used.
  *
  * @module
  */
-import type { ChartCoverage } from "../coverage.ts";
+import { type ChartCoverage, mergeCoverage } from "../coverage.ts";
 import { fairLasso } from "../liveness/check_liveness.ts";
 import {
   GraphBuilder,
@@ -22,78 +22,93 @@ import { asModelError, ModelError } from "../model_error.ts";
 import type { Machine, System } from "../system.ts";
 import { listening, unwatched } from "./impurity.ts";
 import { plainChart } from "./plain_chart.ts";
-import type { Environment, Specification } from "./specification.ts";
-import { about, type ActorDescription, chartStates, type SearchSpace } from "./state_space.ts";
+import { assertSpecification, type Environment, type Specification } from "./specification.ts";
+import {
+  about,
+  type ActorDescription,
+  chartStates,
+  errorIn,
+  type SearchSpace,
+} from "./state_space.ts";
 import { type StateOf, withStateSpace } from "./subject.ts";
 import { isPlain, unknownUses } from "./unknown.ts";
+import { displayed } from "./value_text.ts";
 
 /** A {@link Specification}, and how the search is run. */
 export interface VerifyMachineOptions<State> extends Specification<State> {
   /** The name of a machine that has no `id`. */
   readonly name?: string | undefined;
-  /** Stops after this many states. Default: once the states seem to have no end. */
+  /** Stop after this many states. Default: stop when the search budget is used up. */
   readonly maxStates?: number | undefined;
   /** Called periodically during the search. */
   readonly onProgress?: (progress: LivenessProgress) => void;
 }
 
-/** A run from the first state. */
+/** A run from the initial state. */
 export interface Run {
-  /** The names of its moves. */
+  /** The names of the run's moves. */
   readonly path: readonly string[];
-  /** Its states: the first one, and one after each move. */
+  /** The initial state, and the state after each move. */
   readonly states: readonly (readonly ActorDescription[])[];
-  /** For a run without end: the moves from this index on repeat for ever. None: it stays there. */
+  /**
+   * For an infinite run, the index from which the moves repeat. An empty cycle means stuttering.
+   */
   readonly cycleFrom?: number;
+  /** The input that the run starts with, as text, if `inputs` offers it. */
+  readonly input?: string;
 }
 
-/** What was found of one property. */
+/** The verdict of one property. */
 export interface PropertyVerdict {
-  /** How it was meant. */
+  /** The kind of property. */
   readonly kind: "always" | "sometimes" | "eventually";
-  /** Its name. */
+  /** The name of the property. */
   readonly name: string;
-  /** Unjudged: nothing speaks against it, but not all was seen. */
-  readonly verdict: "holds" | "violated" | "unjudged";
-  /** Why it is unjudged. */
+  /** "unknown": no violation was found, but the check was incomplete. */
+  readonly verdict: "holds" | "violated" | "unknown";
+  /** Why the verdict is "unknown". */
   readonly reason?: string;
   /** A shortest counterexample; for `sometimes` a shortest example. */
   readonly run?: Run;
 }
 
-/** States in which nothing can change any more, and whose charts are in the same states. */
+/** A group of terminal states that have the same active chart states. */
 export interface Ending {
-  /** How many there are. */
+  /** The number of states in the group. */
   readonly states: number;
-  /** A shortest run to one of them. */
+  /** A shortest run to a state in the group. */
   readonly run: Run;
+  /** True if every run to these states guesses a guard on the unknown value: it may be unreal. */
+  readonly isGuessed: boolean;
+  /** For an unhandled error: what failed, as a sentence. */
+  readonly error?: string;
 }
 
 /** What {@link verifyMachine} found. */
 export interface MachineReport {
   /** The name of the machine. */
   readonly machine: string;
-  /** The worst of the properties; unjudged also where the search did not end. */
-  readonly verdict: "holds" | "violated" | "unjudged";
+  /** "violated" by a property or an unhandled error; else "unknown" if any check is incomplete. */
+  readonly verdict: "holds" | "violated" | "unknown";
   /** True if every reachable state within the bounds was explored. */
   readonly complete: boolean;
-  /** What has the most values, where the search did not end. */
+  /** The part of the state with the most distinct values, if the search did not finish. */
   readonly growing?: string;
   /** How many states were found within the bounds. */
   readonly states: number;
-  /** How many transitions, those that change nothing included. */
+  /** The number of transitions, including transitions that change nothing. */
   readonly transitions: number;
   /** The number of moves to the furthest state. */
   readonly depth: number;
   /** Each property, in the order `always`, `sometimes`, `eventually`. */
   readonly properties: readonly PropertyVerdict[];
-  /** Where the machine is stuck without being done. */
+  /** The states in which the machine is stuck without being done. */
   readonly deadEnds: readonly Ending[];
-  /** Where the error of an actor ends the machine, because no `onError` takes it. */
+  /** Where a rule that throws, or an actor's error without an `onError`, ends the machine. */
   readonly unhandledErrors: readonly Ending[];
   /** The states and transitions that were used and those that were not, chart by chart. */
   readonly charts: readonly ChartCoverage[];
-  /** What all this leans on, a sentence each. */
+  /** The assumptions behind these results, one sentence each. */
   readonly assumptions: readonly string[];
 }
 
@@ -102,13 +117,19 @@ export interface MachineReport {
  *
  * Promises, callbacks, observables and custom actions are not run: their outcomes are moves.
  *
- * @throws {ModelError} for a machine that cannot be explored honestly, with the place and a path.
+ * @throws {ModelError} for a machine that cannot be explored soundly, with the place and a path.
  */
 export function verifyMachine<Subject extends Machine | System>(
   machine: Subject,
   options: VerifyMachineOptions<StateOf<Subject>> = {},
 ): MachineReport {
   const { name, maxStates, onProgress, ...specification } = options;
+  assertSpecification(specification);
+  if (specification.inputs && specification.input === undefined) {
+    return specification.inputs.map((input) =>
+      withInput(verifyMachine(machine, { ...options, input, inputs: undefined }), displayed(input))
+    ).reduce(combined);
+  }
   const search = (more: Environment, share: number) =>
     withStateSpace(machine, { ...specification, ...more }, name, (space: SearchSpace<unknown>) => {
       const search = new Search(space, specification as Specification<unknown>);
@@ -117,7 +138,7 @@ export function verifyMachine<Subject extends Machine | System>(
     }, plainChart);
   const { report, ignoredOrder } = search({}, 1);
   if (!ignoredOrder) return report;
-  // A set may be a queue. Most are not, and have too many orders for more than a short search.
+  // A set's order may matter, as in a queue. Orders multiply the states, so only search briefly.
   if (specification.ordered === undefined && report.complete) {
     const ordered = search({ ordered: true }, SHORT_SEARCH).report;
     const known = new Set(witnessesOf(report));
@@ -131,10 +152,57 @@ export function verifyMachine<Subject extends Machine | System>(
   return { ...report, assumptions: [...report.assumptions, assumption] };
 }
 
-/** A part of what a search may use. */
+/** Copies a report, naming the input in each run. */
+function withInput(report: MachineReport, input: string): MachineReport {
+  const named = <T extends { run?: Run }>(one: T): T =>
+    one.run ? { ...one, run: { ...one.run, input } } : one;
+  return {
+    ...report,
+    properties: report.properties.map(named),
+    deadEnds: report.deadEnds.map(named),
+    unhandledErrors: report.unhandledErrors.map(named),
+  };
+}
+
+/** One report for two inputs. A `sometimes` must hold for either input; other properties for both. */
+function combined(one: MachineReport, other: MachineReport): MachineReport {
+  const properties = one.properties.map((first, i) => {
+    const both = [first, other.properties[i]!];
+    const decisive = first.kind === "sometimes" ? "holds" : "violated";
+    return both.find(({ verdict }) => verdict === decisive) ??
+      both.find(({ verdict }) => verdict === "unknown") ?? first;
+  });
+  const findings = {
+    complete: one.complete && other.complete,
+    properties,
+    unhandledErrors: [...one.unhandledErrors, ...other.unhandledErrors],
+  };
+  return {
+    ...other,
+    ...one,
+    ...findings,
+    verdict: verdictOf(findings),
+    states: one.states + other.states,
+    transitions: one.transitions + other.transitions,
+    depth: Math.max(one.depth, other.depth),
+    deadEnds: [...one.deadEnds, ...other.deadEnds],
+    charts: mergeCoverage([one.charts, other.charts]),
+    assumptions: [...new Set([...one.assumptions, ...other.assumptions])],
+  };
+}
+
+function verdictOf(
+  report: Pick<MachineReport, "complete" | "properties" | "unhandledErrors">,
+): MachineReport["verdict"] {
+  const has = (verdict: string) => report.properties.some((one) => one.verdict === verdict);
+  if (has("violated") || report.unhandledErrors.length > 0) return "violated";
+  return has("unknown") || !report.complete ? "unknown" : "holds";
+}
+
+/** The fraction of the full search budget that a short search may use. */
 const SHORT_SEARCH = 0.1;
 
-/** What a report shows to be possible. */
+/** The witnessed properties, endings and transitions of a report, as comparable texts. */
 function witnessesOf({ properties, deadEnds, unhandledErrors, charts }: MachineReport): string[] {
   return [
     ...properties.filter(({ run }) => run).map(({ kind, name }) => `${kind} ${name}`),
@@ -147,13 +215,15 @@ type Step = { readonly move: number; readonly to: number };
 
 type Condition = (state: unknown) => boolean;
 
-/** What a condition is in a state. It is undecided where it reads the unknown value. */
+/** The value of a condition in a state: undecided if the condition reads the unknown value. */
 const [FALSE, TRUE, UNDECIDED] = [0, 1, 2];
 
-/** How often properties can be asked in the time of a search. */
+/** The number of property evaluations that fit in the time budget of a search. */
 const MAX_ANSWERS = 3_000_000;
 
-/** In so many states a property is checked for changing them, as by `sort()`. */
+/**
+ * The number of states in which properties are checked for mutating the state, as `sort()` does.
+ */
 const GUARDED_STATES = 1000;
 
 const PROGRESS_EVERY = 1024;
@@ -217,7 +287,9 @@ class Search {
     this.#paths = shortestPaths(graph.close());
   }
 
-  /** A move that changes nothing is fair to its other outcomes: a retry may fail for ever. */
+  /**
+   * Keeps a self-loop if its action has another outcome, so that a retry may fairly fail for ever.
+   */
   #addLoops(at: number, steps: readonly Step[]): void {
     for (const { move } of steps.filter(({ to }) => to === at)) {
       const action = this.space.actionOf(move);
@@ -233,18 +305,14 @@ class Search {
       Object.entries(specification[kind] ?? {}).map(([name, condition]) => ({
         kind,
         name,
-        ...this.#judge(kind, `${kind} "${name}"`, condition),
+        ...this.#check(kind, `${kind} "${name}"`, condition),
       }))
     );
-    const has = (verdict: string) => properties.some((one) => one.verdict === verdict);
+    const unhandledErrors = this.#endings("error");
     const growing = this.#isComplete ? undefined : space.growth?.();
     return {
       machine: space.name,
-      verdict: has("violated")
-        ? "violated"
-        : has("unjudged") || !this.#isComplete
-        ? "unjudged"
-        : "holds",
+      verdict: verdictOf({ complete: this.#isComplete, properties, unhandledErrors }),
       complete: this.#isComplete,
       ...growing && { growing },
       states: space.size - this.#outside.size,
@@ -252,7 +320,7 @@ class Search {
       depth: this.#paths.distance.findLast((_, at) => !this.#outside.has(at))!,
       properties,
       deadEnds: this.#endings("active"),
-      unhandledErrors: this.#endings("error"),
+      unhandledErrors,
       charts: space.charts(),
       assumptions: [
         ...this.#outside.size > 0 ? ['no run goes on beyond "within"'] : [],
@@ -269,8 +337,8 @@ class Search {
     };
   }
 
-  /** As in TLC, the first state beyond the bounds is judged, too: it can be reached. */
-  #judge(
+  /** Checks a property. As in TLC, the first states beyond the bounds are checked too. */
+  #check(
     kind: PropertyVerdict["kind"],
     what: string,
     condition: Condition,
@@ -310,7 +378,7 @@ class Search {
       ? 'it may become true beyond "within"'
       : this.space.doubt;
     return reason
-      ? { verdict: "unjudged", reason }
+      ? { verdict: "unknown", reason }
       : { verdict: kind === "sometimes" ? "violated" : "holds" };
   }
 
@@ -354,7 +422,7 @@ class Search {
         try {
           condition(watched);
         } catch {
-          // A verdict may have been found before this state, and it stands.
+          // A verdict found before this state remains valid.
         }
       }
     }
@@ -364,7 +432,9 @@ class Search {
     return [...absent];
   }
 
-  /** Nothing is assumed of the values that a move brings, nor of guesses: only that it happens. */
+  /**
+   * Fairness requires only that a move happens, and assumes nothing about its values or guesses.
+   */
   #fairness(): FairnessConstraint[] {
     const moves = this.space.moves.map((name) => ({ name, plan: () => undefined }));
     const strongly = (this.specification.fair ?? []).map((name) =>
@@ -386,19 +456,49 @@ class Search {
   }
 
   #endings(status: "active" | "error"): Ending[] {
+    const { space } = this;
     const { offsets, moves, expanded } = this.#graph;
-    const groups = new Map<string, { states: number; run: Run }>();
-    for (let at = 0; at < expanded; at++) {
-      let step = offsets[at]!;
-      while (step < offsets[at + 1]! && this.space.isOptional?.(moves[step]!)) step++;
-      if (step < offsets[at + 1]! || this.#outside.has(at) || this.space.status(at) !== status) {
-        continue;
+    const groups = new Map<string, number[]>();
+    for (let at = 0; at < space.size; at++) {
+      // An error counts even in a state that was not expanded, or that is outside the bounds.
+      if (status === "active") {
+        if (at >= expanded || this.#outside.has(at)) continue;
+        let step = offsets[at]!;
+        while (step < offsets[at + 1]! && space.isOptional?.(moves[step]!)) step++;
+        if (step < offsets[at + 1]!) continue;
       }
-      const key = this.space.chartStates(at);
-      if (!groups.has(key)) groups.set(key, { states: 0, run: this.#runOf(this.#paths.to(at)) });
-      groups.get(key)!.states++;
+      if (space.status(at) !== status) continue;
+      const key = `${space.chartStates(at)} ${errorIn(space, at)}`;
+      if (!groups.has(key)) groups.set(key, []);
+      groups.get(key)!.push(at);
     }
-    return [...groups.values()];
+    const hasGuesses = groups.size > 0 && space.moves.some((_, move) => space.isGuessed?.(move));
+    const certain = hasGuesses ? this.#stepsWithoutGuesses() : undefined;
+    return [...groups.values()].map((states) => {
+      const at = states.find((at) => certain?.has(at)) ?? states[0]!;
+      const steps: Step[] = certain?.has(at) ? [] : [...this.#paths.to(at)];
+      for (let step = certain?.get(at); step; step = certain!.get(step.from)) steps.unshift(step);
+      const error = errorIn(space, at);
+      return {
+        states: states.length,
+        run: this.#runOf(steps),
+        isGuessed: certain?.has(at) === false,
+        ...error && { error },
+      };
+    });
+  }
+
+  /** For each state that is reachable without a guessed guard: the last step of a shortest path. */
+  #stepsWithoutGuesses(): Map<number, Step & { from: number } | undefined> {
+    const { offsets, moves, targets, expanded } = this.#graph;
+    const found = new Map<number, Step & { from: number } | undefined>([[0, undefined]]);
+    for (const from of found.keys()) {
+      for (let step = offsets[from]!; from < expanded && step < offsets[from + 1]!; step++) {
+        const [move, to] = [moves[step]!, targets[step]!];
+        if (!found.has(to) && !this.space.isGuessed?.(move)) found.set(to, { from, move, to });
+      }
+    }
+    return found;
   }
 
   #runOf(steps: readonly Step[]): Run {
@@ -408,7 +508,7 @@ class Search {
     };
   }
 
-  /** Plays a run again from the start, so that it does not rest on states that were merged. */
+  /** Replays a run from the start, to confirm that it does not depend on merged states. */
   #confirm({ path }: Run, isAsFound: Condition): void {
     const state = this.space.play(path);
     if (state !== undefined && isAsFound(state)) return;

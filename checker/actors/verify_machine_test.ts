@@ -67,7 +67,8 @@ describe("a promise", () => {
   });
 
   it("ends the machine where nothing handles its error", () => {
-    const { unhandledErrors } = verifyMachine(loader({ onError: undefined }));
+    const { verdict, unhandledErrors } = verifyMachine(loader({ onError: undefined }));
+    assertEquals(verdict, "violated");
     assertEquals(unhandledErrors.map(({ run }) => run.path), [["go", "load.error"]]);
   });
 });
@@ -83,18 +84,18 @@ describe("the unknown value", () => {
     assertStringIncludes(assumed(report), "go both ways: isOk");
   });
 
-  it("leaves a property that reads it unjudged, but not one that reads the field beside it", () => {
+  it("leaves a property that reads it unknown, but not one that reads the field beside it", () => {
     const machine = machineOf({
-      context: { form: { step: 1, name: "" } },
-      on: { type: { actions: assign({ form: ({ event }) => ({ step: 2, name: event.text }) }) } },
+      context: { step: 1, name: "" },
+      on: { type: { actions: assign({ step: 2, name: ({ event }) => event.text }) } },
     });
     const report = verifyMachine(machine, {
       always: {
-        name: ({ context }) => context.form.name !== "root",
-        step: ({ context }) => context.form.step < 3,
+        name: ({ context }) => context.name !== "root",
+        step: ({ context }) => context.step < 3,
       },
     });
-    assertEquals(verdicts(report), ["unjudged", "holds"]);
+    assertEquals(verdicts(report), ["unknown", "holds"]);
     assertStringIncludes(assumed(report), "the data of type");
   });
 
@@ -128,7 +129,7 @@ describe("the unknown value", () => {
           actions: { setIf: assign({ isSet: (_, params: unknown) => params === true }) },
         });
       const always = { unset: ({ context }: Untyped) => !context.isSet };
-      assertEquals(verifyMachine(machine, { always }).verdict, "unjudged");
+      assertEquals(verifyMachine(machine, { always }).verdict, "unknown");
     });
   }
 
@@ -156,7 +157,7 @@ describe("the unknown value", () => {
     const always = {
       no: ({ children }: Untyped) => children.c.getSnapshot().context.kept !== "yes",
     };
-    assertEquals(verifyMachine(machine, { always }).verdict, "unjudged");
+    assertEquals(verifyMachine(machine, { always }).verdict, "unknown");
   });
 
   it("makes unknown what is computed from it", () => {
@@ -165,6 +166,91 @@ describe("the unknown value", () => {
       verifyMachine(machineOf({ context: { sum: 0 }, on: { add: { actions } } })).states,
       2,
     );
+  });
+});
+
+describe("a guessed guard", () => {
+  const is = (value: string) => ({ event }: Untyped) => event.output === value;
+
+  it("marks a dead end, unless a run without guesses leads there too", () => {
+    const onDone = ["yes", "no"].map((value) => ({ guard: is(value), target: "idle" }));
+    const marks = (invoke: LooseConfig) =>
+      verifyMachine(loader({ onDone, ...invoke })).deadEnds
+        .map(({ run, isGuessed }) => [run.path[1]!.split(" ")[0], isGuessed]);
+    assertEquals(marks({}), [["load.done", true]]);
+    assertEquals(marks({ onError: {} }), [["load.error", false]]);
+  });
+
+  it("loses the answers with which a step never ends", () => {
+    const report = verifyMachine(machineOf({
+      context: { n: 0 },
+      on: { count: { actions: assign({ n: ({ event }) => event.n }) } },
+      states: {
+        none: { always: { guard: ({ context }) => context.n > 0, target: "some" } },
+        some: { always: { guard: ({ context }) => context.n === 0, target: "none" } },
+      },
+    }));
+    assertEquals([report.verdict, report.states], ["holds", 3]);
+    assertStringIncludes(assumed(report), "would never end: count [guard to some, guard to none]");
+  });
+});
+
+describe("a violation with its path is", () => {
+  const faults: Record<string, [LooseConfig, string, string]> = {
+    "an event for a stopped child": [
+      {
+        on: { "link.*": { actions: sendTo("link", ({ event }) => event) } },
+        states: { a: { invoke: { id: "link", src: counter(0) }, on: { go: "b" } }, b: {} },
+      },
+      "go link.retry",
+      "Unable to send event to actor 'link'",
+    ],
+    "a guard that throws": [{ on: { go: { guard: mustNotRun } } }, "go", "throws: it was run"],
+    "a child that cannot start": [
+      { on: { go: { actions: spawnChild(machineOf({ id: "child", context: mustNotRun })) } } },
+      "go",
+      "its context (in child) throws",
+    ],
+  };
+  for (const [name, [config, path, text]] of Object.entries(faults)) {
+    it(name, () => {
+      const { verdict, unhandledErrors: [first] } = verifyMachine(machineOf(config), {
+        events: [{ type: "link.retry" }],
+      });
+      assertEquals([verdict, first!.run.path.join(" ")], ["violated", path]);
+      assertStringIncludes(first!.error!, text);
+    });
+  }
+});
+
+describe("an input", () => {
+  const order = machineOf({
+    context: ({ input }) => ({ isLarge: input === "large" }),
+    states: {
+      a: { on: { go: [{ guard: ({ context }) => context.isLarge, target: "b" }, "c"] } },
+      b: {},
+      c: {},
+    },
+  });
+
+  it("that is read but not given is an assumption", () => {
+    const onEntry = machineOf({ entry: assign({ n: ({ event }) => event.input ?? 0 }) });
+    const machines = [order, onEntry, machineOf({ context: () => ({}) })];
+    assertEquals(machines.map((one) => assumed(verifyMachine(one)).includes("the input")), [
+      true,
+      true,
+      false,
+    ]);
+  });
+
+  it("is each of those that are offered", () => {
+    const report = verifyMachine(order, {
+      inputs: ["large", "small"],
+      always: { neverC: (state) => !state.matches("c") },
+      sometimes: { c: (state) => state.matches("c") },
+    });
+    assertEquals([verdicts(report), unreached(report)], [["violated", "holds"], []]);
+    assertEquals(report.properties[0]!.run!.input, '"small"');
   });
 });
 
@@ -198,7 +284,7 @@ describe("a delay", () => {
       );
     assertEquals(deadEnds(reached([])), ["delayed(ring)"]);
     assertEquals(unreached(reached([cancel("bell")])), ["c"]);
-    // As in XState, a second one with the same id puts the first beyond the reach of `cancel`.
+    // As in XState, a second timer with the same id makes the first timer uncancellable.
     const again = raise({ type: "ring" }, { delay: 5, id: "bell" });
     assertEquals(unreached(reached([again, cancel("bell")])), []);
   });
@@ -339,7 +425,7 @@ describe("a state", () => {
         },
       },
     }));
-    // Nothing remembered: off, x, y. With x: off, x, y. With y: off, y.
+    // Without history: off, x, y. With history x: off, x, y. With history y: off, y.
     assertEquals(report.states, 8);
   });
 
@@ -416,12 +502,11 @@ describe("a custom action", () => {
     assertStringIncludes(assumed(report), "mail, inline functions");
   });
 
-  it("that sends is run or left out only when the user says which", () => {
+  it("that sends is run only if it is listed", () => {
     const machine = machineOf({ states: { a: { entry: "push", on: { go: "b" } }, b: {} } })
       .provide({ actions: { push: ({ self }) => self.send({ type: "go" }) } });
-    assertStringIncludes(refusalOf(machine), 'runActions = ["push"]');
     assertEquals(verifyMachine(machine, { runActions: ["push"] }).states, 1);
-    assertEquals(verifyMachine(machine, { runActions: false }).states, 2);
+    assertEquals(verifyMachine(machine).states, 2);
   });
 });
 
@@ -462,17 +547,17 @@ describe("a property", () => {
     assertEquals(verifyMachine(machine, { eventually, fair: ["load.done"] }).verdict, "holds");
   });
 
-  it("is unjudged where the search is cut short, or it may come true beyond the bounds", () => {
+  it("is unknown where the search is cut short, or it may come true beyond the bounds", () => {
     const far = { far: ({ context }: AnyMachineSnapshot) => context.n > 50 };
     const properties = { always: { any: () => true }, sometimes: far, eventually: far };
     const cut = verifyMachine(counter(Infinity), { ...properties, maxStates: 10 });
-    assertEquals([verdicts(cut), cut.growing], [["unjudged", "unjudged", "unjudged"], "context.n"]);
+    assertEquals([verdicts(cut), cut.growing], [["unknown", "unknown", "unknown"], "context.n"]);
     const bounded = verifyMachine(counter(Infinity), {
       ...properties,
       within: ({ context }) => context.n < 5,
     });
     assertEquals([verdicts(bounded), bounded.states, bounded.deadEnds], [
-      ["holds", "unjudged", "unjudged"],
+      ["holds", "unknown", "unknown"],
       5,
       [],
     ]);
@@ -537,15 +622,6 @@ describe("a refusal names the place of", () => {
       on([assign({ n: 0 }), assign(({ context }) => (context.n++, {}))]),
       `${where}changes context.n in place`,
     ],
-    "a rule that throws while it handles an error": [
-      loader({ onError: { actions: assign(mustNotRun) } }),
-      "the assign of loading --load.error--> loading throws",
-    ],
-    "a child that cannot start": [
-      on([spawnChild(machineOf({ id: "child", context: mustNotRun })), assign({})]),
-      'Machine "child": its context throws',
-    ],
-    "a rule that throws": [on(assign(mustNotRun)), `${where}throws: it was run (on the path go)`],
     "a step without end": [on(raise({ type: "go" })), "never ends"],
     "a missing guard": [machineOf({ on: { go: { guard: "isOk", actions: "a" } } }), 'needs "isOk"'],
     "a missing child": [on(spawnChild("kid")), 'needs "kid"'],
@@ -565,6 +641,13 @@ describe("a refusal names the place of", () => {
     "a missing actor": [loader({ src: "fetch" }), 'state "loading": its invoke needs "fetch"'],
     "a rule that trips over the unknown value": [
       on(assign(({ context, event }) => context.list[event.at].fields)),
+      "offer values",
+    ],
+    "a rule that throws because of a comparison with the unknown value": [
+      on([
+        assign({ kept: ({ event }) => event.kind }),
+        assign(({ context }) => context.kept === "known" ? {} : mustNotRun()),
+      ]),
       "offer values",
     ],
     "a missing input of the first event": [

@@ -10,13 +10,13 @@ import { type AnyStateMachine, assign, setup } from "xstate";
 import type { System } from "../system.ts";
 import { forget, type Outbox, peersOf, post, registerSystem, UNWRITTEN } from "./register.ts";
 
-/** A value, and when it was written: the count of writes times the servers, plus the writer. */
+/** A value with its sequence number: write count times server count, plus the writer. */
 interface Dated {
   readonly sequence: number;
   readonly value: string;
 }
 
-/** The operation at hand: what is not known or not needed is null. */
+/** The operation in progress. Unknown or unused fields are null. */
 interface Operation {
   readonly request: string | null;
   readonly client: string | null;
@@ -30,7 +30,7 @@ interface Copy extends Dated, Operation {
   readonly outbox: Outbox;
 }
 
-/** What a server takes. Each type of event has some of these fields. */
+/** An event for a server. Each event type uses some of these fields. */
 interface ToServer extends Dated {
   readonly type: "put" | "get" | "query" | "ackQuery" | "record" | "ackRecord" | "delivered";
   readonly from: string;
@@ -50,7 +50,7 @@ const NONE: Operation = {
 const dated = ({ sequence, value }: Dated): Dated => ({ sequence, value });
 const laterOf = (one: Dated, other: Dated) => other.sequence > one.sequence ? other : one;
 
-/** One of `count` servers, by its number. */
+/** The machine of server number `self`, out of `count` servers. */
 function server(self: number, count: number): AnyStateMachine {
   const { name, majority, toPeers } = peersOf(self, count);
   const isAwaited = ({ context, event }: { context: Copy; event: ToServer }) =>

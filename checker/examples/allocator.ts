@@ -7,7 +7,7 @@ import type { GlobalState, LocalState, Move, System } from "../system.ts";
 import { eachOf, numberedNames, set, subsets, variables } from "./building_blocks.ts";
 
 interface Needs {
-  /** Asked for, and not got yet. */
+  /** Resources requested but not yet granted. */
   readonly wanted: readonly string[];
   readonly held: readonly string[];
 }
@@ -19,7 +19,7 @@ export function needsOf(state: GlobalState, client: string): Needs {
   return state.local(client).context;
 }
 
-/** Moves that read only this part are not computed again when a client's requests change. */
+/** The resources a client holds. Moves that read only this stay cached when requests change. */
 const heldOf = ({ context }: LocalState): readonly string[] => context.held;
 
 const without = (all: readonly string[], some: readonly string[]) =>
@@ -27,12 +27,12 @@ const without = (all: readonly string[], some: readonly string[]) =>
 const includesAll = (all: readonly string[], some: readonly string[]) =>
   some.every((each) => all.includes(each));
 
-/** A client gets some of what it wants. */
+/** Grants a client some of the resources that it requested. */
 const get = (self: string, { wanted, held }: Needs, some: readonly string[]) =>
   set(self, { wanted: without(wanted, some), held: [...held, ...some].sort() });
 
 /**
- * Some clients and resources. A client `returns` a part of what it holds, `ends` by returning all
+ * A simple resource allocator. A client `returns` a part of what it holds, `ends` by returning all
  * when it has got all it wanted, or `gives.up` all that it holds before that. Source: Merz, "The
  * specification language TLA+", 2008, section 2; the TLA+ module SimpleAllocator.
  */
@@ -83,8 +83,8 @@ export function allocator(clientCount: number, resourceCount: number): System {
 }
 
 /**
- * An allocator that lines up its clients: a resource goes to a client only if none before it waits for
- * that resource. Source: Merz, the TLA+ module SchedulingAllocator.
+ * An allocator that queues its clients: a client gets a resource only if no earlier client waits
+ * for that resource. Source: Merz, the TLA+ module SchedulingAllocator.
  */
 export function schedulingAllocator(clientCount: number, resourceCount: number): System {
   const clients = numberedNames("client", clientCount);
@@ -121,7 +121,7 @@ export function schedulingAllocator(clientCount: number, resourceCount: number):
       },
     },
   ];
-  /** All who wait and are not in the line yet are lined up, in some order. */
+  /** The move that appends all waiting, unqueued clients to the queue in the given order. */
   const lineUp = (order: readonly string[]): Move => ({
     name: ["lines.up", ...order].join("."),
     plan(state) {

@@ -1,27 +1,27 @@
 /**
- * What several examples are made of: numbered names, symmetries, and variables as TLA+ has them.
+ * Helpers shared by the examples: numbered names, symmetries, and TLA+-style variables.
  *
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
 import type { Delivery, Renaming } from "../system.ts";
 
-/** `name1`, `name2`... */
+/** Returns `name1`, `name2`, and so on up to `count`. */
 export function numberedNames(name: string, count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${name}${index + 1}`);
 }
 
-/** Exchanges of neighbours, which generate every order together. */
+/** Swaps of adjacent names. Together they generate every permutation. */
 export function neighbourSwaps(all: readonly string[]): Renaming[] {
   return all.slice(1).map((name, index) => ({ [name]: all[index]!, [all[index]!]: name }));
 }
 
-/** The turn of a ring by one place. */
+/** The rotation of a ring by one position. */
 export function rotation(all: readonly string[]): Renaming[] {
   return [Object.fromEntries(all.map((name, index) => [name, all[(index + 1) % all.length]!]))];
 }
 
-/** The same actor under each of these names. */
+/** Maps each name to the same machine. */
 export function eachOf<T>(names: readonly string[], machine: T): Record<string, T> {
   return Object.fromEntries(names.map((name) => [name, machine]));
 }
@@ -40,11 +40,10 @@ export function subsets<T>(all: readonly T[]): T[][] {
 type Values = Readonly<Record<string, unknown>>;
 
 /**
- * An actor that holds variables and has no rules of its own: in TLA+, as in the specifications that
- * are written with this, the actions say when and how variables change.
+ * An actor that only holds variables. As in TLA+, the moves define when and how they change.
  *
- * TLC may begin in many states, a search begins in one. Where a specification has many, its variables
- * have no values at first, and a move leads to each initial state: one state more than TLC counts.
+ * TLC allows many initial states, but this checker allows one. To model many, the variables start
+ * without values and one move leads to each initial state, which adds one state to TLC's count.
  */
 export function variables(initial: Values = {}): AnyStateMachine {
   return setup({
@@ -66,12 +65,12 @@ export function variables(initial: Values = {}): AnyStateMachine {
   });
 }
 
-/** Gives some variables of an actor new values. */
+/** A delivery that assigns new values to variables of an actor. */
 export function set(to: string, values: object): Delivery {
   return { to, event: { type: "set", values } };
 }
 
-/** Adds to some variables of an actor. */
+/** A delivery that adds amounts to variables of an actor. */
 export function add(to: string, values: Readonly<Record<string, number>>): Delivery {
   return { to, event: { type: "add", values } };
 }

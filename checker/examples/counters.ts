@@ -1,5 +1,5 @@
 /**
- * Counters that count up, each on its own: a grid, and the simplest system with a known size.
+ * Independent counters. Their states form a grid, the simplest system of known size.
  *
  * @module
  */
@@ -31,13 +31,13 @@ export function counters(count: number, top: number): System {
   };
 }
 
-/** The same, up to the order of the counters. */
+/** The system of {@link counters}, with all counters interchangeable. */
 export function symmetricCounters(count: number, top: number): System {
   return { ...counters(count, top), symmetry: neighbourSwaps(numberedNames("counter", count)) };
 }
 
-// People who each follow somebody, be it themselves: whom one follows is all that tells him apart.
-// When everybody does, they are a function from a set to itself.
+// Each person follows one person, possibly themselves, and has no other state. Once everybody has
+// chosen, the state is a function from a set to itself.
 
 type ToFollower = { type: "follow"; leader: string };
 
@@ -55,7 +55,7 @@ const follower: AnyStateMachine = setup({
   },
 });
 
-/** So many people, who are all interchangeable. */
+/** A system of `count` interchangeable people who each choose someone to follow. */
 export function followers(count: number): System {
   const people = numberedNames("p", count);
   return {

@@ -10,7 +10,7 @@ import { add, set, variables } from "./building_blocks.ts";
 const CAPACITIES = { small: 3, big: 5 } as const;
 type Jug = keyof typeof CAPACITIES;
 
-/** How much is in a jug. */
+/** The number of litres in a jug. */
 export function litresIn(state: GlobalState, jug: Jug): number {
   return state.local(jug).context.litres;
 }

@@ -1,7 +1,7 @@
 /**
  * Philosophers round a table with a fork between each two: each takes the fork on the left, then
- * the one on the right, eats, and puts both down. If all hold one fork, nobody ever eats again.
- * Source: Dijkstra, "Hierarchical ordering of sequential processes", 1971.
+ * the one on the right, eats, and puts both down. If each holds one fork, they deadlock. Source:
+ * Dijkstra, "Hierarchical ordering of sequential processes", 1971.
  *
  * @module
  */
@@ -44,7 +44,7 @@ function movesOf(self: string, first: string, second: string): Move[] {
   ];
 }
 
-/** Philosophers who all reach to the left first: interchangeable up to a turn of the table. */
+/** Philosophers who all take the left fork first. The system is symmetric under rotation. */
 export function diningPhilosophers(count: number): System {
   const [all, forks] = [numberedNames("philosopher", count), numberedNames("fork", count)];
   const seats = all.map((self, i) => [self, forks[i]!, forks[(i + 1) % count]!] as const);
@@ -56,7 +56,7 @@ export function diningPhilosophers(count: number): System {
   };
 }
 
-/** The same, but the last philosopher reaches to the right first: nobody starves together. */
+/** Dining philosophers without deadlock: the last philosopher takes the right fork first. */
 export function oneLeftHanded(count: number): System {
   const { symmetry: _, ...system } = diningPhilosophers(count);
   const last = numberedNames("philosopher", count).at(-1)!;
@@ -75,10 +75,10 @@ interface Fork {
 }
 
 /**
- * Philosophers, numbered from 1, who hand each other their forks: a fork that was eaten with is dirty,
- * and goes to the neighbour, cleaned, before one eats again. Each fork is first with its lower
- * neighbour, dirty. Source: Chandy and Misra, "The drinking philosophers problem", ACM TOPLAS 1984;
- * the TLA+ module DiningPhilosophers.
+ * Philosophers, numbered from 1, who hand each other their forks: a used fork is dirty, and is
+ * cleaned and passed on before its holder eats again. Each fork starts dirty, with the
+ * lower-numbered neighbour. Source: Chandy and Misra, "The drinking philosophers problem", ACM
+ * TOPLAS 1984; the TLA+ module DiningPhilosophers.
  */
 export function chandyMisra(count: number): System {
   const all = numberedNames("philosopher", count);

@@ -12,13 +12,13 @@ import { eachOf, numberedNames } from "./building_blocks.ts";
 
 interface Process {
   readonly clock: number;
-  /** When each process made the request that is known of it; absent: none is known. */
+  /** The clock value of each process's known request. Absent if no request is known. */
   readonly requests: Readonly<Record<string, number>>;
   readonly acknowledged: Readonly<Record<string, true>>;
   readonly isInside: boolean;
 }
 
-/** What a process takes. Only a request has a clock, and only what others send has a sender. */
+/** An event for a process. Only requests have `clock`; only messages from peers have `from`. */
 interface ToProcess {
   readonly type: "ask" | "enter" | "leave" | "request" | "acknowledge" | "release";
   readonly from: string;
@@ -102,7 +102,7 @@ export function insiders(state: GlobalState, count: number): number {
     .length;
 }
 
-/** Processes whose clocks the model does not follow beyond `latest`. */
+/** Lamport's mutual exclusion for `count` processes, with clocks bounded by `latest`. */
 export function lamportMutex(count: number, latest: number): System {
   const all = numberedNames("process", count);
   const peers = (self: string) => all.filter((other) => other !== self);
@@ -154,7 +154,7 @@ function receives(from: string, to: string): Move {
   };
 }
 
-/** TLC generates the state beyond the bound and does not follow it: a step that changes nothing. */
+/** A no-op move for a step past the clock bound, which TLC counts but does not follow. */
 function overruns(from: string, to: string, latest: number): Move {
   return {
     name: `${to}.hears.${from}.too.late`,

@@ -1,5 +1,5 @@
 /**
- * Threads and processes that share something: a number, a lock, a critical section.
+ * Examples of threads and processes that share a counter, a lock or a critical section.
  *
  * @module
  */
@@ -25,7 +25,7 @@ const thread: AnyStateMachine = setup({
   },
 });
 
-/** True when the number counts the threads that are finished. */
+/** True when the shared number equals the number of finished threads. */
 export function isExact(state: GlobalState, count: number): boolean {
   const threads = numberedNames("thread", count);
   const finished = threads.filter((name) => state.local(name).matches("finished"));
@@ -33,8 +33,8 @@ export function isExact(state: GlobalState, count: number): boolean {
 }
 
 /**
- * Threads that each add one to a shared number in two steps, read and write: what one adds, another
- * may overwrite. Source: `examples/increment.rs` of Stateright.
+ * Threads that each add one to a shared number in two steps, read and write: an update can be lost.
+ * Source: `examples/increment.rs` of Stateright.
  */
 export function increment(count: number): System {
   const threads = numberedNames("thread", count);
@@ -91,8 +91,8 @@ function movesOfThread(self: string): Move[] {
 }
 
 /**
- * Threads that want one lock, again and again: whoever comes first gets it, and a thread may always be
- * too late. Source: Wayne, "Learn TLA+", strong fairness.
+ * Threads that compete repeatedly for one lock. A thread can starve by always losing the race.
+ * Source: Wayne, "Learn TLA+", strong fairness.
  */
 export function lock(threadCount: number): System {
   const threads = numberedNames("thread", threadCount);
@@ -121,7 +121,7 @@ const petersonProcess: AnyStateMachine = setup({
   },
 });
 
-/** True when a process is in its critical section, or about to tell that it is not. */
+/** True when a process is in its critical section or is leaving it. */
 export function isInside(state: GlobalState, process: string): boolean {
   return ["critical", "leaving"].includes(String(state.local(process).value));
 }
@@ -150,9 +150,9 @@ function movesOfProcess(self: string, other: string, isPolite: boolean): Move[] 
 }
 
 /**
- * Peterson's mutual exclusion of two processes, step by step; the second may be one that does not wait
- * for its turn. Source: Peterson, "Myths about the mutual exclusion problem", 1981; the TLA+ module
- * Peterson.
+ * Peterson's mutual exclusion of two processes, step by step; unless `isSecondPolite`, the second
+ * process does not wait for its turn. Source: Peterson, "Myths about the mutual exclusion problem",
+ * 1981; the TLA+ module Peterson.
  */
 export function peterson(isSecondPolite = true): System {
   return {
@@ -162,10 +162,10 @@ export function peterson(isSecondPolite = true): System {
   };
 }
 
-/** Whether any of the others is at such a place: no more of them are looked at than needed. */
+/** Whether any other process is at a matching place. Stops reading at the first match. */
 type IsOneOther = (at: (place: number) => boolean) => boolean;
 
-/** What a process sees of the others. */
+/** A condition on the places of the other processes. */
 type Condition = (isOne: IsOneOther) => boolean;
 
 const between = (place: number, from: number, upto: number) => from <= place && place <= upto;
@@ -181,7 +181,7 @@ const noneEnters: Condition = (isOne) => !isOne((place) => between(place, 2, 3))
 const always: Condition = () => true;
 const not = (condition: Condition): Condition => (isOne) => !condition(isOne);
 
-/** From one place to another, where the others look so. */
+/** The steps of a process: source place, target place, and a condition on the other processes. */
 const STEPS: readonly (readonly [from: number, to: number, where: Condition])[] = [
   [0, 0, always],
   [0, 1, always],
@@ -230,9 +230,9 @@ const placeOf = (state: GlobalState, name: string): number =>
   Number(String(state.local(name).value).slice(2));
 
 /**
- * Mutual exclusion of processes that are all interchangeable and toss coins where they collide; here a coin falls
- * either way. Source: Pnueli and Zuck, "Verification of multiprocess probabilistic protocols",
- * Distributed Computing 1986; the case study "mutual" of PRISM, whose lines the table keeps.
+ * Mutual exclusion of interchangeable processes that toss coins on conflict; a toss is modelled as
+ * nondeterminism. Source: Pnueli and Zuck, "Verification of multiprocess probabilistic protocols",
+ * Distributed Computing 1986; the case study "mutual" of PRISM, whose rules `STEPS` follows.
  */
 export function pnueliZuck(count: number): System {
   const all = numberedNames("process", count);

@@ -1,5 +1,5 @@
 /**
- * Paxos twice: what it does in terms of votes, and the protocol behind a register.
+ * Two models of Paxos: the abstract voting algorithm, and the protocol behind a register.
  *
  * @module
  */
@@ -9,9 +9,9 @@ import { eachOf, neighbourSwaps, numberedNames, set, variables } from "./buildin
 import { forget, type Outbox, peersOf, post, registerSystem } from "./register.ts";
 
 interface Acceptor {
-  /** No more votes in ballots before this one. -1: none so far. */
+  /** The acceptor no longer votes in ballots below this number. Initially -1. */
   readonly ballot: number;
-  /** What it voted for, ballot by ballot. */
+  /** The value that the acceptor voted for in each ballot. */
   readonly votes: Readonly<Record<number, string>>;
 }
 
@@ -24,7 +24,7 @@ const [ACCEPTORS, VALUES, BALLOTS] = [
 ];
 const MAJORITIES = ACCEPTORS.map((out) => ACCEPTORS.filter((name) => name !== out));
 
-/** True when no two values have a majority, in whatever ballots. */
+/** True when at most one value has a majority in any ballot. */
 export function isAgreed(state: GlobalState): boolean {
   const votes = ACCEPTORS.map((name) => acceptorIn(state, name).votes);
   const isChosen = (value: string) =>
@@ -64,7 +64,7 @@ export function voting(): System {
   };
 }
 
-/** The voter of a majority for this value, and its ballot; undefined if none has voted. */
+/** The member of a majority that voted for a value, and its ballot; undefined if none voted. */
 type Witness = { readonly name: string; readonly ballot: number } | undefined;
 
 function witnesses(ballot: number, majority: readonly string[]): Witness[] {
@@ -72,7 +72,7 @@ function witnesses(ballot: number, majority: readonly string[]): Witness[] {
   return [undefined, ...before.flatMap((b) => majority.map((name) => ({ name, ballot: b })))];
 }
 
-/** A vote for which there is a reason: one move for each, as TLC takes `\E` apart. */
+/** A vote with its justification. Each justification is a move, as TLC expands `\E`. */
 function vote(
   self: string,
   ballot: number,
@@ -97,18 +97,18 @@ function vote(
   };
 }
 
-/** A value, and the put that asked for it. */
+/** A proposed value, and the put request that it came from. */
 interface Proposal {
   readonly request: string;
   readonly client: string;
   readonly value: string;
 }
 
-/** A proposal that a server accepted, and in which ballot. 0: none. */
+/** A proposal that a server accepted, with its ballot (0 if nothing was accepted). */
 type Accepted = Proposal & { readonly acceptedIn: number };
 
 interface Server {
-  /** The latest ballot joined: the round times the servers, plus the leader. */
+  /** The latest ballot joined: round times server count, plus the leader's number. */
   readonly ballot: number;
   readonly proposal: Proposal | null;
   readonly prepared: Readonly<Record<string, Accepted>>;
@@ -117,7 +117,7 @@ interface Server {
   readonly outbox: Outbox;
 }
 
-/** What a server takes. Each type of event has some of these fields. */
+/** An event for a server. Each event type uses some of these fields. */
 interface ToServer extends Accepted {
   readonly type:
     | "put"
@@ -139,7 +139,7 @@ function proposalOf({ request, client, value }: Proposal): Proposal {
   return { request, client, value };
 }
 
-/** One of `count` servers, by its number. */
+/** The machine of server number `self`, out of `count` servers. */
 function server(self: number, count: number): AnyStateMachine {
   const { name, majority, toPeers } = peersOf(self, count);
   const isMajorityWith = (from: string, others: object) =>

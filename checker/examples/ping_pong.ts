@@ -1,6 +1,6 @@
 /**
- * Ping and pong: two actors count what they hear. Messages are outputs of the machines, so that
- * whatever was sent may arrive late, twice or never. Source: the actor tests of Stateright.
+ * Ping and pong: two actors count the messages they receive. Messages are outputs of the machines,
+ * so each may arrive late, twice or never. Source: the actor tests of Stateright.
  *
  * @module
  */
@@ -39,7 +39,7 @@ const player = (
     on: { [hears]: { guard: "isNext", actions: ["count", { type: "send", params: message }] } },
   });
 
-/** Nobody counts beyond `top`. */
+/** Two actors that exchange ping and pong messages, counting up to `top`. */
 export function pingPong(top: number): System {
   return {
     name: `ping pong to ${top}`,
@@ -82,8 +82,8 @@ const lose = (message: string): Move => ({
 });
 
 /**
- * Ping and pong over a network that duplicates whatever it carries, until it loses it: each message is
- * an actor, carried or not. Nobody counts beyond `top`. Source: the actor tests of Stateright.
+ * Ping and pong over a network that may duplicate or lose messages. Each message is an actor that
+ * records whether it is in flight. Counts stop at `top`. Source: the actor tests of Stateright.
  */
 export function lossyPingPong(top: number): System {
   const rallies = Array.from({ length: top + 1 }, (_, n) => n);

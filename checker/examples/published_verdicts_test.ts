@@ -21,7 +21,7 @@ import { lock, peterson } from "./mutual_exclusion.ts";
 import { tokenRing } from "./rings.ts";
 import { twoPhaseCommit } from "./two_phase_commit.ts";
 
-/** What is assumed in words and as fairness, the verdict, and the lasso of the first property. */
+/** A description, the fairness assumptions, the verdict, and the first property's lasso. */
 type Case = readonly [
   what: string,
   fairness: readonly Fairness[],
@@ -29,7 +29,7 @@ type Case = readonly [
   lasso?: readonly [stem: readonly string[], cycle: readonly string[]],
 ];
 
-/** Asks for the same properties under several assumptions. All have the same verdict. */
+/** Checks properties under several sets of assumptions. In each case they share one verdict. */
 function verdictsOf(
   title: string,
   system: System,
@@ -107,7 +107,7 @@ verdictsOf("a thread gets a lock again and again", lock(2), getsLock, [
   ["one of them gets it strongly fairly", [weakEach("*"), strong("*.gets")], "violated"],
 ]);
 
-// The verdicts below are argued.
+// The following verdicts are derived by reasoning, not taken from a publication.
 const processes = ["p1", "p2"];
 const enters = processes.map((p) => leadsTo(p, is(p, "asking"), is(p, "critical")));
 const asks = ["p1.asks", "p1.announces", "p1.yields", "p2.asks", "p2.announces"];
@@ -149,7 +149,7 @@ verdictsOf("a token ring serves every station", tokenRing(3), getsIn, [
 const areDone: StatePredicate = (state) =>
   numberedNames("rm", 3).every((rm) => is(rm, "committed")(state) || is(rm, "aborted")(state));
 const isDecided: StatePredicate = (state) => !is("tm", "collecting")(state);
-// A message may arrive again for ever: that changes nothing, so it takes no action.
+// Redelivering a message changes nothing, so it does not count as taking an action.
 const arrive = [weakEach("rm*.commit"), weakEach("rm*.abort")];
 const ends = [leadsTo("a decision is carried out", isDecided, areDone)];
 verdictsOf("two-phase commit carries out a decision", twoPhaseCommit(3), ends, [

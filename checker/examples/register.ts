@@ -1,33 +1,34 @@
 /**
  * A register behind servers: clients put a value and get one, and what they see must be linearizable.
- * The servers here keep one copy each; `abd_register.ts` and `paxos.ts` have others. Messages arrive
- * once, in any order. Source: `RegisterActor` and `examples/single-copy-register.rs` of Stateright.
+ * The servers here keep one copy each; `abd_register.ts` and `paxos.ts` have replicated servers.
+ * Messages arrive once, in any order. Source: `RegisterActor` and
+ * `examples/single-copy-register.rs` of Stateright.
  *
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
 import type { Delivery, Event, GlobalState, Machine, Move, System } from "../system.ts";
 
-/** One message on its way. Its fields are words and numbers. */
+/** A message in flight. Its fields are strings and numbers. */
 interface Mail {
   /** The receiving actor. */
   readonly to: string;
-  /** What it receives; the sender is added as `from`. */
+  /** The event to deliver. The sender is added as `from`. */
   readonly event: Event;
 }
 
 /**
- * What an actor has sent and nobody has received: how many copies, by a key of the mail. The network
- * is all that the senders keep.
+ * An actor's undelivered messages and their counts, by message key. Together, the outboxes form the
+ * network.
  */
 export type Outbox = Readonly<Record<string, { readonly mail: Mail; readonly copies: number }>>;
 
-/** Who keeps an outbox. */
+/** The context of an actor that has an outbox. */
 interface Sender {
   readonly outbox: Outbox;
 }
 
-/** An outbox with more mail. */
+/** Returns the outbox with `mails` added. */
 export function post(outbox: Outbox, ...mails: readonly Mail[]): Outbox {
   const after = { ...outbox };
   for (const mail of mails) {
@@ -39,7 +40,7 @@ export function post(outbox: Outbox, ...mails: readonly Mail[]): Outbox {
   return after;
 }
 
-/** What a sender keeps when one copy of a mail is delivered. */
+/** The sender's context after one copy of a message is delivered. */
 export function forget(outbox: Outbox, key: string): Sender {
   const { [key]: parcel, ...rest } = outbox;
   if (parcel === undefined) throw new Error(`no mail ${key}`);
@@ -47,10 +48,10 @@ export function forget(outbox: Outbox, key: string): Sender {
   return { outbox: copies === 1 ? rest : { ...rest, [key]: { mail, copies: copies - 1 } } };
 }
 
-/** Mail of one kind, from one actor to another, that may be on its way at once. */
+/** The maximum number of messages of one kind in flight from one actor to another. */
 const ROOM = 2;
 
-/** A delivery, numbered where more mail of one kind is on its way. */
+/** The move that delivers a message. `index` selects among messages of the same kind. */
 function deliver(from: string, to: string, kind: string, index: number): Move {
   return {
     name: `${from}.${kind}.to.${to}${index === 0 ? "" : `.${index + 1}`}`,
@@ -72,11 +73,11 @@ function deliver(from: string, to: string, kind: string, index: number): Move {
 
 /** An operation on a register that began, and may have ended. */
 interface Operation {
-  /** What it writes; null for a read. */
+  /** The value written; null for a read. */
   readonly writes: string | null;
-  /** How many operations of each other client had ended when it began, if any had. */
+  /** The number of operations that each other client had completed when this operation began. */
   readonly after: Readonly<Record<string, number>>;
-  /** What it read, if it ended; null for a write. */
+  /** The value read, once the operation has ended; null for a write. */
   readonly value?: string | null;
 }
 
@@ -115,14 +116,14 @@ function registerHistory(values: Readonly<Record<string, string>>): AnyStateMach
   });
 }
 
-/** What the history takes when a client hears an answer: after a put it gets at once. */
+/** The history events for a reply to a client. A client starts its get as soon as its put ends. */
 function toHistory(client: string, { type, value = null }: Event): Delivery[] {
   const tell = (type: string) => ({ to: "history", event: { type, client, value } });
   if (type === "getOk") return [tell("returns")];
   return type === "putOk" ? [tell("returns"), tell("reads")] : [];
 }
 
-/** What a register holds that nobody wrote. */
+/** The initial value of a register. */
 export const UNWRITTEN = "";
 
 /** True when the operations can be put in one order that their clients could have seen. */
@@ -145,7 +146,7 @@ export function isLinearizable(state: GlobalState): boolean {
   return canGoOn(Object.fromEntries(clients.map((client) => [client, 0])), UNWRITTEN);
 }
 
-/** True when a client is about to be told of a value that was put. */
+/** True when a reply to a get, carrying a written value, is in flight. */
 export function isValueRead(state: GlobalState, servers: number): boolean {
   return serverNames(servers).some((name) => {
     const { outbox }: Sender = state.local(name).context;
@@ -181,7 +182,7 @@ function client(put: Mail, get: Mail): AnyStateMachine {
 
 const serverNames = (count: number) => Array.from({ length: count }, (_, n) => `server${n}`);
 
-/** What one of `count` servers knows of the others. */
+/** The name of server `self`, the majority size, and a function to address all its peers. */
 export function peersOf(self: number, count: number) {
   const [name, majority] = [`server${self}`, Math.floor(count / 2) + 1];
   const peers = serverNames(count).filter((other) => other !== name);
@@ -190,8 +191,8 @@ export function peersOf(self: number, count: number) {
 
 /**
  * Servers of a register, which send each other messages of some kinds, and clients that put and get.
- * As in Stateright, actors are numbered through, servers first; client n puts to server n, and gets
- * from server n + 1, modulo the number of servers.
+ * As in Stateright, actors are numbered consecutively, servers first; client n puts to server n,
+ * and gets from server n + 1, modulo the number of servers.
  */
 export function registerSystem(
   name: string,
@@ -259,7 +260,7 @@ const singleCopy: AnyStateMachine = setup({
   on: { put: { actions: "put" }, get: { actions: "get" }, delivered: { actions: "forget" } },
 });
 
-/** Servers that know nothing of each other: one is linearizable, two are not. */
+/** A register on unreplicated servers: linearizable with one server, but not with two. */
 export function singleCopyRegister(servers: number, clients: number): System {
   return registerSystem("single-copy register", () => singleCopy, [], servers, clients);
 }

@@ -53,7 +53,7 @@ function movesOf(self: string, next: string): Move[] {
 
 /**
  * A token goes round a ring of stations; only its holder may be in the critical section. Stations are
- * interchangeable up to a turn of the ring. The token is first put down at any one.
+ * interchangeable under rotation. The token may start at any station.
  */
 export function tokenRing(size: number): System {
   const stations = numberedNames("station", size);
@@ -77,7 +77,7 @@ export function tokenRing(size: number): System {
 interface Node {
   readonly isInitiator: boolean;
   readonly state: "waiting" | "candidate" | "lost" | "won";
-  /** Numbers on their way to it. */
+  /** The numbers in flight to this node. */
   readonly inbox: Readonly<Record<number, true>>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Termination detection: nodes activate each other, and it must be found out that all are inactive.
- * Three specifications of the TLA+ Examples, action by action.
+ * Termination detection: nodes activate each other, and an algorithm must detect when all are
+ * inactive. Three specifications of the TLA+ Examples, action by action.
  *
  * @module
  */
@@ -11,18 +11,18 @@ import { add, allChoices, eachOf, set, variables } from "./building_blocks.ts";
 interface Node {
   readonly isActive: boolean;
   readonly isBlack: boolean;
-  /** Messages sent less messages received. */
+  /** Messages sent minus messages received. */
   readonly balance: number;
-  /** Messages on their way to it. */
+  /** The number of messages in flight to this node. */
   readonly pending: number;
 }
 
 /** The token that goes round the ring. */
 interface Token {
-  /** The node that holds it. */
+  /** The node that holds the token. */
   readonly at: number;
   readonly isBlack: boolean;
-  /** The sum of the balances of the nodes that it has passed. */
+  /** The sum of the balances of the nodes that the token has passed. */
   readonly sum: number;
 }
 
@@ -31,7 +31,7 @@ const nodeIn = (state: GlobalState, n: number): Node => state.local(nameOf(n)).c
 const tokenIn = (state: GlobalState): Token => state.local("token").context;
 const numbersTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 
-/** True when no node of so many is active, and no message is on its way. */
+/** True when none of the `count` nodes is active and no message is in flight. */
 export function isTerminated(state: GlobalState, count: number): boolean {
   return numbersTo(count).every((n) => {
     const { isActive, pending = 0 } = nodeIn(state, n);
@@ -53,7 +53,7 @@ function begin(nodes: readonly Partial<Node>[], token: readonly Delivery[], suff
   };
 }
 
-/** A move of one node, where its variables allow it. */
+/** A move of node `n`, enabled when `when` holds for that node. */
 function moveOf(n: number, what: string, when: (node: Node) => boolean, ...to: Delivery[]): Move {
   return {
     name: `${nameOf(n)}.${what}`,
@@ -62,8 +62,9 @@ function moveOf(n: number, what: string, when: (node: Node) => boolean, ...to: D
 }
 
 /**
- * What it means to detect termination: an observer may say so when all are inactive and nothing is on
- * its way. Up to 3 messages are on their way to a node. Source: AsyncTerminationDetection.
+ * The specification of termination detection: an observer may report termination when all nodes are
+ * inactive and no message is in flight. At most 3 messages are in flight to each node. Source:
+ * AsyncTerminationDetection.
  */
 export function terminationDetection(count: number): System {
   const all = numbersTo(count);
@@ -105,7 +106,7 @@ export function terminationDetection(count: number): System {
           name: `${nameOf(n)}.sends.to.${nameOf(to)}`,
           plan(state) {
             if (!nodeIn(state, n).isActive) return undefined;
-            // TLC generates the state beyond the bound and does not follow it: nothing changes.
+            // At the bound, make a no-op step: TLC counts such a step but does not follow it.
             return [add(nameOf(to), { pending: nodeIn(state, to).pending < 3 ? 1 : 0 })];
           },
         })),
@@ -153,7 +154,7 @@ export function ewd840(count: number): System {
   };
 }
 
-/** One move for each reason to pass the token on, as TLC takes a disjunction apart. */
+/** One move for each reason to pass the token, because TLC counts each disjunct separately. */
 function passTokenOfEwd840(n: number, count: number): Move[] {
   const reasons: Readonly<Record<string, (node: Node, token: Token) => boolean>> = {
     "while.idle": ({ isActive }) => n > 0 && !isActive,
@@ -180,11 +181,11 @@ export function isDetectedByEwd840(state: GlobalState): boolean {
   return token.at === 0 && !token.isBlack && !node.isBlack && !node.isActive;
 }
 
-/** The model of EWD998 ends where a node has sent more than this beyond what it received. */
+/** The bound of the EWD998 model on a node's messages sent minus messages received. */
 const MOST_BALANCE = 2;
 
 /**
- * The same where messages take time: the token adds up what was sent and not received. Source:
+ * Termination detection with delayed messages: the token sums the messages in flight. Source:
  * Safra's algorithm, Dijkstra, EWD 998, 1987; the TLA+ module EWD998PCal.
  */
 export function ewd998(count: number): System {
@@ -216,7 +217,7 @@ export function ewd998(count: number): System {
   };
 }
 
-/** TLC generates the state beyond the bound and does not follow it: a step that changes nothing. */
+/** The send moves of EWD998. Past the bound, a send is a no-op, which matches TLC's count. */
 function sendInEwd998(from: number, to: number): Move[] {
   const [sender, what] = [nameOf(from), `sends.to.${nameOf(to)}`];
   return [
@@ -236,7 +237,7 @@ function sendInEwd998(from: number, to: number): Move[] {
   ];
 }
 
-/** Node 0 sends the token round anew: one move for each reason. */
+/** The moves in which node 0 starts a new probe, one for each reason. */
 function probe(count: number): Move[] {
   const reasons: Readonly<Record<string, (node: Node, token: Token) => boolean>> = {
     "while.black": ({ isBlack }) => isBlack,
@@ -266,7 +267,7 @@ function passTokenOfEwd998(n: number): Move {
   };
 }
 
-/** True when node 0 of EWD998 knows that all are inactive and nothing is on its way. */
+/** True when node 0 of EWD998 knows that all nodes are inactive and no message is in flight. */
 export function isDetectedByEwd998(state: GlobalState): boolean {
   const [token, node] = [tokenIn(state), nodeIn(state, 0)];
   return isDetectedByEwd840(state) && node.pending === 0 && token.sum + node.balance === 0;

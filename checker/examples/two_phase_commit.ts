@@ -9,7 +9,7 @@ import { type AnyStateMachine, assign, setup } from "xstate";
 import type { Move, System } from "../system.ts";
 import { neighbourSwaps, numberedNames } from "./building_blocks.ts";
 
-/** What the transaction manager takes; only `prepared` names a resource manager. */
+/** An event for the transaction manager. Only `prepared` names a resource manager. */
 interface ToManager {
   readonly type: "prepared" | "decideCommit" | "decideAbort";
   readonly rm: string;
@@ -101,7 +101,7 @@ export function twoPhaseCommit(count: number): System {
   };
 }
 
-/** The same, states explored up to the order of the resource managers. */
+/** Two-phase commit with symmetry reduction over the resource managers. */
 export function symmetricTwoPhaseCommit(count: number): System {
   return { ...twoPhaseCommit(count), symmetry: neighbourSwaps(numberedNames("rm", count)) };
 }

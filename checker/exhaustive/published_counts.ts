@@ -14,6 +14,6 @@ describe("two-phase commit", () => {
 
 it("EWD998 with 3 nodes has the states, steps and depth that TLC finds", () => {
   const { states, transitions, depth } = explore(ewd998(3));
-  // TLC begins in many states, to each of which a move leads here: one state and one step more.
+  // TLC has many initial states. Here a move leads to each, adding one state and one level.
   assertEquals([states - 1, transitions, depth], [321_370, 2_808_396, 47]);
 });

@@ -1,10 +1,9 @@
 /**
- * Liveness: what must happen in every fair behaviour of a system, judged on the graph of all its
- * states.
+ * Checks liveness properties, which must hold in every fair behaviour, on a system's state graph.
  *
  * @module
  */
-import { refusingImpurity } from "../actors/impurity.ts";
+import { rejectingImpurity } from "../actors/impurity.ts";
 import { ModelError } from "../model_error.ts";
 import type { System } from "../system.ts";
 import {
@@ -33,43 +32,43 @@ import {
 
 /** The properties to check, and the fairness that is assumed. */
 export interface LivenessQuestion {
-  /** What must happen in every fair behaviour. */
+  /** The liveness properties to check. */
   readonly properties: readonly LivenessProperty[];
-  /** What is assumed of behaviours. Default: nothing, so that any may stop for ever. */
+  /** The fairness assumptions. Default: none, so a behaviour may stop in any state. */
   readonly fairness?: readonly Fairness[];
 }
 
 /** Properties, fairness and limits. */
 export interface LivenessOptions extends LivenessQuestion, LivenessBounds {}
 
-/** What a check of liveness found. */
+/** The result of a liveness check. */
 export interface LivenessResult {
   /** How many states were found. */
   readonly states: number;
-  /** How many steps were tried, those that change nothing included: as `explore` counts them. */
+  /** How many steps were tried, including steps that change nothing, as in `explore`. */
   readonly transitions: number;
   /** True if every reachable state was reached. */
   readonly complete: boolean;
   /** The fairness that was assumed, in words: one entry for each action. */
   readonly assumptions: readonly string[];
-  /** What was found of each property, in the order given. */
+  /** The verdict of each property, in the order given. */
   readonly verdicts: readonly LivenessVerdict[];
 }
 
-/** What was found of one property. */
+/** The verdict of one liveness property. */
 export interface LivenessVerdict {
   /** Name of the property. */
   readonly property: string;
-  /** Unjudged: nothing breaks it, but the exploration was cut short, or its goal is never pending. */
-  readonly verdict: "holds" | "violated" | "unjudged";
+  /** "unknown": no violation, but the search was incomplete or the goal is never pending. */
+  readonly verdict: "holds" | "violated" | "unknown";
   /**
-   * The number of states in which the goal is pending: each had to lead to it. For a goal that must
-   * stay, those in which it is false: each had to be left for ever.
+   * The number of states in which the goal is pending. For a goal that must stay true, the number
+   * of states in which it is false.
    */
   readonly pendingStates: number;
   /**
-   * The number of strongly connected components among these states; for a goal that must stay,
-   * among all.
+   * The number of strongly connected components among the pending states, or among all states for a
+   * goal that must stay true.
    */
   readonly components: number;
   /** A fair behaviour that never meets the goal, or that never keeps it. */
@@ -83,10 +82,11 @@ export interface LivenessVerdict {
  * behaviour may stay for ever: at a deadlock, or anywhere if nothing is assumed to be fair. A step
  * that changes nothing takes no action.
  *
- * A stem is as short as can be in what was explored; a cycle is short. Each lasso is played again before it is told.
+ * A lasso's stem is a shortest one in the explored graph; its cycle is short but may not be
+ * minimal. Each lasso is replayed before it is reported.
  *
  * A declared symmetry is not used: up to a renaming, a cycle may come back with its actors
- * exchanged, so that an action looks taken that is another actor's. (TLC tells meaningless
+ * exchanged, so that one actor's action is credited to another. (TLC reports meaningless
  * counterexamples there. Source: Merz, "The specification language TLA+", 2008, section 2.3.)
  *
  * @throws {ModelError} for a model that cannot be explored, for fairness of an action that has no
@@ -99,14 +99,14 @@ export function checkLiveness(system: System, options: LivenessOptions): Livenes
 }
 
 /**
- * Explores a system once, to be asked as often as wanted: as `checkLiveness`, under whatever
- * assumptions.
+ * Explores a system once, and returns a function that checks properties like `checkLiveness`. The
+ * function can be called repeatedly with different assumptions.
  */
 export function livenessChecker(
   system: System,
   bounds: LivenessBounds = {},
 ): (question: LivenessQuestion) => LivenessResult {
-  const graph = refusingImpurity(() => new ExploredStateGraph(system, bounds));
+  const graph = rejectingImpurity(() => new ExploredStateGraph(system, bounds));
   const paths = shortestPaths(graph);
   return (question) => answerQuestion(system, graph, paths, question);
 }
@@ -127,32 +127,32 @@ function answerQuestion(
     complete: graph.complete,
     assumptions: constraints.map(({ name }) => name),
     verdicts: properties.map((property) => {
-      const { path, ...judged } = judgeProperty(graph, paths, property, constraints);
-      if (path === undefined) return judged;
+      const { path, ...result } = checkProperty(graph, paths, property, constraints);
+      if (path === undefined) return result;
       const seen = checkLasso(system, property, fairness, path);
       const fair = constraints.map(({ name: assumption }) =>
         seen.find((each) => each.assumption === assumption) ?? neverEnabled(assumption)
       );
-      return { ...judged, lasso: { ...path, fair } };
+      return { ...result, lasso: { ...path, fair } };
     }),
   };
 }
 
-/** A lasso that never comes near a message does not know its delivery. */
+/** The explanation for a delivery whose message is never sent during the lasso. */
 function neverEnabled(assumption: string): FairBecause {
   return { assumption, because: "never enabled" };
 }
 
 type LassoPath = Omit<Lasso, "fair">;
 
-type JudgedProperty = Omit<LivenessVerdict, "lasso"> & { readonly path?: LassoPath };
+type CheckedProperty = Omit<LivenessVerdict, "lasso"> & { readonly path?: LassoPath };
 
-function judgeProperty(
+function checkProperty(
   graph: ExploredStateGraph,
   paths: ShortestPaths,
   { name, from, goal, stays = false }: LivenessProperty,
   constraints: readonly FairnessConstraint[],
-): JudgedProperty {
+): CheckedProperty {
   const { lasso, pending, components } = fairLasso(graph, paths, {
     ...from !== "start" && { starts: graph.statesWhere(from, name) },
     goal: graph.statesWhere(goal, name),
@@ -160,7 +160,7 @@ function judgeProperty(
   }, constraints);
   const counted = { property: name, pendingStates: pending.length, components };
   if (lasso === undefined) {
-    return { ...counted, verdict: graph.complete && pending.length > 0 ? "holds" : "unjudged" };
+    return { ...counted, verdict: graph.complete && pending.length > 0 ? "holds" : "unknown" };
   }
   const nameOf = ({ move }: GraphTransition) => graph.moveName(move);
   const path = { stem: lasso.stem.map(nameOf), cycle: lasso.cycle.map(nameOf) };
@@ -185,7 +185,7 @@ export function fairLasso(
   components: number;
   lasso?: Record<"stem" | "cycle", GraphTransition[]>;
 } {
-  // A goal that must stay is not met by being true: a cycle may pass through it.
+  // For a goal that must stay true, a violating cycle may pass through goal states.
   const region = new PendingStates(graph, paths, starts, stays ? new Uint8Array(graph.size) : goal);
   const cycles = fairCycles(graph, region.states, constraints);
   const pending = region.states.filter((at) => goal[at] === 0);
@@ -211,11 +211,11 @@ const BECOMES_PENDING = -1;
 
 /** The states in which a goal is pending, each with a shortest path that leaves it pending. */
 class PendingStates {
-  /** These states, nearest first. */
+  /** The pending states, nearest to the initial state first. */
   readonly states: Int32Array;
   readonly #graph: StateGraph;
   readonly #paths: ShortestPaths;
-  /** The predecessor of each state on such a path, or a mark where the goal is triggered. */
+  /** Each state's predecessor on its shortest pending path, or a negative marker. */
   readonly #before: Int32Array;
 
   /** @param starts 1 for each state that triggers the goal. */
@@ -226,7 +226,7 @@ class PendingStates {
     this.states = this.#spread(starts, goal);
   }
 
-  /** A shortest path from the initial state to this one that leaves the goal pending. */
+  /** A shortest path from the initial state to `state` that leaves the goal pending. */
   pathTo(state: number): GraphTransition[] {
     const states = [state];
     for (let at = this.#before[state]!; at >= 0; at = this.#before[at]!) states.push(at);
@@ -234,7 +234,7 @@ class PendingStates {
     return [...this.#paths.to(states[0]!), ...transitionsAlong(this.#graph, states)];
   }
 
-  /** Starts join the search when their own distance is reached, so that it stays breadth-first. */
+  /** Finds the pending states breadth-first. Each trigger state joins at its own distance. */
   #spread(starts: Uint8Array, goal: Uint8Array): Int32Array {
     const { size, offsets, targets } = this.#graph;
     const { order, distance } = this.#paths;

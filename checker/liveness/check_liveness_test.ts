@@ -36,13 +36,13 @@ describe("a property is pending in so many states, which form so many components
   const cases: readonly (readonly [System, LivenessProperty, string, number, number])[] = [
     [one, eventually("full", full), "holds", 3, 3],
     [one, leadsTo("two leads to full", is(2), full), "holds", 1, 1],
-    // Three more counters go their own way meanwhile: 4 x 4 x 4 states, each a component.
+    // Three more counters run independently: 4 x 4 x 4 states, each a component.
     [counters(4, 3), leadsTo("one of four", is(2), full), "holds", 64, 64],
     [one, eventuallyAlways("stays full", full), "holds", 3, 4],
     [one, eventuallyAlways("even", (at) => !is(1)(at) && !full(at)), "violated", 2, 4],
-    [one, leadsTo("never pending", neverTrue, full), "unjudged", 0, 0],
-    [one, leadsTo("met at once", full, full), "unjudged", 0, 0],
-    [one, eventually("met at the start", () => true), "unjudged", 0, 0],
+    [one, leadsTo("never pending", neverTrue, full), "unknown", 0, 0],
+    [one, leadsTo("met at once", full, full), "unknown", 0, 0],
+    [one, eventually("met at the start", () => true), "unknown", 0, 0],
   ];
   for (const [system, property, expected, states, parts] of cases) {
     it(`${property.name}: ${states}`, () => {
@@ -131,12 +131,12 @@ describe("a check of liveness", () => {
     }
   });
 
-  it("says what breaks within a limit, and is unjudged where nothing does", () => {
+  it("says what breaks within a limit, and is unknown where nothing does", () => {
     const cut = { properties, maxStates: 20 };
     const { complete, states, verdicts } = checkLiveness(counters(3, 3), cut);
     assertEquals([complete, states < 30, verdicts[0]?.verdict], [false, true, "violated"]);
     const fairly = { ...cut, fairness: [weakEach("*")] };
-    assertEquals(checkLiveness(counters(3, 3), fairly).verdicts[0]?.verdict, "unjudged");
+    assertEquals(checkLiveness(counters(3, 3), fairly).verdicts[0]?.verdict, "unknown");
     assertEquals(checkLiveness(counters(3, 3), { ...fairly, maxStates: 64 }).complete, true);
   });
 
@@ -148,7 +148,7 @@ describe("a check of liveness", () => {
     assertEquals(told[0], { states: 1, frontier: 1, transitions: 0 });
   });
 
-  it("refuses no properties, and two of one name", () => {
+  it("rejects no properties, and two of one name", () => {
     const check = (...properties: LivenessOptions["properties"]) => () =>
       checkLiveness(counters(1, 3), { properties });
     assertThrows(check(), ModelError, "There is no property to check");
@@ -165,7 +165,7 @@ describe("a check of liveness", () => {
     const error = assertThrows(
       () => checkLiveness({ name: "deaf", actors: { it: deaf }, moves }, { properties }),
       ModelError,
-      'Machine "deaf" in state "b" has no answer to event "go"',
+      'Machine "deaf" in state "b" has no transition for event "go"',
     );
     assertEquals(error.path, ["it.goes", "it.goes"]);
   });
@@ -182,7 +182,7 @@ describe("a check of liveness", () => {
 
 const never = eventually("never", () => false);
 
-/** What is assumed, in words. */
+/** The descriptions of the fairness assumptions, as the checker reports them. */
 function assumed(system: System, ...fairness: Fairness[]): readonly string[] {
   return checkLiveness(system, { properties: [never], fairness }).assumptions;
 }

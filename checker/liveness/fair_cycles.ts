@@ -19,13 +19,13 @@ import {
   type LivenessProperty,
 } from "./temporal_properties.ts";
 
-/** The states that fair behaviours can visit again and again. */
+/** The states that fair behaviours can visit infinitely often. */
 export interface FairCycles {
-  /** 1 for each such state. */
+  /** 1 for each state on a fair cycle. */
   readonly isFair: Uint8Array;
-  /** Two such states are on one fair cycle if they have the same number here. */
+  /** The component of each state. Fair states in one component share a fair cycle. */
   readonly part: Int32Array;
-  /** Strongly connected components looked at first, before any was cut again. */
+  /** The number of strongly connected components before any was split further. */
   readonly components: number;
 }
 
@@ -47,7 +47,7 @@ export function fairCycles(
   constraints: readonly FairnessConstraint[],
 ): FairCycles {
   const cut = new StronglyConnectedComponents(graph);
-  const judge = new FairnessJudge(graph, cut.part, constraints);
+  const checker = new FairnessChecker(graph, cut.part, constraints);
   const isFair = new Uint8Array(graph.size);
   let components = 0;
   const left: Int32Array[] = [states.filter((at) => at < graph.expanded)];
@@ -55,22 +55,24 @@ export function fairCycles(
     const isFirst = cut.parts === 0;
     cut.cut(states, (component, part) => {
       if (isFirst) components++;
-      const verdict = judge.judge(component, part);
+      const verdict = checker.check(component, part);
       if (verdict === "fair") component.forEach((at) => isFair[at] = 1);
-      if (verdict === "cut") left.push(component.filter((at) => !judge.offends(at)));
+      if (verdict === "cut") left.push(component.filter((at) => !checker.offends(at)));
     });
   }
   return { isFair, part: cut.part, components };
 }
 
-/** Judges components by the actions that are enabled and taken in them. */
-class FairnessJudge {
+/** Decides whether a component is fair, from the actions enabled and taken in it. */
+class FairnessChecker {
   readonly #graph: StateGraph;
   readonly #part: Int32Array;
   readonly #constraints: readonly FairnessConstraint[];
-  /** The constraints that each move is a step of. */
+  /** For each move, the constraints whose action includes that move. */
   readonly #of: number[][] = [];
-  /** In how many states each action is enabled, the state counted last, and if it is taken. */
+  /**
+   * For each action: how many states enable it, the last state counted, and whether it is taken.
+   */
   readonly #enabled: Int32Array;
   readonly #counted: Int32Array;
   readonly #taken: Uint8Array;
@@ -89,7 +91,7 @@ class FairnessJudge {
   }
 
   /** Is the component fair, unfair, or to be split further? */
-  judge(component: Int32Array, part: number): "fair" | "cut" | "unfair" {
+  check(component: Int32Array, part: number): "fair" | "cut" | "unfair" {
     this.#enabled.fill(0);
     this.#counted.fill(-1);
     this.#taken.fill(0);
@@ -103,7 +105,7 @@ class FairnessJudge {
     return this.#offended.some(({ strength }) => strength === "weak") ? "unfair" : "cut";
   }
 
-  /** Does the state enable an action that the last judged component starves? */
+  /** Whether a state enables an action that is starved in the component checked last. */
   offends(at: number): boolean {
     const { offsets, moves } = this.#graph;
     for (let step = offsets[at]!; step < offsets[at + 1]!; step++) {
@@ -126,26 +128,26 @@ class FairnessJudge {
 
 const NO_CONSTRAINTS: readonly number[] = [];
 
-// Strongly connected components: the states that a behaviour can go round in for ever.
+// Strongly connected components: the sets of states in which a behaviour can loop for ever.
 
 /** Called for each component. The array of its states is reused after the call. */
 export type OnComponent = (states: Int32Array, part: number) => void;
 
 /**
- * Cuts parts of a graph into their strongly connected components. A state on its own is one too:
- * a behaviour may stutter there. Linear in the states and steps of the part; no recursion, since a
- * path may be as long as there are states. Source: Tarjan, "Depth-first search and linear graph
- * algorithms", SIAM Journal on Computing 1(2), 1972.
+ * Splits parts of a graph into strongly connected components. A single state counts as a component,
+ * because a behaviour may stutter there. Linear in the states and steps of the part; no recursion,
+ * since a path may be as long as there are states. Source: Tarjan, "Depth-first search and linear
+ * graph algorithms", SIAM Journal on Computing 1(2), 1972.
  */
 export class StronglyConnectedComponents {
-  /** The part that each state is in. Each component found becomes a part of its own. 0: nowhere. */
+  /** The part number of each state, or 0 for none. Each component found becomes a new part. */
   readonly part: Int32Array;
   parts = 0;
   readonly #graph: StateGraph;
-  /** When a state was met, from 1; and the earliest state on the stack that it is known to reach. */
+  /** Tarjan's index (from 1) and low-link of each state. */
   readonly #met: Int32Array;
   readonly #low: Int32Array;
-  /** States met whose component is not known yet. */
+  /** Visited states that are not yet assigned to a component. */
   readonly #stack: Int32Array;
   /** The path that is being followed, and the next step to follow from each state of it. */
   readonly #path: Int32Array;
@@ -165,7 +167,7 @@ export class StronglyConnectedComponents {
     ];
   }
 
-  /** Makes these states a part, and cuts it. */
+  /** Makes `states` a new part, and splits it into strongly connected components. */
   cut(states: Int32Array, onComponent: OnComponent): void {
     const part = ++this.parts;
     for (let i = 0; i < states.length; i++) {
@@ -250,7 +252,7 @@ export function fairCycleFrom(
   }
 }
 
-/** Whether going round for ever is fair to an action. */
+/** Whether repeating a cycle for ever is fair to an action. */
 function isFairTo(
   graph: StateGraph,
   constraint: FairnessConstraint,
@@ -281,9 +283,9 @@ function enables(graph: StateGraph, at: number, moves: ReadonlySet<number>): boo
 class PathsWithinPart {
   readonly #graph: StateGraph;
   readonly #part: Int32Array;
-  /** The search in which each state was met last. */
+  /** For each state, the number of the last search that visited it. */
   readonly #met: Int32Array;
-  /** The step that led to each state then, and where it started. */
+  /** The step by which the search reached each state, and that step's source state. */
   readonly #by: Int32Array;
   readonly #from: Int32Array;
   #searches = 0;
@@ -298,7 +300,7 @@ class PathsWithinPart {
     ];
   }
 
-  /** The shortest path that ends in a step that is sought: at least one step. */
+  /** The shortest non-empty path from `start` whose last step satisfies `isSought`. */
   find(start: number, isSought: (step: GraphTransition) => boolean): GraphTransition[] {
     const { offsets, targets } = this.#graph;
     this.#searches++;
@@ -349,17 +351,17 @@ export interface FairBecause {
 export interface Lasso {
   /** Names of the moves that lead to the cycle. */
   readonly stem: readonly string[];
-  /** Names of the moves that come again and again. None: all stays as it is, for ever. */
+  /** Names of the moves that repeat for ever. Empty if the behaviour stutters. */
   readonly cycle: readonly string[];
-  /** Why it is fair, assumption by assumption. */
+  /** Why the behaviour is fair, for each assumption. */
   readonly fair: readonly FairBecause[];
 }
 
 /**
- * Why a lasso is fair to each action that it meets.
+ * Validates a lasso, and returns why it is fair to each action that it involves.
  *
- * @throws {Error} that says what is wrong with it: it cannot be played, its cycle does not close,
- * it is not fair, or the goal is not pending, or met.
+ * @throws {Error} if the lasso cannot be replayed, its cycle does not close, it is unfair, or it
+ * does not violate the property.
  */
 export function checkLasso(
   system: System,
@@ -383,8 +385,8 @@ export function checkLasso(
 }
 
 /**
- * Why the lasso is no counterexample, if it is none. A pending goal must be false on the whole
- * cycle; one that must stay, in some state of it.
+ * Why a lasso does not violate a property, or undefined if it does. A pending goal must be false on
+ * the whole cycle; a goal that must stay true must be false in some state of the cycle.
  */
 function whyPropertyHolds(
   { name, from, goal, stays = false }: LivenessProperty,

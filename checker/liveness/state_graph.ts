@@ -1,5 +1,5 @@
 /**
- * The graph of what a system can do: which state leads to which, by which move.
+ * The state graph of a system: which move leads from which state to which.
  *
  * @module
  */
@@ -19,7 +19,7 @@ import { TransitionSystem, withPath } from "../transition_system.ts";
  * which neither takes an action nor makes it enabled: `<<A>>_v` in TLA+.
  */
 export interface StateGraph {
-  /** States are numbered from 0, which is the first one. All can be reached from it. */
+  /** The number of states. State 0 is the initial state, and all states are reachable from it. */
   readonly size: number;
   /** States below this number are expanded. The others were found, and have no transitions here. */
   readonly expanded: number;
@@ -37,7 +37,7 @@ export interface GraphTransition {
   readonly to: number;
 }
 
-/** The step with a number, which starts in `from`. */
+/** The transition with number `step`, which starts in state `from`. */
 export function graphTransition(
   { targets, moves }: StateGraph,
   from: number,
@@ -61,7 +61,7 @@ export class GraphBuilder implements StateGraph {
   moves = new Int32Array(1 << 12);
   #steps = 0;
 
-  /** Adds a transition from the first state that is not expanded; a loop only if asked to. */
+  /** Adds a transition from the state being expanded. Drops a self-loop unless `keepsLoop`. */
   add(move: number, to: number, keepsLoop = false): void {
     if (to === this.expanded && !keepsLoop) return;
     if (to >= this.size) this.size = to + 1;
@@ -73,7 +73,7 @@ export class GraphBuilder implements StateGraph {
     this.moves[this.#steps++] = move;
   }
 
-  /** That state has no more transitions. */
+  /** Finishes the state being expanded, and moves on to the next state. */
   endState(): void {
     if (++this.expanded === this.offsets.length) this.offsets = doubled(this.offsets);
     this.offsets[this.expanded] = this.#steps;
@@ -88,21 +88,21 @@ export class GraphBuilder implements StateGraph {
   }
 }
 
-// The graph of a system, by exploring it: the only place here that knows how states are stored.
+// Builds the graph by exploring a system. No other liveness code depends on state storage.
 
-/** How far the exploration is that a check of liveness starts with. */
+/** The progress of the exploration that precedes a liveness check. */
 export interface LivenessProgress {
   /** States found so far. */
   readonly states: number;
-  /** States found whose moves were not tried yet. */
+  /** States that were found but not yet expanded. */
   readonly frontier: number;
   /** Steps tried so far. */
   readonly transitions: number;
 }
 
-/** How far to explore. */
+/** The limit and progress callback of a liveness exploration. */
 export interface LivenessBounds {
-  /** Stop after this many states: what was not reached is then not judged. */
+  /** Stop after this many states. States beyond the limit are not checked. */
   readonly maxStates?: number;
   /** Called periodically during the search. */
   readonly onProgress?: (progress: LivenessProgress) => void;
@@ -151,7 +151,7 @@ export class ExploredStateGraph extends GraphBuilder {
     return Array.from({ length: this.#model.moves }, (_, move) => this.#model.move(move));
   }
 
-  /** 1 for each state in which a situation is true. */
+  /** Returns a flag for each state: 1 if the predicate holds there. */
   statesWhere(situation: StatePredicate, whose: string): Uint8Array {
     const flags = new Uint8Array(this.size);
     asModelError(() => `Property "${whose}" fails in a state`, () => {
@@ -187,13 +187,11 @@ export class ExploredStateGraph extends GraphBuilder {
   }
 }
 
-// Shortest paths from the first state to every other.
-
-/** Shortest paths from the first state of a graph, breadth-first. */
+/** Shortest paths from the initial state of a graph, breadth-first. */
 export interface ShortestPaths {
   /** All states, nearest first. */
   readonly order: Int32Array;
-  /** How many steps it takes to each state. */
+  /** The distance of each state from the initial state, in steps. */
   readonly distance: Int32Array;
   /** The steps of a shortest path to a state. */
   to(state: number): GraphTransition[];
@@ -222,7 +220,7 @@ export function shortestPaths(graph: StateGraph): ShortestPaths {
   return { order, distance, to: (state) => transitionsAlong(graph, statesTo(state)) };
 }
 
-/** The steps from each state to the next: of several, the one whose move is tried first. */
+/** The transitions along a list of states. Among parallel transitions, picks the first. */
 export function transitionsAlong(graph: StateGraph, states: readonly number[]): GraphTransition[] {
   return states.slice(1).map((to, index) => {
     const from = states[index]!;

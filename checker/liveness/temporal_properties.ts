@@ -9,13 +9,13 @@ import type { Move } from "../system.ts";
 
 /** A property that something happens in every behaviour that is fair. */
 export interface LivenessProperty {
-  /** The property. */
+  /** The name of the property. */
   readonly name: string;
   /** What triggers the goal: the initial state only, or any state that meets this predicate. */
   readonly from: "start" | StatePredicate;
-  /** What must be reached then, at once or later. */
+  /** The condition that must hold when the property is triggered, or later. */
   readonly goal: StatePredicate;
-  /** Must the goal be true for ever from some time on? Default: to be true once is enough. */
+  /** True if the goal must eventually hold for ever. By default, holding once is enough. */
   readonly stays?: boolean;
 }
 
@@ -38,19 +38,19 @@ export function eventuallyAlways(name: string, goal: StatePredicate): LivenessPr
   return { name, from: "start", goal, stays: true };
 }
 
-/** Again and again, without end, `goal` is true. In TLA+: `[]<>goal`. */
+/** `goal` is true infinitely often. In TLA+: `[]<>goal`. */
 export function alwaysEventually(name: string, goal: StatePredicate): LivenessProperty {
   return { name, from: () => true, goal };
 }
 
-// Fairness: which actions are not put off for ever.
+// Fairness: assumptions that certain actions are not postponed for ever.
 
 /**
- * An action: one or more moves, any of which is a step of it. The name of a move, or a pattern in
- * which `*` stands for any characters, or several of these, or a rule over moves.
+ * A set of moves that count as one action for fairness. Given as a move name, a pattern in which
+ * `*` matches any characters, a list of names and patterns, or a predicate on moves.
  *
- * Deliveries of messages are moves too. So are faults: a pattern that takes them in assumes that
- * they happen, where `({ fault }) => !fault` leaves them out.
+ * Message deliveries and faults are moves too. A pattern that matches a fault assumes that the
+ * fault happens; use `({ fault }) => !fault` to exclude faults.
  */
 export type FairAction = string | readonly string[] | ((move: Move) => boolean);
 
@@ -58,31 +58,33 @@ export type FairAction = string | readonly string[] | ((move: Move) => boolean);
 export interface Fairness {
   /** Weak: taken if it is continuously enabled. Strong: taken if it is enabled infinitely often. */
   readonly strength: "weak" | "strong";
-  /** The moves it is about. */
+  /** The moves that the assumption applies to. */
   readonly action: FairAction;
-  /** True if it is assumed of each of these moves, false if of all of them as one action. */
+  /** True if each matching move is fair separately, false if they form one action. */
   readonly each: boolean;
 }
 
 /**
- * An action that from some time on is always enabled is taken again and again: `WF_v(A)` in TLA+.
- * Enabled means that a step of it would change the state, and only such a step takes it.
+ * Weak fairness, `WF_v(A)` in TLA+: an action that stays enabled is taken infinitely often. Only
+ * steps that change the state enable or take an action.
  */
 export function weak(action: FairAction): Fairness {
   return { strength: "weak", action, each: false };
 }
 
-/** `weak` of each single move that fits. */
+/** Weak fairness of each matching move separately. */
 export function weakEach(action: FairAction): Fairness {
   return { strength: "weak", action, each: true };
 }
 
-/** An action that is enabled again and again is taken again and again: `SF_v(A)` in TLA+. */
+/**
+ * Strong fairness, `SF_v(A)` in TLA+: an action enabled infinitely often is taken infinitely often.
+ */
 export function strong(action: FairAction): Fairness {
   return { strength: "strong", action, each: false };
 }
 
-/** `strong` of each single move that fits. */
+/** Strong fairness of each matching move separately. */
 export function strongEach(action: FairAction): Fairness {
   return { strength: "strong", action, each: true };
 }
@@ -95,7 +97,7 @@ export interface FairnessConstraint {
   readonly moves: ReadonlySet<number>;
 }
 
-/** What is assumed, over the moves that are known. An action without a move gives none. */
+/** Resolves a fairness assumption to constraints on known moves; none if no move matches. */
 export function constraintsOf(
   { strength, action, each }: Fairness,
   moves: Move[],
@@ -131,7 +133,7 @@ function moveMatcher(action: FairAction): (move: Move) => boolean {
   return ({ name }) => patterns.some((pattern) => pattern.test(name));
 }
 
-/** A name in which `*` stands for any characters. */
+/** The regular expression for a name in which `*` matches any characters. */
 export function patternOf(name: string): RegExp {
   const parts = name.split("*").map((part) => part.replace(/[\\^$.|?+()[\]{}]/g, "\\$&"));
   return new RegExp(`^${parts.join(".*")}$`, "s");

@@ -10,7 +10,7 @@ import { renameValue } from "../testing/plain_search.ts";
 import { TransitionSystem } from "../transition_system.ts";
 import { CanonicalStates } from "./canonical_state.ts";
 
-/** An actor that may be in any state: what it says of names is set by an event. */
+/** An actor whose context can be set to any value by an event. */
 const talker = () =>
   createMachine({
     context: { says: "nothing" },
@@ -29,14 +29,14 @@ function talking(symmetric: readonly string[], symmetry: readonly Renaming[]): S
 }
 
 interface Said {
-  /** By each actor symmetric. */
+  /** The value held by each symmetric actor. */
   readonly symmetric: readonly unknown[];
-  /** By the witness. */
+  /** The value held by the witness. */
   readonly witness: unknown;
   readonly sent: readonly Message[];
 }
 
-/** State vectors of a talk, and the least of their renamings. */
+/** Builds state vectors of a system of talkers, and finds their canonical forms. */
 class Talk {
   readonly model: TransitionSystem;
   readonly #symmetric: readonly string[];
@@ -60,7 +60,7 @@ class Talk {
     return this.#textOf(this.#vector(said));
   }
 
-  /** The same of its least renaming. */
+  /** The canonical form of a state, as text. */
   least(said: Said): string {
     const vector = this.#vector(said);
     const [rest, others] = [this.#rest.intern(vector), this.#others.intern(vector)];
@@ -89,7 +89,7 @@ class Talk {
   }
 }
 
-/** A state in which everything has another name. */
+/** Applies a renaming to a state of the talkers. */
 function renamedTalk(said: Said, symmetric: readonly string[], renaming: Renaming): Said {
   const sayers = symmetric.map((name) => renaming[name] ?? name);
   const { witness, sent } = renameValue(said, renaming) as Said;
@@ -128,12 +128,12 @@ const groups: Readonly<Record<string, readonly [readonly string[], readonly Rena
   "two exchanges at once": [six, [exchange(["n1", "n2"], ["n3", "n4"])]],
 };
 
-/** Exchanges of two, at once. */
+/** The renaming that swaps each of the given pairs. */
 function exchange(...pairs: readonly (readonly [string, string])[]): Renaming {
   return Object.fromEntries(pairs.flatMap(([one, other]) => [[one, other], [other, one]]));
 }
 
-/** All renamings that some generate, listed the plain way. */
+/** A naive enumeration of the renamings that `generators` generate. */
 function allRenamings(all: readonly string[], generators: readonly Renaming[]): Renaming[] {
   const found = new Map([[all.join(), all]]);
   for (const order of found.values()) {
@@ -147,7 +147,7 @@ function allRenamings(all: readonly string[], generators: readonly Renaming[]): 
   );
 }
 
-/** What may be said about some names: much of it relates them to each other. */
+/** Generates values that mention the given names, often several at once. */
 function sayings(all: readonly string[]): fc.Arbitrary<unknown> {
   const name = fc.constantFrom(...all);
   return fc.oneof(
@@ -169,7 +169,7 @@ function talks(symmetric: readonly string[], all: readonly string[]): fc.Arbitra
   const count = symmetric.length;
   const same = (what: unknown) => symmetric.map(() => what);
   return fc.record({
-    // All may say the same, so that there is much to choose from.
+    // Actors often hold equal values, so that many renamings tie.
     symmetric: fc.oneof(
       fc.array(saying, { minLength: count, maxLength: count }),
       fc.array(fc.boolean(), { minLength: count, maxLength: count }),
@@ -190,7 +190,7 @@ describe("the canonical state", () => {
       fc.assert(
         fc.property(talks(symmetric, all), fc.nat(), (said, n) => {
           const least = talk.least(said);
-          // A fresh instance, with empty caches, finds the same one.
+          // A fresh instance, with empty caches, finds the same canonical state.
           const fresh = new Talk(talking(symmetric, symmetry));
           const other = renamedTalk(said, symmetric, renamings[n % renamings.length]!);
           assertEquals(fresh.least(other), least);

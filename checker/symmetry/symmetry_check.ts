@@ -1,6 +1,6 @@
 /**
- * Checks by samples that actors declared interchangeable are: some states and transitions of a
- * search are compared with the same under other names.
+ * Checks a declared symmetry by sampling: some states and transitions of a search are compared with
+ * their renamed counterparts.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { RenamingGroup, type VectorRenaming } from "./canonical_state.ts";
 /** The largest gaps between two samples. */
 const MAX_GAP = { steps: 512, states: 8192 };
 
-/** The higher, the slower samples become rare: the gap after the nth is n * n divided by this. */
+/** Controls how fast samples thin out: the gap after the nth sample is n * n / GAP_GROWTH. */
 const GAP_GROWTH = 2048;
 
 /** The first states are compared in every transition, under several renamings. */
@@ -34,17 +34,17 @@ export class SymmetryCheck {
     this.#comparison = new RenamedComparison(new PropertyEvaluator(model, properties), this.#group);
   }
 
-  /** Looks at the first state. */
+  /** Compares the initial state with each of its renamings. */
   start(vector: Int32Array): void {
     for (const by of this.#group.all) this.#comparison.start(vector, by);
   }
 
-  /** May compare a transition. Called for those with results that none had before. */
+  /** Compares a transition if it is sampled. Called for transitions with new property results. */
   step(vector: Int32Array, move: number): void {
     if (this.#steps.takesNext()) this.#comparison.step(vector, move, this.#renaming());
   }
 
-  /** May compare the transitions of a state. */
+  /** Compares the transitions of a state, if the state is sampled. */
   state(vector: Int32Array): void {
     if (!this.#states.takesNext()) return;
     const isThorough = this.#states.taken <= THOROUGH_START.states;
@@ -103,7 +103,7 @@ class RenamedComparison {
     this.#group = group;
   }
 
-  /** The first state must show the same under other names. */
+  /** Checks that the initial state has the same property results after renaming. */
   start(vector: Int32Array, by: VectorRenaming): void {
     this.#assertSame(
       this.#pair(vector, by),
@@ -165,7 +165,7 @@ class RenamedComparison {
     return { model: this.#model, vector, image, renaming: this.#group.changedNames(by) };
   }
 
-  /** All moves, first the one that has the renamed name. */
+  /** Yields all moves, starting with the move that has the renamed name. */
   *#movesLike(name: string, renaming: Renaming): Generator<number> {
     const model = this.#model;
     while (this.#moves.size < model.moves) {
@@ -188,7 +188,7 @@ class RenamedComparison {
 
 type ShowResults = (vector: Int32Array, isChecked: IsPropertyChecked) => PropertyResults;
 
-/** The moves that do the same, by what they do. */
+/** Enabled moves, grouped by the state that they lead to. */
 type MovesByResult = ReadonlyMap<string, readonly number[]>;
 
 function movesByResult(
@@ -208,18 +208,18 @@ function movesByResult(
 
 const FAULT = "fault ";
 
-/** Can nothing but faults change a state? */
+/** Whether only faults can change a state. */
 function isTerminal(steps: MovesByResult, vector: Int32Array): boolean {
   return [...steps.keys()].every((step) => step.startsWith(FAULT) || step === `${vector}`);
 }
 
 /** The results of all properties, not only those up to the first violation. */
 interface AllResults {
-  /** Checks of each property that were met. */
+  /** The number of checks of each property. */
   readonly met: readonly number[];
   /** Witnesses that were seen. */
   readonly seen: ReadonlySet<number>;
-  /** Properties that are broken. */
+  /** Properties that are violated. */
   readonly broken: ReadonlySet<number>;
 }
 
@@ -230,7 +230,7 @@ interface Difference {
   readonly other: string;
 }
 
-/** Asks until no property is hidden by a broken one. */
+/** Evaluates the properties repeatedly, until no violation hides another property. */
 function allResultsOf(ask: (isChecked: IsPropertyChecked) => PropertyResults): AllResults {
   const seen = new Set<number>();
   const broken = new Set<number>();
@@ -275,16 +275,18 @@ interface RenamedPair {
   readonly model: TransitionSystem;
   readonly vector: Int32Array;
   readonly image: Int32Array;
-  /** What makes the one state the other one. */
+  /** The renaming that maps `vector` to `image`. */
   readonly renaming: Renaming;
 }
 
 /**
- * Actors that are declared interchangeable are not. The message shows two states that differ by a
- * renaming only.
+ * Thrown when actors declared interchangeable behave differently. The message shows two states that
+ * differ only by a renaming.
  */
 export class SymmetryError extends ModelError {
-  /** @param what What should be the same in both states, but is as `one` and `other` say. */
+  /**
+   * @param what The thing that should be equal in both states; `one` and `other` are its values.
+   */
   constructor(
     what: string,
     one: string,
@@ -303,7 +305,7 @@ export class SymmetryError extends ModelError {
   }
 }
 
-/** Some actors of a state. Contexts are cut short. */
+/** Describes the named actors of a state, truncating long contexts. */
 function stateText(model: TransitionSystem, vector: Int32Array, names: readonly string[]): string {
   return names.map((name) => {
     const variable = model.variable(name);

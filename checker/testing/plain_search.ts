@@ -1,6 +1,6 @@
 /**
- * A deliberately plain second version of the search, for tests: XState's own `transition` on every
- * step, nothing interned, nothing memoized, states told apart by their printed form.
+ * A naive reference search for tests. It calls XState's `transition` for every step, interns and
+ * memoizes nothing, and compares states by their printed form.
  *
  * @module
  */
@@ -37,7 +37,7 @@ interface PlainStep {
   readonly next: PlainState;
 }
 
-/** What a whole search finds. */
+/** The result of the reference search. */
 interface PlainExploration {
   /** Every state by its printed form, with a shortest path. */
   readonly states: ReadonlyMap<string, { readonly state: PlainState; readonly path: string[] }>;
@@ -59,7 +59,7 @@ export function printState({ actors, sent }: PlainState): string {
   return printValue([locals, Object.keys(sent).sort()]);
 }
 
-/** The first state. */
+/** The initial state of a system. */
 function plainStart({ actors }: System): PlainState {
   const starts = Object.entries(actors).map(([name, machine]) =>
     [name, initialTransition(asMachine(machine))] as const
@@ -132,7 +132,7 @@ export function plainExplore(system: System): PlainExploration {
   return { states, transitions, depth, terminalStates };
 }
 
-/** A state in which actors have each other's names. */
+/** Applies a renaming to a state. */
 export function renameState({ actors, sent }: PlainState, renaming: Renaming): PlainState {
   const messages = Object.values(sent).map((message) => renameValue(message, renaming) as Message);
   return {
@@ -148,7 +148,7 @@ export function renameState({ actors, sent }: PlainState, renaming: Renaming): P
   };
 }
 
-/** A value in which names are renamed, those of fields included. */
+/** Applies a renaming to the strings and field names in a value. */
 export function renameValue(value: unknown, renaming: Renaming): unknown {
   if (typeof value === "string") return renaming[value] ?? value;
   if (Array.isArray(value)) return value.map((item) => renameValue(item, renaming));
@@ -174,7 +174,7 @@ function withSent(sent: PlainState["sent"], actions: Actions): PlainState["sent"
   };
 }
 
-/** What a full search says of a declared symmetry. */
+/** The result of checking a declared symmetry by exhaustive search. */
 interface OrbitCount {
   /** The orbits of the states that the system reaches when no states are merged. */
   readonly orbits: number;

@@ -1,6 +1,6 @@
 /**
- * Random machines with children, and the comparison of their state spaces with what XState does
- * when nothing of it is replaced.
+ * Generates random machines with child actors, and compares their state spaces with real XState
+ * runs.
  *
  * @module
  */
@@ -22,7 +22,7 @@ const ENVIRONMENT = {
   outcomes: { job: { done: [1], error: [0] }, child: { done: [1], error: [0] } },
 };
 
-/** How each promise is ended, by its actor. */
+/** The resolvers of each promise actor. */
 const promises = new WeakMap<object, PromiseWithResolvers<number>>();
 const job = x.fromPromise(({ self }) =>
   promises.set(self, Promise.withResolvers()).get(self)!.promise
@@ -46,7 +46,7 @@ class Generator extends Random {
     }, { actors: { job, child: levels > 0 ? this.machine(levels - 1) : job } });
   }
 
-  /** Regions that have little to do with each other, so that many steps read few of them. */
+  /** A machine of mostly independent parallel regions, so that many steps read only a few. */
   regions(): x.AnyStateMachine {
     const names = ["a", "u", "v"];
     const states = Object.fromEntries(names.map((name) => [name, this.#region(name, names)]));
@@ -224,7 +224,7 @@ async function plainRun(machine: x.AnyStateMachine, choices: readonly number[]) 
         return EVENTS.map((event) => () => {
           const [{ length }, before] = [log, taken];
           actor.send(event);
-          // An event that XState drops would be a finding.
+          // Omit an event that XState dropped, because log replay would report it.
           if (taken === before) log.length = length;
         });
       }),
@@ -253,7 +253,7 @@ async function compareWalk(machine: x.AnyStateMachine, space: MachineSpace, rand
   let run = await plainRun(machine, choices);
   // Timers cannot be seen, so several of our states may fit the run.
   while (choices.length < 12 && states.length < 6 && run.moves > 0) {
-    // Ours first: it refuses a step without end, in which XState would hang.
+    // Expand with the checker first: it rejects an endless step on which XState would hang.
     const ours = states.map((at) => [at, ...successors(space, at)]);
     const theirs = [];
     for (let i = 0; i < run.moves; i++) theirs.push(await plainRun(machine, [...choices, i]));
@@ -273,7 +273,7 @@ async function compareWalk(machine: x.AnyStateMachine, space: MachineSpace, rand
  * Walks through the machine of a seed. Each state must have the successors that XState gives it, and
  * XState's log of the walk must be allowed.
  *
- * @returns False for a machine with a step that throws or never ends.
+ * @returns False for a machine that throws while it starts, or has a step that never ends.
  */
 export async function compareWithXState(
   seed: number,
@@ -283,7 +283,7 @@ export async function compareWithXState(
   const machine = kind === "actors" ? random.machine(2) : random.regions();
   try {
     const space = new MachineSpace(machine, "m", ENVIRONMENT);
-    // So that the walks come to states that were first reached on other paths.
+    // Expand some states first, so that walks also reach states first found on other paths.
     for (let at = 0; at < Math.min(space.size, 30); at++) space.expand(at, () => {});
     for (let walk = 0; walk < 2; walk++) await compareWalk(machine, space, random);
     return true;

@@ -1,6 +1,6 @@
 /**
- * Systems for tests: machines written down without types, as some are wrong on purpose; random
- * systems; and the examples that are small enough for a plain search.
+ * Test fixtures: untyped machines (some are deliberately wrong), random systems, and the examples
+ * that are small enough for the reference search.
  *
  * @module
  */
@@ -20,18 +20,18 @@ import { MachineTransitions, REFUSED } from "../machine_transitions.ts";
 import { type Properties, type StatePredicate, stateProperties } from "../properties.ts";
 import type { GlobalState, Move, System } from "../system.ts";
 
-/** What a rule gets. */
+/** The arguments of a guard or an action. */
 export interface RuleInput {
   readonly context: Record<string, number> & { log: number[] };
   readonly event: Record<string, unknown>;
 }
 
-/** A machine of any table. */
+/** Creates a machine from an untyped configuration. */
 export function machine(table: object): AnyStateMachine {
   return createMachine(table as Parameters<typeof createMachine>[0]);
 }
 
-/** An action that assigns what a rule gives. */
+/** An `assign` action with loosely typed arguments. */
 export function assigns(rule: (given: RuleInput) => object): object {
   return assign(rule as unknown as Parameters<typeof assign>[0]) as object;
 }
@@ -41,14 +41,14 @@ export function counts(field: string): object {
   return assigns(({ context }) => ({ [field]: context[field]! + 1 }));
 }
 
-/** Ids of the states passed from the first one, event by event. */
+/** The ids of the states visited from the initial state by a sequence of events. */
 export function statesAlong(machine: MachineTransitions, ...types: string[]): number[] {
   const ids = [machine.initial];
   for (const type of types) ids.push(machine.next(ids.at(-1)!, machine.eventId({ type })));
   return ids;
 }
 
-/** Values of the states passed; a refusal as it stands. */
+/** The state values visited by a sequence of events, with `REFUSED` for a rejected event. */
 export function valuesAlong(subject: AnyStateMachine, ...types: string[]): unknown[] {
   const machine = new MachineTransitions(subject);
   return statesAlong(machine, ...types).map((id) =>
@@ -56,7 +56,7 @@ export function valuesAlong(subject: AnyStateMachine, ...types: string[]): unkno
   );
 }
 
-/** Everything that one actor can reach when it may get these events at any time. */
+/** Explores a single actor that may receive any of `types` at any time. */
 export function exploreAlone(subject: AnyStateMachine, ...types: string[]): Exploration {
   const moves = types.map((type) => ({ name: type, plan: () => [{ to: "it", event: { type } }] }));
   return explore({ name: "alone", actors: { it: subject }, moves });
@@ -68,13 +68,13 @@ export function exploreAlone(subject: AnyStateMachine, ...types: string[]): Expl
 const all = numberedNames("n", 3);
 const STATES = 3;
 
-/** An actor in one state, with a friend in another. */
+/** A pattern: an actor is in state `mine` and its friend is in state `friends`. */
 interface Look {
   readonly mine: number;
   readonly friends: number;
 }
 
-/** A move: an actor in one state meets one in another, makes friends, and may tell it so. */
+/** A move in which an actor befriends another that matches the pattern, and may notify it. */
 interface Rule extends Look {
   readonly next: number;
   readonly tells: boolean;
@@ -85,7 +85,7 @@ export interface FriendsCase {
   readonly rules: readonly Rule[];
   readonly property: Look;
   readonly witness: Look;
-  /** What treats one actor, the favourite, differently. */
+  /** The part of the case that breaks symmetry by treating the favourite actor differently. */
   readonly partial: "nothing" | "a rule" | "the property" | "the witness";
   readonly favourite: number;
 }
@@ -93,7 +93,7 @@ export interface FriendsCase {
 const state = fc.nat(STATES - 1);
 const look = { mine: state, friends: state };
 
-/** Random cases, in which one of these treats the favourite differently. */
+/** Generates cases in which one of the `partial` parts treats the favourite differently. */
 export const friendsCases = (
   ...partial: readonly FriendsCase["partial"][]
 ): fc.Arbitrary<FriendsCase> =>
@@ -120,7 +120,7 @@ const actor = machine({
   },
 });
 
-/** The system, its actors declared interchangeable. */
+/** The system of a case, with its actors declared interchangeable. */
 export function friendsSystem({ rules, partial, favourite }: FriendsCase): System {
   const pairs = all.flatMap((me) =>
     all.filter((other) => other !== me).map((other) => [me, other])
@@ -184,7 +184,7 @@ export const smallExamples: readonly System[] = [
   lock(3),
 ];
 
-/** A system whose states are told apart by names. */
+/** A copy of a system without its symmetry declaration. */
 export function withoutSymmetry({ symmetry: _, ...system }: System): System {
   return system;
 }

@@ -1,5 +1,5 @@
 /**
- * Machines as users write them, with as few types as a test can do with.
+ * Loosely typed machines for tests, written the way users write them.
  *
  * @module
  */
@@ -36,7 +36,7 @@ export function machineOf(config: LooseConfig): AnyStateMachine {
   return createMachine({ id: "m", initial, ...config } as never);
 }
 
-/** The body of what the checker must not call. */
+/** A stub for code that the checker must never call. */
 export function mustNotRun(): never {
   throw new Error("it was run");
 }
@@ -52,14 +52,14 @@ export function loader(invoke: LooseConfig = {}): AnyStateMachine {
   }).provide({ actors: { load: fromPromise(mustNotRun) } });
 }
 
-/** Counts `up` to a limit. */
+/** A machine that counts `up` events up to a limit. */
 export function counter(limit: number): AnyStateMachine {
   const actions = assign({ n: ({ context }) => context.n + 1 });
   return machineOf({ context: { n: 0 }, on: { up: { guard: "isBelowLimit", actions } } })
     .provide({ guards: { isBelowLimit: ({ context }: Untyped) => context.n < limit } });
 }
 
-/** A list that grows to 60 items on `go`. A rule is told its length, and may give another list. */
+/** A machine whose list grows to 60 items on `go`. `rule` may return a replacement list. */
 export function growing(
   rule: (args: Untyped, length: number) => unknown,
   more: LooseConfig = {},
@@ -73,7 +73,7 @@ export function growing(
   return machineOf({ context: { list: [], other: { all: [1, 2] } }, on: { go }, ...more });
 }
 
-/** The message with which a machine is refused. */
+/** The error message with which `verifyMachine` rejects a machine. */
 export function refusalOf(machine: AnyStateMachine, options: object = {}): string {
   return assertThrows(() => verifyMachine(machine, options), ModelError).message;
 }

@@ -12,6 +12,8 @@ import {
   verifyMachine,
 } from "../../checker/mod.ts";
 import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../cli/command.ts";
+import { redoubt } from "../cli/installation.ts";
+import { failingOnExit } from "../machines/user_module.ts";
 import { STDIN } from "../runtime/files.ts";
 import { type ExportedMachine, loadMachines } from "../machines/machine_file.ts";
 import { loggedInput, parsedJson, parseLog } from "../machines/machine_log.ts";
@@ -20,9 +22,9 @@ import { countOf, type Io, pageFor, printable, statusLine, wrap } from "../cli/t
 import { parseTrail } from "./replay.ts";
 
 /** The exit code for each verdict of the model checker. */
-const EXIT_CODES = { holds: EXIT.holds, violated: EXIT.violated, unjudged: EXIT.unknown } as const;
+const EXIT_CODES = { holds: EXIT.holds, violated: EXIT.violated, unknown: EXIT.unknown } as const;
 
-/** The options of `verify` that are about a file. */
+/** The options of `verify` that apply to a file of machines. */
 export interface MachineValues {
   readonly machine?: string;
   readonly input?: string;
@@ -34,8 +36,24 @@ export interface MachineValues {
   readonly "max-states"?: number;
 }
 
-/** Verifies each machine of the files, and gives the worst exit code. */
+/** Verifies each machine in the files, and returns the worst exit code. */
 export async function verifyFiles(
+  paths: readonly string[],
+  values: MachineValues,
+  io: Io,
+): Promise<ExitCode> {
+  const other = paths.find((path) => !/\.[cm]?[jt]sx?$/.test(path));
+  if (other !== undefined) {
+    throw new UsageError(
+      `${other} is not a JavaScript or TypeScript module; to check a trace or a history, run: ${
+        redoubt(`check ${other}`)
+      }`,
+    );
+  }
+  return await failingOnExit(() => verifyModules(paths, values, io));
+}
+
+async function verifyModules(
   paths: readonly string[],
   values: MachineValues,
   io: Io,
@@ -78,7 +96,7 @@ export async function verifyFiles(
     EXIT.holds;
 }
 
-/** The machines of a file, each with all that the file and the options say about it. */
+/** Loads the machines of a file, each with its specification from the file and the options. */
 export async function specifiedMachines(
   path: string,
   values: MachineValues,
@@ -146,7 +164,8 @@ async function replayOnMachine(
   io.out(
     values.json ? resultsAsJson(walk) : walkText(walk, pageFor(io)),
   );
-  return walk.properties.some(({ verdict }) => verdict === "violated") ? EXIT.violated : EXIT.holds;
+  const isViolated = walk.error || walk.properties.some(({ verdict }) => verdict === "violated");
+  return isViolated ? EXIT.violated : EXIT.holds;
 }
 
 async function verifyLog(

@@ -1,9 +1,12 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { createActor, createMachine } from "xstate";
+import { importFile } from "../machines/user_module.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
-/** Verifies a module of this text; `LOG` among the arguments is a file with that text. */
+/**
+ * Verifies a module with this source. The argument `LOG` is replaced by a file containing `log`.
+ */
 async function verify(source: string, args: readonly string[] = [], log = "") {
   let result = { code: -1, out: "", err: "" };
   await inTempFolder(async (folder) => {
@@ -39,7 +42,7 @@ describe("verify FILE", () => {
     assertEquals(await verdicts("--input", '{"n":1}'), [0, "holds", "holds"]);
   });
 
-  it("refuses a rare draw and a clock that are imported by name", async () => {
+  it("rejects a rare draw and a clock that are imported by name", async () => {
     for (const [name, from] of [["randomInt", "crypto"], ["hrtime", "process"]]) {
       const { code, out, err } = await verify(`import { ${name} } from "node:${from}";
         const guard = () => ${name}(${from === "crypto" ? 1e9 : ""}) === 0;
@@ -60,7 +63,7 @@ describe("verify FILE", () => {
     ]);
   });
 
-  it("refuses a first state that does not exist, also in a system", async () => {
+  it("rejects a first state that does not exist, also in a system", async () => {
     const lost = 'createMachine({ initial: "z", states: { a: {} } })';
     for (const subject of [lost, `{ name: "s", actors: { one: ${lost} }, moves: [] }`]) {
       const { code, err } = await verify(`export const m = ${subject};`);
@@ -82,7 +85,7 @@ describe("verify FILE", () => {
     assertEquals(JSON.parse(out).map(({ machine }: { machine: string }) => machine), ["m"]);
   });
 
-  it("refuses a misspelled state, as --replay and explore do", async () => {
+  it("rejects a misspelled state, as --replay and explore do", async () => {
     await inTempFolder(async (folder) => {
       const file = `${folder}/m.js`;
       const always = 'export const always = { safe: (state) => !state.matches("c") };';
@@ -102,7 +105,7 @@ describe("verify FILE", () => {
     assertStringIncludes(out, 'VIOLATED  always "shut"');
   });
 
-  it("refuses properties under a name that nothing reads", async () => {
+  it("rejects properties under a name that nothing reads", async () => {
     const shut = '{ shut: (s) => s.matches("a") }';
     const codes = [];
     for (
@@ -123,7 +126,7 @@ describe("verify FILE", () => {
     }
   });
 
-  it("replays one path, and refuses a move that cannot happen", async () => {
+  it("replays one path, and rejects a move that cannot happen", async () => {
     const source = `${DOOR} export const always = { shut: (s) => s.matches("a") };`;
     const codes = [];
     for (const path of ["door/", "door/go", "go,go"]) {
@@ -163,9 +166,44 @@ describe("verify FILE", () => {
       assertStringIncludes(await new Response(stderr).text(), "has failed: late");
     }));
 
+  it("fails if the file exits the process, while loading or in a rule", () =>
+    inTempFolder(async (folder) => {
+      const cli = new URL("../cli.ts", import.meta.url).pathname;
+      for (
+        const source of ["Deno.exit(0)", `${DOOR} export const within = () => process.exit(0)`]
+      ) {
+        const file = `${folder}/m.js`;
+        await Deno.writeTextFile(file, `import { createMachine } from "xstate"; ${source}`);
+        const args = ["run", "--allow-read", cli, "verify", file];
+        assertEquals((await new Deno.Command(Deno.execPath(), { args }).output()).code, 3);
+      }
+    }));
+
+  it("gives up on a file whose top-level await never settles", () =>
+    inTempFolder(async (folder) => {
+      await Deno.writeTextFile(`${folder}/m.js`, "");
+      const loading = importFile(`${folder}/m.js`, () => new Promise(() => {}), 0.01);
+      assertStringIncludes(await loading.then(String, String), "still loading");
+    }));
+
+  it("points to check for a trace", async () => {
+    assertStringIncludes((await runCli("verify", "run.trace")).err, "check run.trace");
+  });
+
+  it("reports a rule that throws in a search, on a path and in a log", async () => {
+    const source = "export const m = createMachine({ on: { go: { guard: () => null.a } } });";
+    for (const args of [[], ["--replay", "m/go"], ["--log", "LOG"]]) {
+      const { code, out } = await verify(source, args, '{"type":"go"}');
+      assertEquals([code, out.includes("throws")], [1, true]);
+    }
+  });
+
   const errors: readonly (readonly [string, ...Parameters<typeof verify>])[] = [
     ["machine = doorMachine(...)", "export function doorMachine() {}"],
     ["exports no machine, only a", "export const a = 1;"],
+    ["XState 6; version 5", "export const m = { provide() {}, sources: {}, root: {} };"],
+    ["cannot read the exports", `${DOOR} export const a = { get b() { throw 1; } };`],
+    ['getter in "events"', `${DOOR} export const events = [{ get type() { throw 1; } }];`],
     ["cannot import", "throw new Error('no');"],
     ["name one with --machine", `${DOOR}${NEEDY} export const always = {};`],
     ["did you mean door?", DOOR, ["--machine", "dor"]],

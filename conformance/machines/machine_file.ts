@@ -1,5 +1,5 @@
 /**
- * A user's file of XState machines: what it exports, and what it says about them.
+ * Loads the XState machines and their specifications from a user's file.
  *
  * @module
  */
@@ -20,14 +20,17 @@ import { importWatched, withImpureUses } from "./watched_import.ts";
 
 /** A machine or a system that a file exports. */
 export interface ExportedMachine {
-  /** The name of the export; of the default one, that of the file. */
+  /** The name of the export, or the file name for a default export. */
   readonly name: string;
-  /** The name by which it is imported. */
+  /** The key of the export in the module. */
   readonly key: string;
   readonly machine: Machine | System;
-  /** What stands beside it in `{ machine, always, ... }`; absent for a bare machine. */
+  /**
+   * The properties exported with the machine as `{ machine, always, ... }`; absent for a bare
+   * machine.
+   */
   readonly specification?: Specification<unknown>;
-  /** What any result leans on because of what its file did while it was loaded, a sentence each. */
+  /** Assumptions caused by impure calls while the file was loading, one sentence each. */
   readonly assumptions: readonly string[];
 }
 
@@ -35,20 +38,36 @@ export interface ExportedMachine {
 export interface MachineFile {
   /** The machines, without those that are only actors of others. */
   readonly machines: readonly ExportedMachine[];
-  /** Its exports named `always`, `events`, and so on. */
+  /** The file-level specification: the exports named `always`, `events` and so on. */
   readonly specification: Specification<unknown>;
-  /** An export that seems to hold properties, under a name that nothing reads. */
+  /** The name of an export that looks like properties but is ignored because of its name. */
   readonly misnamed: string | undefined;
 }
 
 /**
- * Imports a file, and so runs it.
+ * Imports a file, which runs its code.
  *
- * @param only The one export that is wanted, by its name or the id of its machine.
- * @throws {UsageError} for a file that cannot be imported, or that exports no such machine.
+ * @param only Selects one export, by its name or its machine's id.
+ * @throws {UsageError} If the file cannot be imported or exports no such machine.
  */
 export async function loadMachines(path: string, only?: string): Promise<MachineFile> {
   const { loaded, uses } = await withImpureUses(() => importFile(path, importWatched));
+  try {
+    return machinesIn(path, loaded, uses, only);
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    // Reading an export runs the user's getters.
+    const reason = error instanceof Error ? error.message : error;
+    throw new UsageError(`cannot read the exports of ${path}: ${reason}`);
+  }
+}
+
+function machinesIn(
+  path: string,
+  loaded: Record<string, unknown>,
+  uses: readonly string[],
+  only: string | undefined,
+): MachineFile {
   // A CommonJS module may be the machine itself.
   const exports: Record<string, unknown> = isMachine(loaded) ? { default: loaded } : loaded;
   const assumptions = uses.map((use) => `it does not matter that ${use} while it is loaded`);
@@ -62,6 +81,7 @@ export async function loadMachines(path: string, only?: string): Promise<Machine
       Object.values(exports).filter((one) => one === value).length > 1;
     const name = key === "default" ? basename(path).replace(/\.\w+$/, "") : key;
     if (isAlias) return [];
+    assertXState5(path, value);
     if (isMachine(value) || isSystem(value)) return [{ name, key, machine: value, assumptions }];
     const { machine, ...specification } = Object(value);
     return isMachine(machine) || isSystem(machine)
@@ -79,7 +99,7 @@ export async function loadMachines(path: string, only?: string): Promise<Machine
 
 const PROPERTY_KINDS = ["always", "sometimes", "eventually"] as const;
 
-/** Other words for properties. Beside real ones, they may be what those are made of. */
+/** Export names that suggest misnamed properties, unless the file also exports real properties. */
 const SYNONYM = /^(invariants?|propert(y|ies)|never)$/i;
 
 function misnamedExport(
@@ -96,10 +116,17 @@ function misnamedExport(
   })?.[0];
 }
 
-function noMachineText(path: string, exports: Record<string, unknown>): string {
-  if (Object.values(exports).some((value) => "withConfig" in Object(value))) {
-    return `${path} exports a machine of XState 4; version 5 is needed`;
+/** Rejects a machine of XState 4 or 6, whether bare, in `{ machine }`, or an actor of a system. */
+function assertXState5(path: string, value: unknown): void {
+  const { machine = value } = Object(value);
+  for (const one of [machine, ...Object.values(Object(Object(machine).actors))].map(Object)) {
+    const version = "withConfig" in one ? 4 : "provide" in one && "sources" in one ? 6 : undefined;
+    if (version === undefined) continue;
+    throw new UsageError(`${path} exports a machine of XState ${version}; version 5 is needed`);
   }
+}
+
+function noMachineText(path: string, exports: Record<string, unknown>): string {
   const names = Object.keys(exports).join(", ");
   const factory = Object.keys(exports)
     .find((name) => /machine/i.test(name) && typeof exports[name] === "function");
@@ -117,7 +144,7 @@ function outermost(all: readonly ExportedMachine[]): ExportedMachine[] {
   return all.filter(({ machine, specification }) => specification || !inner.has(machine));
 }
 
-/** The actors of a system, or the logic of all that a machine invokes or has in its `setup`. */
+/** Lists the actors of a system, or the actors that a machine invokes or declares in `setup`. */
 export function actorsOf(machine: Machine | System): unknown[] {
   if (isSystem(machine)) return Object.values(machine.actors);
   const invoked = ({ config, states }: AnyStateNode): unknown[] => [

@@ -1,5 +1,5 @@
 /**
- * The log of a user's machine: JSON Lines, an event each.
+ * Parses the log of a user's machine: JSON Lines with one event per line.
  *
  * @module
  */
@@ -8,14 +8,14 @@ import { UsageError } from "../cli/command.ts";
 
 /** A line of a log file that has an event. */
 export interface LogLine extends LoggedEvent {
-  /** From 1. */
+  /** The line number, from 1. */
   readonly line: number;
   readonly text: string;
 }
 
 const EXAMPLE = '{"type":"go"} or {"event":{"type":"go"},"actor":"child","state":"busy"}';
 
-/** @throws {UsageError} for a line that is no event, and for a log without any. */
+/** @throws {UsageError} If a line is not an event, or if the log has no events. */
 export function parseLog(whole: string, path: string): LogLine[] {
   if (/^\s*(\[\s*\{|\{\s*\n)/.test(whole)) {
     throw new UsageError(
@@ -26,7 +26,7 @@ export function parseLog(whole: string, path: string): LogLine[] {
     if (text === "") return [];
     const where = `${path}:${index + 1}`;
     const value = Object(parsedJson(text, where));
-    // Of all that XState's `inspect` tells, only events are input.
+    // Skip all records of XState's `inspect` except events.
     if (/^@xstate\.(?!event$)/.test(value.type)) return [];
     const isEvent = "type" in value && value.type !== "@xstate.event";
     const { event: named, actorRef, actor = actorRef?.id, state } = isEvent
@@ -43,13 +43,13 @@ export function parseLog(whole: string, path: string): LogLine[] {
   throw new UsageError(`${path} has no events; expected lines such as ${EXAMPLE}`);
 }
 
-/** The input that the machine was started with, if the log tells it. */
+/** Returns the machine's `input`, if the log records it. */
 export function loggedInput(lines: readonly LogLine[]): { input?: unknown } {
   const { type, input } = lines[0]!.event;
   return type === "xstate.init" && input !== undefined ? { input } : {};
 }
 
-/** @throws {UsageError} that says where the text is from. */
+/** Parses JSON. Throws a {@link UsageError} that names `where` as the source of invalid text. */
 export function parsedJson(text: string, where: string): unknown {
   try {
     return JSON.parse(text);

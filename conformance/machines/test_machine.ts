@@ -1,5 +1,5 @@
 /**
- * A user's machine in a test of any runner.
+ * Verifies a user's machine from any test runner.
  *
  * @module
  */
@@ -15,15 +15,15 @@ import { hasFindings, machineText } from "../reports/machine.ts";
 import { PLAIN } from "../cli/terminal.ts";
 
 /**
- * Explores a machine as {@link verifyMachine} does, and gives the report if all holds.
+ * Explores a machine as {@link verifyMachine} does, and returns the report if every property holds.
  *
- * @throws {Error} with the report as text, shortest counterexamples included, if a property is
- * violated or unjudged, or the search did not end.
+ * @throws {Error} If a property is violated or unknown, an error ends the machine, or the search is
+ * incomplete. The message is the report, with shortest counterexamples.
  */
 export function assertMachine<Subject extends Machine | System>(
   machine: Subject,
   options: VerifyMachineOptions<StateOf<Subject>> & {
-    /** True: dead ends, unhandled errors, and unused states and transitions fail, too. */
+    /** If true, dead ends and unused states and transitions also fail. */
     readonly strict?: boolean;
   } = {},
 ): MachineReport {

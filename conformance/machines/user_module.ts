@@ -4,25 +4,27 @@
  * @module
  */
 import { Console } from "node:console";
-import { existsSync } from "node:fs";
+import { existsSync, writeSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { stripVTControlCharacters } from "node:util";
-import { UsageError } from "../cli/command.ts";
+import { EXIT, UsageError } from "../cli/command.ts";
 
-/** Runs the import itself, for example while impure functions are watched. */
+/** A wrapper around the import, for example to watch impure functions while it runs. */
 type Around = <T>(load: () => Promise<T>) => Promise<T>;
 
 /**
  * Imports a module, and so runs it.
  *
- * @throws {UsageError} If the file is missing, or throws while it loads.
+ * @param seconds The time limit. A top-level `await` that never settles can only be found by waiting.
+ * @throws {UsageError} If the file is missing, throws while it loads, or does not finish loading.
  */
 export async function importFile(
   path: string,
   around: Around = (load) => load(),
+  seconds = 20,
 ): Promise<Record<string, unknown>> {
   if (!await stat(path).then((file) => file.isFile(), () => false)) {
     throw new UsageError(`there is no file ${path}`);
@@ -31,19 +33,47 @@ export async function importFile(
   // What the file prints must not become part of a chart or of JSON on standard output.
   const { log, info, debug, error } = console;
   Object.assign(console, { log: error, info: error, debug: error });
+  const { promise: timeout, reject } = Promise.withResolvers<never>();
+  const late = `it is still loading after ${seconds} s; does a top-level await never settle?`;
+  const timer = setTimeout(reject, seconds * 1000, late);
   try {
-    return await exportsOf(resolve(path), around);
+    return await failingOnExit(() => Promise.race([exportsOf(resolve(path), around), timeout]));
   } catch (error) {
     const reason = error instanceof Error ? error.message.split("\nRequire stack:")[0] : error;
     throw new UsageError(`cannot import ${path}: ${stripVTControlCharacters(`${reason}`)}`);
   } finally {
+    clearTimeout(timer);
     Object.assign(console, { log, info, debug });
   }
 }
 
+/** Runs the user's code. If that code exits the process, the exit code says that the input is bad. */
+export async function failingOnExit<T>(run: () => Promise<T>): Promise<T> {
+  if (process.listeners("exit").includes(reportExit)) return await run();
+  process.on("exit", reportExit);
+  // Deno's own exit function emits only "unload".
+  globalThis.addEventListener?.("unload", reportExit);
+  try {
+    return await run();
+  } finally {
+    ignoreExit();
+  }
+}
+
+function ignoreExit(): void {
+  process.off("exit", reportExit);
+  globalThis.removeEventListener?.("unload", reportExit);
+}
+
+function reportExit(): void {
+  ignoreExit();
+  writeSync(2, "error: the imported file called exit() before the command had finished\n");
+  process.exitCode = EXIT.unreadable;
+}
+
 /**
- * What a file starts goes on until the command ends. It prints to standard error, and what it throws
- * later is a warning: neither may change the report or the exit code.
+ * Isolates code that a user's file leaves running. Its output goes to standard error and its later
+ * exceptions become warnings, so that neither changes the report or the exit code.
  */
 function containUserCode(): void {
   if (process.listeners("uncaughtException").includes(warn)) return;
@@ -64,7 +94,7 @@ function warn(error: unknown): void {
 async function exportsOf(path: string, around: Around): Promise<Record<string, unknown>> {
   const url = pathToFileURL(path).href;
   if (process.versions.deno && !isInNodeProject(dirname(path))) {
-    // Written out, the scheme tells `deno publish` that no import map is needed here.
+    // A literal `file://` prefix tells `deno publish` that this import needs no import map.
     return await around(() => import(`file://${url.slice("file://".length)}`));
   }
   const { createJiti } = await import("jiti");

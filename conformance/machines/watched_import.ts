@@ -1,5 +1,5 @@
 /**
- * Loads a user's module so that the checker hears its clocks and random numbers under any name.
+ * Imports a user's module so that the checker detects clock and random calls, even through aliases.
  *
  * @module
  */
@@ -7,14 +7,14 @@ import module from "node:module";
 import process from "node:process";
 import { onImpurityOutsideRules, watchImpureFunctions } from "../../checker/mod.ts";
 
-/** Imports may overlap: the last one to end puts the functions back. */
+/** The number of imports in progress. The last import to finish restores the original functions. */
 let loading = 0;
 let restore: () => void;
 
 /**
- * Runs an `import()` while `Date`, `Math.random`, `crypto` and their like are replaced by functions
- * that do the same. A copy that the module keeps, such as `const now = Date.now`, is then refused in
- * a rule as the original is. That is too late for a module that was imported before.
+ * Runs an `import()` while `Date`, `Math.random`, `crypto` and similar functions are instrumented.
+ * An alias such as `const now = Date.now` is then rejected in a guard or action like the original.
+ * Has no effect on modules that were already imported.
  */
 export async function importWatched<T>(load: () => Promise<T>): Promise<T> {
   if (loading++ === 0) restore = watchImpureFunctions();
@@ -27,8 +27,8 @@ export async function importWatched<T>(load: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Tells where the user's code reads the clock or draws at random during an {@link importWatched},
- * as for `context: { id: Math.random() }`. A search sees only the value that came of it.
+ * Reports where user code reads the clock or a random number during {@link importWatched}, as in
+ * `context: { id: Math.random() }`. A search explores only the one resulting value.
  */
 export async function withImpureUses<T>(
   load: () => Promise<T>,
@@ -46,10 +46,12 @@ export async function withImpureUses<T>(
   }
 }
 
-/** The lines of a stack above the caller: the message, the listener, and two of the replacement. */
+/** The stack lines to skip: the message, the listener, and two frames of the instrumentation. */
 const OWN_LINES = 4;
 
-/** The file and line that made a call, be it through a library; none for a library that loads. */
+/**
+ * Finds the user's file and line in a stack trace. Returns undefined for a library's own start-up.
+ */
 function userPlaceIn(stack: string): string | undefined {
   for (const frame of stack.split("\n").slice(OWN_LINES)) {
     if (/ at async |[ (](node|ext):|[/\\]jiti[/\\]/.test(frame)) return undefined;
@@ -59,8 +61,8 @@ function userPlaceIn(stack: string): string | undefined {
 }
 
 /**
- * In Deno, `import { randomInt } from "node:crypto"` keeps the real function while it is replaced
- * by one that is watched. So such imports are led to a module that has the replacements.
+ * Redirects imports of `node:crypto` and `node:process` to instrumented modules. In Deno, a named
+ * import such as `randomInt` would otherwise keep the original function.
  */
 async function redirectWatchedImports(): Promise<{ deregister(): void }> {
   const modules = { crypto: await import("node:crypto"), process: await import("node:process") };

@@ -1,5 +1,5 @@
 /**
- * What was found of a user's machine, and of a log against it, as text.
+ * Formats the result of verifying a user's machine, or of checking a log against the machine.
  *
  * @module
  */
@@ -23,10 +23,10 @@ import {
   type Style,
 } from "../cli/terminal.ts";
 
-/** A page, and whether lists are printed whole. */
+/** A page, and whether to print lists in full. */
 export interface ListingPage extends Page {
   readonly all?: boolean | undefined;
-  /** True: advice names the options of a function, not those of the command. */
+  /** If true, advice names the options of the library function instead of command-line options. */
   readonly isTest?: boolean;
 }
 
@@ -37,10 +37,10 @@ const SHOWN = 8;
 
 /** Whether there is a finding that needs no property, such as a dead end. */
 export function hasFindings(
-  { complete, deadEnds, unhandledErrors, charts }: MachineReport,
+  { complete, deadEnds, charts }: MachineReport,
 ): boolean {
   const unused = complete ? charts.flatMap(({ unreached, never }) => [...unreached, ...never]) : [];
-  return deadEnds.length + unhandledErrors.length + unused.length > 0;
+  return deadEnds.some(({ isGuessed }) => !isGuessed) || unused.length > 0;
 }
 
 /** The counts, the verdicts and the findings of one machine, then each counterexample. */
@@ -60,15 +60,13 @@ export function machineText(report: MachineReport, page: ListingPage): string {
     ...listed("stopped", complete ? [] : [stoppedText(report, page)], page, "unsure"),
     ...listed(
       "holds",
-      having("holds").map((one) =>
-        `${named(one)}${one.run ? `: ${pathText(one.run.path, page)}` : ""}`
-      ),
+      having("holds").map((one) => `${named(one)}${one.run ? `: ${runText(one.run, page)}` : ""}`),
       page,
       "good",
     ),
     ...listed(
-      "unjudged",
-      having("unjudged").map((one) => `${named(one)}: ${one.reason}`),
+      "unknown",
+      having("unknown").map((one) => `${named(one)}: ${one.reason}`),
       page,
       "unsure",
     ),
@@ -81,14 +79,6 @@ export function machineText(report: MachineReport, page: ListingPage): string {
     ...listed(
       "dead end",
       report.deadEnds.map((one) => endingText(one, machine, page)),
-      page,
-      "unsure",
-    ),
-    ...listed(
-      "crashes",
-      report.unhandledErrors.map((one) =>
-        `without an onError in ${endingText(one, machine, page)}`
-      ),
       page,
       "unsure",
     ),
@@ -106,11 +96,16 @@ export function machineText(report: MachineReport, page: ListingPage): string {
       `${page.style.bad("VIOLATED")}  ${printable(named(one))}`,
       ...counterexampleLines(one, page),
     ]),
+    ...report.unhandledErrors.slice(0, page.all ? undefined : SHOWN).flatMap(({ error, run }) => [
+      "",
+      `${page.style.bad("VIOLATED")}  ${printable(error!)}`,
+      ...explainedRun("The error ends the machine in this run:", run, page),
+    ]),
     "",
   ].join("\n");
 }
 
-/** What grows, and what would end the search. */
+/** Explains why a search stopped early: what grows without bound, and how to bound it. */
 function stoppedText({ growing, assumptions }: MachineReport, { isTest }: ListingPage): string {
   const bound = /^context.* of /.test(growing ?? "")
     ? "({ children }) => children.ID?.getSnapshot()..."
@@ -138,19 +133,27 @@ function listed(
   return labelled(label, shown.map(printable), page, look);
 }
 
-function endingText({ states, run }: Ending, machine: string, page: ListingPage): string {
+function endingText(
+  { states, run, isGuessed }: Ending,
+  machine: string,
+  page: ListingPage,
+): string {
   const last = run.states.at(-1)!;
   const where = stateText(last.map((one) => one.state ? { ...one, context: {} } : one));
   return `${where || machine}${states > 1 ? ` (${countOf(states, "state")})` : ""}: ${
-    pathText(run.path, page)
-  }`;
+    runText(run, page)
+  }${isGuessed ? "; only if the unknown value can give the answers in [brackets]" : ""}`;
+}
+
+function runText({ path, input }: Run, page: ListingPage): string {
+  return `${pathText(path, page)}${input === undefined ? "" : ` with the input ${input}`}`;
 }
 
 function pathText(path: readonly string[], page: ListingPage): string {
   return path.length === 0 ? "from the start" : `after ${abridged(path, page, 4).join(", ")}`;
 }
 
-/** The first and the last of many moves. */
+/** Abbreviates a long list of moves to its beginning and end. */
 function abridged(
   moves: readonly string[],
   { all }: ListingPage,
@@ -176,6 +179,12 @@ function counterexampleLines({ run }: PropertyVerdict, page: ListingPage): strin
     : `It is never true in this run, in which ${
       cycleFrom === path.length ? "nothing can follow" : `${cycle} for ever`
     }:`;
+  return explainedRun(ending, run, page);
+}
+
+/** A heading, the rows of a run, and the assumptions on which the run depends. */
+function explainedRun(heading: string, run: Run, page: ListingPage): string[] {
+  const { path, cycleFrom, input } = run;
   const unless = [
     ...path.some((move) => move.endsWith("]"))
       ? ["no real value gives the answers in [brackets]: they are guessed"]
@@ -184,10 +193,15 @@ function counterexampleLines({ run }: PropertyVerdict, page: ListingPage): strin
       ? ['a move that leaves the cycle is sure to come: list it in "fair"']
       : [],
   ];
-  return [`  ${ending}`, ...runLines(run, page), ...listed("Unless", unless, page)];
+  return [
+    `  ${heading}`,
+    ...runLines(run, page),
+    ...listed("Input", input === undefined ? [] : [input], page),
+    ...listed("Unless", unless, page),
+  ];
 }
 
-/** A row for each move, with what it changed. */
+/** Formats a run with one row per move, showing what the move changed. */
 function runLines({ path, states }: Run, page: ListingPage): readonly string[] {
   const width = Math.min(32, path.reduce((most, { length }) => Math.max(most, length), 5));
   const rows = ["start", ...path].map((move, i) =>
@@ -198,7 +212,7 @@ function runLines({ path, states }: Run, page: ListingPage): readonly string[] {
   return abridged(rows, page, 15, " ".repeat(7));
 }
 
-/** A state, or what is new in it. */
+/** Formats a state, or only its differences from `before`. */
 export function stateText(state: State, before: State = []): string {
   return state.flatMap(({ actor, state, context }) => {
     const old = before.find((one) => one.actor === actor);
@@ -210,7 +224,7 @@ export function stateText(state: State, before: State = []): string {
 }
 
 /** One path, the verdicts on it, and the moves that can follow. */
-export function walkText({ run, properties, possible }: MachineWalk, page: Page): string {
+export function walkText({ run, properties, possible, error }: MachineWalk, page: Page): string {
   const whole = { ...page, all: true };
   const having = (verdict: string) =>
     properties.filter((one) => one.verdict === verdict).map(({ kind, name, run, reason }) =>
@@ -220,14 +234,14 @@ export function walkText({ run, properties, possible }: MachineWalk, page: Page)
     ...runLines(run, whole),
     "",
     ...listed("holds", having("holds"), whole, "good"),
-    ...listed("unjudged", having("unjudged"), whole, "unsure"),
-    ...listed("VIOLATED", having("violated"), whole, "bad"),
+    ...listed("unknown", having("unknown"), whole, "unsure"),
+    ...listed("VIOLATED", [...having("violated"), ...error ? [error] : []], whole, "bad"),
     ...listed("Possible", [possible.join(", ") || "nothing"], whole),
     "",
   ].join("\n");
 }
 
-/** The verdict on a log, the moves that were filled in, and the event that is refused. */
+/** Formats the verdict on a log, the inferred moves, and the rejected event. */
 export function logText(
   report: LogReport,
   file: string,
@@ -259,7 +273,7 @@ export function logText(
     similar && `did you mean ${similar}?`,
   ].filter((one) => one !== undefined);
   return [
-    `${verdict === "violated" ? style.bad("VIOLATED") : style.unsure("UNJUDGED")}  ${
+    `${verdict === "violated" ? style.bad("VIOLATED") : style.unsure("UNKNOWN")}  ${
       printable(`${machine} does not allow ${type} here`)
     }`,
     "",
@@ -281,7 +295,7 @@ export function logText(
     ...listed("Nearest", misses.length > 0 ? misses : ["no state nearby allows it"], page),
     ...listed(
       "Unless",
-      verdict === "unjudged"
+      verdict === "unknown"
         ? ["more hidden moves explain it: they have no end, so not all were tried"]
         : [],
       page,

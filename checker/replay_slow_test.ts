@@ -216,7 +216,10 @@ describe("a counterexample", () => {
   ) {
     it(`is refused with ${JSON.stringify(wrong)}`, () => {
       const said = message({ ...found, ...wrong });
-      assertEquals(said.split("does not: ")[1], `${why}; has a rule another input than the state?`);
+      assertEquals(
+        said.split("does not: ")[1],
+        `${why}; does a rule read anything besides the state?`,
+      );
     });
   }
 
@@ -253,7 +256,7 @@ describe("a counterexample", () => {
     });
     const isDark = (lamp: string) => (state: GlobalState) => state.local(lamp).matches("off");
     const go = (to: string) => [{ to, event: { type: "go" } }];
-    // The second lamp looks at more than the state: it goes once, however often it is asked.
+    // The second lamp depends on hidden state: it accepts `go` only once.
     let asked = 0;
     const system: System = {
       name: "lamps",
@@ -270,14 +273,14 @@ describe("a counterexample", () => {
     assertThrows(
       () => explore(system, { properties, allViolations: true }),
       Error,
-      'The search breaks "second" by the path second.goes, but its replay through XState does ' +
+      'The search violates "second" by the path second.goes, but its replay through XState does ' +
         'not: step 1, "second.goes", cannot happen, because its plan does not allow it',
     );
   });
 });
 
 describe("a path as text", () => {
-  /** Whole characters of every kind, those that mean something to a shell or an address included. */
+  /** Well-formed Unicode strings, including characters that are special in shells and URLs. */
   const word = fc.string({ unit: "binary", maxLength: 12 });
   const special = [",", "/", "%", "#", "%2C", " ", 'ear.{"a":1}', "~", "'", "\n", "+"];
   const name = fc.oneof(word.filter((text) => text !== ""), fc.constantFrom(...special));
@@ -322,7 +325,7 @@ describe("a path as text", () => {
         [() => decodeTrail("a,b"), trail],
         [() => decodeTrail("a/b/c/d"), trail],
         [() => encodePath(["a", ""]), "A move without a name"],
-        [() => encodePath(["\ud800"]), "half a character"],
+        [() => encodePath(["\ud800"]), "lone surrogate"],
       ] as const
     ) assertThrows(run, URIError, why);
   });

@@ -22,7 +22,7 @@ import {
 } from "../testing/systems.ts";
 import { SymmetryError } from "./symmetry_check.ts";
 
-/** Orbits counted the plain way: all states first, then those joined that a generator joins. */
+/** Counts orbits naively: finds all states, then merges states that a generator connects. */
 function plainOrbits(system: System): number {
   const { states } = plainExplore(withoutSymmetry(system));
   const seen = new Set<string>();
@@ -83,8 +83,8 @@ describe("a search up to symmetry visits one state of each orbit, and counts all
         off: { on: { go: {}, turn: "on.h" } },
       },
     });
-    // 14 ways to be of each: on x or y without a memory; off with the memory of either and the name
-    // of either; then on.
+    // Each actor has 14 states: on x or y without history, plus off or on again with either history
+    // and either name.
     const system = pairOf(keeper, [...choices, { type: "turn" }]);
     assertEquals(explore(withoutSymmetry(system)).states, 14 * 14);
     assertEquals(explore(system).states, (14 * 14 + 14) / 2);
@@ -100,7 +100,7 @@ describe("a search up to symmetry visits one state of each orbit, and counts all
         voted: { type: "final" },
       },
     });
-    // Burnside: of 3 x 3 states, those are their own mirror image in which two's vote mirrors one's.
+    // By Burnside's lemma: the swap fixes 3 of the 3 x 3 states, where the votes mirror each other.
     assertEquals(explore(pairOf(voter, choices)).states, (9 + 3) / 2);
   });
 });
@@ -136,7 +136,7 @@ describe("renamings", () => {
   });
 });
 
-/** Three counters, each of which counts where a rule lets it. */
+/** Three counters, each of which increments only when `may` allows it. */
 function countersThat(may: (state: GlobalState, name: string) => boolean): System {
   const moves = three.moves.map((move, index): Move => ({
     ...move,
@@ -145,7 +145,7 @@ function countersThat(may: (state: GlobalState, name: string) => boolean): Syste
   return { ...three, moves };
 }
 
-/** Three that are interchangeable, and one that each of them visits and that turns one away. */
+/** Three interchangeable guests, and a host that rejects the visits of one guest. */
 function visits(unwelcome: string): System {
   const guests = numberedNames("n", 3);
   const visit = {
@@ -193,7 +193,7 @@ describe("what tells interchangeable actors apart is refused", () => {
   });
 
   const bold = machine({ context: { name: "counter2" }, on: { increment: {} } });
-  // But for faults, it ends where the three counters have come to 3.
+  // Without faults, this system ends when the three counters sum to 3.
   const ending = countersThat((at) => all.reduce((sum, name) => sum + countOf(at, name), 0) < 3);
   const faults = three.moves.map((move) => ({ ...move, name: `${move.name}.late`, fault: true }));
   const cases: Readonly<Record<string, readonly [string, System, Properties?]>> = {
@@ -242,7 +242,7 @@ describe("what tells interchangeable actors apart is refused", () => {
 });
 
 describe("what is found up to a renaming", () => {
-  /** How often each happened: what seldom happens is hardly tested. */
+  /** Counts of each outcome, to confirm that the random cases cover all of them. */
   const times = { broken: 0, seen: 0, refused: 0, harmless: 0 };
 
   function found(one: FriendsCase, isNamed: boolean) {

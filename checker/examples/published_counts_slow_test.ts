@@ -54,8 +54,8 @@ const FROM_ONE_STATE: readonly (readonly [System, TlcCounts])[] = [
 ];
 
 /**
- * The same of specifications with many initial states, to each of which a move leads here. Another one
- * of them stands in `exhaustive/published_counts.ts`.
+ * TLC's counts for specifications with many initial states, each reached here by one move. A larger
+ * case is in `exhaustive/published_counts.ts`.
  */
 const FROM_MANY_STATES: readonly (readonly [System, TlcCounts])[] = [
   [ewd840(3), [302, 2001]], // the depth is published as 10, which is exact with one worker only
@@ -149,7 +149,7 @@ describe("what a protocol is for holds in all states, and not for want of trying
   const cases: readonly (readonly [System, StatePredicate, StatePredicate, number])[] = [
     [ewd840(4), sound(isDetectedByEwd840, 4), isDetectedByEwd840, 5],
     [ewd998(2), sound(isDetectedByEwd998, 2), isDetectedByEwd998, 5],
-    // Each asks, is acknowledged, which takes two more steps, and enters.
+    // A process needs four steps: request, delivery, acknowledgement, and entry.
     [lamportMutex(2, 6), (at) => insiders(at, 2) <= 1, (at) => insiders(at, 2) === 1, 4],
     [voting(), isAgreed, hasOne("acceptor", (it) => it.context.ballot === 1), 1],
     [pnueliZuck(3), (at) => isExclusive(at, 3), hasOne("process", (it) => it.matches("at14")), 8],

@@ -21,8 +21,8 @@ import {
 } from "./temporal_properties.ts";
 
 /**
- * A deliberately plain second version of the search for fair cycles, for tests: a table of steps,
- * and every set of steps that could be the ones a behaviour takes again and again.
+ * A naive reference search for fair cycles. It tries every set of steps that a behaviour could
+ * repeat infinitely often.
  */
 
 /** Where each move leads from each state, by number: `table[state][move]`, undefined: nowhere. */
@@ -60,7 +60,7 @@ function answer(target: number | undefined): object {
   return target === undefined ? {} : { target: `s${target}` };
 }
 
-/** The situation that is true in these states of a table. */
+/** A predicate that is true in the flagged states of a table. */
 function inStates(flags: readonly boolean[]): StatePredicate {
   return (state) => flags[Number(String(state.local("it").value).slice(1))]!;
 }
@@ -109,7 +109,7 @@ function plainStem(
   return missed.length === 0 ? undefined : Math.min(...missed);
 }
 
-/** The states in which the goal is pending, or must be kept, and the fewest steps to each. */
+/** The shortest distance to each state in which the goal is pending or must stay true. */
 function pendingDistances(
   table: Table,
   steps: readonly PlainStep[],
@@ -138,7 +138,7 @@ function* subsets<T>(all: readonly T[]): Generator<T[]> {
   }
 }
 
-/** Whether all of these states can be gone round by these steps: each leads to each other. */
+/** Whether `steps` make `states` strongly connected. */
 function isRound(states: readonly number[], steps: readonly PlainStep[]): boolean {
   return states.every((start) => reachedFrom(start, steps).size === states.length);
 }
@@ -160,14 +160,14 @@ interface Assumed {
   readonly moves: readonly number[];
 }
 
-/** What is checked. */
+/** A random test case: a graph, a property and fairness assumptions. */
 interface Case {
   readonly table: Table;
   readonly property: PlainProperty;
   readonly assumed: readonly Assumed[];
 }
 
-/** Steps at random, and a goal in some states. */
+/** Generates cases with random steps and random goal states. */
 function anywhere(states: number, moves: number): fc.Arbitrary<Case> {
   const flags = list(fc.boolean(), states);
   const start = fc.constant("start" as const);
@@ -186,8 +186,8 @@ function anywhere(states: number, moves: number): fc.Arbitrary<Case> {
 }
 
 /**
- * A ring with short cuts, and two moves that leave it for the goal. (Where steps are at random,
- * what is enabled on a round is nearly always taken on it: strong fairness seldom matters.)
+ * Generates a ring with shortcuts and two moves that exit to the goal. This exercises strong
+ * fairness, which seldom matters in purely random graphs.
  */
 function roundAndOut(length: number): fc.Arbitrary<Case> {
   const places = Array.from({ length }, (_, place) => place);
@@ -226,7 +226,7 @@ function list<T>(one: fc.Arbitrary<T>, length: number): fc.Arbitrary<T[]> {
   return fc.array(one, { minLength: length, maxLength: length });
 }
 
-/** Undefined once in `times`. */
+/** Generates a number, or undefined with probability 1/`times`. */
 function maybe(one: fc.Arbitrary<number>, times: number): fc.Arbitrary<number | undefined> {
   return fc.option(one, { nil: undefined, freq: times });
 }
@@ -250,11 +250,11 @@ function propertyOf({ from, goal, stays = false }: PlainProperty) {
   return leadsTo("it", inStates(from), inStates(goal));
 }
 
-/** How often each was told: what is seldom told is hardly tested. */
+/** Counts of each outcome, to confirm that the random cases cover all of them. */
 const told = {
   holds: 0,
   violated: 0,
-  unjudged: 0,
+  unknown: 0,
   stutters: 0,
   goesRound: 0,
   stays: 0,
@@ -270,9 +270,9 @@ function compare({ table, property, assumed }: Case): void {
   const stem = plainStem(table, property, assumed.flatMap(plainOf));
   assertEquals(lasso?.stem.length, stem);
   assertEquals(verdict === "violated", stem !== undefined);
-  assertEquals(verdict === "unjudged", pendingStates === 0);
+  assertEquals(verdict === "unknown", pendingStates === 0);
   told[verdict]++;
-  if (property.stays && verdict !== "unjudged") told[lasso === undefined ? "stays" : "comesBack"]++;
+  if (property.stays && verdict !== "unknown") told[lasso === undefined ? "stays" : "comesBack"]++;
   if (lasso !== undefined) told[lasso.cycle.length > 0 ? "goesRound" : "stutters"]++;
 }
 
@@ -414,7 +414,7 @@ describe("checkLasso()", () => {
     ],
   ];
   for (const [what, run, why] of refused) {
-    it(`refuses ${what}`, () => {
+    it(`rejects ${what}`, () => {
       assertThrows(run, Error, why);
     });
   }
