@@ -1,5 +1,5 @@
 /**
- * `import`: logs of any kind become a trace, through a mapping in SQL.
+ * `import`: converts logs to a trace, using a mapping written in SQL.
  *
  * @module
  */
@@ -8,6 +8,7 @@ import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "..
 import { readPart } from "../runtime/file_system.ts";
 import {
   findLogs,
+  isStandardOutput,
   readable,
   reportWritten,
   tryOutput,
@@ -16,53 +17,68 @@ import {
 } from "../runtime/files.ts";
 import { openLogs } from "../import/logs.ts";
 import { traceOf } from "../import/mapping.ts";
-import { suggestedMapping } from "../import/suggestion.ts";
+import { columnListing } from "../import/columns.ts";
 import type { Io } from "../cli/terminal.ts";
 
 export const options = {
   out: {
     type: "string",
     value: "FILE",
-    summary: "Where the trace goes; compressed if it ends in .gz; default standard output",
+    summary: "Writes the trace to FILE, compressed if the name ends in .gz. Replaces only a file " +
+      "that import wrote. Default: standard output",
   },
-  suggest: {
+  text: {
     type: "boolean",
-    summary: "Prints the columns of the logs, and a first mapping to start from",
-    besides: [],
+    summary: "Reads logs that start with { or [ as plain text, not as JSON",
+  },
+  columns: {
+    type: "boolean",
+    summary: "Lists the columns of the logs, with their types and values. Takes no mapping",
+    besides: ["text"],
   },
 } as const satisfies Options;
 
+/** The first line of an output file. `--out` replaces only files that start with this line. */
+const MARKER = "# Written by redoubt import. The next import may replace this file.\n";
+
 /**
- * Writes the trace that a mapping makes of logs, whole or not at all, and gives the exit code. Throws a
- * {@link UsageError} for a mapping, a log or a row that does not fit.
+ * Converts the logs and writes the trace. Nothing is written unless every row converts.
+ *
+ * @throws {UsageError} If the mapping, a log or a row is invalid.
  */
 export async function run(args: string[], io: Io): Promise<ExitCode> {
-  const { values: { out = "-", suggest }, positionals } = readArguments(args, options);
-  if (suggest) {
-    if (positionals.length === 0) throw new UsageError("no log is named");
+  const { values: { out = "-", text, columns }, positionals } = readArguments(args, options);
+  if (columns) {
+    if (positionals.length === 0) throw new UsageError("expected at least one log");
     const logs = await findLogs(positionals);
-    await using database = await openLogs(logs);
-    io.out(await suggestedMapping(database.connection, logs));
+    await using database = await openLogs(logs, { text });
+    io.out(await columnListing(database.connection));
     return EXIT.holds;
   }
   const [file, ...paths] = new Set(positionals);
   if (file === undefined || paths.length === 0) {
-    throw new UsageError("expected a mapping and one log or more");
+    throw new UsageError("expected a mapping and at least one log");
   }
   const logs = await findLogs(paths);
   const mapping = { file, text: await readable(file, readFile(file, "utf8")) };
-  await tryOutput(out, "trace");
-  await using database = await openLogs(logs);
+  await tryOutput(out, "imported trace");
+  await using database = await openLogs(logs, { text });
   const whole = `${database.folder}/trace`;
-  const text = ReadableStream.from(traceOf(database.connection, mapping, logs));
-  await writeChunks(whole, text.pipeThrough(new TextEncoderStream()));
-  await writeOutput(out, "trace", piecesOf(whole), io);
+  const trace = ReadableStream.from(traceOf(database.connection, mapping, logs));
+  await writeChunks(whole, trace.pipeThrough(new TextEncoderStream()));
+  await writeOutput(
+    out,
+    "imported trace",
+    piecesOf(whole, isStandardOutput(out) ? "" : MARKER),
+    io,
+  );
   reportWritten([out], io);
   return EXIT.holds;
 }
 
-/** The text of a file, a piece at a time. */
-function* piecesOf(path: string): Generator<string> {
+/** Yields `prefix`, then the text of the file at `path` in pieces. */
+function* piecesOf(path: string, prefix: string): Generator<string> {
+  yield prefix;
   const decoder = new TextDecoder();
   for (let offset = 0, bytes; (bytes = readPart(path, offset)).length > 0; offset += bytes.length) {
     yield decoder.decode(bytes, { stream: true });

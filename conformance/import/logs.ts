@@ -1,6 +1,6 @@
 /**
- * Logs of any kind as one table of DuckDB: `log`, with the columns that the logs have, and `file` and
- * `row` to say where a row stands.
+ * Loads logs into one DuckDB table, `log`. The table has the columns of the logs, plus `file` and
+ * `row`, which give the origin of each row.
  *
  * @module
  */
@@ -13,24 +13,30 @@ import { beginningOf, readable, STDIN_NAMES } from "../runtime/files.ts";
 import { installing } from "../cli/installation.ts";
 import { MAX_JSON_DEPTH, tooDeepLine, withLineFeeds } from "./screening.ts";
 
-/** A database that holds the logs, in a folder of its own. */
+/** A temporary database that holds the logs. */
 export interface LogDatabase extends AsyncDisposable {
-  /** Runs SQL. */
+  /** SQL on this connection can access only the database, not other files or the network. */
   readonly connection: DuckDBConnection;
-  /** The folder, for whatever else is needed until the database is closed. */
+  /** The temporary folder of the database, which is removed when the database is closed. */
   readonly folder: string;
 }
 
-/** How much DuckDB holds in memory before it writes to its folder. */
+/** DuckDB's memory limit. Beyond the limit, DuckDB spills to the temporary folder. */
 const MEMORY = "256MB";
 
 const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
- * Loads `files` into a new database. A signal to end stops what it does, so that its folder is removed.
- * Throws a {@link UsageError} for a file that it cannot read.
+ * Loads `files` into a new database. SIGINT, SIGTERM and SIGHUP interrupt the running query, so that
+ * the temporary folder is still removed.
+ *
+ * @param options `text` turns off the detection of JSON.
+ * @throws {UsageError} If a file cannot be read.
  */
-export async function openLogs(files: readonly string[]): Promise<LogDatabase> {
+export async function openLogs(
+  files: readonly string[],
+  options: { readonly text?: boolean | undefined } = {},
+): Promise<LogDatabase> {
   const temporary = await temporaryFolder();
   const folder = temporary.path;
   let connection: DuckDBConnection | undefined;
@@ -49,10 +55,15 @@ export async function openLogs(files: readonly string[]): Promise<LogDatabase> {
     connection = await connect(folder);
     const logs: Log[] = [];
     for (const file of files) {
-      logs.push(await screened(file, `${folder}/${logs.length}.log`));
+      const format = await formatOf(file, options.text);
+      logs.push(await screened(file, format, `${folder}/${logs.length}.log`));
       if (isInterrupted) throw new UsageError("interrupted");
     }
     await loadOrReject(connection, logs);
+    await connection.run(
+      `SET enable_external_access = false; SET allowed_configs = ['TimeZone'];
+       SET lock_configuration = true`,
+    );
     return { connection, folder, [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
@@ -73,11 +84,11 @@ async function loadOrReject(connection: DuckDBConnection, logs: readonly Log[]):
 }
 
 async function connect(folder: string): Promise<DuckDBConnection> {
-  // Loaded here alone: it is larger than everything else together.
+  // DuckDB is imported on demand because it is larger than all other dependencies together.
   const { DuckDBInstance } = await import("@duckdb/node-api").catch((error) => {
     if (/MODULE_NOT_FOUND/.test(error.code)) {
       throw new UsageError(
-        "import needs DuckDB, which is large and so is installed apart:\n" +
+        "import needs DuckDB, which is large and must be installed separately:\n" +
           `  ${installing("@duckdb/node-api")}`,
       );
     }
@@ -93,22 +104,21 @@ async function connect(folder: string): Promise<DuckDBConnection> {
   return connection;
 }
 
-/** An SQL string literal. */
+/** Quotes `text` as an SQL string literal. */
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }
 
 interface Log {
   readonly file: string;
-  /** What DuckDB reads: the file, or a copy of it. */
+  /** The path that DuckDB reads: the log itself, or a copy with normalized line endings. */
   readonly path: string;
   readonly format: "parquet" | "json" | "csv" | "text";
-  /** The columns of a CSV that are read as text, whatever they look like. */
+  /** The CSV columns that are read as text even though their values look like numbers. */
   texts?: readonly string[];
 }
 
-async function screened(file: string, copy: string): Promise<Log> {
-  const format = await formatOf(file);
+async function screened(file: string, format: Log["format"], copy: string): Promise<Log> {
   const line = format === "json" ? await readable(file, tooDeepLine(file)) : undefined;
   if (line !== undefined) {
     throw new UsageError(
@@ -123,7 +133,7 @@ async function load(connection: DuckDBConnection, logs: readonly Log[]): Promise
   const create = (sample?: number) => {
     const parts = logs.map((log) => {
       const place = `${quoted(log.file)} AS file, row_number() OVER () AS row`;
-      // Twice, so that columns of the log with these names become file_1 and row_1.
+      // The outer SELECT renames a log's own `file` and `row` columns to `file_1` and `row_1`.
       return `SELECT * FROM (SELECT ${place}, * FROM ${reader(log, sample)})`;
     });
     return connection.run(`CREATE TABLE log AS ${parts.join(" UNION ALL BY NAME ")}`);
@@ -131,26 +141,26 @@ async function load(connection: DuckDBConnection, logs: readonly Log[]): Promise
   try {
     await create();
   } catch (error) {
-    // A column of numbers that has a word far below: every row is looked at to find its type.
+    // A CSV column that looked numeric has text after the sampled rows. Retry, sampling all rows.
     if (!/^Conversion Error: CSV/.test(messageOf(error))) throw error;
     await create(-1);
   }
 }
 
-/** A quoted SQL identifier. */
+/** Quotes `name` as an SQL identifier. */
 export function identifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-/** How DuckDB reads a log, so that no row and no field is left out. */
+/** The DuckDB table function that reads a log without skipping any row or field. */
 function reader({ path, format, texts = [] }: Log, sample = 20_480): string {
-  // Else `a[1].csv` is a pattern for `a1.csv`, and a folder `node=a` sets the column `node`.
+  // By default DuckDB treats `a[1].csv` as a glob, and a folder `node=a` as a column `node`.
   const name = `${quoted(path.replace(/[*?[]/g, "[$&]"))}, hive_partitioning=false`;
   switch (format) {
     case "parquet":
       return `read_parquet(${name})`;
     case "json":
-      // What lies deeper stays JSON: a type of a thousand levels takes all the memory there is.
+      // Values below 32 levels keep the type JSON: inferring very deep types exhausts memory.
       return `read_json(${name}, sample_size=-1, maximum_depth=32)`;
     case "csv": {
       const types = texts.map((column) => `${quoted(column)}: 'VARCHAR'`).join();
@@ -164,7 +174,7 @@ function reader({ path, format, texts = [] }: Log, sample = 20_480): string {
   }
 }
 
-/** DuckDB takes CSV whose rows differ in length for a single column, with the whole line in it. */
+/** Rejects CSV with varying column counts, which DuckDB would read as a single column. */
 async function rejectUnevenRows(connection: DuckDBConnection, log: Log): Promise<void> {
   const { columns } = await rowsOf(connection, `FROM ${reader(log)} LIMIT 0`);
   const [header = ""] = columns;
@@ -180,7 +190,7 @@ async function rejectUnevenRows(connection: DuckDBConnection, log: Log): Promise
   throw new UsageError(`${place}: expected ${count} columns, as the first line has`);
 }
 
-/** The columns that DuckDB takes for fractions, and in which two names would then become one. */
+/** Finds the CSV columns that would lose information as DOUBLE, such as IDs `1.1` and `1.10`. */
 async function namesLikeNumbers(connection: DuckDBConnection, log: Log): Promise<string[]> {
   const { rows: described } = await rowsOf(connection, `DESCRIBE FROM ${reader(log)}`);
   const texts = described.flatMap(([name, type]) => type === "DOUBLE" ? `${name}` : []);
@@ -193,7 +203,7 @@ async function namesLikeNumbers(connection: DuckDBConnection, log: Log): Promise
   return texts.filter((_, i) => rows[0]![i]);
 }
 
-/** What a query gives. */
+/** Runs a query and returns its column names and rows. */
 export async function rowsOf(
   connection: DuckDBConnection,
   sql: string,
@@ -202,12 +212,12 @@ export async function rowsOf(
   return { columns: result.columnNames(), rows: await result.getRowsJS() };
 }
 
-/** What DuckDB says. */
+/** The message of a thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : `${error}`;
 }
 
-/** DuckDB's message with the place first. It counts the rows of JSON from 2, those of CSV from 1. */
+/** Rewrites a DuckDB read error to start with its location. DuckDB numbers JSON rows from 2. */
 function unreadableLog(error: unknown, logs: readonly Log[]): string {
   const message = logs.reduce(
     (text, { path, file }) => text.replaceAll(path, () => file),
@@ -216,7 +226,8 @@ function unreadableLog(error: unknown, logs: readonly Log[]): string {
   const json = /JSON in file "(.+)", at byte (\d+) in \S+ (\d+): (.+?)\.? *$/m.exec(message);
   if (json !== null) {
     const [, file, byte, row, why] = json;
-    return `${file}, row ${Number(row) - 1}: expected JSON; ${why} at byte ${byte}`;
+    return `${file}, row ${Number(row) - 1}: expected JSON; ${why} at byte ${byte}\n` +
+      "If the log is plain text, add --text.";
   }
   const csv = /CSV Error on Line: (\d+)\n(?:Original Line: .*\n)?(.+)[^]*^ *file = (.+)$/m.exec(
     message,
@@ -228,8 +239,8 @@ function unreadableLog(error: unknown, logs: readonly Log[]): string {
   return `cannot read the logs: ${message.split("\n")[0]}`;
 }
 
-/** The format of a file: by its name or, as logs have any name, by how it begins. */
-async function formatOf(file: string): Promise<Log["format"]> {
+/** Detects the format of a log: CSV by the file name, Parquet and JSON by the first bytes. */
+async function formatOf(file: string, isText = false): Promise<Log["format"]> {
   const info = STDIN_NAMES.includes(file) ? undefined : await readable(file, stat(file));
   if (!info?.isFile()) {
     throw new UsageError(`${file} can be read only once: save it to a file first`);
@@ -237,5 +248,5 @@ async function formatOf(file: string): Promise<Log["format"]> {
   const start = await readable(file, beginningOf(file));
   if (start.startsWith("PAR1")) return "parquet";
   if (/\.(csv|tsv)(\.gz)?$/i.test(file)) return "csv";
-  return /^\s*(\{|\[\s*[{\]])/.test(start) ? "json" : "text";
+  return !isText && /^\s*(\{|\[\s*[{\]])/.test(start) ? "json" : "text";
 }

@@ -1,8 +1,9 @@
 /**
- * A mapping: a file of SQL in which each query begins with the kind of event that it gives, as in
- * `-- store`. Its columns are the fields of that kind, and `row` says where in the log it happened.
- * A query under `-- ignore` names the rows that give no event. The `declares` line lists the kinds of
- * the queries; a query under `-- declares` adds its other fields, such as `polled`.
+ * Runs a mapping: an SQL file in which a comment above each query, such as `-- store`, names the kind
+ * of event that the query produces. The columns of the query are the fields of the event, and `row` is
+ * the log row that the event comes from. A query under `-- ignore` selects the rows that need no
+ * event. The `declares` line of the trace lists the kinds of all queries; a query under `-- declares`
+ * adds other fields to that line, such as `polled`.
  *
  * @module
  */
@@ -31,20 +32,20 @@ export interface Mapping {
 
 /** One statement of a mapping. */
 export interface Statement {
-  /** From its first word on, without the semicolon. */
+  /** The text of the statement, without leading comments and the final semicolon. */
   readonly sql: string;
-  /** Where it begins, from 1. */
+  /** The line on which the statement begins, counted from 1. */
   readonly line: number;
-  /** The kind of event that it gives; absent for what only prepares others, such as a view. */
+  /** The kind of event that the query produces. Absent for set-up statements, such as views. */
   readonly kind?: string;
-  /** The word of the comment above it, if that is one word and no kind. */
+  /** A one-word comment above the statement that is not an event kind, possibly a typo. */
   readonly label?: string;
 }
 
-/** In the place of a kind: the query gives rows that need no event. */
+/** The label of a query that selects the log rows that need no event. */
 const IGNORE = "ignore";
 
-/** Comments, texts and quoted names, whole: a semicolon in them ends nothing. */
+/** Matches a whole SQL comment, string or quoted name (which may contain `;`), or one character. */
 const TOKENS =
   /--[^\n]*|\/\*[^]*?\*\/|\b[eE]'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"|\$(\w*)\$[^]*?\$\1\$|[^]/g;
 
@@ -66,7 +67,7 @@ export function statementsOf(text: string): Statement[] {
   return statements;
 }
 
-/** The kind that one of these comments names, if it is that word alone. */
+/** Finds the event kind in the comments above a statement. The kind must be a whole comment. */
 function kindAmong(comments: readonly string[]): Pick<Statement, "kind" | "label"> {
   const kind = comments.find((word) => isKind(word) || word === IGNORE || VENDOR_NAME.test(word));
   if (kind !== undefined) return { kind };
@@ -75,8 +76,9 @@ function kindAmong(comments: readonly string[]): Pick<Statement, "kind" | "label
 }
 
 /**
- * The trace that a mapping makes of the table `log`, in pieces of many lines; `files` are the logs.
- * Throws a {@link UsageError} for a query that fits no kind, and at the first row that fits no event.
+ * Runs a mapping on the table `log`, which was loaded from `files`, and yields the trace in chunks.
+ *
+ * @throws {UsageError} For an invalid query, and at the first row that produces no valid event.
  */
 export async function* traceOf(
   connection: DuckDBConnection,
@@ -105,7 +107,7 @@ export async function* traceOf(
     }
     yield `${lines.join("\n")}\n`;
   }
-  if (isFirst) throw new UsageError(`${mapping.file}: expected \`-- trace\` to give one row`);
+  if (isFirst) throw new UsageError(`${mapping.file}: expected \`-- trace\` to return one row`);
   await rejectUnmappedRows(connection, mapping, files);
   if (hasEvents) return;
   // The header alone would trigger no invariant.
@@ -113,7 +115,7 @@ export async function* traceOf(
   throw new UsageError(`${place}: no query for ${declared.join(", ")} selects a row; expected one`);
 }
 
-/** The `declares` line. Takes the lines of `-- declares` out of the trace, and adds their fields. */
+/** Builds the `declares` line, and moves the fields from any `-- declares` query into that line. */
 async function declaresLine(
   connection: DuckDBConnection,
   kinds: readonly string[],
@@ -141,10 +143,12 @@ async function exceptMissingLogs(connection: DuckDBConnection): Promise<string> 
      WHERE regexp_matches(line, '^(ack|store|scl|gossip|baseline) ')
      GROUP BY seg HAVING seg <> '' AND bool_and(starts_with(line, 'ack ')) ORDER BY seg`,
   );
-  return rows.length === 0 ? "" : ` except=${rows.join()}  # of these, the logs have only acks`;
+  return rows.length === 0
+    ? ""
+    : ` except=${rows.join()}  # the logs have only acks of these segments`;
 }
 
-/** A row that is dropped silently may be the one that shows a violation. Blank rows show nothing. */
+/** Rejects non-blank log rows that no query selects, because a dropped row could hide a violation. */
 async function rejectUnmappedRows(
   connection: DuckDBConnection,
   mapping: Mapping,
@@ -166,30 +170,32 @@ async function rejectUnmappedRows(
   if (first === undefined) return;
   const [file, row, content, count] = first;
   throw new UsageError([
-    `${file}, row ${row}, fits no event of ${mapping.file} (${countOf(Number(count), "such row")})`,
+    `${file}, row ${row}, is not selected by any query in ${mapping.file} (${
+      countOf(Number(count), "such row")
+    })`,
     `> ${row} | ${content}`,
-    "Expected a query that selects it. Name the rows that need no event like this:",
+    "Map the row to an event, or ignore it like this:",
     `    -- ${IGNORE}`,
     `    SELECT ${place} FROM log WHERE ...;`,
   ].join("\n"));
 }
 
-/** The columns that tell one row of the logs from all others. */
+/** The columns that uniquely identify a row of the table `log`. */
 const placeColumns = (files: readonly string[]) => files.length > 1 ? ["file", "row"] : ["row"];
 
-/** The number of a query, where the line is from, and the line. */
+/** A trace line, with the index of its query and the log row that it comes from. */
 type LineRow = [query: number, file: string, row: bigint | null, line: string];
 
-/** Events of these kinds may happen before the first row of a log, or after the last. */
+/** True for header events and `end`, which need not come from a log row. */
 const isPlaceless = (kind: string) => HEADER_KINDS.has(kind) || kind === "end";
 
 interface Query extends Statement {
   readonly kind: string;
-  /** The mapping, and the line in which the query begins. */
+  /** The location of the query, as `mapping.sql:LINE`. */
   readonly place: string;
 }
 
-/** Macros that format a name, or a list of names, for a trace line. */
+/** SQL that creates the result tables, and the macros that quote names for a trace line. */
 const PREPARATION = `
   CREATE TABLE trace_lines (query INTEGER, file VARCHAR, row BIGINT, t BIGINT, line VARCHAR);
   CREATE TABLE ignored_rows (file VARCHAR, row BIGINT);
@@ -219,22 +225,22 @@ async function runMapping(
           ? await firstFailingRow(connection, sql).catch(() => undefined)
           : undefined;
         const { message } = sqlError(error, mapping.file, { line, before });
-        throw new UsageError(row === undefined ? message : `${row}, does not fit ${message}`);
+        throw new UsageError(row === undefined ? message : `${row}, fails at ${message}`);
       });
     const statement = await connection.prepare(sql).catch(async (error) => {
       const { message } = sqlError(error, mapping.file, { line, before: 0 });
       const isOfType = /^Binder Error: .*\b(JSON|VARCHAR)\b/.test(messageOf(error));
       const odd = isOfType ? await oddValue(connection, mapping).catch(() => undefined) : undefined;
-      throw new UsageError(odd === undefined ? message : `${odd}\nThat does not fit ${message}`);
+      throw new UsageError(odd === undefined ? message : `${odd}\nThe query fails at ${message}`);
     });
     const isQuery = /^(SELECT|FROM|WITH|VALUES|TABLE|\()/i.test(sql);
     if (kind === undefined && !isQuery) await run(sql);
     else if (kind === undefined || !isQuery) {
       const wanted = isQuery
-        ? "the kind of event that it gives, above it as in `-- store`"
+        ? "a comment above the query that names its event kind, such as `-- store`"
         : "a query";
       const near = isQuery ? nearest(label, KINDS) : undefined;
-      const hint = near === undefined ? "" : `; ${label} is none, did you mean ${near}?`;
+      const hint = near === undefined ? "" : `; ${label} is not a kind, did you mean ${near}?`;
       throw new UsageError(`${place}: expected ${wanted}${hint}`);
     } else if (kind === IGNORE) {
       const names = placeColumns(files);
@@ -252,7 +258,7 @@ async function runMapping(
   return queries;
 }
 
-/** DuckDB names a value that a statement fails at, and not its row: that is found by halving the log. */
+/** Bisects the log to find the first row on which `sql` fails. DuckDB reports only the value. */
 async function firstFailingRow(
   connection: DuckDBConnection,
   sql: string,
@@ -269,7 +275,7 @@ async function firstFailingRow(
   return rows[0]?.join(", row ");
 }
 
-/** One word among numbers makes their whole column text, and DuckDB then blames the query. */
+/** Describes a stray text value in a mostly numeric column, a common cause of SQL type errors. */
 async function oddValue(
   connection: DuckDBConnection,
   { text }: Mapping,
@@ -295,8 +301,8 @@ async function oddValue(
 }
 
 /**
- * DuckDB's error, located in the mapping: the statement begins in `line`, after `before` added
- * lines.
+ * Converts a DuckDB error to an error located in the mapping. The statement begins on `line`, and
+ * was run with `before` generated lines in front.
  */
 function sqlError(
   error: unknown,
@@ -307,7 +313,7 @@ function sqlError(
   const [, at = before + 1, shown = ""] = /^LINE (\d+): ([^]*)/.exec(excerpt) ?? [];
   const lead = " ".repeat(`LINE ${at}: `.length);
   const lines = shown.split("\n").map((text) => `    ${text.replace(lead, "")}`);
-  // Lines further in are lists of functions, and advice.
+  // Drop the indented lines of DuckDB's message, which list candidate functions and advice.
   const [what, ...more] = says.replace(/^\w+ Error: /, "").split(/\n(?:\s.*)?/);
   const place = `${file}:${line + Number(at) - 1 - before}`;
   const message = [`${place}: ${[what, ...more].join(" ").trimEnd()}`, ...lines].join("\n")
@@ -316,16 +322,16 @@ function sqlError(
   return new UsageError(lacking === undefined ? message : `${message}\n${columnAdvice(lacking)}`);
 }
 
-/** A node that never led has none of the fields that only a leader logs. */
+/** Advice for a missing column. For example, a follower's log lacks the fields that leaders log. */
 function columnAdvice(column: string): string {
-  return "If only the logs of other nodes have this column, import all together: name their folder.\n" +
-    "If none has it in this run, declare it, with its type, at the top of the mapping:\n" +
+  return "If only the logs of other nodes have this column, import all the logs together.\n" +
+    "If no log of this run has the column, declare it at the top of the mapping:\n" +
     `    ALTER TABLE log ADD COLUMN IF NOT EXISTS ${column} BIGINT;`;
 }
 
 interface Column {
   readonly name: string;
-  /** As DuckDB writes it. */
+  /** The DuckDB type name, such as `VARCHAR`. */
   readonly type: string;
 }
 
@@ -346,7 +352,7 @@ type Field = ReturnType<typeof allFieldsOf>[number];
 /** The fields of the header that `import` fills in. */
 const GENERATED = ["version", "kinds"];
 
-/** The columns of a SELECT that gives the lines of a query: file, row, time and line. */
+/** The SQL after `SELECT` that turns each result row of `query` into file, row, time and trace line. */
 function linesOf(query: Query, columns: readonly Column[], files: readonly string[]): string {
   const { kind, place, sql } = query;
   const fields = allFieldsOf(kind);
@@ -388,11 +394,11 @@ function requireColumns(
 
 function unknownColumn({ kind, place }: Query, name: string, fields: readonly Field[]): UsageError {
   const near = nearest(name, fields.map((field) => field.name));
-  const hint = near === undefined ? "a field of your own starts with x-" : `did you mean ${near}?`;
+  const hint = near === undefined ? "custom fields start with x-" : `did you mean ${near}?`;
   return new UsageError(`${place}: ${kind} has no field ${name}; ${hint}`);
 }
 
-/** SQL for a field as a line has it, with the space before it: nothing where its column is NULL. */
+/** SQL that formats a column as ` name=value`, or as an empty string if the value is NULL. */
 function fieldText(
   { name, type }: Pick<Field, "name" | "type">,
   column: Column,
@@ -424,7 +430,7 @@ function fieldText(
 
 const field = (name: string, value: string) => `coalesce(' ${name}=' || ${value}, '')`;
 
-/** SQL for a value as text; whole numbers may be held as fractions, as in 3.0. */
+/** SQL that converts a column to text. A whole number such as 3.0 becomes `3`. */
 function valueOf({ name, type }: Column): string {
   const value = identifier(name);
   if (type === "JSON") return `(${value}->>'$')`;
@@ -432,27 +438,29 @@ function valueOf({ name, type }: Column): string {
   return /^(DOUBLE|FLOAT|DECIMAL)/.test(type) ? `regexp_replace(${text}, '\\.0+$', '')` : text;
 }
 
-/** SQL for a time in microseconds, from a number, a timestamp of DuckDB, or the text of either. */
+/** SQL that converts a column to microseconds. The column holds numbers or timestamps, or their text. */
 function microsOf(column: Column): string {
   if (column.type === "TIME") return `epoch_us(${identifier(column.name)})`;
   const isTime = /^(TIMESTAMP|DATE)/.test(column.type);
   if (isTime) return `epoch_us(${identifier(column.name)}::TIMESTAMP)`;
   const value = valueOf(column);
   if (!/^(VARCHAR|JSON)$/.test(column.type)) return value;
-  // DuckDB leaves timestamps as text if they have nanoseconds, or not all the same format.
+  // DuckDB leaves timestamps as text if they have nanoseconds, or differ in format.
   const micros = (type: string) => `epoch_us(try_cast(replace(${value}, ',', '.') AS ${type}))`;
   const parsed = `coalesce(${micros("TIMESTAMPTZ")}, ${micros("TIME")})::VARCHAR`;
   return `coalesce(CASE WHEN contains(${value}, ':') THEN ${parsed} END, ${value})`;
 }
 
-/** The kinds that tell a client what became of its commit, as a list of SQL. */
+/** The event kinds that report the outcome of a commit to a client, as an SQL list. */
 const ANSWERS = "('commit-acked', 'commit-failed', 'commit-unknown')";
 
 /**
- * All lines in the order of the trace. Lines of one log keep its order; several logs are merged by `t`,
- * where a clock that goes back does not hold back the lines after it. A log whose rows have a start and
- * an end, or are all requests of a client, is not in the order of its events: these are sorted by `t`.
- * There, an answer without a time may have come at any time after its request, so it is put last.
+ * SQL that selects all trace lines in order. Each log keeps its own order, and several logs are merged
+ * by the highest `t` so far in each log, which tolerates clocks that step back.
+ *
+ * A request log is sorted by `t` instead, because its rows are not in event order. A request log has
+ * rows with both a start and an end time, or contains only client events. In a request log, a reply
+ * without a time goes last, because the reply may have arrived at any time after the request.
  */
 function linesInOrder(files: readonly string[]): string {
   return `
@@ -489,13 +497,13 @@ function checkLine(
   { file, row, isFirst }: { file: string; row: bigint | null; isFirst: boolean },
 ): void {
   if (isFirst !== (kind === "trace")) {
-    throw new UsageError(`${place}: expected \`-- trace\` to give one row`);
+    throw new UsageError(`${place}: expected \`-- trace\` to return one row`);
   }
   if (row === null && !isPlaceless(kind)) {
     throw new UsageError(`${place}: expected a number in the column row, not NULL`);
   }
   const where = () =>
-    row === null ? place : `${file}, row ${row}, gives no ${kind} event by ${place}`;
+    row === null ? place : `${file}, row ${row}, produces an invalid ${kind} event at ${place}`;
   try {
     const t = parseLine(line, file, Number(row))?.t ?? 0n;
     if (t < MAX_MICROS) return;

@@ -1,5 +1,5 @@
 /**
- * A pass over the bytes of a log, for what DuckDB cannot read: very deep JSON, and mixed line ends.
+ * Scans logs for input that DuckDB cannot read: deeply nested JSON and mixed line endings.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { inflated } from "../../traces/mod.ts";
 import { openStream } from "../runtime/file_system.ts";
 import { writeChunks } from "../runtime/files.ts";
 
-/** DuckDB reads JSON by recursion, and a stack that overflows ends the process. */
+/** The nesting limit for JSON. DuckDB's parser is recursive, and a stack overflow kills the process. */
 export const MAX_JSON_DEPTH = 1000;
 
 const [LF, CR, QUOTE, BACKSLASH, ...BRACKETS] = new TextEncoder().encode('\n\r"\\[{]}');
@@ -33,7 +33,7 @@ export async function tooDeepLine(file: string): Promise<number | undefined> {
   return undefined;
 }
 
-/** The path of the file with LF for every CRLF: the file itself if it has no CR, else `copy`. */
+/** Returns `file` if it contains no CR. Otherwise writes `copy` with CRLF as LF, and returns `copy`. */
 export async function withLineFeeds(file: string, copy: string): Promise<string> {
   for await (const bytes of await bytesOf(file)) {
     if (!bytes.includes(CR!)) continue;

@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { statementsOf } from "../import/mapping.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
-/** Logs become traces: needs `--allow-ffi`, for DuckDB. */
+/** Tests of `import`. DuckDB needs `--allow-ffi`. */
 
 const HEADER = "-- trace\nSELECT 'order' AS clock;\n";
 const MAPPING = `${HEADER}
@@ -30,10 +30,11 @@ store seg=a lsn=1
 store seg=b lsn=1
 `;
 
-/** Runs `import m.sql LOG...` in a folder that holds these files. */
+/** Runs `import m.sql LOG...` in a temporary folder that holds the mapping and the logs. */
 async function imported(
   mapping: string,
   logs: Readonly<Record<string, string | Uint8Array>>,
+  ...options: string[]
 ): Promise<{ code: number; out: string; err: string }> {
   const result = { code: -1, out: "", err: "" };
   await inTempFolder(async (folder) => {
@@ -46,6 +47,7 @@ async function imported(
       "import",
       path("m.sql"),
       ...Object.keys(logs).map(path),
+      ...options,
     );
     Object.assign(result, { code, out, err: err.replaceAll(`${folder}/`, "") });
   });
@@ -59,7 +61,7 @@ async function gzipped(text: string): Promise<Uint8Array> {
   return new Uint8Array(await new Response(packed).arrayBuffer());
 }
 
-/** The rows of a CSV as Parquet. */
+/** Converts CSV to Parquet. */
 async function parquet(csv: string): Promise<Uint8Array> {
   const { DuckDBInstance } = await import("@duckdb/node-api");
   const connection = await (await DuckDBInstance.create()).connect();
@@ -103,6 +105,13 @@ describe("import reads", () => {
     assertStringIncludes(out, "\nstore seg=a lsn=1/2\n");
   });
 
+  it("text that starts like JSON, with --text", async () => {
+    const mapping = `SET TimeZone = 'CET';\n${HEADER}-- vdl\nSELECT row, text[-1] AS lsn FROM log;`;
+    const logs = { "node.log": "{main} durable up to 7\n" };
+    assertStringIncludes((await imported(mapping, logs)).err, "add --text");
+    assertStringIncludes((await imported(mapping, logs, "--text")).out, "\nvdl lsn=7\n");
+  });
+
   it("columns named file and row, as file_1 and row_1", async () => {
     const mapping = `${HEADER}-- store\nSELECT file, row, file_1 AS seg, row_1 AS lsn FROM log;`;
     const log = "file,row\na,7\n";
@@ -110,7 +119,7 @@ describe("import reads", () => {
     assertStringIncludes(out, "\nstore seg=a lsn=7\nstore seg=a lsn=7\n");
   });
 
-  it("every row, whatever the ones before it hold", async () => {
+  it("a text value that follows 30,000 numbers", async () => {
     const mapping = `${HEADER}-- x-seen\nSELECT row, id::VARCHAR AS "x-id" FROM log;`;
     const numbers = Array.from({ length: 30_000 }, (_, i) => `${i}\n`).join("");
     const { out } = await imported(mapping, { "log.csv": `id\n${numbers}last\n` });
@@ -205,7 +214,7 @@ describe("import writes", () => {
     }
   });
 
-  it("an answer without a time after its request, and after what has a time", async () => {
+  it("a reply without a time after its request and after all timed events", async () => {
     const mapping = `${HEADER}-- commit-unknown\nSELECT row, done AS t, txn FROM log;
       -- commit-requested\nSELECT row, sent AS t, txn FROM log;`;
     const { out } = await imported(mapping, { "a.csv": "sent,done,txn\n1,2,a\n3,,b\n4,5,c\n" });
@@ -229,7 +238,7 @@ describe("import rejects", () => {
       "a wrong value",
       store("node AS seg, lsn"),
       "node,lsn\na,1\na,-1\n",
-      `log.csv, row 2, gives no store event by m.sql:5
+      `log.csv, row 2, produces an invalid store event at m.sql:5
 > 2 | store seg=a lsn=-1
                       ^~
 Expected an LSN such as 17 or 0/15232A8`,
@@ -238,7 +247,7 @@ Expected an LSN such as 17 or 0/15232A8`,
       "a value that is missing",
       store("node AS seg, lsn"),
       "node,lsn\na,1\n,2\n",
-      `log.csv, row 2, gives no store event by m.sql:5
+      `log.csv, row 2, produces an invalid store event at m.sql:5
 > 2 | store lsn=2
                  ^
 Expected a value in the column seg`,
@@ -247,9 +256,9 @@ Expected a value in the column seg`,
       "a row that no query selects",
       `${MAPPING}-- ignore\nFROM log WHERE event = 'ping';`,
       `${CSV}ping,,,a\nwiped,,,a\n,1,,b\n`,
-      `log.csv, row 5, fits no event of m.sql (2 such rows)
+      `log.csv, row 5, is not selected by any query in m.sql (2 such rows)
 > 5 | wiped a
-Expected a query that selects it. Name the rows that need no event like this:
+Map the row to an event, or ignore it like this:
     -- ignore
     SELECT row FROM log WHERE ...;`,
     ],
@@ -272,10 +281,10 @@ Expected a query that selects it. Name the rows that need no event like this:
       "m.sql:5: store has no field lsm; did you mean lsn?",
     ],
     [
-      "a query of no kind",
+      "a query without an event kind",
       `${HEADER}-- stroe\nFROM log;`,
       "node\na\n",
-      "m.sql:4: expected the kind of event that it gives, above it as in `-- store`; stroe is none, did you mean store?",
+      "m.sql:4: expected a comment above the query that names its event kind, such as `-- store`; stroe is not a kind, did you mean store?",
     ],
     [
       "an unknown column",
@@ -284,15 +293,15 @@ Expected a query that selects it. Name the rows that need no event like this:
       `m.sql:5: Referenced column "nod" not found in FROM clause! Candidate bindings: "node", "row"
     SELECT row, nod AS seg, 1 AS lsn FROM log
                 ^
-If only the logs of other nodes have this column, import all together: name their folder.
-If none has it in this run, declare it, with its type, at the top of the mapping:
+If only the logs of other nodes have this column, import all the logs together.
+If no log of this run has the column, declare it at the top of the mapping:
     ALTER TABLE log ADD COLUMN IF NOT EXISTS "nod" BIGINT;`,
     ],
     [
       "a value that SQL cannot convert",
       store("\n node::BIGINT AS seg, 1 AS lsn"),
       "node\na\n",
-      `log.csv, row 1, does not fit m.sql:6: Could not convert string 'a' to INT64 when casting from source column node
+      `log.csv, row 1, fails at m.sql:6: Could not convert string 'a' to INT64 when casting from source column node
      node::BIGINT AS seg, 1 AS lsn FROM log
          ^`,
     ],
@@ -312,10 +321,10 @@ If none has it in this run, declare it, with its type, at the top of the mapping
       "two first lines",
       `${store("1 AS seg, 1 AS lsn")}${HEADER}`,
       "node\na\n",
-      "m.sql:6: expected `-- trace` to give one row",
+      "m.sql:6: expected `-- trace` to return one row",
     ],
     [
-      "a flag that is none",
+      "a flag that is not a boolean",
       store("1 AS seg, 1 AS lsn").replace("store", "write").replace(
         "1 AS seg",
         "'p' AS pg, 0 AS prev, 'yes' AS cpl",
@@ -344,7 +353,7 @@ If none has it in this run, declare it, with its type, at the top of the mapping
     assertEquals((await imported(`${remedy}\n${MAPPING}`, { "a.csv": CSV })).out, TRACE);
   });
 
-  it("nothing of a node whose log is missing, but says that only its acks are recorded", async () => {
+  it("no mapping for a missing node log, and lists the node under except", async () => {
     const mapping = `${store("node AS seg, lsn").replace(/;\s*$/, " WHERE event = 'stored';")}
       -- ack
       SELECT row, node AS seg, lsn, lsn AS scl FROM log WHERE event = 'acked';`;
@@ -386,25 +395,45 @@ If none has it in this run, declare it, with its type, at the top of the mapping
   it("a row that is selected in another log only", async () => {
     const mapping = `${HEADER}-- vdl\nSELECT file, row, lsn FROM log WHERE lsn = 1;`;
     const { err } = await imported(mapping, { "a.csv": "lsn\n1\n", "b.csv": "lsn\n2\n" });
-    assertStringIncludes(err, "error: b.csv, row 1, fits no event");
+    assertStringIncludes(err, "error: b.csv, row 1, is not selected");
   });
 
-  it("a file in part: what was there stays", () =>
+  it("to replace a hand-written trace, or to replace its own output with a partial trace", () =>
     inTempFolder(async (folder) => {
       const [mapping, log, out] = [`${folder}/m.sql`, `${folder}/log.csv`, `${folder}/x.trace`];
+      const importing = async (csv: string) => {
+        await Deno.writeTextFile(log, csv);
+        const { code } = await runCli("import", mapping, log, "--out", out);
+        return [code, (await Deno.readTextFile(out)).replace(/^# Written by .*\n/, "")];
+      };
       await Deno.writeTextFile(mapping, MAPPING);
-      await Deno.writeTextFile(log, `${CSV}stored,-1,,b\n`);
       await Deno.writeTextFile(out, HEADER_LINE);
-      assertEquals((await runCli("import", mapping, log, "--out", out)).code, 3);
-      assertEquals(await Deno.readTextFile(out), HEADER_LINE);
-      await Deno.writeTextFile(log, CSV);
-      assertEquals((await runCli("import", mapping, log, "--out", out)).code, 0);
-      assertEquals(await Deno.readTextFile(out), TRACE);
+      assertEquals(await importing(CSV), [3, HEADER_LINE]);
+      await Deno.remove(out);
+      assertEquals(await importing(CSV), [0, TRACE]);
+      assertEquals(await importing(`${CSV}stored,-1,,b\n`), [3, TRACE]);
+      assertEquals(await importing(`${CSV}stored,1,,c\n`), [0, `${TRACE}store seg=c lsn=1\n`]);
+    }));
+
+  it("a mapping that writes files", () =>
+    inTempFolder(async (folder) => {
+      const file = `'${folder}/written'`;
+      for (
+        const sql of [
+          `COPY log TO ${file}`,
+          `SET enable_external_access = true; ATTACH ${file}`,
+          `SET log_query_path = ${file}`,
+          `PRAGMA enable_profiling = 'no_output'; PRAGMA profiling_output = ${file}`,
+        ]
+      ) {
+        const { code } = await imported(`${sql};\n${MAPPING}`, { "log.csv": CSV });
+        assertEquals([sql, code, [...Deno.readDirSync(folder)]], [sql, 3, []]);
+      }
     }));
 });
 
 describe("a mapping", () => {
-  it("is cut where a statement ends, and nowhere else", () => {
+  it("is split only at semicolons that end a statement", () => {
     const statements = [
       "SELECT ';', \"a;b\", 'it''s;', e'\\';' -- x;\n",
       "\nSELECT $$;$$, $q$;$$;$q$ /* ; */",
@@ -427,14 +456,14 @@ describe("import of unusual input", () => {
   const vdl = (columns: string) =>
     `${HEADER}-- vdl\nSELECT row, ${columns} FROM log -- no semicolon`;
 
-  it("takes names in capitals, flags of one's own and times of day", async () => {
+  it("accepts upper-case names, custom flags and times of day", async () => {
     const { out } = await imported(vdl('LSN, t, true AS "x-ok"'), {
       "a.csv": "LSN,t\n1,00:00:02\n",
     });
     assertStringIncludes(out, "vdl lsn=1 t=2000000 x-ok=true\n");
   });
 
-  it("keeps names of a CSV apart that would be one number, and leaves fractions numbers", async () => {
+  it("keeps numeric-looking CSV IDs distinct, and reads fractions as numbers", async () => {
     const mapping = `${HEADER}-- commit-acked\nSELECT row, txn, part * 2 AS scn FROM log`;
     for (const names of [["1.10", "1.1"], ["12345678901234567890123", "5"]]) {
       const { out } = await imported(mapping, {
@@ -465,7 +494,7 @@ describe("import of unusual input", () => {
     }
   });
 
-  it("passes over a deep field, and rejects one beyond the limit", async () => {
+  it("accepts JSON up to the nesting limit, and rejects deeper JSON", async () => {
     const nested = (levels: number) =>
       `{"lsn":1,"text":"\\"${"[".repeat(2000)}\\\\","own":${"[".repeat(levels - 1)}${
         "]".repeat(levels - 1)
@@ -500,9 +529,9 @@ describe("import of unusual input", () => {
       assertEquals(out, TRACE);
     }));
 
-  it("rejects what is no log", async () => {
+  it("rejects files that are not logs", async () => {
     assertStringIncludes((await imported(MAPPING, { "a.gz": CSV })).err, "holds no gzip data");
-    assertStringIncludes((await runCli("import", "--suggest", "/dev/null")).err, "only once");
-    assertEquals((await runCli("import", "--suggest", "")).code, 3);
+    assertStringIncludes((await runCli("import", "--columns", "/dev/null")).err, "only once");
+    assertEquals((await runCli("import", "--columns", "")).code, 3);
   });
 });
