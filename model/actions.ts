@@ -1,6 +1,5 @@
 /**
- * Labels of moves: what each does, as data, from which `spec/` derives the events that can be
- * observed.
+ * Move labels. A label describes a move as data, from which `spec/` derives the observable events.
  *
  * @module
  */
@@ -51,9 +50,9 @@ export type ActionLabel =
   | { readonly action: "hydrate"; readonly segment: SegmentId; readonly from: SegmentId };
 
 export interface ClusterActionLabel {
-  /** It is about instances. */
+  /** Marks a move that concerns the instances of a cluster. */
   readonly action: "cluster";
-  /** What happens. */
+  /** The kind of cluster step. */
   readonly step:
     | "lose"
     | "attach"
@@ -64,7 +63,7 @@ export interface ClusterActionLabel {
     | "pointWriter"
     | "pointReader"
     | "pointCustom";
-  /** The instance that it is about. */
+  /** The instance that the step concerns. */
   readonly instance?: InstanceId;
 }
 
@@ -75,7 +74,7 @@ export type BlockActionLabel =
     readonly action: "repair";
     readonly segment: SegmentId;
     readonly page: PageId;
-    /** The peer whose block it is repaired from. */
+    /** The peer that supplies the block for the repair. */
     readonly from: SegmentId;
   };
 

@@ -1,6 +1,6 @@
 /**
- * What can be said of a volume without a machine: its terms, quorums and log points. The trace checker
- * imports this file and not `mod.ts`, so that it loads no machine.
+ * The parts of the model that need no state machine: terms, quorums and log points. The trace
+ * checker imports this file instead of `mod.ts` to avoid loading the machines.
  *
  * @module
  */

@@ -1,12 +1,13 @@
 /**
- * What every system of the model has: bounds that make it finite, and moves that tell what they do.
- * Each mechanism composes its machines into one such system; a scope names the bounds to explore.
+ * The structure shared by all systems of the model: bounds that make the system finite, and
+ * labelled moves. Each mechanism composes its machines into such a system, and a scope names the
+ * bounds to explore.
  *
  * @module
  */
 import type { Delivery, GlobalState, LocalState, Machine, Move, System } from "../checker/mod.ts";
 
-/** A move with a label: the spec reads from the label which trace events the step shows. */
+/** A move with a label, from which the spec derives the trace events of the step. */
 export interface LabelledMove<Label> extends Move {
   readonly label: Label;
 }
@@ -15,26 +16,32 @@ export interface LabelledMove<Label> extends Move {
 export interface BoundedSystem<Bounds, Label> extends System {
   /** Limits on nodes, records and faults. */
   readonly bounds: Bounds;
-  /** Everything that can happen. */
+  /** All moves of the system. */
   readonly moves: readonly LabelledMove<Label>[];
 }
 
-/** The machines of a system by name. A mutant replaces a rule in one of them. */
+/** The machines of a system by name. A mutant replaces a rule in one machine. */
 export type Machines<Name extends string> = Readonly<Record<Name, Machine>>;
 
 /** Bounds that are explored by name: `deno task verify SCOPE`. */
 export interface Scope<Bounds> {
-  /** What the scope is made for, in one sentence. */
+  /** The purpose of the scope, in one sentence. */
   readonly summary: string;
-  /** The size of its system. */
+  /** The size of the scope's system. */
   readonly bounds: Bounds;
-  /** Takes minutes or hours, and is explored only when it is named. */
+  /**
+   * True if the search takes minutes or hours. A large scope is explored only when requested by
+   * name.
+   */
   readonly large?: true;
 }
 
 export type Scopes<Bounds> = Readonly<Record<string, Scope<Bounds>>>;
 
-/** A move: `plan` tells who takes which event in a state, or undefined where the move is impossible. */
+/**
+ * Creates a move. `plan` returns the deliveries for a state, or undefined if the move is not
+ * enabled.
+ */
 export function move<const Label>(
   name: string,
   label: Label,
@@ -43,7 +50,10 @@ export function move<const Label>(
   return { name, label, plan };
 }
 
-/** A move that may never happen: progress must not depend on it. */
+/**
+ * Creates a fault: a move that is not guaranteed to happen, so progress must not depend on the
+ * move.
+ */
 export function fault<const Label>(
   name: string,
   label: Label,
@@ -52,7 +62,7 @@ export function fault<const Label>(
   return { name, label, fault: true, plan };
 }
 
-/** An event of the environment for one actor, and who receives the messages that it leads to. */
+/** Creates a delivery of an external event to one actor, with routes for the resulting messages. */
 export function to(
   actor: string,
   type: string,
@@ -62,10 +72,12 @@ export function to(
   return { to: actor, event: { type, ...data }, ...routes && { routes } };
 }
 
-/** The same delivery, where a message that is refused is lost, and the step happens without it. */
+/**
+ * Makes a delivery lossy: a rejected message is dropped, and the rest of the step still happens.
+ */
 export const lossy = (delivery: Delivery): Delivery => ({ ...delivery, lossy: true });
 
-/** The context of an actor in a state of the system. */
+/** The context of an actor in a system state. */
 export function contextIn<Context>(state: GlobalState, actor: string): Context {
   return state.part(actor, contextOf);
 }
@@ -77,15 +89,15 @@ export function plural(count: number | "no", noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** The words of a text, as a type. */
+/** The union type of the space-separated words in a string. */
 export type Words<Text extends string> = Text extends `${infer Word} ${infer Rest}`
   ? Word | Words<Rest>
   : Text;
 
 /**
- * Transitions that ignore events, named in texts such as `"stop start"`. At the root of a machine they
- * count wherever no state handles the event. An event that a machine neither handles nor ignores is an
- * error of the model.
+ * Creates transitions that ignore the events in a string such as `"stop start"`. At the root of a
+ * machine, these transitions apply whenever no state handles the event. An event that a machine
+ * neither handles nor ignores is a model error.
  */
 export function ignoring<const Events extends string>(
   ...events: readonly Events[]

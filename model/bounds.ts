@@ -1,6 +1,6 @@
 /**
- * The finite size of a system: what is in it, how much it writes, what may fail, and which steps are
- * taken as one.
+ * The bounds that make a system finite: its components, its workload, its faults, and which steps
+ * are merged.
  *
  * @module
  */
@@ -14,60 +14,63 @@ import type { WorkloadRecord } from "./writer/writer_state.ts";
 export interface Bounds {
   /** The groups of the volume. */
   readonly volume: VolumeLayout;
-  /** What the writer writes: mini-transactions, each a list of records. */
+  /** The writer's workload: mini-transactions, each a list of records. */
   readonly workload: readonly (readonly WorkloadRecord[])[];
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
-  /** How much may be down at once. */
+  /** The maximum number of AZs and segments that may be down at once. */
   readonly faults: FaultBudget;
   /**
-   * Segments whose disks are destroyed for good, all at once and at any moment. A repair and a
-   * recovery begin only after that. Absent: no disk is lost.
+   * Segments whose disks are permanently destroyed, all together and at any moment. Repair and
+   * recovery begin only after the loss. Default: no disk is lost.
    */
   readonly destroyed?: readonly SegmentId[];
-  /** Copies that never respond, and so add no states; absent: there are none. */
+  /** Segments that never respond, and so add no states. Default: none. */
   readonly silent?: readonly SegmentId[];
   /**
-   * Moves that never happen, each given by the first words of its name: `b1.stores` stands for
-   * `b1.stores.1` and `b1.stores.2`. A result says nothing about behaviours with such a move.
+   * Moves to exclude, each given by a prefix of its name: `b1.stores` covers `b1.stores.1` and
+   * `b1.stores.2`. Results do not cover behaviours that contain an excluded move.
    */
   readonly leftOut?: readonly string[];
   /**
-   * `merged`: a copy receives, persists and sorts a record in one step. `apart`: three steps, with
-   * crashes between them.
+   * `merged`: a segment receives, persists and sorts a record in one step. `apart`: the segment
+   * takes three steps, and may crash between them.
    */
   readonly steps: "merged" | "apart";
   /**
-   * Are records coalesced into blocks, staged and collected? `paired`: a copy coalesces and stages all
-   * that it has in one step. `merged`: all three in one step, once a copy may collect.
+   * Whether records are coalesced into blocks, staged and garbage-collected. `paired`: a segment
+   * coalesces and stages all its records in one step. `merged`: a segment does all three in one
+   * step, as soon as garbage collection is allowed.
    */
   readonly background: boolean | "paired" | "merged";
-  /** Whether the volume is recovered while its writer may be alive; absent: it is not. */
+  /**
+   * Enables recovery of the volume, possibly while the old writer is alive. Default: no recovery.
+   */
   readonly recovery?: RecoveryBounds;
-  /** The instances that share the volume, where a failover is explored; absent: one, unnamed. */
+  /** The instances that share the volume, for exploring failover. Default: one unnamed instance. */
   readonly cluster?: ClusterBounds;
-  /** Instances that follow the writer and read; absent: there are none. */
+  /** Replicas that follow the writer and read. Default: none. */
   readonly replicas?: ReplicaBounds;
-  /** Whether the instance that writes reads, too; absent: it does not. */
+  /** Enables reads on the writer instance. Default: the writer does not read. */
   readonly reads?: ReadBounds;
-  /** How many copies may have a damaged block at once; absent: none. */
+  /** The maximum number of segments with a damaged block at once. Default: none. */
   readonly damage?: number;
-  /** Whether the members of its first group change; absent: they do not. */
+  /** Enables membership changes in the first group. Default: members never change. */
   readonly membership?: MembershipBounds;
 }
 
 /** How many replicas there are, and what they read. */
 export interface ReplicaBounds {
   readonly count: number;
-  /** The pages that they read. */
+  /** The pages that the replicas read. */
   readonly pages: readonly PageId[];
-  /** How many read views each of them opens, at any times. */
+  /** The number of read views that each replica may open. */
   readonly views: number;
-  /** Do they crash, and come back? */
+  /** Whether replicas may crash and restart. */
   readonly crash: boolean;
 }
 
-/** What may be read. */
+/** Limits on the reads of the writer instance. */
 export interface ReadBounds {
   /** The pages, each with its group. */
   readonly pages: Readonly<Record<PageId, PgId>>;
@@ -75,52 +78,58 @@ export interface ReadBounds {
 
 /** How the members of a group may change. */
 export interface MembershipBounds {
-  /** The copies that may be suspected of failure, each with its replacement. */
+  /** The segments that may be suspected of failure, each with its replacement. */
   readonly replacements: readonly Replacement[];
-  /** The repairs that may be tried: each replaces all segments outside of one read quorum. */
+  /** The repairs that may be tried. Each repair replaces all segments outside one read quorum. */
   readonly repairs?: readonly (readonly Replacement[])[];
-  /** The AZ that may be given up when it is gone for long. */
+  /** The AZ that may be removed from the group after a long outage. */
   readonly az?: AzId;
-  /** How many transitions there may be: each opens a membership epoch. */
+  /** The maximum number of transitions. Each transition starts a membership epoch. */
   readonly transitions: number;
   /**
-   * `apart`: a transition reaches the copies one by one, and the writer when it is refused. `merged`:
-   * it reaches all that are up and the writer at once, and no older answer is on its way then.
+   * `apart`: a transition reaches the segments one by one, and reaches the writer when a write is
+   * rejected. `merged`: a transition reaches the writer and all running segments at once, with no
+   * older reply in flight.
    */
   readonly steps: "merged" | "apart";
-  /** May a change be taken back before it is completed? */
+  /** Whether a membership change may be reversed before completion. */
   readonly reversals: boolean;
-  /** May a segment that is no member be discarded? */
+  /** Whether a segment that is not a member may be discarded. */
   readonly discards: boolean;
 }
 
 /** Limits on recoveries. */
 export interface RecoveryBounds {
-  /** How often a recovery may start: all but the last may crash. */
+  /** The maximum number of recovery attempts. Every attempt except the last may crash. */
   readonly attempts: number;
-  /** Does the old writer run until the new one opens? What it sent may arrive either way. */
+  /**
+   * Whether the old writer runs until the new writer opens. Its messages may arrive in either case.
+   */
   readonly writer: "alive" | "dead";
-  /** What the next writer writes. */
+  /** The workload of the writer that opens after the recovery. */
   readonly workload: readonly (readonly WorkloadRecord[])[];
-  /** Copies that no request of a recovery reaches. */
+  /** Segments that no request of a recovery reaches. */
   readonly absent?: readonly SegmentId[];
-  /** For each recovery in turn, the copies that its requests do not reach. */
+  /** For each recovery attempt, the segments that the attempt's requests do not reach. */
   readonly missedBy?: readonly (readonly SegmentId[])[];
-  /** The first recovery may be a backtrack to this LSN, once VDL has reached it; absent: it may not. */
+  /** If set, the first recovery may be a backtrack to this LSN, once VDL has reached the LSN. */
   readonly backtrackTo?: Lsn;
 }
 
-/** The instances of a cluster, and what may become of them. */
+/** The instances of a cluster, and the faults and changes that may affect them. */
 export interface ClusterBounds extends ClusterConfig {
   /** How many readers may be unreachable at once before the failover. */
   readonly readersLost: number;
-  /** Tiers that may be changed. */
+  /** The promotion tier changes that may be requested. */
   readonly retiers: readonly { readonly instance: InstanceId; readonly tier: number }[];
-  /** Does the cache of one replica follow that of the writer, and no other has any page? */
+  /**
+   * If true, one replica's cache mirrors the writer's cache, and all other replica caches are
+   * empty.
+   */
   readonly managesCaches?: true;
 }
 
-/** The smallest bounds: most scopes vary them. */
+/** The smallest bounds. Most scopes are variations of these bounds. */
 export const tiny: Bounds = {
   volume: { groups: { p1: "threeCopies" } },
   workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p1", commits: "T2" }]],
@@ -130,10 +139,10 @@ export const tiny: Bounds = {
   background: false,
 };
 
-/** One transaction, which is its commit record. */
+/** A workload of one transaction that consists only of its commit record. */
 export const ONE_COMMIT: Bounds["workload"] = [[{ pg: "p1", commits: "T1" }]];
 
-/** A recovery after the writer has died; nothing is written after it. */
+/** A single recovery after the writer has died, with no writes afterwards. */
 export const ONCE: RecoveryBounds = { attempts: 1, writer: "dead", workload: [] };
 
 /** Every replacement of a segment that the bounds allow, alone or in a repair. */
@@ -141,7 +150,7 @@ export function replacementsIn({ membership }: Bounds): Replacement[] {
   return [...membership?.replacements ?? [], ...membership?.repairs?.flat() ?? []];
 }
 
-/** The bounds in one line, as every result states them. */
+/** Describes the bounds in one line, for printing with results. */
 export function describeBounds(bounds: Bounds): string {
   const { volume, workload, lal, faults, steps, background, recovery, cluster } = bounds;
   const { replicas, reads, damage, membership, silent, destroyed, leftOut } = bounds;

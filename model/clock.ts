@@ -1,18 +1,21 @@
 /**
- * A clock, for the systems in which times matter: a model has no other time.
+ * A discrete clock, the only source of time in the systems that model time.
  *
  * @module
  */
 import { assign, setup } from "xstate";
 
-/** A time. Unit: whatever a system counts as one tick; a recorded trace has microseconds instead. */
+/**
+ * A point in time. Unit: ticks, whose length depends on the system. Recorded traces use
+ * microseconds.
+ */
 export type Tick = number;
 
-/** What a clock shows. */
+/** The state of a clock. */
 export interface ClockContext {
-  /** The time. */
+  /** The current time. */
   readonly now: Tick;
-  /** The time that was marked last. */
+  /** The time of the most recent `mark` event. */
   readonly since: Tick;
 }
 

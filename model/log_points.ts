@@ -1,6 +1,6 @@
 /**
- * The points of a log, each as a function of its records: the SCL of a segment, the PGCL of a group,
- * and VCL and VDL of the volume. Records that a recovery annulled are left out by the caller.
+ * Computes log points from records: the SCL of a segment, the PGCL of a group, and the VCL and VDL
+ * of a volume. Callers must exclude records that a recovery annulled.
  *
  * @module
  */
@@ -10,20 +10,20 @@ import { type Lsn, NO_LSN, type PgId, type RedoRecord } from "./terms.ts";
 export type Link = Pick<RedoRecord, "lsn" | "prev">;
 
 /**
- * SCL: the last record of the unbroken chain of back-links behind `from`, for a segment that is
- * complete up to `from` and holds these records, in any order. Only back-links tell whether a record
- * is missing, since the LSNs of a group are not consecutive. Source: S17 §4.2.1, S18 §2.3.
+ * Computes SCL: the last record in the unbroken chain of back-links after `from`. The segment is
+ * complete up to `from`, and holds the given records in any order. Only back-links reveal a missing
+ * record, because the LSNs of a group are not consecutive. Source: S17 §4.2.1, S18 §2.3.
  */
 export function completeUpto(from: Lsn, held: readonly Link[]): Lsn {
   const next = new Map(held.map(({ lsn, prev }) => [prev, lsn]));
   let end = from;
-  // A link that does not point back is no link: following it might never end.
+  // Ignore a back-link that does not point to a lower LSN, because such a link could form a cycle.
   for (let lsn = next.get(end); lsn !== undefined && lsn > end; lsn = next.get(end)) end = lsn;
   return end;
 }
 
-// For the other points a log is given in the order of its LSNs. It may start anywhere: whatever lies at
-// or below `from` counts as durable.
+// The PGCL, VCL and VDL functions take a log in LSN order. The log may start at any LSN: records at
+// or below `from` count as durable.
 
 /**
  * PGCL: the highest LSN such that each record of the group up to it is on a write quorum, possibly a

@@ -14,7 +14,7 @@ function chained(lsns: readonly number[]): Link[] {
 const odd = chained([101, 103, 105, 107]);
 const [r101, r103, r105, r107] = odd as [Link, Link, Link, Link];
 
-/** A chain, and some of its records: shuffled, some of them twice. */
+/** Generates a chain and a shuffled subset of its records, with duplicates. */
 const chainAndHeld = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 10 })
   .map((lsns) => chained(lsns.toSorted((one, other) => one - other)))
   .chain((chain) =>
@@ -79,16 +79,16 @@ function pgclByScl(scls: Readonly<Record<SegmentId, Lsn>>): Lsn {
 
 const max = (lsns: readonly Lsn[]) => lsns.reduce((one, other) => one > other ? one : other, 0n);
 
-/** A record of a log and the copies that hold it. */
+/** A record of a log and the segments that hold it. */
 type Stored = RedoRecord & { on: readonly SegmentId[] };
 
-/** Logs over two groups with gaps between LSNs; each record is on any of the six copies. */
+/** Logs over two groups with gaps between LSNs; each record is on any of the six segments. */
 const anyLog: fc.Arbitrary<Stored[]> = fc.array(
   fc.record({
     step: fc.integer({ min: 1, max: 3 }),
     pg: fc.constantFrom("pg1", "pg2"),
     cpl: fc.boolean(),
-    // Most records are on many copies, or no point would ever move far.
+    // Most records are on many segments. Otherwise the log points would rarely advance.
     on: fc.oneof(
       { weight: 1, arbitrary: fc.subarray(segments) },
       { weight: 2, arbitrary: fc.subarray(segments, { minLength: 4 }) },
@@ -206,7 +206,7 @@ describe("the points of a log without records", () => {
   });
 });
 
-/** Figure 3 of S18: what each copy holds. Odd LSNs belong to PG1, even ones to PG2. */
+/** Figure 3 of S18: what each segment holds. Odd LSNs belong to PG1, even ones to PG2. */
 const figure3: Record<PgId, Record<string, number[]>> = {
   pg1: {
     A: [101, 105],
@@ -233,7 +233,7 @@ const log = [100, 101, 102, 103, 104, 105, 106, 107].map((n): RedoRecord => ({
   cpl: true,
 }));
 
-/** The records that a copy holds. */
+/** The records that a segment holds. */
 function held(pg: PgId, copy: string): Link[] {
   return log.filter(({ lsn }) => figure3[pg]![copy]!.includes(Number(lsn)));
 }

@@ -1,6 +1,6 @@
 /**
- * How the storage of the volume moves: XState machines as pure data, composed into systems that can
- * be explored to the end.
+ * The storage model: XState machines as pure data, composed into systems that can be explored
+ * exhaustively.
  *
  * @module
  */

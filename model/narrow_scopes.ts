@@ -1,6 +1,7 @@
 /**
- * Scopes that have two of something of which the others have one, or in which two things differ that
- * are equal elsewhere. To stay small, most let no more copies respond than a write quorum needs.
+ * Scopes that each extend one dimension: they have two of a component that other scopes have once,
+ * or separate two values that are equal elsewhere. To stay small, most let only a write quorum of
+ * segments respond.
  *
  * @module
  */

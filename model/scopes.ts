@@ -1,6 +1,6 @@
 /**
- * The scopes of the storage: systems small enough to explore to the end. Each is small in most
- * respects, so that it can be large in the one it is made for.
+ * The storage scopes: systems small enough to explore exhaustively. Each scope is small in most
+ * dimensions, so that the dimension under test can be large.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { clusterScopes } from "./cluster/cluster_scopes.ts";
 import { lossScopes } from "./membership/loss_scopes.ts";
 import { narrowScopes } from "./narrow_scopes.ts";
 
-// Scopes in which a volume is recovered, each made for one thing that a crash can leave.
+// Recovery scopes. Each scope targets one situation that a crash can leave behind.
 
 const recoveryScopes: Scopes<Bounds> = {
   "recovery-outage": {
@@ -67,7 +67,7 @@ const recoveryScopes: Scopes<Bounds> = {
   },
 };
 
-// Scopes with a recovery after copies have garbage-collected part of the log.
+// Scopes with a recovery after segments have garbage-collected part of the log.
 
 const collectedScopes: Scopes<Bounds> = {
   "recovery-background": {
@@ -219,7 +219,7 @@ const readScopes: Scopes<Bounds> = {
   },
 };
 
-// The scopes in which the members of a group change.
+// The base bounds of the scopes in which the members of a group change.
 
 const MERGED: MembershipBounds = {
   replacements: [],
@@ -348,7 +348,7 @@ const membershipScopes: Scopes<Bounds> = {
   },
 };
 
-// Scopes too large for every run. `simulate --swarm` covers other systems of this size.
+// Scopes too large to search routinely. `simulate --swarm` covers other systems of this size.
 
 const largeScopes: Scopes<Bounds> = {
   "recovery-of-five-twice": {

@@ -32,35 +32,35 @@ import { writer } from "./writer/writer.ts";
 import { newWriterMoves, writerMoves } from "./writer/writer_moves.ts";
 import type { WriterConfig } from "./writer/writer_state.ts";
 
-/** The machines of a storage system. A mutant has one of them changed. */
+/** The machines of a storage system. A mutant changes one of these machines. */
 export interface StorageMachines {
   /** The groups, with their placement and quorums. */
   readonly volume: Machine;
   /** The first writer. */
   readonly writer: Machine;
-  /** Each segment. */
+  /** The machine that every segment runs. */
   readonly segment: Machine;
-  /** What is down, where segments or AZs may fail. */
+  /** The fault tracker, if segments or AZs may fail. */
   readonly faults?: Machine;
-  /** The crash recovery, where that is explored. */
+  /** The crash recovery, if the bounds enable recovery. */
   readonly recovery?: Machine;
   /** The writer after a recovery. */
   readonly newWriter?: Machine;
-  /** The instances that share the volume, where that is explored. */
+  /** The cluster of instances, if the bounds enable failover. */
   readonly cluster?: Machine;
-  /** Each of the replicas, where there are any. */
+  /** The machine that every replica runs, if the bounds include replicas. */
   readonly replica?: Machine;
-  /** The cache of the instance that writes, where it reads. */
+  /** The writer instance's cache, if the bounds enable reads. */
   readonly reader?: Machine;
-  /** The membership of the first group, where that changes. */
+  /** The membership of the first group, if the bounds enable membership changes. */
   readonly membership?: Machine;
 }
 
 /** A storage system to explore. */
 export interface StorageSystem extends System {
-  /** Its size. */
+  /** The size of the system. */
   readonly bounds: Bounds;
-  /** Its segments. */
+  /** The segments of the system. */
   readonly locations: readonly SegmentLocation[];
   readonly moves: readonly StorageMove[];
   /** Swaps of interchangeable segments and AZs: the generators of the symmetry group. */
@@ -111,9 +111,9 @@ export function storageMachines(bounds: Bounds): StorageMachines {
 }
 
 /**
- * A storage system of the given size, of the correct machines or of others.
+ * Builds a storage system of the given size from the correct machines, or from mutated machines.
  *
- * @throws {ModelError} for bounds whose parts are not modelled together.
+ * @throws {ModelError} If the bounds combine features that are not modelled together.
  */
 export function storageSystem(
   name: string,
@@ -136,14 +136,14 @@ export function storageSystem(
     locations,
     actors,
     moves: storageMoves(locations, bounds),
-    // Only a search asks for it.
+    // Computed lazily, because only a search needs the symmetry.
     get symmetry() {
       return interchangeableSegments(locations, bounds).flatMap(segmentSymmetries);
     },
   };
 }
 
-/** All that can happen in a system of these bounds: the moves of each part that it has. */
+/** All moves of a system with the given bounds. */
 function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): StorageMove[] {
   const { background, recovery, reads, damage, replicas, membership, cluster, silent } = bounds;
   const reachable = silent
@@ -167,19 +167,19 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
   return cluster ? withCluster(all, bounds, cluster) : all;
 }
 
-// Combinations of bounds that are not modelled, though each of their parts is.
+// Combinations of features that are modelled separately, but not together.
 
 /** A combination of bounds that no system can have. */
 interface UnsupportedBounds {
-  /** The bounds that have it name all of these parts. */
+  /** The combination applies to bounds that set all of these fields. */
   readonly parts: readonly (keyof Bounds)[];
-  /** And this is true of them, where not every such combination is meant. */
+  /** An additional condition, if only some bounds with these fields are unsupported. */
   readonly isIn?: (bounds: Bounds) => boolean;
-  /** What would be wrong in such a system. */
+  /** The reason why the combination is unsupported. */
   readonly why: string;
 }
 
-/** The combinations by name. */
+/** The unsupported combinations by name. */
 export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
   "a cluster, and no recovery": {
     parts: ["cluster"],
@@ -243,7 +243,7 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
   },
 };
 
-/** The names of those combinations that some bounds have. */
+/** The names of the unsupported combinations that the given bounds contain. */
 export function unsupportedCombinations(bounds: Bounds): string[] {
   const names: string[] = [];
   for (const [name, { parts, isIn }] of Object.entries(unsupportedBounds)) {

@@ -1,5 +1,5 @@
 /**
- * The words of the field, one definition each.
+ * The basic terms of the storage model, each defined once.
  *
  * Sources: S17 is Verbitski et al., SIGMOD 2017; S18 is Verbitski et al., SIGMOD 2018.
  *
@@ -26,19 +26,28 @@ export function maxLsn(...lsns: readonly Lsn[]): Lsn {
   return lsns.reduce((one, other) => one > other ? one : other);
 }
 
-/** Name of one copy of a protection group: `a1` is the first copy in AZ `A`. Source: S17 §2.2. */
+/**
+ * Name of a segment, one copy of a protection group: `a1` is the first segment in AZ `A`. Source:
+ * S17 §2.2.
+ */
 export type SegmentId = string;
 
-/** A set of names. An object, so that the order of insertion does not distinguish states. */
+/** A set of names, stored as an object so that insertion order does not distinguish states. */
 export type NameSet = Readonly<Record<string, true>>;
 
-/** Some segments. */
+/** A set of segment names. */
 export type SegmentSet = NameSet;
 
-/** Name of a protection group: the copies that replicate one slice of the volume. Source: S17 §2.2. */
+/**
+ * Name of a protection group: the segments that replicate one slice of the volume. Source: S17
+ * §2.2.
+ */
 export type PgId = string;
 
-/** Name of an availability zone: the copies that one outage takes away together. Source: S17 §2.1. */
+/**
+ * Name of an availability zone: a set of nodes that can fail together in one outage. Source: S17
+ * §2.1.
+ */
 export type AzId = string;
 
 /** Name of an instance: an engine that opens the volume, to write or to read. Source: S17 §3.1. */
@@ -50,7 +59,7 @@ export type PageId = string;
 /** Name of a volume, where there are several. */
 export type VolumeId = string;
 
-/** Name of a page as storage holds it: pages of several volumes may be the same physical page. */
+/** Name of a physical page in storage. Several volumes may share one physical page. */
 export type PhysicalId = string;
 
 /** Name of a transaction. */
@@ -59,40 +68,40 @@ export type TxnId = string;
 /** A full segment keeps log and blocks, a tail segment keeps the log only. Source: S18 §4.2. */
 export type SegmentKind = "full" | "tail";
 
-/** One member of a protection group and where it stands. */
+/** One member of a protection group, with its placement. */
 export interface Member {
   readonly segment: SegmentId;
-  /** The availability zone it stands in; absent where none is known. */
+  /** The member's availability zone, if known. */
   readonly az?: AzId;
-  /** What it keeps. */
+  /** Whether the member is a full segment or a tail segment. */
   readonly kind: SegmentKind;
 }
 
 /** One redo record, with the back-link by which gaps are found. Source: S18 §2.2. */
 export interface RedoRecord {
-  /** Its place in the log of the volume. */
+  /** The record's position in the volume's log. */
   readonly lsn: Lsn;
-  /** The protection group that owns the block it changes. */
+  /** The protection group that owns the changed block. */
   readonly pg: PgId;
-  /** Back-link: the record before it in the same protection group. */
+  /** Back-link: the previous record in the same protection group. */
   readonly prev: Lsn;
   /** True for a Consistency Point LSN: the last record of its mini-transaction. Source: S17 §4.1. */
   readonly cpl: boolean;
-  /** The transaction whose commit record this is; its LSN is the SCN of the commit. */
+  /** For a commit record, the committed transaction. The record's LSN is the SCN of the commit. */
   readonly commits?: TxnId;
-  /** The block it changes; absent: the one block of its group. */
+  /** The block that the record changes. Default: the only block of the record's group. */
   readonly page?: PageId;
-  /** The transaction whose change this is, or whose change it takes back. */
+  /** The transaction that made the change, or whose change the record undoes. */
   readonly txn?: TxnId;
-  /** The record of `txn` whose change it takes back: this is a compensation record. */
+  /** For a compensation record, the LSN of the record of `txn` that is undone. */
   readonly undoes?: Lsn;
 }
 
-/** The answer to a read: a page, and the last record applied to it. */
+/** The reply to a read: a page, and the last record applied to the page. */
 export interface PageAnswer {
   readonly type: "page";
   readonly page: PageId;
-  /** The last record applied to it; `NO_LSN` for an empty page. */
+  /** The last record applied to the page, or `NO_LSN` for an empty page. */
   readonly lsn: Lsn;
 }
 
@@ -107,13 +116,15 @@ export type Epoch = number;
 /** The epoch in which a volume is created. */
 export const FIRST_EPOCH: Epoch = 1;
 
-/** What a request or an answer tells of the membership epoch of its group, once there was a change. */
+/**
+ * The membership epoch that a request or reply carries after its group's first membership change.
+ */
 export interface MembershipStamp {
-  /** The membership epoch; absent: the first. */
+  /** The membership epoch. Default: the first epoch. */
   readonly membership?: Epoch;
 }
 
-/** The stamp of a membership epoch: empty for the first one. */
+/** Creates the stamp for a membership epoch. The stamp of the first epoch is empty. */
 export function membershipStamp(membership: Epoch): MembershipStamp {
   return membership === FIRST_EPOCH ? {} : { membership };
 }
@@ -127,13 +138,14 @@ export interface Annulment {
 }
 
 /**
- * All that is annulled, as one recovery sees it. A later one replaces it as a whole: what an
- * interrupted recovery annulled on a few copies may have survived. Source: S17 §4.3.
+ * All annulled ranges, as seen by one recovery. A later truncation replaces an earlier truncation
+ * entirely, because records that an interrupted recovery annulled on only a few segments may have
+ * survived. Source: S17 §4.3.
  */
 export interface Truncation {
   /** The epoch of the recovery. */
   readonly epoch: Epoch;
-  /** Its own range comes last. */
+  /** The annulled ranges. The range of this recovery comes last. */
   readonly ranges: readonly Annulment[];
 }
 
@@ -142,20 +154,20 @@ export function isAnnulled(ranges: readonly Annulment[], lsn: Lsn): boolean {
   return ranges.some(({ from, to }) => lsn > from && lsn <= to);
 }
 
-// Plain records and sets of names.
+// Helpers for plain objects and name sets.
 
-/** A record without one of its names. */
+/** Returns a copy of an object without one key. */
 export function omit<T>(record: Readonly<Record<string, T>>, name: string): Record<string, T> {
   const { [name]: _, ...rest } = record;
   return rest;
 }
 
-/** A set with more names. */
+/** Returns a set with the given names added. */
 export function withNames(set: NameSet, ...names: readonly string[]): NameSet {
   return { ...set, ...Object.fromEntries(names.map((name) => [name, true as const])) };
 }
 
-/** A set without some names. */
+/** Returns a set with the given names removed. */
 export function withoutNames(set: NameSet, ...names: readonly string[]): NameSet {
   return names.reduce((rest: NameSet, name) => omit(rest, name), set);
 }

@@ -1,6 +1,6 @@
 /**
- * Transitions that no scope takes, and why each is on its chart.
- * A part that is found dead and is not in this list is a mistake in the model or in the scopes.
+ * Transitions that no scope takes, each with the reason why the chart has the transition. An
+ * unexercised part that is missing from this list is a bug in the model or in the scopes.
  *
  * @module
  */
@@ -16,7 +16,7 @@ export interface Unexercised {
 /** The reason for a transition that is tested by `deno task simulate`, and by no search. */
 export const ONLY_SIMULATED = "only the simulated cluster takes it";
 
-/** The transitions of the storage machines that no scope has a move or a situation for. */
+/** The transitions of the storage machines that only the simulation reaches. */
 const SIMULATED_PARTS: Readonly<Record<string, readonly string[]>> = {
   volume: ["available --narrowWindow--> available"],
   writer: [

@@ -1,5 +1,5 @@
 /**
- * Charts are read by the programs that they are written for: Mermaid, Graphviz and libxml2.
+ * Tests that Mermaid, Graphviz and libxml2 can parse the generated charts.
  *
  * @module
  */
@@ -35,7 +35,10 @@ const ODD = [
 ];
 const WORDS = [...new Set([...KEYWORDS, ...ODD])];
 
-/** The word in every place; "btn" completes Mermaid's "direction BT" from the next line. */
+/**
+ * Builds a chart that uses `word` for every kind of name. A following "btn" could complete
+ * Mermaid's "direction BT".
+ */
 function chartNamed(word: string) {
   const states = {
     first: { on: { [word]: "#word" } },
@@ -68,7 +71,9 @@ interface Diagram {
   readonly edges: { label?: string }[];
 }
 
-/** Mermaid's own build in one file. Installed here, because checking types would fetch an import. */
+/**
+ * Installs and loads Mermaid's single-file build. A static import would be fetched by type checks.
+ */
 async function mermaidParser(): Promise<(text: string) => Promise<Diagram>> {
   const folder = await Deno.makeTempDir();
   outputOf("npm", [
@@ -83,13 +88,13 @@ async function mermaidParser(): Promise<(text: string) => Promise<Diagram>> {
     `${folder}/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js`,
   );
   await Deno.remove(folder, { recursive: true });
-  // As much of a browser as its HTML sanitizer needs to load.
+  // A minimal browser stub, so that Mermaid's HTML sanitizer can load.
   const window = {
     document: { nodeType: 9, createElement: () => ({}) },
     Element: class {},
     addEventListener() {},
   };
-  // Its last line expects to be run as a script, whose variables are global.
+  // The bundle's last line expects script globals, so turn it into a return statement.
   const body = code.replace('globalThis["mermaid"] = globalThis.', "return ");
   const mermaid = new Function("window", body)(window);
   return async (text) => {

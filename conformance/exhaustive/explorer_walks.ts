@@ -1,5 +1,5 @@
 /**
- * The explorer can show every scope, wherever a reader clicks.
+ * Tests that the explorer can show every scope, whichever moves the user chooses.
  *
  * @module
  */

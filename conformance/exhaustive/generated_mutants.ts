@@ -6,7 +6,7 @@ import { mutationScopes } from "../mutation/model_mutants.ts";
 import { readTable, rowsOf } from "../mutation/outcome_table.ts";
 import { runCli } from "../testing/commands.ts";
 
-/** Fixed, so that one revision always gets the same verdict. */
+/** The seed is fixed, so that one revision always gets the same verdict. */
 const SEED = 1;
 
 async function assertAsRecorded(...args: string[]): Promise<void> {
@@ -21,7 +21,7 @@ Deno.test("the generated mutants of files that changed end as recorded", async (
   await assertAsRecorded("--changed");
 });
 
-// A mutant that stays alive is searched in every scope, which takes too long here.
+// Sample only killed mutants: a surviving mutant is searched in every scope, which is too slow.
 Deno.test(`a sample of the mutants that small scopes kill is killed (seed ${SEED})`, async () => {
   const small = mutationScopes.slice(0, 25).map(({ scope }) => ` in ${scope}`);
   const killed = rowsOf(readTable()).filter(({ kind, detail }) =>

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { instrument } from "../mutation/instrument.ts";
 
-/** Rules, plans and the making of moves; the invariants call nothing in these files. */
+/** The files to mutate: rules, plans and move generation. The invariants do not call this code. */
 const FILES = [
   "model/writer/writer.ts",
   "model/recovery/recovery_moves.ts",
@@ -36,7 +36,7 @@ Deno.test("a mutant of the data in a rule is searched, though no call runs it", 
   const searches: typeof import("../mutation/testing/plain_search.ts") = await import(
     `file://${copy.path}/conformance/mutation/testing/plain_search.ts`
   );
-  // `showSwitchover` shows a takeover that is not `planned`.
+  // This mutant makes `showSwitchover` record a takeover that is not `planned`.
   const { number } = copy.mutants.find(({ name }) => name.endsWith(":region:1"))!;
   const runs = searches.mutationScopes.filter(({ scope }) => scope === "global");
   const [outcome] = searches.runModelMutants([number], undefined, runs);

@@ -1,4 +1,7 @@
-/** The proof is not vacuous, a second solver agrees with it, and it is about the machines. */
+/**
+ * Tests that the proof is not vacuous, that a second solver agrees, and that it matches the
+ * machines.
+ */
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
@@ -83,7 +86,7 @@ describe("every step obeys the rules in", () => {
   });
 });
 
-/** The invariants that say that a commit is lost. */
+/** The invariants whose violation means that a commit is lost. */
 const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2"];
 
 describe("a rule is broken by the mutant that loses a commit:", () => {

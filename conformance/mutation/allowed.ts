@@ -1,16 +1,18 @@
 /**
- * The survivors that somebody has examined and that may stay.
+ * Surviving mutants that have been reviewed and accepted.
  *
  * @module
  */
 
 export interface Allowance {
   readonly reason: string;
-  /** Matched against `FILE:FUNCTION:NTH ORIGINAL → REPLACEMENT`. It must match a survivor. */
+  /**
+   * Matched against `FILE:FUNCTION:NTH ORIGINAL → REPLACEMENT`. Must match at least one survivor.
+   */
   readonly pattern: RegExp;
 }
 
-/** Mutants of `model/`, by file: `FUNCTION:NTH,NTH` for each function. */
+/** Builds a pattern for mutants of `model/`. Each file maps to `FUNCTION:NTH,NTH` entries. */
 function inModel(files: Readonly<Record<string, string>>): RegExp {
   const names = Object.entries(files).flatMap(([file, functions]) =>
     functions.split(/\s+/).map((one) => `${file}:${one.replace(":", ":(?:").replaceAll(",", "|")})`)
@@ -18,7 +20,7 @@ function inModel(files: Readonly<Record<string, string>>): RegExp {
   return new RegExp(`^model/(?:${names.join("|").replaceAll(".", "\\.")}) `);
 }
 
-/** At most 20. */
+/** The accepted survivors. A test limits the list to 20 entries. */
 export const ALLOWED: readonly Allowance[] = [
   {
     reason:

@@ -1,5 +1,6 @@
 /**
- * `mutants` for generated mutants: chooses some, runs them, and compares them with the table.
+ * The `mutants` command for generated mutants: selects mutants, runs them, and compares their
+ * outcomes with the recorded table.
  *
  * @module
  */
@@ -10,8 +11,8 @@ import { fileURLToPath } from "node:url";
 import { EXIT, type ExitCode, resultsAsJson, suggestion, UsageError } from "../cli/command.ts";
 import { redoubt, ROOT } from "../cli/installation.ts";
 import { countOf, formatCount, type Io, styleFor } from "../cli/terminal.ts";
-import { type GeneratedMutant, instrument, modelFiles } from "./instrument.ts";
-import { currentJournal, hashOfFiles, outcomesOf, runnerIn } from "./journal.ts";
+import { codeHashes, type GeneratedMutant, instrument, modelFiles } from "./instrument.ts";
+import { currentJournal, outcomesOf, runnerIn } from "./journal.ts";
 import type { Outcome } from "./outcome.ts";
 import {
   allowanceOf,
@@ -41,10 +42,12 @@ interface MutantResult extends GeneratedMutant {
   readonly recorded: Outcome["kind"] | undefined;
 }
 
-/** Of a longer list, the rest is shown by `--list`. */
+/** The maximum number of mutants printed per section without `--list`. */
 const MAX_SHOWN = 10;
 
-/** Runs the mutants within `paths`, or all: folders, files, functions or names of mutants. */
+/**
+ * Runs the mutants in the given folders, files, functions or mutant names. Default: all mutants.
+ */
 export async function runGenerated(
   given: readonly string[],
   options: MutationOptions,
@@ -54,11 +57,10 @@ export async function runGenerated(
   const { sample = 0, changed, record } = options;
   const seed = seedOf(options, io);
   const table = readTable();
-  const hashes = new Map<string, string>();
-  for (const file of modelFiles()) hashes.set(file, await hashOfFiles([file]));
+  const selected = within(paths.map((path) => path.split(":")[0]!), modelFiles());
+  const hashes = await codeHashes(modelFiles());
   const isChanged = (file: string) => hashes.get(file) !== table.get(file)?.hash;
-  const files = within(paths.map((path) => path.split(":")[0]!), [...hashes.keys()])
-    .filter((file) => !changed || sample > 0 || isChanged(file));
+  const files = selected.filter((file) => !changed || sample > 0 || isChanged(file));
 
   const journal = await currentJournal();
   await using copy = await instrument(files);
@@ -95,7 +97,7 @@ export async function runGenerated(
   return report(results, table, { ...options, ...seed !== undefined && { seed } }, io);
 }
 
-/** The seed is printed before the run, which may never get to its report. */
+/** Chooses the seed of a sample, and prints the seed at once in case the run is interrupted. */
 function seedOf({ sample, seed }: MutationOptions, io: Io): number | undefined {
   if (sample === undefined) {
     if (seed !== undefined) throw new UsageError("--seed needs --sample N");
@@ -109,7 +111,9 @@ function seedOf({ sample, seed }: MutationOptions, io: Io): number | undefined {
   return seed;
 }
 
-/** The names that lie within any of the paths. Throws a {@link UsageError} for a path that has none. */
+/**
+ * Returns the names under any of the paths. Throws a {@link UsageError} if a path matches no name.
+ */
 export function within(paths: readonly string[], names: readonly string[]): string[] {
   const isIn = (path: string, name: string) =>
     name.startsWith(path) && /^($|[/:.])/.test(name.slice(path.length));
@@ -121,13 +125,15 @@ export function within(paths: readonly string[], names: readonly string[]): stri
   throw new UsageError(`there is no generated mutant in ${empty}${advice}`);
 }
 
-/** Ranks by a hash of seed and name, so that a sample hardly changes when mutants come and go. */
+/**
+ * Samples by a hash of seed and name, so that adding or removing mutants barely changes the sample.
+ */
 export function sampleOf(names: readonly string[], size: number, seed: number): string[] {
   return names.map((name) => [createHash("sha256").update(`${seed} ${name}`).digest("hex"), name])
     .sort().slice(0, size).map(([, name]) => name!);
 }
 
-/** Prints the results. It is a failure if one is not as recorded, or if an allowance is unused. */
+/** Prints the results. Fails if an outcome differs from the table, or if an allowance is unused. */
 export function report(
   results: readonly MutantResult[],
   table: OutcomeTable,

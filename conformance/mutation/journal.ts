@@ -1,6 +1,6 @@
 /**
- * Runs mutants in their copy, and appends each outcome to a journal, so that a run that was stopped
- * goes on from there. A journal is named by a hash of all that its outcomes depend on.
+ * Runs mutants in the instrumented copy, and appends each outcome to a journal so that an
+ * interrupted run can resume. The journal's name is a hash of all sources that affect outcomes.
  *
  * @module
  */
@@ -28,16 +28,14 @@ export function runnerIn(copy: InstrumentedCopy): MutantRunner {
   };
 }
 
-export const hashOfFiles = (files: readonly string[]): Promise<string> =>
-  hashOf(files.map((file) => readFileSync(new URL(file, ROOT), "utf8")));
-
-/** The journal for the sources as they are now. */
+/** Returns the location of the journal for the current sources. */
 export async function currentJournal(): Promise<URL> {
   const files = sourcesLike(
     "{checker,model,traces,spec,conformance/mutation}/**/*.{ts,json,ohm,lock}",
     "deno.lock",
   ).filter((file) => !/(\/allowed|_test)\.ts$/.test(file));
-  return new URL(`coverage/mutants/${await hashOfFiles(files)}.jsonl`, ROOT);
+  const hash = await hashOf(files.map((file) => readFileSync(new URL(file, ROOT), "utf8")));
+  return new URL(`coverage/mutants/${hash}.jsonl`, ROOT);
 }
 
 function readJournal(journal: URL): Map<string, Outcome> {
@@ -48,13 +46,13 @@ function readJournal(journal: URL): Map<string, Outcome> {
       try {
         return [JSON.parse(line)];
       } catch {
-        return []; // Cut off by a kill: that mutant runs again.
+        return []; // An interrupted run left a partial line, so the mutant runs again.
       }
     }),
   );
 }
 
-/** The outcomes of these mutants, in their order: from the journal, or else from the runner. */
+/** Returns the mutants' outcomes in order. Runs only the mutants that are not in the journal. */
 export async function outcomesOf(
   mutants: readonly GeneratedMutant[],
   { runner, journal }: { runner: MutantRunner; journal: URL },

@@ -1,6 +1,6 @@
 /**
- * Runs the generated mutants of the model, scope by scope, the smallest first. It runs in the
- * instrumented copy of the sources.
+ * Runs the generated mutants of the model in each scope, smallest scope first. This module is
+ * loaded from the instrumented copy of the sources.
  *
  * @module
  */
@@ -10,38 +10,40 @@ import { type Kill, SharedSearch } from "./shared_search.ts";
 import { CORRECT, SwitchedSystem } from "./switched_system.ts";
 import type { VisibleGraph } from "./visible_graph.ts";
 
-/** A new state costs more where it has many renamings. */
+/**
+ * Estimates the cost of searching a scope. Each state costs more in a scope with many symmetries.
+ */
 const costOf = ({ steps, symmetry }: RecordedRun) => steps * Math.max(1, symmetry / 16);
 
-/**
- * The bounds of "equivalent within bounds": the scopes of up to 50,000 steps, and those of up to
- * 100,000 that are the first to trigger an invariant.
- */
-export const mutationScopes: readonly RecordedRun[] = recordedSmallRuns
-  .toSorted((one, other) => costOf(one) - costOf(other))
-  .filter((run, _, all) =>
-    run.steps <= 50_000 || run.steps <= 100_000 &&
-      Object.keys(run.checks).some((code) => all.find(({ checks }) => checks[code]) === run)
-  );
+/** Scopes above the step limit that are searched because no smaller scope triggers some invariant. */
+const LARGER_SCOPES = ["failover-endpoints"];
 
-/** A mutant with more states than this is taken to have no end of them. */
+/** The scopes in which mutants are searched, cheapest first. */
+export const mutationScopes: readonly RecordedRun[] = recordedSmallRuns
+  .filter(({ scope, steps }) => steps <= 50_000 || LARGER_SCOPES.includes(scope))
+  .toSorted((one, other) => costOf(one) - costOf(other));
+
+/** A mutant with more states than this limit is assumed to have an infinite state space. */
 export const growthLimit = ({ states }: RecordedRun): number => 4 * states + 1000;
 
-/** Results that mutants may add to a shared search before it begins anew: a few gigabytes. */
+/**
+ * The number of results that mutants may cache before a shared search restarts: a few gigabytes.
+ */
 const MAX_KEPT = 800_000;
 
 /**
- * False if a scope cannot run the code of a file: only their own scopes are made of the neighbours,
- * and a test keeps it so. The reverse does not hold, for they use helpers of the other folders.
+ * Returns false if a scope cannot run the code of a file. Only neighbour scopes run code in
+ * `model/neighbours/` (a test checks this), but neighbour scopes also use helpers from other
+ * folders.
  */
 export function mayReach(scope: string, file = ""): boolean {
   return !file.startsWith("model/neighbours/") || scopes[scope]!.kind.startsWith("neighbour ");
 }
 
 /**
- * Gives the outcome of each mutant as soon as it is final. It does not depend on the others.
+ * Yields each mutant's outcome as soon as the outcome is final. Mutants do not affect each other.
  *
- * @param files The file of each mutant, by its number. Without it, no scope is skipped.
+ * @param files The file of each mutant, by mutant number. If omitted, no scope is skipped.
  */
 export function* runModelMutants(
   mutants: readonly number[],
@@ -66,7 +68,7 @@ export function* runModelMutants(
   yield* alive;
 }
 
-/** The outcomes after one more scope, of as many mutants as memory allows. */
+/** Searches one more scope, and yields the updated outcomes of as many mutants as fit in memory. */
 function* runInScope(
   run: RecordedRun,
   mutants: ReadonlyMap<number, Outcome>,

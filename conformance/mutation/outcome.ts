@@ -1,14 +1,14 @@
 /**
- * How a generated mutant ends.
+ * The possible outcomes of a generated mutant.
  *
  * @module
  */
 
-/** What came of running a mutant in every scope that reaches it. */
+/** The result of running a mutant in every scope that reaches the mutated code. */
 export type Outcome =
   | {
     readonly kind: "killed";
-    /** The code of an invariant, a witness, `error` or `growth`. */
+    /** What killed the mutant: the code of an invariant, a witness, `error` or `growth`. */
     readonly by: string;
     readonly scope: string;
     readonly path?: readonly string[];

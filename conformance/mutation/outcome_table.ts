@@ -1,6 +1,6 @@
 /**
- * The recorded outcome of every generated mutant, in `model.tsv`: for each source file a line with
- * its hash, and then a line for each of its mutants.
+ * Reads and writes `model.tsv`, the recorded outcome of every generated mutant. Each source file
+ * has one line with the hash of its code, followed by one line per mutant.
  *
  * @module
  */
@@ -13,14 +13,14 @@ import type { Outcome } from "./outcome.ts";
 
 const KINDS = ["killed", "equivalent", "unreached", "survived"] as const;
 
-/** One mutant. `detail` says what killed it and where; for all others, what it changes. */
+/** One mutant's row. `detail` is the cause and scope of the kill, or else the code change. */
 export interface OutcomeRow {
   readonly name: string;
   readonly kind: Outcome["kind"];
   readonly detail: string;
 }
 
-/** By source file. */
+/** The code hash and the mutant rows of each source file. */
 export type OutcomeTable = Map<string, { readonly hash: string; readonly rows: OutcomeRow[] }>;
 
 export function rowOf(mutant: GeneratedMutant, outcome: Outcome): OutcomeRow {
@@ -34,7 +34,7 @@ export const changeOf = ({ original, replacement }: GeneratedMutant): string =>
 export const rowsOf = (table: OutcomeTable): OutcomeRow[] =>
   [...table.values()].flatMap(({ rows }) => rows);
 
-/** Throws a {@link UsageError} that names `path` and the line that cannot be read. */
+/** Parses the table. Throws a {@link UsageError} with `path` and the number of a malformed line. */
 export function parseTable(path: string, text: string): OutcomeTable {
   const table: OutcomeTable = new Map();
   let file = "";
@@ -72,7 +72,7 @@ export function writeTable(table: OutcomeTable): void {
   writeFileSync(TABLE, printTable(table));
 }
 
-/** The first line of the list that allows this survivor. */
+/** Returns the first allowance that matches a surviving mutant. */
 export function allowanceOf(row: OutcomeRow, allowed = ALLOWED): Allowance | undefined {
   if (row.kind !== "survived") return undefined;
   return allowed.find(({ pattern }) => pattern.test(`${row.name} ${row.detail}`));
@@ -86,7 +86,7 @@ export function unusedAllowances(rows: readonly OutcomeRow[], allowed = ALLOWED)
   return allowed.filter((allowance) => !used.has(allowance));
 }
 
-/** A heading, and the counts of the mutants in each of these files or folders. */
+/** Returns a header row, and a row of outcome counts for each file or folder. */
 export function countsBy(paths: readonly string[], all: readonly OutcomeRow[]): string[][] {
   return [
     ["", "Mutants", "Killed", "Equivalent", "Unreached", "Survived", "Of those unexplained"],

@@ -1,7 +1,7 @@
 /**
- * Breadth-first searches of one scope under many mutants, which share what they have computed. A
- * step of XState is computed again only for a mutant that may change it; what the invariants say of
- * some events in some state is the same for all.
+ * Breadth-first searches of one scope under many mutants, with shared caches. An XState step is
+ * recomputed only for mutants that may change the step. The result of checking the invariants on
+ * given events in a given state is shared by all mutants.
  *
  * @module
  */
@@ -30,30 +30,32 @@ import type { TraceEvent } from "../../traces/mod.ts";
 import { Labels, type VisibleGraph } from "./visible_graph.ts";
 import { cached, CORRECT, type SwitchedSystem } from "./switched_system.ts";
 
-/** Why a mutant is dead: an invariant with a shortest path, a witness, an error, or growth. */
+/**
+ * What killed a mutant: an invariant (with a shortest path), a witness, an error, or state growth.
+ */
 export interface Kill {
   readonly by: string;
   readonly path?: string[];
 }
 
-/** What a machine does with an event. `next` is absent where a rule throws. */
+/** The result of one event on one machine. `next` is absent if a guard or action throws. */
 interface LocalStep {
   readonly next?: number;
   readonly emitted: readonly Event[];
-  /** The mutants under which it may be another. */
+  /** The mutants that may change the result of this step. */
   readonly changing: ReadonlySet<number>;
 }
 
-/** What some deliveries do to a state. */
+/** The effect of a list of deliveries on a state. */
 interface Effect {
   readonly steps: readonly LocalStep[];
   /** Variables and their new values. */
   readonly changes: readonly (readonly [number, number])[];
-  /** Absent where the move cannot happen. */
+  /** The trace events of the step. Undefined if the move is not enabled. */
   readonly shown: MemoizedRule<Shown> | undefined;
 }
 
-/** The events of a step: their label in the graph, and what is said of them in each state. */
+/** The trace events of a step: their label in the graph, and their check results in each state. */
 interface Shown {
   readonly label: number;
   readonly results: MemoizedRule<Pick<PropertyResults, "violation" | "witnessed">>;
@@ -68,7 +70,10 @@ interface Plan {
 
 type Plans = readonly MemoizedRule<Plan | undefined>[];
 
-/** Gives each move of a state with what it shows, and the next state if that is another. */
+/**
+ * Enumerates the moves of a state, each with its trace events and, if the state changes, the next
+ * state.
+ */
 type Expand = (
   vector: Int32Array,
   visit: (move: Move, shown: Shown, after: Int32Array | undefined) => void,
@@ -76,7 +81,7 @@ type Expand = (
 
 /** The searches of one scope. */
 export class SharedSearch {
-  /** How many results are kept for all mutants: a measure of memory. */
+  /** The number of cached results for all mutants, used to estimate memory use. */
   kept = 0;
   readonly #switched: SwitchedSystem;
   readonly #model: TransitionSystem;
@@ -86,13 +91,13 @@ export class SharedSearch {
   readonly #correctSteps = this.#localSteps(CORRECT);
   readonly #plans = new Map<string, Plan>();
   readonly #shown = new Map<string, Shown>();
-  /** To the properties, each list of events is a move of its own. */
+  /** Each list of trace events is passed to the properties as a separate move. */
   readonly #events = new Map<Move, TraceEvent[]>();
 
   constructor(switched: SwitchedSystem, readonly labels = new Labels(switched.system)) {
     this.#switched = switched;
     this.#model = new TransitionSystem(switched.system);
-    // The first state is computed once.
+    // The initial state is computed only once.
     for (const mutant of switched.changing) switched.rebuilt.add(mutant);
     this.#encoder = new StateEncoder(this.#model);
     this.#properties = modelProperties(
@@ -103,7 +108,7 @@ export class SharedSearch {
     this.#correctPlans = this.#plansOf(switched.correctMoves());
   }
 
-  /** Explores the scope under a mutant, to its end or to what kills the mutant. */
+  /** Explores the scope under a mutant, until the search completes or the mutant is killed. */
   search(mutant: number, maxStates: number): Kill | VisibleGraph {
     const { inPlans } = this.#switched;
     const hasOwnPlans = inPlans.has(mutant);
@@ -114,7 +119,7 @@ export class SharedSearch {
     } catch {
       found = { by: "error" };
     }
-    // A plan may reach the mutant in a state that only the mutant has.
+    // A plan may reach the mutated code in a state that exists only under the mutant.
     return inPlans.has(mutant) === hasOwnPlans ? found : this.search(mutant, maxStates);
   }
 
@@ -200,7 +205,9 @@ export class SharedSearch {
     });
   }
 
-  /** As in the checker: all actors take their events or none, but for a message that may be lost. */
+  /**
+   * Computes a move's effects. As in the checker, deliveries are atomic, except for lossy messages.
+   */
   #effectsOf(
     { move, deliveries }: Omit<Plan, "effects">,
     stepOf: StepOf,
@@ -229,11 +236,11 @@ export class SharedSearch {
     });
   }
 
-  /** @param locals The states after the step, of the actors that take part. */
+  /** @param locals The state of each participating actor after the step. */
   #showing(move: Move, locals: ReadonlyMap<number, number>, mutant: number): MemoizedRule<Shown> {
     const stateOf = (read: ReadVariable): GlobalState => {
       const state = this.#model.globalStateThrough(read);
-      // What an actor emits is a part of its state, which is not the same under a mutant.
+      // Emitted events are part of an actor's state, so a mutant may change them.
       return mutant === CORRECT ? state : {
         local: (actor) => state.local(actor),
         part: (actor, of) =>
@@ -298,14 +305,20 @@ type StepOf = (variable: number, local: number, event: Event) => LocalStep;
 const NO_CHANGES: Effect["changes"] = [];
 const NO_MUTANTS: ReadonlySet<number> = new Set();
 
-/** A correct rule may throw in a state of a mutant: that counts only if the mutant uses the result. */
+/**
+ * Marks a correct rule that throws in a mutant's state. The error counts only if the result is
+ * used.
+ */
 const FAILING = new MemoizedRule<Shown>(() => {
   throw new Error("a rule fails");
 });
 
 type Goal = (shown: Shown, before: Int32Array, after: Int32Array | undefined) => boolean;
 
-/** A move for each goal. Stored states are renamed, so the path is found again from the start. */
+/**
+ * Finds one move per goal. Stored states are renamed, so the path is replayed from the initial
+ * state.
+ */
 function pathThrough(goals: readonly Goal[], vector: Int32Array, expand: Expand): string[] {
   return goals.map((isMet) => {
     const before = vector;

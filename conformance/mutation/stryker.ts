@@ -1,6 +1,6 @@
 /**
- * Instruments the files that it is given, in place, and prints their mutants as JSON. It is a
- * program with a lock file of its own, so that no other task downloads Stryker and Babel.
+ * Instruments the files on the command line in place, and prints their mutants as JSON. This
+ * program has a separate lock file, so that no other task downloads Stryker and Babel.
  *
  * @module
  */
@@ -24,7 +24,7 @@ type Position = { line: number; column: number };
 type Location = { start: Position; end: Position };
 type StrykerMutant = { id: string; location: Location; replacement: string; status?: string };
 
-/** What is read of Babel's path to a node. */
+/** The parts of Babel's `NodePath` that this program uses. */
 interface NodePath {
   node: {
     loc: Location;
@@ -40,11 +40,11 @@ interface NodePath {
 const nameOf = ({ node: { id, key } }: NodePath) => id?.name ?? key?.name ?? key?.value;
 const oneLine = (code: string) => code.replace(/\/\/ .*/g, "").replace(/\s+/g, " ").trim();
 
-/** Stryker counts lines from 0, Babel from 1. */
+/** A lookup key for a source location. Stryker counts lines from 0, Babel from 1. */
 const keyOf = ({ start, end }: Location, firstLine: number) =>
   [start.line - firstLine, start.column, end.line - firstLine, end.column].join();
 
-/** The top-level declaration around a node, and the innermost named function or rule in it. */
+/** Names a node by its top-level declaration and its innermost named function or rule. */
 function enclosingName(path: NodePath): string {
   const names = path.getFunctionParent()!.getAncestry().flatMap((at) => nameOf(at) ?? []);
   return [...new Set([names.at(-1), names[0]])].join(".");
@@ -71,7 +71,7 @@ async function instrumentFile(file: string, first: number): Promise<GeneratedMut
   const shouldIgnore = (path: NodePath) => {
     const { loc, start, end, id } = path.node;
     if (id?.name?.endsWith("Scopes")) return "a table of scopes";
-    // Code outside of functions has run before any switch is set.
+    // Code outside functions runs before any mutant is activated, so such code is not mutated.
     if (!loc || path.getFunctionParent() === null) return;
     places.set(keyOf(loc, 1), { within: enclosingName(path), original: content.slice(start, end) });
   };

@@ -1,10 +1,10 @@
 /**
- * The system of a scope with all its mutants inside. Each call of a guard, an action or a plan is
- * repeated under the mutants that it reaches: one that never gives another result cannot change the
- * scope, and needs no search. Source: Just, Ernst and Fraser, "Efficient mutation analysis by
- * propagating and partitioning infected execution states", ISSTA 2014.
+ * The system of a scope, instrumented with all its mutants. Each call of a guard, action or plan is
+ * repeated under every mutant that the call reaches. A mutant that never changes a result cannot
+ * change the scope, and needs no search. Source: Just, Ernst and Fraser, "Efficient mutation
+ * analysis by propagating and partitioning infected execution states", ISSTA 2014.
  *
- * A mutant is on only within these calls, so the invariants use the correct helper functions.
+ * A mutant is active only during these calls, so the invariants use the correct helper functions.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import type { ObservableSystem } from "../../spec/mod.ts";
 import { scopes } from "../../spec/verification.ts";
 import { switches } from "./switches.ts";
 
-/** The number of the model as it is written. */
+/** The mutant number that stands for the unmutated model. */
 export const CORRECT = -1;
 
 type Rule = (...args: unknown[]) => unknown;
@@ -34,32 +34,41 @@ export function under<T>(mutant: number, run: () => T, reached?: (mutant: number
   }
 }
 
-/** A scope, and which of some mutants make a difference to it. */
+/** The system of a scope, and a record of which mutants affect its behaviour. */
 export class SwitchedSystem {
-  /** The system, whose machines follow {@link active}. */
+  /** The system. Its machines run under the mutant in {@link active}. */
   readonly system: ObservableSystem;
-  /** The mutant by which guards and actions work. */
+  /** The mutant under which guards and actions currently run. */
   active = CORRECT;
-  /** False once the correct system is explored: from then on, what is reached counts as changed. */
+  /**
+   * True while the correct system is explored. Afterwards, every reached mutant counts as a change.
+   */
   isComparing = true;
   readonly reached = new Set<number>();
-  /** The mutants that gave another result in the correct system. */
+  /** The mutants that changed a result while the correct system was explored. */
   readonly differing = new Set<number>();
-  /** The mutants with other actors, charts or symmetries: they share nothing with this system. */
+  /**
+   * The mutants that change actors, charts or symmetries, and so need a separately built system.
+   */
   readonly rebuilt = new Set<number>();
   /** The mutants whose plans may differ. */
   readonly inPlans = new Set<number>();
-  /** Collects the mutants that may change the step at hand. */
+  /** Collects the mutants that may change the current step. */
   changing = new Set<number>();
   readonly #mutants: ReadonlySet<number>;
-  /** The moves and rules of mutants that take part in making them: closures may hold other values. */
+  /**
+   * The moves of each mutant that affects how moves are built, since closures may capture other
+   * values.
+   */
   readonly #moves = new Map<number, readonly Move[]>();
   readonly #rules = new Map<number, Map<string, Rule>>();
 
-  /** @param built The mutant that stands in for the correct model: one of another's `rebuilt`. */
+  /**
+   * @param built A mutant to treat as the correct model, taken from `rebuilt` of another instance.
+   */
   constructor(readonly scope: string, mutants: Iterable<number>, readonly built = CORRECT) {
     this.#mutants = new Set(mutants);
-    // The copy evaluates getters, such as the symmetry.
+    // Spreading the system evaluates its getters, such as `symmetry`.
     const build = () => ({ ...scopes[scope]!.system() });
     const inMachines = new Set<number>();
     under(built, scopes[scope]!.machines, (mutant) => inMachines.add(mutant));
@@ -78,7 +87,7 @@ export class SwitchedSystem {
     this.system = { ...system, actors: mapRules(system, (rule, at) => this.#switched(rule, at)) };
   }
 
-  /** The moves of the correct system, which tell what they reach. */
+  /** The moves of the correct system, which record the mutants that they reach. */
   correctMoves(): Move[] {
     const partOf = cached((of: Part): Part => (local) => this.#planning(() => of(local), []));
     return this.system.moves.map((move, nth) => ({
@@ -149,7 +158,7 @@ function attempt<T>(mutant: number, run: () => T): T | typeof FAILED {
   }
 }
 
-/** The same function, which computes once for each argument. */
+/** Memoizes a function of one argument. */
 export function cached<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const known = new Map<Key, Value>();
   return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
@@ -163,8 +172,9 @@ function withParts(state: GlobalState, partOf: (of: Part) => Part): GlobalState 
 }
 
 /**
- * One call of a plan stands for all states that agree in what it reads. So a mutant's plan fails
- * where it reads more from `limited` than the correct one has read from `noting`.
+ * Tracks which parts of a state a plan reads. A plan's result is reused for all states that agree
+ * on those parts, so a mutant's plan fails if it reads more from `limited` than the correct plan
+ * read from `noting`.
  */
 function readLimit(state: GlobalState): { noting: GlobalState; limited: GlobalState } {
   const reads: { actor: string; of?: Part }[] = [];
@@ -180,7 +190,7 @@ function readLimit(state: GlobalState): { noting: GlobalState; limited: GlobalSt
   };
 }
 
-/** All of a system but its moves and the functions of its rules. */
+/** The structure of a system, without its moves and rule functions. */
 function frameOf({ actors, symmetry, eventKinds }: ObservableSystem): unknown {
   const charts = Object.entries(actors).map(([name, machine]) => [
     name,
@@ -190,7 +200,9 @@ function frameOf({ actors, symmetry, eventKinds }: ObservableSystem): unknown {
   return [charts, symmetry, eventKinds];
 }
 
-/** The data in rules, as in `assign({ isOpen: true })`: no call would show that they differ. */
+/**
+ * Extracts the constants in rules, as in `assign({ isOpen: true })`, which no call would compare.
+ */
 function constantsIn(value: unknown): unknown {
   if (Object(value) !== value) return value;
   return Object.entries(value!)
@@ -198,7 +210,9 @@ function constantsIn(value: unknown): unknown {
     .map(([name, one]) => [name, constantsIn(one)]);
 }
 
-/** Equality of plain data. Functions count as equal: they are compared call by call. */
+/**
+ * Compares plain data. Functions count as equal here, because their results are compared per call.
+ */
 function isSame(one: unknown, other: unknown): boolean {
   if (one === other || typeof one === "function" && typeof other === "function") return true;
   if (typeof one !== "object" || typeof other !== "object" || !one || !other) return false;
@@ -221,7 +235,7 @@ function mapRules(
 ): Record<string, Machine> {
   const within = (value: unknown, place: string): unknown => {
     if (Object(value) !== value) return value;
-    // XState's own rules are functions with fields, among which stands the code of the model.
+    // XState's built-in rules are functions whose fields hold the model's code.
     const fields = Object.entries(value!);
     if (typeof value === "function" && fields.length === 0) return map(value as Rule, place);
     const inner = fields.filter(([name]) => typeof value === "object" || RULE_FIELDS.includes(name))
@@ -236,5 +250,5 @@ function mapRules(
   return Object.fromEntries(Object.entries(actors).map(([name, one]) => [name, replaced(one)]));
 }
 
-/** Where `assign`, `emit` and `and` keep their arguments. */
+/** The fields in which `assign`, `emit` and `and` store their arguments. */
 const RULE_FIELDS = ["assignment", "event", "guards"];

@@ -1,16 +1,16 @@
 /**
- * What instrumented code asks at run time: which mutant is switched on.
+ * The run-time switches that tell instrumented code which mutant is active.
  *
  * @module
  */
 
-/** The switches of the copy from which this file is imported. */
+/** The switch state. Each instrumented copy of the sources has its own instance. */
 export const switches = {
-  /** The number of the mutant that is switched on, or -1. */
+  /** The number of the active mutant, or -1. */
   active: -1,
-  /** Told each mutant whose original code is about to run. */
+  /** Called with each mutant whose original code is about to run. */
   reached: undefined as ((mutant: number) => void) | undefined,
-  /** How often the active mutant has run. Callers reset it. */
+  /** The number of times that the active mutant has run. Callers reset the count. */
   hits: 0,
 };
 
@@ -25,7 +25,10 @@ export function reach(...mutants: number[]): void {
   for (const mutant of mutants) switches.reached!(mutant);
 }
 
-/** The caches of the model must neither hide a mutant, nor keep its results for the next one. */
+/**
+ * Replaces `WeakMap` in the model, so that caches neither hide a mutant nor leak results to the
+ * next mutant.
+ */
 export class Cache<Key extends WeakKey, Value> extends WeakMap<Key, Value> {
   override get(key: Key): Value | undefined {
     return switches.active < 0 && !switches.reached ? super.get(key) : undefined;

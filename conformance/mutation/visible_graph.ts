@@ -1,6 +1,6 @@
 /**
- * The graph of a scope as it is seen from outside: states have no content, and a step is the events
- * that it shows.
+ * The observable graph of a scope: states are opaque, and each step is labelled with its trace
+ * events.
  *
  * @module
  */
@@ -8,7 +8,10 @@ import type { System } from "../../checker/mod.ts";
 import { PairTable } from "../../checker/tables.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
 
-/** The steps of state `n` stand from `offsets[n]` up to `offsets[n + 1]`. The first state is 0. */
+/**
+ * A graph in which state `n` has the steps from `offsets[n]` to `offsets[n + 1]`. State 0 is
+ * initial.
+ */
 export interface VisibleGraph {
   readonly offsets: number[];
   readonly labels: number[];
@@ -18,7 +21,10 @@ export interface VisibleGraph {
 /** The label of a step without events. */
 const SILENT = 0;
 
-/** Numbers the events of steps. Interchangeable copies and AZs all read `_`, as states are renamed. */
+/**
+ * Assigns numbers to step labels. Interchangeable segments and AZs become `_`, as states are
+ * renamed.
+ */
 export class Labels {
   readonly #numbers = new Map([["", SILENT]]);
   readonly #renamed: ReadonlySet<string>;
@@ -33,7 +39,10 @@ export class Labels {
     return this.#numbers.get(text) ?? this.#numbers.set(text, this.#numbers.size).size - 1;
   }
 
-  /** How the graph of a mutant differs from the correct one; undefined if it cannot be told apart. */
+  /**
+   * Describes how a mutant's graph differs from the correct graph. Undefined if the two are
+   * equivalent.
+   */
   difference(correct: VisibleGraph, mutated: VisibleGraph): string | undefined {
     const [old, now] = [new Set(correct.labels).add(SILENT), new Set(mutated.labels).add(SILENT)];
     const [[added], [lost]] = [now.difference(old), old.difference(now)];
@@ -46,8 +55,8 @@ export class Labels {
 }
 
 /**
- * Whether each graph can match every step of the other, for ever; silent steps between equivalent
- * states do not count. Source: Blom and Orzan, signature refinement, PDMC 2003.
+ * Checks whether each graph can always match every step of the other. Silent steps between
+ * equivalent states are ignored. Source: Blom and Orzan, signature refinement, PDMC 2003.
  */
 function areBisimilar(one: VisibleGraph, other: VisibleGraph): boolean {
   const isEqual = (field: keyof VisibleGraph) =>

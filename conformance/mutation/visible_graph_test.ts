@@ -3,7 +3,10 @@ import { Labels, type VisibleGraph } from "./visible_graph.ts";
 
 const labels = new Labels({ symmetry: [{ a1: "b1", b1: "a1" }] });
 
-/** A state a text: `x>1` crashes the node x and leads to state 1, `>1` does so silently. */
+/**
+ * Builds a graph, one string per state: `x>1` crashes node x and goes to state 1, and `>1` is
+ * silent.
+ */
 function graph(...states: string[]): VisibleGraph {
   const made: VisibleGraph = { offsets: [0], labels: [], targets: [] };
   for (const state of states) {

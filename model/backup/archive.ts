@@ -9,15 +9,15 @@ import { ignoring } from "../bounded_system.ts";
 import type { Tick } from "../clock.ts";
 import { type Lsn, NO_LSN, type PageId, type PgId, type RedoRecord } from "../terms.ts";
 
-/** A record, and when it was written. */
+/** A redo record with its write time. */
 export interface TimedRecord extends RedoRecord {
-  /** The block it changes. */
+  /** The block that the record changes. */
   readonly page: PageId;
-  /** Its time; for a commit record, that of the commit. */
+  /** The write time. For a commit record, this is the commit time. */
   readonly time: Tick;
 }
 
-/** The last record applied to each block. A block that nothing changed is absent. */
+/** The last record applied to each block. Blocks that were never changed are absent. */
 export type PageVersions = Readonly<Record<PageId, Lsn>>;
 
 /** Blocks as of one point of the log. */
@@ -27,28 +27,28 @@ export interface Image {
   readonly blocks: PageVersions;
 }
 
-/** What a volume can be restored from. */
+/** The data from which a volume can be restored. */
 export interface BackupContents {
   /** The blocks as of the oldest time that can be restored. */
   readonly base: Image;
   /** The staged records after `base.at`, in LSN order. */
   readonly log: readonly TimedRecord[];
-  /** Snapshots, each with blocks of its own. */
+  /** The snapshots by name. Each snapshot has its own blocks. */
   readonly snapshots: Readonly<Record<string, Image>>;
 }
 
-/** What a restore goes to: a time, or a snapshot by its name. */
+/** The target of a restore: a time, or the name of a snapshot. */
 export type RestoreTarget = { readonly time: Tick } | { readonly snapshot: string };
 
 /** The blocks of a volume that was never written to. */
 export const EMPTY_IMAGE: Image = { at: NO_LSN, blocks: {} };
 
-/** The highest CPL that was written by a time. */
+/** The highest CPL written at or before a given time. */
 export function consistentPointAt({ base, log }: BackupContents, time: Tick): Lsn {
   return log.findLast((record) => record.cpl && record.time <= time)?.lsn ?? base.at;
 }
 
-/** Blocks with all records of a log up to an LSN applied to them. */
+/** Applies the records of a log, up to an LSN, to a set of blocks. */
 export function replayLog(
   blocks: PageVersions,
   log: readonly TimedRecord[],
@@ -58,25 +58,25 @@ export function replayLog(
   return { ...blocks, ...Object.fromEntries(changed) };
 }
 
-/** A point of the log, and how far each group must be staged to have all of it. */
+/** A log position, and how far each group must be staged to cover that position. */
 export interface LogMark {
   /** A CPL, or `NO_LSN`. */
   readonly at: Lsn;
-  /** The last record of each group up to there. */
+  /** The last record of each group at or below `at`. */
   readonly last: Readonly<Record<PgId, Lsn>>;
 }
 
-/** The mark of a log up to an LSN. */
+/** Computes the {@link LogMark} of a log at an LSN. */
 export function markOf(log: readonly TimedRecord[], at: Lsn): LogMark {
   const upto = log.filter(({ lsn }) => lsn <= at);
   return { at, last: Object.fromEntries(upto.map(({ pg, lsn }) => [pg, lsn])) };
 }
 
-/** What the backup store knows. */
+/** The state of the backup store. */
 export interface ArchiveContext extends BackupContents {
   /** The last staged record of each group. */
   readonly staged: Readonly<Record<PgId, Lsn>>;
-  /** The time of the base: the volume cannot be restored to an earlier one. */
+  /** The time of the base image. The volume cannot be restored to an earlier time. */
   readonly baseTime: Tick;
   /** EarliestRestorableTime; absent until there is something to restore. */
   readonly earliest?: Tick;
@@ -84,7 +84,7 @@ export interface ArchiveContext extends BackupContents {
   readonly latest?: Tick;
 }
 
-/** What happens to the backup store. */
+/** The events of the backup store. */
 export type ArchiveEvent =
   | {
     readonly type: "staged";
@@ -95,18 +95,18 @@ export type ArchiveEvent =
   | {
     readonly type: "refresh";
     readonly now: Tick;
-    /** The log as of the end of each tick that is over, in order. */
+    /** The log position at the end of each completed tick, in order. */
     readonly over: readonly LogMark[];
   }
   | { readonly type: "takeSnapshot"; readonly name: string; readonly mark: LogMark }
   | RestoreRequest;
 
-/** A user asks for a restore. `since`: VDL of the source by then. */
+/** A user's restore request. `since` is the VDL of the source at the time of the request. */
 type RestoreRequest =
   | { readonly type: "restoreTo"; readonly time: Tick; readonly since: Lsn }
   | { readonly type: "restoreSnapshot"; readonly snapshot: string; readonly since: Lsn };
 
-/** What the backup store sends to the volume that is restored. */
+/** The backup store's reply to the volume that is being restored. */
 export interface RestoreReply {
   readonly type: "restore";
   readonly wanted: RestoreTarget;
@@ -115,18 +115,18 @@ export interface RestoreReply {
   readonly since: Lsn;
 }
 
-/** For how long a time can be restored. */
+/** The retention settings of a backup store. */
 export interface ArchiveConfig {
-  /** Unit: ticks. */
+  /** The retention period. Unit: ticks. */
   readonly retention: Tick;
 }
 
-/** Is all of the log up to a mark staged? */
+/** Checks whether the whole log up to a mark is staged. */
 function isStagedUpto({ staged }: Pick<ArchiveContext, "staged">, { last }: LogMark): boolean {
   return Object.entries(last).every(([pg, lsn]) => (staged[pg] ?? NO_LSN) >= lsn);
 }
 
-/** The time of the base once everything older than the retention is dropped. */
+/** The time of the base image after data older than the retention period is dropped. */
 export function baseTimeAt(
   { baseTime, latest }: Pick<ArchiveContext, "baseTime" | "latest">,
   now: Tick,
@@ -135,7 +135,7 @@ export function baseTimeAt(
   return Math.max(baseTime, Math.min(now - retention, latest ?? baseTime));
 }
 
-/** The base and the log once the base has moved to a time. */
+/** Advances the base image to a time, and returns the new base with the remaining log. */
 export function withBaseAt(
   contents: BackupContents,
   time: Tick,
@@ -176,7 +176,7 @@ export const archive = ({ retention }: ArchiveConfig) =>
           }
           : {}
       ),
-      // The current tick is not over: another commit may come in it.
+      // The current tick is excluded, because another commit may still happen during that tick.
       advanceLatest: assign(({ context, event }) => {
         if (event.type !== "refresh") return {};
         const latest = event.over.findLastIndex((mark) => isStagedUpto(context, mark));

@@ -15,7 +15,9 @@ import { database, type DatabaseEvent, databaseVdl, withMtr } from "./database.t
 import { node } from "./node.ts";
 import { archiveIn, backupScopes, backupSystem, databaseIn, SOURCE } from "./system.ts";
 
-/** T1 at time 0; T2 at time 1, in one mini-transaction with the record before it. */
+/**
+ * T1 commits at time 0. T2 commits at time 1, in one mini-transaction with the preceding record.
+ */
 const first = withMtr({ at: 0n, log: [] }, [{ pg: "p1", page: "x", commits: "T1" }], 0);
 const log = withMtr({ at: 0n, log: first }, [
   { pg: "p1", page: "x" },

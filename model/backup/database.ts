@@ -1,6 +1,6 @@
 /**
- * A volume, as far as backups see it: every write is durable at once, and a restore makes a new volume.
- * Source: User Guide (Restoring a DB cluster to a specified time), S17 §4.1.
+ * A simplified volume for the backup model: every write is durable at once, and a restore creates a
+ * new volume. Source: User Guide (Restoring a DB cluster to a specified time), S17 §4.1.
  *
  * @module
  */
@@ -23,22 +23,25 @@ import {
   type TimedRecord,
 } from "./archive.ts";
 
-/** What a volume has. */
+/** The state of a volume in the backup model. */
 export interface DatabaseContext extends Image {
-  /** Its records, in order; of a restored volume, those written since. */
+  /**
+   * The volume's records, in order. A restored volume has only the records written after the
+   * restore.
+   */
   readonly log: readonly TimedRecord[];
   /** Number of mini-transactions in the log. */
   readonly written: number;
-  /** How it was restored; absent for a volume that was created. */
+  /** The origin of a restored volume. Absent for a volume that was created empty. */
   readonly restored?: {
-    /** What the user asked for. */
+    /** The restore target that the user requested. */
     readonly from: RestoreTarget;
-    /** VDL of the source at that time. */
+    /** The VDL of the source at the time of the request. */
     readonly since: Lsn;
   };
 }
 
-/** What happens to a volume. */
+/** The events of a volume. */
 export type DatabaseEvent =
   | { readonly type: "create" | "stop" | "start" }
   | { readonly type: "write"; readonly batch: readonly WorkloadRecord[]; readonly now: Tick }
@@ -47,17 +50,17 @@ export type DatabaseEvent =
   | { readonly type: "snapshot"; readonly name: string }
   | RestoreReply;
 
-/** VDL: the last CPL, for whole mini-transactions become durable here. */
+/** VDL, which is the last CPL because this model makes whole mini-transactions durable at once. */
 export function databaseVdl({ at, log }: DatabaseContext): Lsn {
   return log.at(-1)?.lsn ?? at;
 }
 
-/** The blocks of a volume as they are now. */
+/** The current blocks of a volume. */
 export function currentPages({ blocks, log }: DatabaseContext): PageVersions {
   return replayLog(blocks, log, log.at(-1)?.lsn ?? NO_LSN);
 }
 
-/** The log of a volume with one more mini-transaction: its last record is the CPL. */
+/** Appends a mini-transaction to a volume's log. The last appended record is the CPL. */
 export function withMtr(
   { at, log }: Pick<DatabaseContext, "at" | "log">,
   batch: readonly WorkloadRecord[],
@@ -73,14 +76,14 @@ export function withMtr(
   }], [...log]);
 }
 
-/** The LSN to which a restore goes. */
+/** The LSN that a restore target resolves to. */
 function restorePoint(contents: BackupContents, wanted: RestoreTarget): Lsn {
   return "time" in wanted
     ? consistentPointAt(contents, wanted.time)
     : contents.snapshots[wanted.snapshot]!.at;
 }
 
-/** The blocks as of that LSN. */
+/** The blocks that a restore to a given target produces. */
 function restoredPages(
   { base, log, snapshots }: BackupContents,
   wanted: RestoreTarget,

@@ -1,19 +1,19 @@
 /**
- * A segment, as far as backups see it: it stages its log in the backup store, and collects it.
- * Source: S17 §3.3 (steps 6 and 7), S18 §2.1.
+ * A simplified segment for the backup model. The segment stages its log in the backup store, and
+ * then garbage-collects the log. Source: S17 §3.3 (steps 6 and 7), S18 §2.1.
  *
  * @module
  */
 import { assign, emit, setup } from "xstate";
 import { type Lsn, NO_LSN, type RedoRecord } from "../terms.ts";
 
-/** What a segment knows of its log: it holds all records of its group that it did not collect. */
+/** The state of a segment, which holds every record of its group that is not garbage-collected. */
 export interface NodeContext {
-  /** The records that it has received. */
+  /** The records that the segment has received. */
   readonly log: readonly RedoRecord[];
-  /** Its log is staged up to this LSN. */
+  /** The log is staged up to this LSN. */
   readonly staged: Lsn;
-  /** Its log is collected up to this LSN. */
+  /** The log is garbage-collected up to this LSN. */
   readonly collected: Lsn;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A volume, its backup store, and the volumes that are restored from it, as one system to explore. How
- * a record becomes durable is not modelled here: VDL is the last CPL that was written.
+ * A system made of a volume, its backup store and the restored volumes. Replication is not modelled
+ * here: VDL is the last CPL that was written.
  *
  * @module
  */
@@ -24,19 +24,22 @@ import { node, type NodeContext } from "./node.ts";
 
 /** The size of a system with backups. */
 export interface BackupBounds {
-  /** The groups of the source: three segments each, of which the first one stages. */
+  /**
+   * The groups of the source volume. Each group has three segments, and only the first stages its
+   * log.
+   */
   readonly groups: readonly PgId[];
-  /** What the source writes: mini-transactions, each a list of records. */
+  /** The source volume's workload: mini-transactions, each a list of records. */
   readonly workload: readonly (readonly WorkloadRecord[])[];
   /** The last tick of the clock. */
   readonly ticks: Tick;
-  /** For how many ticks a time can be restored. */
+  /** The retention period. Unit: ticks. */
   readonly retention: Tick;
   /** Number of snapshots. */
   readonly snapshots: number;
   /** Number of restored volumes. */
   readonly restores: number;
-  /** May the source be stopped, and started again? */
+  /** Whether the source volume may be stopped and restarted. */
   readonly stops: boolean;
 }
 
@@ -75,7 +78,7 @@ export const backupScopes: Scopes<BackupBounds> = {
   },
 };
 
-/** The bounds in one line, as every result states them. */
+/** Describes the bounds in one line, for printing with results. */
 export function describeBackupBounds(bounds: BackupBounds): string {
   const { groups, workload, ticks, retention, snapshots, restores, stops } = bounds;
   return [
@@ -97,7 +100,7 @@ export function backupMachines({ ticks, retention }: BackupBounds): BackupMachin
 
 export type BackupSystem = BoundedSystem<BackupBounds, BackupActionLabel>;
 
-/** A system with backups, of the correct machines or of mutated ones. */
+/** Builds a backup system from the correct machines, or from mutated machines. */
 export function backupSystem(
   name: string,
   bounds: BackupBounds,
@@ -130,15 +133,15 @@ export function restoredVolumeNames({ restores }: BackupBounds): string[] {
   return Array.from({ length: restores }, (_, nth) => `r${nth + 1}`);
 }
 
-/** What a volume has in a state of the system; undefined before it exists. */
+/** The context of a volume in a system state. Undefined before the volume exists. */
 export function databaseIn(state: GlobalState, name: string): DatabaseContext | undefined {
   return state.part(name, existing);
 }
 
-/** What the backup store has in a state of the system. */
+/** The context of the backup store in a system state. */
 export const archiveIn = (state: GlobalState): ArchiveContext => contextIn(state, "archive");
 
-/** What a segment has staged and collected in a state of the system. */
+/** The context of a segment in a system state. */
 export function nodeIn(state: GlobalState, segment: SegmentId): NodeContext {
   return contextIn(state, segment);
 }
@@ -186,7 +189,7 @@ function write(bounds: BackupBounds): BackupMove {
   });
 }
 
-/** A segment sends its log to the backup store, whole mini-transactions or not. */
+/** A segment sends its log to the backup store. The log may end inside a mini-transaction. */
 function stage(segment: SegmentId): BackupMove {
   return move(`${segment}.stages`, { action: "stage", segment }, (state) => {
     if (!state.part(SOURCE, isRunning)) return undefined;
@@ -221,7 +224,7 @@ function restoreTargets({ ticks, snapshots }: BackupBounds): RestoreTarget[] {
   ];
 }
 
-/** A volume is made of what the backup store has, while the source runs or is stopped. */
+/** Restores a new volume from the backup store, while the source is running or stopped. */
 function restore(as: string, wanted: RestoreTarget): BackupMove {
   const target = "time" in wanted ? `time.${wanted.time}` : wanted.snapshot;
   const request = "time" in wanted ? "restoreTo" : "restoreSnapshot";
@@ -230,7 +233,7 @@ function restore(as: string, wanted: RestoreTarget): BackupMove {
   ]);
 }
 
-// Parts of a state that moves read: a search asks a move again only where such a part differs.
+// The parts of a state that moves read. The search re-evaluates a move only if such a part changes.
 
 interface Local<T> {
   readonly context: T;

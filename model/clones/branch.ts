@@ -1,6 +1,7 @@
 /**
- * One volume of a family of clones: its own log, from the point at which it was forked. How a record
- * becomes durable is not modelled here: VCL moves record by record, and VDL from CPL to CPL. Source: User Guide (Cloning a volume); that LSNs go on from the fork is derived.
+ * One volume in a family of clones, with its own log from the fork point on. Replication is not
+ * modelled here: VCL advances record by record, and VDL from CPL to CPL. Source: User Guide
+ * (Cloning a volume). That LSNs continue from the fork point is derived.
  *
  * @module
  */
@@ -10,36 +11,36 @@ import { type Lsn, NO_LSN, type PageId, type VolumeId } from "../terms.ts";
 
 export interface BranchRecord {
   readonly lsn: Lsn;
-  /** The record before it. */
+  /** The LSN of the previous record. */
   readonly prev: Lsn;
-  /** The page that it changes. */
+  /** The page that the record changes. */
   readonly page: PageId;
-  /** Is it the last of its mini-transaction? */
+  /** True for the last record of a mini-transaction. */
   readonly cpl: boolean;
 }
 
-/** Where a clone began. */
+/** The fork point of a clone. */
 export interface Fork {
-  /** The volume that it was cloned from. */
+  /** The source volume of the clone. */
   readonly of: VolumeId;
-  /** VDL of that volume by then: the clone has its records up to there. */
+  /** The VDL of the source at the fork. The clone has the source's records up to this LSN. */
   readonly at: Lsn;
-  /** The last record of each page up to there. */
+  /** The last record of each page at or below `at`. */
   readonly pages: Readonly<Record<PageId, Lsn>>;
 }
 
 export interface BranchContext {
-  /** Where it began, if it is a clone. */
+  /** The fork point, if the volume is a clone. */
   readonly fork?: Fork;
-  /** Its own records: those behind the fork. */
+  /** The volume's own records, written after the fork. */
   readonly log: readonly BranchRecord[];
   /** Volume Complete LSN. */
   readonly vcl: Lsn;
   /** Volume Durable LSN: the last CPL at or below VCL. */
   readonly vdl: Lsn;
-  /** Its records are applied to pages up to this LSN. */
+  /** The volume's records are applied to pages up to this LSN. */
   readonly applied: Lsn;
-  /** Its log and VDL before it was rewound, and the point that it went to. */
+  /** The log and VDL before the volume was rewound, and the target of the rewind. */
   readonly rewound?: Pick<BranchContext, "log" | "vdl"> & { readonly to: Lsn };
 }
 
@@ -66,7 +67,7 @@ function nextAfter(log: BranchContext["log"], lsn: Lsn): BranchRecord | undefine
   return log.find((record) => record.lsn > lsn);
 }
 
-/** The next record to apply to its page: none above VDL. */
+/** The next record to apply to its page. Records above VDL are never applied. */
 export function nextToCoalesce({ log, applied, vdl }: BranchContext): BranchRecord | undefined {
   const next = nextAfter(log, applied);
   return next && next.lsn <= vdl ? next : undefined;

@@ -5,7 +5,7 @@ import { pagesAt } from "./branch.ts";
 import { rootOf, volumesPointingAt } from "./pages.ts";
 import { branchIn, cloneScopes, cloneSystem, pageTableIn } from "./system.ts";
 
-/** Two pages; the clone writes one of them, its source the other. */
+/** Two pages: the clone writes one page, and the source writes the other page. */
 const TWO_PAGES = {
   volumes: {
     v1: { workload: [["p1", "p2"], ["p1"]] },
@@ -86,7 +86,7 @@ describe("in every state of a family", () => {
               const expected = Object.entries(pagesAt(branch, branch.applied)).sort();
               const versions = Object.entries(pointers).sort()
                 .map(([page, physical]) => [page, table.contents[physical]!.at(-1)])
-                // A volume that went back behind the first record of a page has an empty one.
+                // A volume rewound to before a page's first record has an empty page.
                 .filter(([, lsn]) => lsn !== undefined);
               assertEquals(versions, expected);
             }

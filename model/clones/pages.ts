@@ -1,7 +1,7 @@
 /**
- * The physical pages of a family of volumes: which volume points at which page, which pages are
- * shared, copied on write, or free again. Source: User Guide (Cloning a volume); that a page is free
- * when no volume points at it is derived.
+ * The physical pages of a family of volumes: which volume points at which page, and which pages are
+ * shared, copied on write, or freed. Source: User Guide (Cloning a volume). That a page is free
+ * when no volume points at the page is derived.
  *
  * @module
  */
@@ -25,7 +25,10 @@ export interface PageTable {
   readonly pointers: Readonly<Record<VolumeId, Pointers>>;
   /** The LSNs that are applied to each physical page, in order. */
   readonly contents: Readonly<Record<PhysicalId, readonly Lsn[]>>;
-  /** The volume from which each clone has its pages, full copies aside; deleted clones stay here. */
+  /**
+   * The volume that each clone shares pages with. Excludes full copies, and includes deleted
+   * clones.
+   */
   readonly sources: Readonly<Record<VolumeId, VolumeId>>;
 }
 
@@ -36,7 +39,7 @@ export function rootOf({ sources }: Pick<PageTable, "sources">, volume: VolumeId
   return root;
 }
 
-/** The volumes of a family that exist. */
+/** The existing volumes of a family. */
 function volumesOfFamily(table: PageTable, root: VolumeId): VolumeId[] {
   return Object.keys(table.pointers).filter((volume) => rootOf(table, volume) === root);
 }
@@ -72,7 +75,9 @@ export function rewoundPhysicalName(volume: VolumeId, page: PageId, to: Lsn): Ph
   return `${volume}.${page}.back-to-${to}`;
 }
 
-/** The pages of a volume rewound to an LSN. Of a page that it shares, it gets a copy first. */
+/**
+ * The pages of a volume after a rewind to an LSN. Shared pages are copied before they are rewound.
+ */
 export function rewoundPages(
   table: PageTable,
   volume: VolumeId,
@@ -118,7 +123,7 @@ function fullCopy(
   };
 }
 
-/** The pages, and what each family is charged for. */
+/** The page table, and the number of pages that each family is charged for. */
 export interface PagesContext extends PageTable {
   /** How many physical pages each family is charged for, by its first volume. */
   readonly charged: Readonly<Record<VolumeId, number>>;
@@ -132,12 +137,12 @@ export type PagesEvent =
   | { readonly type: "rewind"; readonly from: VolumeId; readonly to: Lsn }
   | { readonly type: "free"; readonly physical: PhysicalId };
 
-/** The physical page that an event is about, if the volume has one. */
+/** The physical page that an event refers to, if the volume has that page. */
 function targetOf({ pointers }: PageTable, event: PagesEvent): PhysicalId | undefined {
   return "page" in event ? pointers[event.from]?.[event.page] : undefined;
 }
 
-/** The machine of the pages of families, in each of which up to `sharing` clones share pages. */
+/** The page table machine. In each family, up to `sharing` clones share pages. */
 export const pages = (sharing: number) =>
   setup({
     types: {
@@ -160,7 +165,7 @@ export const pages = (sharing: number) =>
       beginTable: assign(({ context: { pointers }, event }) =>
         event.type === "create" ? { pointers: { ...pointers, [event.from]: {} } } : {}
       ),
-      // A new page starts as a copy of the one that it replaces.
+      // A new page starts as a copy of the page that it replaces.
       allocate: assign(({ context, event }) => {
         if (event.type !== "apply") return {};
         const old = context.contents[targetOf(context, event) ?? ""] ?? [];

@@ -1,6 +1,5 @@
 /**
- * A family of volumes as one system to explore: a volume, its clones, theirs, and the pages that
- * they share.
+ * A system made of a family of volumes: a volume, its clones, their clones, and the shared pages.
  *
  * @module
  */
@@ -21,19 +20,19 @@ import { pages, type PagesContext, physicalName, rewoundPhysicalName } from "./p
 
 /** One volume of a family. */
 export interface ClonePlan {
-  /** The volume that it is cloned from; absent for the first of the family. */
+  /** The source volume of the clone. Absent for the first volume of the family. */
   readonly of?: VolumeId;
-  /** Its mini-transactions: for each, the pages that its records change. */
+  /** The volume's mini-transactions, each given as the pages that its records change. */
   readonly workload: readonly (readonly PageId[])[];
-  /** May it be rewound, once? It is then neither written to nor cloned any more. */
+  /** Whether the volume may be rewound once. A rewound volume is no longer written to or cloned. */
   readonly rewinds?: true;
 }
 
 /** The size of a family. */
 export interface CloneBounds {
-  /** The volumes that there can be, each after the one that it is cloned from. */
+  /** The possible volumes. Each clone is listed after its source. */
   readonly volumes: Readonly<Record<VolumeId, ClonePlan>>;
-  /** How many clones may share pages at once: the next one gets a copy of each page. */
+  /** The maximum number of clones that share pages at once. Any further clone is a full copy. */
   readonly sharing: number;
 }
 
@@ -84,7 +83,7 @@ export const cloneScopes: Scopes<CloneBounds> = {
   },
 };
 
-/** The bounds in one line, as every result states them. */
+/** Describes the bounds in one line, for printing with results. */
 export function describeCloneBounds(bounds: CloneBounds): string {
   const volumes = Object.entries(bounds.volumes).map(([volume, { of, workload }]) => {
     const written = `${plural(workload.flat().length, "record")} in ${workload.length} MTR`;
@@ -119,7 +118,7 @@ export function cloneMachines({ sharing }: CloneBounds): CloneMachines {
 /** A family of volumes. */
 export type CloneSystem = BoundedSystem<CloneBounds, CloneActionLabel>;
 
-/** A family of volumes, of the correct machines or of mutated ones. */
+/** Builds a family of volumes from the correct machines, or from mutated machines. */
 export function cloneSystem(
   name: string,
   bounds: CloneBounds,
@@ -134,15 +133,15 @@ export function cloneSystem(
   };
 }
 
-/** What a volume knows in a state of the system. */
+/** The context of a volume in a system state. */
 export function branchIn(state: GlobalState, volume: VolumeId): BranchContext {
   return contextIn(state, volume);
 }
 
-/** The pages of the family in a state of the system. */
+/** The pages of the family in a system state. */
 export const pageTableIn = (state: GlobalState): PagesContext => contextIn(state, "pages");
 
-/** What a move of a family does. */
+/** The label of a move in a family of volumes. */
 export type CloneActionLabel =
   | {
     readonly action: "create" | "allocate" | "complete" | "apply" | "delete";
@@ -193,7 +192,7 @@ function lifeOf(volume: VolumeId, { of, workload }: ClonePlan): CloneMove[] {
   ];
 }
 
-/** A volume is cloned once its pages are those of its VDL. */
+/** A volume can be cloned once its pages are up to date with its VDL. */
 function clone(of: VolumeId, volume: VolumeId): CloneMove {
   return move(`${volume}.clones.${of}`, { action: "clone", of, volume }, (state) => {
     const { vdl, rewound } = branchIn(state, of);
@@ -216,7 +215,7 @@ function rewindsOf(volume: VolumeId, { of, rewinds }: ClonePlan, records: number
         const cpls = log.filter(({ cpl }) => cpl).map((record) => record.lsn);
         const points = [of === undefined || fork === undefined ? NO_LSN : fork.at, ...cpls];
         const isReady = !rewound && target < vdl && nextToCoalesce(branch) === undefined;
-        // A user may ask a clone to go back behind its fork; the clone refuses.
+        // A user may ask to rewind a clone to before its fork point. The clone rejects the request.
         const isAsked = points.includes(target) || fork !== undefined && target <= fork.at;
         return isReady && isAsked
           ? [to(volume, "rewind", { to: target }, { rewind: "pages" })]
@@ -226,7 +225,7 @@ function rewindsOf(volume: VolumeId, { of, rewinds }: ClonePlan, records: number
   });
 }
 
-/** A page is read as of VDL, once all records up to there are applied. */
+/** A page is read as of VDL, once all records up to VDL are applied. */
 function read(volume: VolumeId, page: PageId): CloneMove {
   return move(`${volume}.reads.${page}`, { action: "read", volume, page }, () => [
     to(volume, "read", { page }, { read: "pages" }),

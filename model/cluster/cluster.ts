@@ -1,6 +1,7 @@
 /**
- * A cluster: the instances that share a volume, which of them writes, which takes over when the writer
- * is gone, and where the endpoints lead. Source: User Guide (High availability; Connection management).
+ * The cluster machine: the instances that share a volume, which instance writes, which instance
+ * takes over when the writer fails, and where the endpoints point. Source: User Guide (High
+ * availability; Connection management).
  *
  * @module
  */
@@ -75,7 +76,7 @@ export const cluster = (config: ClusterConfig) =>
           ),
         };
       }),
-      // The endpoint of an instance stays with it, whether it writes or reads.
+      // An instance endpoint always points at its instance, whether the instance writes or reads.
       pointInstanceEndpoints: assign(() => ({ instanceEndpoints: instanceEndpointsOf(config) })),
       noteMissing: assign(({ context, event }) => ({
         missing: withNames(context.missing, instanceOf(event)),
@@ -171,7 +172,7 @@ export const cluster = (config: ClusterConfig) =>
             { guard: "isReader", actions: "noteMissing" },
           ],
           attach: { guard: "isMissing", actions: "noteAttached" },
-          // A change of tier is no reason to fail over.
+          // A change of tier does not cause a failover.
           retier: { guard: "isOtherTier", actions: "setTier" },
           pointWriter: { guard: "isWriterElsewhere", actions: "pointWriterEndpoint" },
           pointReader: { guard: "isReaderElsewhere", actions: "pointReaderEndpoint" },
@@ -184,7 +185,7 @@ export const cluster = (config: ClusterConfig) =>
             guard: and(["isUnchosen", "isReader", "isLowestTier", "isLargest"]),
             actions: "noteTarget",
           },
-          // Without a reader to promote, the writer is made anew in its AZ.
+          // Without a reader to promote, the writer is recreated in its AZ.
           recreate: {
             guard: and(["isUnchosen", "isWriter", "hasNoReader"]),
             actions: ["noteTarget", "noteBack"],

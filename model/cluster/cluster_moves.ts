@@ -1,6 +1,6 @@
 /**
- * What happens to the instances of a cluster, and which part the cluster has in what happens to its
- * volume: the instance that was chosen recovers the volume, and nobody else does.
+ * The moves of a cluster's instances, and the cluster's part in the moves of its volume. Only the
+ * instance that the cluster selected recovers the volume.
  *
  * @module
  */
@@ -12,12 +12,12 @@ import { joinVolume, replicasOf } from "../replica/replica_moves.ts";
 import { FIRST_EPOCH, type InstanceId } from "../terms.ts";
 import { type ClusterContext, readerWithManagedCache } from "./failover_candidates.ts";
 
-/** What a cluster knows in a state of the system. */
+/** The context of the cluster in a system state. */
 export function clusterIn(state: GlobalState): ClusterContext {
   return state.local("cluster").context;
 }
 
-/** The moves of a volume as those of a cluster, and the moves of the cluster itself. */
+/** Extends the moves of a volume with the cluster's part, and adds the cluster's own moves. */
 export function withCluster(
   moves: readonly StorageMove[],
   bounds: Bounds,
@@ -56,12 +56,14 @@ export function withCluster(
   ];
 }
 
-/** Does a replica open the volume by itself? In a cluster all replicas do when it is created. */
+/**
+ * Checks whether a move attaches a single replica. In a cluster, all replicas attach at creation.
+ */
 function opensAlone({ label }: StorageMove): boolean {
   return label.action === "replica" && label.step === "attach";
 }
 
-/** A move of the volume, with the part that the cluster and its replicas have in it. */
+/** Extends a move of the volume with the deliveries to the cluster and its replicas. */
 function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
   const replicas = replicasOf(bounds);
   const { label } = move;
@@ -104,7 +106,7 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
   }
 }
 
-/** A move in which other actors take part; impossible where they cannot. */
+/** Adds deliveries to a move. The move is enabled only if the added deliveries are possible. */
 function withDeliveries(
   move: StorageMove,
   more: (state: GlobalState) => readonly Delivery[] | undefined,
@@ -118,12 +120,12 @@ function withDeliveries(
   };
 }
 
-/** An instance is out of reach. A writer that is dead is deposed, too. */
+/** An instance becomes unreachable. A dead writer is also deposed. */
 function lose(instance: InstanceId, { cluster, recovery }: Bounds): StorageMove {
   return fault(`${instance}.is.lost`, { action: "cluster", step: "lose", instance }, (state) => {
     const { writer, missing, epoch } = clusterIn(state);
     const isWriter = instance === writer;
-    // After a failover nobody is lost: a new writer can only crash while it recovers the volume.
+    // No instance is lost after a failover: a new writer can crash only during recovery.
     if (epoch !== FIRST_EPOCH) return undefined;
     if (!isWriter && Object.keys(missing).length >= cluster!.readersLost) return undefined;
     const dies = isWriter && recovery!.writer === "dead";
@@ -131,14 +133,14 @@ function lose(instance: InstanceId, { cluster, recovery }: Bounds): StorageMove 
   });
 }
 
-/** An instance is to take over: a reader, or the writer itself, made anew. */
+/** The cluster selects the instance that takes over: a reader, or the recreated writer. */
 function select(instance: InstanceId, step: "choose" | "recreate", done: string): StorageMove {
   return move(`${instance}.is.${done}`, { action: "cluster", step, instance }, () => [
     to("cluster", step, { instance }),
   ]);
 }
 
-/** An instance that was out of reach is back, as a reader. */
+/** An unreachable instance comes back as a reader. */
 function attach(instance: InstanceId): StorageMove {
   return move(
     `${instance}.attaches`,
@@ -148,7 +150,7 @@ function attach(instance: InstanceId): StorageMove {
   );
 }
 
-/** A promotion without a recovery has no new epoch: the cluster refuses it. A mutant does not. */
+/** A promotion without a recovery, and so without a new epoch. Only a mutant accepts this move. */
 const promoteUnrecovered: StorageMove = move(
   "cluster.promotes.without.recovery",
   { action: "cluster", step: "promote" },

@@ -6,10 +6,10 @@
 import type { Scopes } from "../bounded_system.ts";
 import { type Bounds, type ClusterBounds, ONCE, ONE_COMMIT, tiny } from "../bounds.ts";
 
-/** No instance is lost but the writer, and tiers stay as they are. */
+/** Cluster bounds in which only the writer is lost, and tiers do not change. */
 const quiet = { writer: "w1", readersLost: 0, retiers: [] };
 
-/** A writer, and two readers of which the smaller one is first in line. */
+/** A writer and two readers. The smaller reader is first in the failover order. */
 const three: ClusterBounds["instances"] = {
   w1: { az: "A", tier: 1, size: 2 },
   r1: { az: "B", tier: 0, size: 1 },

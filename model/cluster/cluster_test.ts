@@ -11,7 +11,7 @@ function clusterOf(readers: ClusterConfig["instances"]) {
   return cluster({ instances: { w: shape(1, 2), ...readers }, writer: "w" });
 }
 
-/** Who may be chosen once the writer is gone, after these events. */
+/** The failover candidates after these events and the loss of the writer. */
 function inLine(readers: ClusterConfig["instances"], ...before: readonly ClusterEvent[]): string[] {
   const machine = clusterOf(readers);
   const gone = play(machine, { type: "create" }, ...before, { type: "lose", instance: "w" });

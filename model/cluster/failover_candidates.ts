@@ -1,27 +1,29 @@
 /**
- * The instances of a cluster: which of them takes over next, and where endpoints lead. Source: User Guide (High
- * availability).
+ * Selects the instance that takes over in a failover, and the targets of each endpoint. Source:
+ * User Guide (High availability).
  *
  * @module
  */
 import type { AzId, Epoch, InstanceId, NameSet } from "../terms.ts";
 
 export interface InstanceShape {
-  /** The AZ in which it runs. */
+  /** The AZ in which the instance runs. */
   readonly az: AzId;
-  /** Its promotion tier, 0 to 15: the lowest is promoted first. */
+  /** The promotion tier, 0 to 15. The lowest tier is promoted first. */
   readonly tier: number;
-  /** Its size, in any unit: of one tier the largest is promoted first. */
+  /** The instance size, in any unit. Within a tier, the largest instance is promoted first. */
   readonly size: number;
 }
 
-/** A custom endpoint: for a list of instances, for all but some, or for all. */
+/**
+ * A custom endpoint, which serves listed instances, all except listed instances, or all instances.
+ */
 export interface CustomEndpoint {
-  /** Does it lead to readers only, or to any instance? */
+  /** Whether the endpoint points at readers only, or at any instance. */
   readonly type: "reader" | "any";
-  /** Its static list of instances. */
+  /** The endpoint's static list of instances. */
   readonly members?: readonly InstanceId[];
-  /** The instances that it leaves out, where it has no static list. */
+  /** The instances to exclude, if the endpoint has no static list. */
   readonly excluded?: readonly InstanceId[];
 }
 
@@ -31,22 +33,24 @@ export interface ClusterConfig {
   readonly instances: Readonly<Record<InstanceId, InstanceShape>>;
   /** The first writer. */
   readonly writer: InstanceId;
-  /** Custom endpoints. Absent: neither they nor the endpoints of instances are modelled. */
+  /**
+   * The custom endpoints. If absent, neither custom endpoints nor instance endpoints are modelled.
+   */
   readonly custom?: Readonly<Record<string, CustomEndpoint>>;
 }
 
-/** What a cluster knows of its instances. */
+/** The state of a cluster. */
 export interface ClusterContext {
-  /** The current tier of each. */
+  /** The current promotion tier of each instance. */
   readonly tiers: Readonly<Record<InstanceId, number>>;
-  /** The writer; during a failover, the one that is gone. */
+  /** The writer. During a failover, this is the failed writer. */
   readonly writer: InstanceId;
-  /** The volume epoch with which it opened the volume. */
+  /** The volume epoch in which the writer opened the volume. */
   readonly epoch: Epoch;
   readonly readers: NameSet;
-  /** The instances that are out of reach. */
+  /** The unreachable instances. */
   readonly missing: NameSet;
-  /** The instance that is to take over, if one is chosen. */
+  /** The instance selected to take over, if any. */
   readonly targets: readonly InstanceId[];
   /** The target of the cluster endpoint. */
   readonly writerEndpoint: readonly InstanceId[];
@@ -63,13 +67,15 @@ export function candidates({ readers }: Pick<ClusterContext, "readers">): Instan
   return Object.keys(readers).sort();
 }
 
-/** Where the reader endpoint should lead: to the writer if there is no reader. */
+/** The correct targets of the reader endpoint: the readers, or the writer if there is no reader. */
 export function readerEndpointTargets(cluster: ClusterContext): InstanceId[] {
   const readers = candidates(cluster);
   return readers.length > 0 ? readers : [cluster.writer];
 }
 
-/** Is an instance on the list of a custom endpoint, whatever its role is now? */
+/**
+ * Checks whether a custom endpoint's list admits an instance, regardless of the instance's role.
+ */
 export function mayServe(
   { members, excluded = [] }: CustomEndpoint,
   instance: InstanceId,
@@ -77,7 +83,9 @@ export function mayServe(
   return members === undefined ? !excluded.includes(instance) : members.includes(instance);
 }
 
-/** Where a custom endpoint should lead: to the instances on its list that are there in its role. */
+/**
+ * The correct targets of a custom endpoint: the available listed instances with a matching role.
+ */
 export function customEndpointTargets(
   cluster: ClusterContext,
   endpoint: CustomEndpoint,
@@ -88,7 +96,7 @@ export function customEndpointTargets(
     .filter((name) => mayServe(endpoint, name)).sort();
 }
 
-/** Where the endpoint of each instance leads: to that instance, whatever its role. */
+/** The target of each instance endpoint: the instance itself, regardless of its role. */
 export function instanceEndpointsOf(
   { instances, custom }: ClusterConfig,
 ): ClusterContext["instanceEndpoints"] {
@@ -96,13 +104,13 @@ export function instanceEndpointsOf(
   return Object.fromEntries(names.map((name) => [name, [name]]));
 }
 
-/** Does no candidate have a lower tier? */
+/** Checks that no failover candidate has a lower tier than the given instance. */
 export function isFirstByTier(cluster: ClusterContext, instance: InstanceId): boolean {
   const { tiers } = cluster;
   return candidates(cluster).every((other) => tiers[instance]! <= tiers[other]!);
 }
 
-/** Is no candidate of the same tier larger? */
+/** Checks that no failover candidate in the same tier is larger than the given instance. */
 export function isFirstBySize(
   cluster: ClusterContext,
   { instances }: ClusterConfig,
@@ -115,8 +123,8 @@ export function isFirstBySize(
 }
 
 /**
- * The reader whose cache follows that of the writer: the only one of tier 0, if the writer is of tier
- * 0 as well, and both are of one size. Source: User Guide (Cluster cache management).
+ * The reader whose cache mirrors the writer's cache. The reader must be the only reader in tier 0,
+ * and the writer must have the same tier and size. Source: User Guide (Cluster cache management).
  */
 export function readerWithManagedCache(
   cluster: ClusterContext,

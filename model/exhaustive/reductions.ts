@@ -1,5 +1,5 @@
 /**
- * Each way in which the model saves states, beside a search that does without it.
+ * Compares each state-space reduction of the model with a search that does not use the reduction.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { onlyHearing, withExplicitMessages } from "../testing/explicit_network.t
 import { type LocalView, Names, reachableSets, whole } from "../testing/reachable.ts";
 import { commits, six, three, withoutSymmetry } from "../testing/small_systems.ts";
 
-/** All but what merged steps leave out of a copy: its incoming queue, what is sorted, its SCL. */
+/** A view that hides what merged steps omit from a segment: its incoming queue, sorting and SCL. */
 const merged: LocalView = (snapshot, actor) => {
   if (actor.length > 2) return whole(snapshot, actor);
   return [snapshot.value, durableRecords(snapshot.context).map(({ lsn }) => lsn)];
@@ -33,7 +33,8 @@ describe("steps taken as one", () => {
     );
     assert(many.size > one.size, "nothing is told apart");
     assertEquals([...one.states.symmetricDifference(many.states)], []);
-    // The other way round it takes several: a copy may persist two records at once.
+    // Only this direction holds step for step: with separate steps, a segment may persist two
+    // records at once.
     assertEquals([...one.steps.difference(many.steps)], []);
   });
 });
@@ -65,7 +66,7 @@ describe("exchanges of copies and AZs", () => {
 const crashes = { azs: 0, copies: 1 };
 const apart: Bounds = { ...three, steps: "apart" };
 
-/** A system, and the copies that are heard of. */
+/** A system to compare, and the segments that respond. */
 interface Case {
   readonly summary: string;
   readonly bounds: Bounds;
@@ -100,7 +101,7 @@ const cases: Case[] = [
     heard: ["a1", "b1", "c1"],
   },
   {
-    // What the writer allocated last tells that it knew of other records before.
+    // The writer's last allocation reveals that the writer knew of earlier records.
     summary: "steps merged, an MTR that LAL keeps waiting",
     bounds: { ...three, lal: 2n, workload: [[{ pg: "1" }, { pg: "1" }], [{ pg: "1" }]] },
     heard: ["a1", "b1", "c1"],
@@ -120,7 +121,7 @@ const cases: Case[] = [
     heard: ["a1", "b1", "c1"],
   },
   {
-    // A copy may persist 2, acknowledge it, and only then learn 1 from a peer.
+    // A segment may persist and acknowledge record 2 before receiving record 1 from a peer.
     summary: "steps apart, two records, with crashes",
     bounds: { ...apart, faults: crashes },
     heard: ["a1", "b1"],
@@ -142,10 +143,13 @@ const cases: Case[] = [
   },
 ];
 
-/** How many there are in one set and not in the other. */
+/** Counts the elements of the first set that are not in the second set. */
 const beyond = (one: ReadonlySet<string>, other: ReadonlySet<string>) => one.difference(other).size;
 
-/** What is on its way is kept in two forms: it is not looked at. */
+/**
+ * The two systems represent in-flight messages differently, so the comparison ignores those
+ * messages.
+ */
 const look: LocalView = (
   { value, context: { sentAcks: _, sentRecords: __, ...context } },
 ) => [value, context];

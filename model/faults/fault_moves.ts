@@ -12,12 +12,12 @@ import type { SegmentLocation } from "../segment/segment_locations.ts";
 import type { SegmentId } from "../terms.ts";
 import type { FaultsContext } from "./faults.ts";
 
-/** What is down in a state of the system. */
+/** The segments and AZs that are down in a system state. */
 export function faultsIn(state: GlobalState): FaultsContext {
   return state.local("faults").context;
 }
 
-/** Every fault within the budget, and its end. */
+/** The moves that start and end every fault within the budget. */
 export function faultMoves(
   locations: readonly SegmentLocation[],
   { faults }: Bounds,
@@ -36,7 +36,8 @@ export function faultMoves(
       ]),
     ]),
     ...azs.flatMap((az) => {
-      // A segment that crashed on its own was down before, and stays down when its AZ is back.
+      // A segment that crashed independently is already down, and stays down when its AZ comes
+      // back.
       const toSegments = (state: GlobalState, type: "crash" | "restart") =>
         locations.filter((location) =>
           location.az === az && !faultsIn(state).copies[location.segment]
@@ -59,12 +60,12 @@ export function faultMoves(
 const isDestroyed = (segment: LocalState): boolean => segment.matches("destroyed");
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
 
-/** Have the disks been destroyed that the bounds name? True if they name none. */
+/** Checks whether the disks named in the bounds are destroyed. True if the bounds name no disks. */
 export function hasLostDisks(state: GlobalState, { destroyed = [] }: Bounds): boolean {
   return destroyed.every((segment) => state.part(segment, isDestroyed));
 }
 
-/** Some disks are lost for good. */
+/** Permanently destroys the disks of some segments. */
 export function destroyDisks(segments: readonly SegmentId[]): StorageMove {
   return fault(
     "disks.are.destroyed",

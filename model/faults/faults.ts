@@ -1,21 +1,21 @@
 /**
- * Faults: the segments and AZs that are down, within a budget of how much may be down at once. How
- * often something fails has no limit. Source: S17 §2.1.
+ * The fault machine, which tracks the segments and AZs that are down. A budget limits simultaneous
+ * faults, but not the total number of faults. Source: S17 §2.1.
  *
  * @module
  */
 import { assign, setup } from "xstate";
 import { type AzId, type NameSet, omit, type SegmentId, withNames } from "../terms.ts";
 
-/** How much may be down at once. */
+/** The maximum number of simultaneous faults. */
 export interface FaultBudget {
-  /** Availability zones. */
+  /** The number of availability zones that may be down. */
   readonly azs: number;
-  /** Segments besides those of a lost AZ. */
+  /** The number of segments that may be down outside the lost AZs. */
   readonly copies: number;
 }
 
-/** What is down. */
+/** The AZs and segments that are down. */
 export interface FaultsContext {
   /** Lost availability zones. */
   readonly azs: NameSet;
@@ -23,7 +23,7 @@ export interface FaultsContext {
   readonly copies: NameSet;
 }
 
-/** What fails or comes back. */
+/** The failure or return of a segment or an AZ. */
 export type FaultEvent =
   | { readonly type: "crash" | "restart"; readonly segment: SegmentId; readonly az: AzId }
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId };

@@ -19,14 +19,14 @@ const everything: FaultEvent[] = [
 const may = (budget: FaultBudget, event: FaultEvent, ...before: FaultEvent[]) =>
   play(faults(budget), ...before).can(event);
 
-/** The copies that are down, each once, in the order of the members. */
+/** The segments that are down, each once, in the order of the members. */
 function down({ azs, copies }: FaultsContext): string {
   const lost = Object.keys(azs).flatMap((az) => segmentsInAz(sixMembers, az));
   return sixMembers.map(({ segment }) => segment)
     .filter((segment) => lost.includes(segment) || copies[segment]).join(" ");
 }
 
-/** Every set of copies that a budget can bring down at once. */
+/** Every set of segments that a budget can bring down at once. */
 function outages(budget: FaultBudget): Set<string> {
   const paths: FaultEvent[][] = [[]];
   const seen = new Set<string>();

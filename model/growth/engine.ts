@@ -1,7 +1,7 @@
 /**
- * An instance, as far as the growth of its volume matters: what it knows of the geometry, and what
- * it writes and reads by that. Source: S17 §2.2, S18 §4.1; that an instance asks for the geometry
- * again when it finds no group for a page is derived.
+ * A simplified instance for the growth model. The instance writes and reads according to the last
+ * volume geometry that it learned. Source: S17 §2.2, S18 §4.1. That an instance refreshes the
+ * geometry when a page has no known group is derived.
  *
  * @module
  */
@@ -12,19 +12,21 @@ import { type Epoch, type Lsn, NO_LSN, type PageId, type PgId, type RedoRecord }
 /** A record of a page. */
 export type GrowthRecord = RedoRecord & { readonly page: PageId };
 
-/** What an instance knows. */
+/** The state of an instance in the growth model. */
 export interface EngineContext {
-  /** The geometry epoch that it was told last. */
+  /** The latest geometry epoch that the instance has learned. */
   readonly epoch: Epoch;
-  /** Number of groups in that epoch. */
+  /** The number of groups in the learned geometry. */
   readonly groups: number;
-  /** What it wrote, in the order of the LSNs. Storage keeps it when the instance crashes. */
+  /**
+   * The records that the instance wrote, in LSN order. The records survive a crash of the instance.
+   */
   readonly log: readonly GrowthRecord[];
   /** The group of the page that is being written; null between writes. */
   readonly found: PgId | null;
 }
 
-/** What happens to an instance. `nth`: the place of the page in the volume, from 0. */
+/** The events of an instance. `nth` is the zero-based position of the page in the volume. */
 export type EngineEvent =
   | { readonly type: "open" | "learn"; readonly epoch: Epoch; readonly groups: number }
   | { readonly type: "write" | "read"; readonly page: PageId; readonly nth: number }
@@ -41,7 +43,7 @@ export function lastLsnOfPage(log: readonly GrowthRecord[], page: PageId): Lsn {
   return log.findLast((record) => record.page === page)?.lsn ?? NO_LSN;
 }
 
-/** The machine of an instance of a volume whose groups hold so many pages each. */
+/** The instance machine, for a volume with `pagesPerGroup` pages in each group. */
 export const engine = (pagesPerGroup: number) => {
   /** The group of a page follows from its place in the volume, so that no page ever moves. */
   const groupIndex = (event: EngineEvent) =>
@@ -76,7 +78,7 @@ export const engine = (pagesPerGroup: number) => {
         };
       }),
       requestGroup: emit(({ event }) => ({ ...event, type: "grow" })),
-      // A page for which it knows no group is new to it.
+      // A page without a known group is new to the instance.
       showPage: emit(({ context: { groups }, event }) => ({
         type: "page",
         isNew: groupIndex(event) >= groups,
@@ -111,7 +113,7 @@ export const engine = (pagesPerGroup: number) => {
           crash: "closed",
         },
       },
-      // Only more groups are refused: pages that have one are written and read as before.
+      // Only further growth is rejected. Pages that have a group can still be written and read.
       outOfSpace: {
         on: {
           write: { guard: "isPlaced", actions: ["placePage", "append"] },

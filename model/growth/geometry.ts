@@ -1,6 +1,7 @@
 /**
- * The geometry of a volume: how many groups it has, and in which epoch. Source: S17 §2.2 (a volume
- * is a row of groups, allocated as it grows), S18 §4.1 (each one raises the geometry epoch).
+ * The geometry of a volume: its number of groups, and the geometry epoch. Source: S17 §2.2 (a
+ * volume is a sequence of groups, allocated as the volume grows), S18 §4.1 (each new group raises
+ * the geometry epoch).
  *
  * @module
  */
@@ -8,15 +9,15 @@ import { assign, emit, setup } from "xstate";
 import { ignoring } from "../bounded_system.ts";
 import { type Epoch, FIRST_EPOCH } from "../terms.ts";
 
-/** What the metadata service keeps of a volume: no crash takes it away. */
+/** The geometry that the metadata service stores for a volume. The geometry survives crashes. */
 export interface GeometryContext {
-  /** The geometry epoch: one more for each group that is added. */
+  /** The geometry epoch, incremented for each added group. */
   readonly epoch: Epoch;
   /** Number of groups. */
   readonly groups: number;
 }
 
-/** What happens to a geometry. `seenEpoch`: the epoch that the instance which asks has seen. */
+/** The events of a geometry. `seenEpoch` is the latest epoch known to the requesting instance. */
 export type GeometryEvent =
   | { readonly type: "create" }
   | { readonly type: "tellGeometry"; readonly as: "open" | "learn" }

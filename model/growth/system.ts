@@ -1,5 +1,5 @@
 /**
- * A volume that grows, an instance that writes to it, and one that reads, as one system to explore.
+ * A system made of a growing volume, a writer instance and a reader instance.
  *
  * @module
  */
@@ -20,13 +20,13 @@ import { geometry, type GeometryContext } from "./geometry.ts";
 
 /** The size of a volume that grows. */
 export interface GrowthBounds {
-  /** The pages that may be written, in the order in which the volume has them. */
+  /** The pages that may be written, in volume order. */
   readonly pages: readonly PageId[];
-  /** Pages in a group: the 10 GB of a real one. */
+  /** The number of pages in a group. A real group holds 10 GB. */
   readonly pagesPerGroup: number;
-  /** Number of groups at first. */
+  /** The initial number of groups. */
   readonly groups: number;
-  /** Most groups that there may be: 6,400 are 64 TB. */
+  /** The maximum number of groups. In a real volume, 6,400 groups hold 64 TB. */
   readonly limit: number;
   /** Number of records that are written. */
   readonly records: number;
@@ -44,7 +44,7 @@ export const growthScopes: Scopes<GrowthBounds> = {
   },
 };
 
-/** The bounds in one line, as every result states them. */
+/** Describes the bounds in one line, for printing with results. */
 export function describeGrowth(bounds: GrowthBounds): string {
   const { pages, pagesPerGroup, groups, limit, records } = bounds;
   return [
@@ -64,7 +64,7 @@ export function growthMachines(bounds: GrowthBounds): GrowthMachines {
 /** A volume that grows. */
 export type GrowthSystem = BoundedSystem<GrowthBounds, GrowthActionLabel>;
 
-/** A volume that grows, of the correct machines or of mutated ones. */
+/** Builds a growing volume from the correct machines, or from mutated machines. */
 export function growthSystem(
   name: string,
   bounds: GrowthBounds,
@@ -78,12 +78,12 @@ export function growthSystem(
   };
 }
 
-/** The instances: one that writes, one that only reads. */
+/** The two instances of the growth model: a writer and a reader. */
 export type GrowthInstance = "writer" | "replica";
 
 export const geometryIn = (state: GlobalState): GeometryContext => contextIn(state, "geometry");
 
-/** What an instance knows in a state of the system. */
+/** The context of an instance in a system state. */
 export function engineIn(state: GlobalState, instance: GrowthInstance): EngineContext {
   return contextIn(state, instance);
 }
@@ -96,7 +96,7 @@ export function isCreated(state: GlobalState): boolean {
 const isFull = (geometry: LocalState): boolean => geometry.matches("full");
 const isAbsent = (geometry: LocalState): boolean => geometry.matches("absent");
 
-/** What a move of a volume that grows does. */
+/** The label of a move in the growth model. */
 export type GrowthActionLabel =
   | { readonly action: "create" | "grow" | "refuse" | "crash" }
   | { readonly action: "open" | "learn"; readonly instance: GrowthInstance }
@@ -142,7 +142,7 @@ function growthMoves({ pages, groups, limit, records }: GrowthBounds): GrowthMov
   ];
 }
 
-/** A request of the writer for a group arrives, perhaps late, perhaps for the second time. */
+/** The writer's request for a new group arrives, possibly late or duplicated. */
 function grow(seenEpoch: Epoch): GrowthMove {
   return move(
     `volume.grows.at.epoch.${seenEpoch}`,

@@ -1,5 +1,5 @@
 /**
- * An instance of a cluster: the statuses through which its cluster leads it. Source: User Guide
+ * The statuses of an instance, whose transitions are driven by its cluster. Source: User Guide
  * (Viewing DB instance status; Stopping and starting).
  *
  * @module
@@ -38,7 +38,7 @@ export const instance = setup({
     stopped: { on: { start: "starting" } },
     starting: { on: { settle: { target: "available", actions: "sendRunning" } } },
     deleting: { on: { settle: "deleted" } },
-    // Its name is free again.
+    // The name of a deleted instance can be reused.
     deleted: { on: { add: "creating" } },
   },
 });

@@ -1,7 +1,7 @@
 /**
- * A cluster: its statuses as the service shows them, what leads from one to another, and what is
- * refused in each. Source: User Guide (Viewing cluster status; Stopping and starting; Deleting
- * clusters).
+ * The lifecycle of a cluster: the statuses that the service shows, the transitions between
+ * statuses, and the requests that each status rejects. Source: User Guide (Viewing cluster status;
+ * Stopping and starting; Deleting clusters).
  *
  * @module
  */
@@ -12,10 +12,10 @@ import { type InstanceId, type NameSet, withNames, withoutNames } from "../terms
 /** Why a cluster cannot be stopped: a global database, a replication, or a serverless cluster. */
 export type ClusterRelation = "global" | "replication" | "serverless";
 
-/** How a cluster is made: new, from a snapshot of another engine, or as a clone. */
+/** How a cluster is created: empty, from a snapshot of another engine, or as a clone. */
 export type Origin = "create" | "restore" | "clone";
 
-/** Operations during which a cluster has a status of their own. */
+/** Operations that each have a dedicated cluster status while they run. */
 export const CLUSTER_TASKS = [
   "backUp",
   "backtrack",
@@ -38,21 +38,21 @@ export type InstanceTask =
 
 /** The state of a cluster, besides its status. */
 export interface LifecycleContext {
-  /** Its instances, but for those that are being deleted. */
+  /** The cluster's instances, except instances that are being deleted. */
   readonly members: NameSet;
-  /** Those of them that run. */
+  /** The members that are running. */
   readonly running: NameSet;
   /** The instance that writes; empty without instances, and during a failover. */
   readonly writer: readonly InstanceId[];
   /** Is deletion protection on? */
   readonly isProtected: boolean;
-  /** Why it cannot be stopped. */
+  /** The reasons why the cluster cannot be stopped. */
   readonly relations: readonly ClusterRelation[];
-  /** How it was made. */
+  /** How the cluster was created. */
   readonly origin: Origin;
 }
 
-/** What happens to a cluster. */
+/** The events of a cluster. */
 export type LifecycleEvent =
   | { readonly type: "make"; readonly origin: Origin }
   | { readonly type: ClusterTask }
@@ -77,10 +77,10 @@ function readersIn({ running, writer }: LifecycleContext): InstanceId[] {
   return Object.keys(running).filter((name) => !writer.includes(name)).sort();
 }
 
-/** A status in which the cluster is busy with one thing. */
+/** A status in which the cluster is busy with a single operation. */
 const BUSY = { on: { settle: "available" } } as const;
 
-/** A status that only a deletion ends. */
+/** A status that the cluster can leave only by deletion. */
 const DELETE_ONLY = {
   on: {
     delete: {
@@ -91,11 +91,11 @@ const DELETE_ONLY = {
   },
 } as const;
 
-/** How a cluster begins. */
+/** The initial configuration of a cluster. */
 export interface LifecycleConfig {
-  /** Why it cannot be stopped, at first. */
+  /** The initial reasons why the cluster cannot be stopped. */
   readonly relations: readonly ClusterRelation[];
-  /** Is deletion protection on at first? */
+  /** Whether deletion protection is initially on. */
   readonly protection: boolean;
 }
 
@@ -126,7 +126,7 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
       areAllHalted: ({ context }) => Object.keys(context.running).length === 0,
       isNextToHalt: ({ context, event }) =>
         !context.writer.includes(instanceOf(event)) || readersIn(context).length === 0,
-      // Three rules without exception, named so that a mutant can break them.
+      // These three guards are constant. They have names so that a mutant can replace them.
       isStartedByItself: () => true,
       mayBeChanged: () => false,
       mayBeDecrypted: () => false,
@@ -142,7 +142,7 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
       noteAdded: assign(({ context, event }) => ({
         members: withNames(context.members, instanceOf(event)),
       })),
-      // The first one writes.
+      // The first instance to join becomes the writer.
       noteJoined: assign(({ context, event }) => ({
         running: withNames(context.running, instanceOf(event)),
         writer: context.writer.length > 0 ? context.writer : [instanceOf(event)],

@@ -1,6 +1,6 @@
 /**
- * What a cluster has in storage: records on its segments, and snapshots. They stay when instances come
- * and go. Source: User Guide (Storage and reliability; Deleting clusters).
+ * The stored data of a cluster: records on its segments, and snapshots. The data is independent of
+ * the cluster's instances. Source: User Guide (Storage and reliability; Deleting clusters).
  *
  * @module
  */
@@ -17,11 +17,11 @@ import {
   withoutNames,
 } from "../terms.ts";
 
-/** What is in storage. */
+/** The stored data of a cluster. */
 export interface StoreContext {
   /** The last record. LSNs count records, and each record is a commit. */
   readonly end: Lsn;
-  /** The LSN up to which a segment has lost its records: only in mutants. */
+  /** The LSN up to which each segment has lost its records. Only mutants lose records. */
   readonly lost: Readonly<Record<SegmentId, Lsn>>;
   /** The AZ of each segment. */
   readonly places: Readonly<Record<SegmentId, AzId>>;
@@ -29,16 +29,16 @@ export interface StoreContext {
   readonly attached: NameSet;
   /** The last record in each snapshot. */
   readonly snapshots: Readonly<Record<string, Lsn>>;
-  /** The name of the final snapshot, if one was asked for. */
+  /** The name of the final snapshot, if a final snapshot was requested. */
   readonly final: readonly string[];
 }
 
-/** What happens to what is in storage. */
+/** The events that affect a cluster's stored data. */
 export type StoreEvent =
   | { readonly type: "make" | "write" }
   | { readonly type: "join" | "leave"; readonly from: InstanceId }
   | { readonly type: "snapshot"; readonly name: string }
-  /** `final`: the name of the snapshot that is to be taken first, if one is. */
+  /** `final` is the name of the snapshot to take before the deletion, if any. */
   | { readonly type: "delete"; readonly final?: string };
 
 /** The snapshot that an event asks for. */
@@ -47,7 +47,7 @@ function snapshotIn(event: StoreEvent): string | undefined {
   return event.type === "delete" ? event.final : undefined;
 }
 
-/** The machine of what is in storage. */
+/** The machine for a cluster's stored data. */
 export const store = setup({
   types: { context: {} as StoreContext, events: {} as StoreEvent },
   guards: {
@@ -58,7 +58,7 @@ export const store = setup({
   },
   actions: {
     append: assign(({ context }) => ({ end: context.end + 1n })),
-    // An instance opens the volume that is there, and closes it: no record comes or goes with it.
+    // Opening or closing the existing volume neither adds nor removes records.
     openVolume: assign(({ context, event }) =>
       event.type === "join" ? { attached: withNames(context.attached, event.from) } : {}
     ),

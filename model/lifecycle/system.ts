@@ -1,6 +1,6 @@
 /**
- * A cluster, its instances, and what it has in storage, as one system to explore. How a record becomes
- * durable and how an instance takes over are not modelled here: a commit is on all segments at once.
+ * A system made of a cluster, its instances and its stored data. Replication and the details of
+ * failover are not modelled here: a commit reaches all segments at once.
  *
  * @module
  */
@@ -33,19 +33,19 @@ import { store, type StoreContext } from "./store.ts";
 export interface LifecycleBounds extends LifecycleConfig {
   /** The instances that may be added, removed and added again, each in its AZ. */
   readonly instances: Readonly<Record<InstanceId, AzId>>;
-  /** How the cluster may be made. */
+  /** The ways in which the cluster may be created. */
   readonly origins: readonly Origin[];
-  /** The operations that may run on it. */
+  /** The operations that may run on the cluster. */
   readonly tasks: readonly ClusterTask[];
-  /** What is asked of running instances. */
+  /** The operations that may be requested on running instances. */
   readonly instanceOperations: readonly ("modify" | "reboot")[];
   /** Number of transactions that commit, each with one record. */
   readonly commits: number;
-  /** May it be stopped, and how many times do seven days pass? Absent: it may not. */
+  /** If set, the cluster may be stopped, and `weeks` seven-day periods may pass. */
   readonly stops?: { readonly weeks: number };
-  /** Snapshots that users take: the final one may be asked for under any of these names. */
+  /** The names of user snapshots. The final snapshot may be requested under any of these names. */
   readonly snapshots: readonly string[];
-  /** May its encryption key be out of reach for a while? */
+  /** Whether the cluster's encryption key may become temporarily inaccessible. */
   readonly key: boolean;
 }
 
@@ -61,7 +61,7 @@ const PLAIN: LifecycleBounds = {
   key: false,
 };
 
-/** The scopes with the life of a cluster. */
+/** The scopes of the cluster lifecycle. */
 export const lifecycleScopes: Scopes<LifecycleBounds> = {
   "life-statuses": {
     summary: "Every status of a cluster: three origins, ten operations, a lost encryption key.",
@@ -104,7 +104,7 @@ export const lifecycleScopes: Scopes<LifecycleBounds> = {
   },
 };
 
-/** The bounds in one line, as every result states them. */
+/** Describes the bounds in one line, for printing with results. */
 export function describeLifecycleBounds(bounds: LifecycleBounds): string {
   const {
     instances,
@@ -140,10 +140,10 @@ export function lifecycleMachines(bounds: LifecycleBounds): LifecycleMachines {
   return { lifecycle: lifecycle(bounds), instance, store, clock: clock(weeks) };
 }
 
-/** The life of a cluster. */
+/** A system that models the lifecycle of a cluster. */
 export type LifecycleSystem = BoundedSystem<LifecycleBounds, LifecycleActionLabel>;
 
-/** The life of a cluster, of the correct machines or of mutated ones. */
+/** Builds a lifecycle system from the correct machines, or from mutated machines. */
 export function lifecycleSystem(
   name: string,
   bounds: LifecycleBounds,
@@ -158,23 +158,23 @@ export function lifecycleSystem(
   };
 }
 
-/** What a cluster knows of itself in a state of the system. */
+/** The context of the cluster in a system state. */
 export const lifecycleIn = (state: GlobalState): LifecycleContext => contextIn(state, "lifecycle");
 
-/** The status of the cluster, or of an instance, in a state of the system. */
+/** The status of the cluster, or of an instance, in a system state. */
 export function statusIn(state: GlobalState, name = "lifecycle"): string {
   return state.part(name, statusOf);
 }
 
 const statusOf = (state: LocalState): string => String(state.value);
 
-/** What is in storage in a state of the system. */
+/** The cluster's stored data in a system state. */
 export const storeIn = (state: GlobalState): StoreContext => contextIn(state, "store");
 
-/** The weeks in a state of the system: `since` is the one in which the cluster was stopped last. */
+/** The week clock in a system state. `since` is the week in which the cluster was last stopped. */
 export const weeksIn = (state: GlobalState): ClockContext => contextIn(state, "clock");
 
-/** What a move in the life of a cluster does. */
+/** The label of a lifecycle move. */
 export type LifecycleActionLabel =
   | { readonly action: "make"; readonly origin: Origin }
   | { readonly action: "work"; readonly work: ClusterTask }
@@ -186,7 +186,7 @@ export type LifecycleActionLabel =
 
 type InstanceAction = InstanceTask | "vanish" | "modify" | "reboot" | "recover";
 
-/** A move in the life of a cluster. */
+/** A move of a lifecycle system. */
 export type LifecycleMove = LabelledMove<LifecycleActionLabel>;
 
 const MADE = { create: "created", restore: "restored", clone: "cloned" } as const;
@@ -217,7 +217,7 @@ function lifecycleMoves(bounds: LifecycleBounds): LifecycleMove[] {
   ];
 }
 
-/** What happens to the cluster alone. */
+/** Creates a move that involves only the cluster. */
 function clusterMove(name: string, action: "fail" | "stop" | "start" | "loseKey"): LifecycleMove {
   return move(name, { action }, () => [to("lifecycle", action)]);
 }
@@ -246,20 +246,20 @@ function remove(final?: string): LifecycleMove {
   ]);
 }
 
-/** Who hears that an instance is done. Its chart says which of these it sends. */
+/** The receivers of each message that an instance can send on finishing an operation. */
 const NEWS = { join: ["lifecycle", "store"], halted: "lifecycle", running: "lifecycle" };
 
-/** What happens to one instance, or is asked of it. */
+/** The moves that concern one instance. */
 function instanceMoves(
   instance: InstanceId,
   { commits, stops, instanceOperations }: LifecycleBounds,
 ): LifecycleMove[] {
-  /** The cluster is asked for something, and passes it on. */
+  /** The cluster receives a request and forwards the request to the instance. */
   const asks = (name: string, action: InstanceTask, routes?: Delivery["routes"]) =>
     move(`${instance}.${name}`, { action, instance }, () => [
       to("lifecycle", action, { instance }, routes),
     ]);
-  /** The instance is done with what its status says, and the cluster may hear of it. */
+  /** The instance finishes its current operation, and may notify the cluster. */
   const ends = (name: string, action: InstanceAction, status: string) =>
     move(
       `${instance}.${name}`,

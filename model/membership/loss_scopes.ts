@@ -14,15 +14,15 @@ const replacedBy = (newcomers: Readonly<Record<SegmentId, SegmentId>>) =>
 const WITHOUT_C = replacedBy({ b2: "b3", c1: "c3", c2: "c4" });
 const WITHOUT_A = replacedBy({ a1: "a3", a2: "a4", b1: "b4" });
 
-/** The moves by which segments get the record with LSN 1, from its writer or from a peer. */
+/** The moves that deliver record 1 to some segments, from the writer or from a peer. */
 const firstRecordTo = (...segments: readonly SegmentId[]) =>
   segments.flatMap((segment) => [`${segment}.stores.1`, `${segment}.learns.1`]);
 
-/** Some moves of each of some segments. */
+/** The names of the given moves for each of the given segments. */
 const movesOf = (segments: string, ...moves: readonly string[]) =>
   segments.split(" ").flatMap((segment) => moves.map((move) => `${segment}.${move}`));
 
-/** A change begins and completes. */
+/** Bounds for one membership change that begins and completes. */
 const ONE_CHANGE: MembershipBounds = {
   replacements: [],
   transitions: 2,
@@ -80,18 +80,19 @@ export const lossScopes: Scopes<Bounds> = {
         missedBy: [["a1", "a2", "c3"], ["c2", "c3"]],
       },
       leftOut: [
-        // Only a1 has the first record. c1 takes it back, and passes it on to c3.
+        // Only a1 has the first record. The record is written back to c1, which forwards the record
+        // to c3.
         ...movesOf("a2 b1 b2", "stores.1"),
         ...movesOf("c1 c2 c3", "stores", "acks"),
         ...movesOf("a1 a2 b1 b2 c1 c2", "learns", "truncates.like"),
         ...movesOf("a1 b2 c2 c3", "takes"),
         ...movesOf("c3", "learns.3", ...movesOf("learns.1.from", "a1", "a2", "b1", "b2", "c2")),
-        // Only c2 has the first truncation, and c1 has none.
+        // Only c2 has the first truncation, and c1 has no truncation.
         ...movesOf("b1 b2", "truncates.at.epoch.2"),
         ...movesOf("c3.truncates.like", "a2", "b1", "b2"),
         ...movesOf("b1 c3", "answers"),
         ...["c1.truncates", "b2.enters.epoch.3", "a1.acks.1"],
-        // The next writer goes on only where the first record is kept.
+        // The next writer continues only if the first record survives.
         ...movesOf("a1 a2 b1 b2", "stores.2"),
       ],
     },

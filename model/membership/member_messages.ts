@@ -30,7 +30,7 @@ export function memberPipeline(
   ];
 }
 
-/** A record of the writer after a recovery arrives, from that writer or from a peer. */
+/** A record of the post-recovery writer arrives, from that writer or from a peer. */
 export function newWriterMemberPipeline(location: SegmentLocation, lsn: Lsn): StorageMove[] {
   const { segment, peers } = location;
   return [
@@ -61,7 +61,7 @@ export function truncationFromPeers({ segment, peers }: SegmentLocation): Storag
 /** The volume epoch whose truncation a segment knows. */
 export const truncationEpochOf = ({ context }: LocalState): Epoch => context.truncationEpoch;
 
-/** A move of a writer or a recovery, which sends only to the members that it has learned. */
+/** Restricts a move of a writer or a recovery to segments that the sender knows as members. */
 export function onlyToKnownMember(
   move: StorageMove,
   { segment, isNewcomer }: SegmentLocation,
@@ -71,13 +71,13 @@ export function onlyToKnownMember(
   return { ...move, plan: (state) => isMember(state) ? move.plan(state) : undefined };
 }
 
-/** Is a segment among the members that an instance has learned? Undefined before the first change. */
+/** Checks whether an instance knows a segment as a member. Undefined before the first change. */
 const knowsAsMember = memoizeByName((segment) => ({ context }: LocalState): boolean | undefined => {
   const [known] = Object.values(context.members as KnownMembers);
   return known && allMembers(known.configuration)[segment] === true;
 });
 
-/** A move of a segment, which sends only to the members of the membership epoch that it has entered. */
+/** Restricts a move of a segment to receivers that are members in the sender's membership epoch. */
 function onlyToMember(move: StorageMove, segment: SegmentId, from: string): StorageMove {
   return {
     ...move,
@@ -90,7 +90,7 @@ function onlyToMember(move: StorageMove, segment: SegmentId, from: string): Stor
   };
 }
 
-/** An acknowledgement of a membership epoch that the segment has left since arrives late. */
+/** An acknowledgement from one of the segment's earlier membership epochs arrives late. */
 function ackFromPastEpoch(epoch: Epoch, { segment, pg }: SegmentLocation, lsn: Lsn): StorageMove {
   const sent = sentOn(`${lsn}`);
   const { membership } = membershipStamp(epoch);
@@ -105,10 +105,13 @@ function ackFromPastEpoch(epoch: Epoch, { segment, pg }: SegmentLocation, lsn: L
   };
 }
 
-// A segment gets what its peers have collected as a baseline: their blocks as of a point, above
-// which the log goes on. Source: S17 §2.2 (repair), S18 §4.2; which point is derived.
+// A baseline replaces records that peers have garbage-collected. The baseline holds a peer's blocks
+// as of some LSN, and the log continues above that LSN. Source: S17 §2.2 (repair), S18 §4.2. The
+// choice of LSN is derived.
 
-/** Each baseline that a segment may take, where members change and logs are collected. */
+/**
+ * The moves that transfer baselines, in scopes with both membership changes and garbage collection.
+ */
 export function hydrationMoves(
   locations: readonly SegmentLocation[],
   { workload }: Bounds,
@@ -125,7 +128,7 @@ export function hydrationMoves(
 }
 
 /**
- * A segment asks a peer for a baseline as of some point, and refuses one that the peer cannot make.
+ * A segment requests a baseline as of some LSN, and rejects a baseline that the peer cannot build.
  */
 function takeBaseline({ segment, pg }: SegmentLocation, from: SegmentId, upto: Lsn): StorageMove {
   return {

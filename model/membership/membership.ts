@@ -1,8 +1,7 @@
 /**
- * The membership of a protection group: how one segment takes the place of another, and how a group
- * goes on without an AZ, while it is written to; and how a read quorum rebuilds a write quorum after
- * AZ+1. Source: S18 §4.1, Figure 5; what must be hydrated before, and all rules of the repair, are
- * derived.
+ * The membership machine of a protection group. The machine replaces segments and removes an AZ
+ * while writes continue, and rebuilds a write quorum from a read quorum after an AZ+1 failure.
+ * Source: S18 §4.1, Figure 5. The hydration requirements and all repair rules are derived.
  *
  * @module
  */
@@ -33,14 +32,14 @@ export interface MembershipConfig {
   readonly pg: PgId;
   /** The members that a new group has. */
   readonly members: readonly SegmentId[];
-  /** Where each segment is placed that is a member or may become one. */
+  /** The placement of each current or potential member. */
   readonly placement: Placement;
 }
 
 /** Begins a transition. */
 const PROPOSE = { guard: "isCurrentEpoch", actions: "propose" } as const;
 
-/** Allows the node of a segment to throw its contents away. */
+/** Allows a storage node to discard the contents of a segment. */
 const DISCARD = { discard: { guard: "isRepaired", actions: "sendDiscard" } } as const;
 
 /** A segment has entered the epoch of the proposal. */
@@ -117,7 +116,8 @@ export const membership = ({ pg, members, placement }: MembershipConfig) => {
         membership,
       })),
       sendDiscard: emit({ type: "discard" }),
-      // To a writer that was refused for its membership epoch, and to a recovery. Source: S18 §4.1.
+      // Replies to a recovery, or to a writer whose membership epoch was rejected. Source: S18
+      // §4.1.
       sendMembers: emit(({ context }) => ({
         type: "learn",
         pg,
@@ -210,7 +210,7 @@ export const membership = ({ pg, members, placement }: MembershipConfig) => {
           },
         ],
       },
-      // A second fault: the two changes may lead to four memberships, all in effect.
+      // After a second fault, the two pending changes give up to four memberships, all in effect.
       jointTwice: {
         on: {
           ...ENTER,
@@ -228,7 +228,7 @@ export const membership = ({ pg, members, placement }: MembershipConfig) => {
         },
         always: { guard: and(["isWritten", "toStable"]), target: "stable", actions: ADOPT },
       },
-      // An AZ is lost for long, and the group is about to go on without it.
+      // An AZ has been down for a long time, and the group is removing the AZ's segments.
       leaving: {
         on: {
           ...ENTER,
@@ -248,7 +248,7 @@ export const membership = ({ pg, members, placement }: MembershipConfig) => {
           actions: ADOPT,
         },
       },
-      // The AZ is back, and its segments are hydrated.
+      // The AZ is back, and its segments are being hydrated.
       returning: {
         on: {
           ...ENTER,

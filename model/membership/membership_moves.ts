@@ -1,6 +1,6 @@
 /**
- * The steps of a change of members: a monitor asks for it, segments enter the new membership epoch,
- * and writers learn of it.
+ * The moves of a membership change: a monitor requests the change, segments enter the new
+ * membership epoch, and writers learn the new members.
  *
  * @module
  */
@@ -48,7 +48,7 @@ export function placementOf(locations: readonly SegmentLocation[]): Placement {
   return Object.fromEntries(members);
 }
 
-/** The configuration of an epoch, be it past, present or proposed. */
+/** The quorum configuration of a past, current or proposed epoch. */
 function quorumConfigAt(
   { epoch, configuration, past, proposal }: MembershipContext,
   at: Epoch,
@@ -57,7 +57,7 @@ function quorumConfigAt(
   return proposal?.epoch === at ? { memberships: proposal.to } : past[at - FIRST_EPOCH];
 }
 
-/** Is a segment a member in an epoch? Named `SEGMENT EPOCH`. */
+/** Checks whether a segment is a member in an epoch. The argument has the form `SEGMENT EPOCH`. */
 export const isMemberAt = memoizeByName((both) => {
   const [segment, epoch] = both.split(" ") as [SegmentId, string];
   return ({ context }: { readonly context: MembershipContext }): boolean => {
@@ -87,7 +87,7 @@ export function membershipMoves(
   ];
 }
 
-/** The transitions of a group within some bounds. */
+/** Builds the moves for the membership transitions that the bounds allow. */
 class TransitionMoves {
   readonly #locations: readonly SegmentLocation[];
   readonly #bounds: Bounds;
@@ -101,7 +101,7 @@ class TransitionMoves {
     this.#placement = placementOf(locations);
   }
 
-  /** The requests of monitors that have last seen the configuration of an epoch. */
+  /** The requests of monitors whose latest known configuration is from `seenEpoch`. */
   askedFor(seenEpoch: Epoch): StorageMove[] {
     const { replacements, repairs = [], az, reversals } = this.#limits;
     const requests = [
@@ -118,7 +118,7 @@ class TransitionMoves {
     }));
   }
 
-  /** A segment enters an epoch that is being written, or was written without it. */
+  /** A segment enters an epoch that is being written, or that took effect without the segment. */
   entering(segment: SegmentId, epoch: Epoch): StorageMove {
     return move(
       `${segment}.enters.membership.${epoch}`,
@@ -149,14 +149,15 @@ class TransitionMoves {
       ...reports,
       { to: "membership", event: { ...asked, awaited: segmentSet(voters) } },
       enterEpoch(voters, seenEpoch + 1),
-      // The transition has taken effect by then, since these segments are a quorum.
+      // These segments form a quorum, so the transition has taken effect before the members are
+      // announced.
       tellMembers(...learnersIn(this.#bounds)),
     ];
   }
 
   /**
-   * All segments that are up enter an epoch in the step that proposes it, if they are enough. A repair
-   * does not reach the segments that it replaces.
+   * The segments that enter an epoch in the step that proposes the epoch: all running segments, if
+   * there are enough. A repair does not reach the segments that it replaces.
    */
   #voters(state: GlobalState, to: readonly SegmentSet[], isRepair: boolean) {
     const { configuration } = membershipIn(state);
@@ -176,12 +177,12 @@ class TransitionMoves {
   }
 }
 
-/** Segments enter a membership epoch, and report what they have then. */
+/** Segments enter a membership epoch, and report their contents at that moment. */
 function enterEpoch(enter: readonly SegmentId[], membership: Epoch): Delivery {
   return lossy(to("membership", "tellEpoch", { membership }, { enter, entered: "membership" }));
 }
 
-/** Those segments that are to remain and are up report what they have. */
+/** The running segments that will remain members report their contents. */
 function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Delivery {
   const up = Object.keys(allMembers({ memberships })).filter((copy) => state.part(copy, isOnline));
   return to("membership", "askForReport", {}, { describe: up, reported: "membership" });
@@ -191,13 +192,17 @@ function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Deli
 const learnersIn = ({ recovery }: Bounds) =>
   recovery ? ["writer", "newWriter", "recovery"] : ["writer"];
 
-/** A writer or a recovery whose request was refused asks for the members. Source: S18 §4.1. */
+/**
+ * A writer or a recovery asks for the current members after a rejected request. Source: S18 §4.1.
+ */
 function learnMembers(learner: string): StorageMove {
   const ask = to("membership", "tellMembers", {}, { learn: learner });
   return move(`${learner}.learns.the.membership`, { action: "learn" }, () => [ask]);
 }
 
-/** A repair asks a segment what it has, and tells it the volume epoch if it lacks nothing else. */
+/**
+ * A repair requests a segment's report, and fences the segment if only the volume epoch is missing.
+ */
 function passOnFence(segment: SegmentId): StorageMove {
   const steps = [
     to("membership", "askForReport", {}, { describe: segment, reported: "membership" }),
@@ -223,7 +228,9 @@ function isOldOrNewMember(group: MembershipContext, epoch: Epoch, segment: Segme
     to !== undefined && allMembers(to)[segment] === true;
 }
 
-/** The membership tells who the members are; a writer or a recovery that is closed misses it. */
+/**
+ * The membership announces the members. A writer or a recovery that is closed misses the message.
+ */
 export function tellMembers(...learn: readonly string[]): Delivery {
   return lossy(to("membership", "tellMembers", {}, { learn }));
 }
@@ -233,8 +240,9 @@ const isOnline = (copy: LocalState): boolean => copy.matches("online");
 const isRetired = (copy: LocalState): boolean => copy.matches("retired");
 
 /**
- * Sets of segments among which states may be exchanged. Segments that a change names, or that are
- * not always heard, are left out with their AZ; an AZ that may be given up is a set of its own.
+ * The sets of segments that are interchangeable for symmetry reduction. Segments that a change
+ * names, or that do not always respond, are excluded together with their AZ. An AZ that may be
+ * removed forms a separate set.
  */
 export function interchangeableSegments(
   locations: readonly SegmentLocation[],
@@ -255,18 +263,19 @@ export function interchangeableSegments(
   ];
 }
 
-// The requests of monitors, as functions of the memberships that they have seen. Source: S18 §4.1.
+// A monitor's request, as a function of the memberships that the monitor has seen. Source: S18
+// §4.1.
 
 interface MonitorRequest {
-  /** The request in words. */
+  /** A readable name for the request. */
   readonly name: string;
-  /** What kind of transition it is. */
+  /** The kind of transition. */
   readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack" | "repair";
-  /** The memberships that it asks for; undefined where it makes no sense. */
+  /** Computes the requested memberships. Returns undefined if the request does not apply. */
   readonly to: (seen: readonly SegmentSet[]) => readonly SegmentSet[] | undefined;
 }
 
-/** The requests about a suspected segment and the newcomer for it. */
+/** The requests that concern a suspected segment and its replacement. */
 function replacementRequests(suspect: SegmentId, newcomer: SegmentId): MonitorRequest[] {
   const isChanging = (seen: readonly SegmentSet[]) =>
     seen.some((each) => each[newcomer]) && seen.some((each) => each[suspect]);
@@ -286,7 +295,7 @@ function replacementRequests(suspect: SegmentId, newcomer: SegmentId): MonitorRe
   ];
 }
 
-/** The requests that replace all segments outside of one read quorum. */
+/** The requests that replace all segments outside one read quorum. */
 function repairRequests(replacements: readonly Replacement[]): MonitorRequest[] {
   const lost = replacements.map(({ suspect }) => suspect).join(".");
   const { suspect, newcomer } = replacements[0]!;
@@ -353,7 +362,7 @@ export const membershipEpochOf = ({ context }: LocalState): Epoch =>
   context.membership ?? Object.values(context.members as KnownMembers)[0]?.membership ??
     FIRST_EPOCH;
 
-/** The membership epoch that a recovery was told, or the writer after it. */
+/** The membership epoch known to a recovery, or to the writer that the recovery opened. */
 export function membershipEpochOfNewWriter(state: GlobalState): Epoch {
   return Math.max(...["recovery", "newWriter"].map((one) => state.part(one, membershipEpochOf)));
 }

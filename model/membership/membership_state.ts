@@ -34,7 +34,7 @@ import {
 
 /** The memberships in effect in a group, and how a write must meet them. */
 export interface QuorumConfig {
-  /** One membership, or during a change each that may be the outcome, the older ones first. */
+  /** One membership or, during a change, every possible resulting membership, oldest first. */
   readonly memberships: readonly SegmentSet[];
   /** Whether a write must meet the rule of every membership in effect, or of any. */
   readonly writes: "every" | "any";
@@ -42,7 +42,7 @@ export interface QuorumConfig {
   readonly isUnderRepair?: true;
 }
 
-/** Where each segment is placed that is, was or may become a member. */
+/** The placement of each past, current or potential member. */
 export type Placement = Readonly<Record<SegmentId, Member>>;
 
 export function segmentSet(segments: Iterable<SegmentId>): SegmentSet {
@@ -68,7 +68,7 @@ function rulesFor(members: readonly Member[]): QuorumRules {
 const groups = new WeakMap<Placement, Map<string, Group>>();
 const keys = new WeakMap<QuorumConfig, string>();
 
-/** A key of a configuration, made once for each object. */
+/** A cache key for a configuration, computed once per object. */
 function keyOf(configuration: QuorumConfig): string {
   const known = keys.get(configuration);
   if (known !== undefined) return known;
@@ -79,8 +79,9 @@ function keyOf(configuration: QuorumConfig): string {
 }
 
 /**
- * A configuration as a group with its rules: write to each membership, read from any. Sound for
- * what was durable before only once the memberships that are new have it. Source: S18 §4.1.
+ * Converts a configuration to a group that writes to every membership and reads from any. Reads of
+ * earlier durable records are sound only after the new memberships hold those records. Source: S18
+ * §4.1.
  */
 export function groupFor(configuration: QuorumConfig, placement: Placement): Group {
   const made = groups.get(placement) ?? new Map<string, Group>();
@@ -104,7 +105,7 @@ export function groupFor(configuration: QuorumConfig, placement: Placement): Gro
   return group;
 }
 
-/** A quorum rule that names its segments, so that no others count. */
+/** Restricts a quorum rule to the given members. */
 function restrictedTo(rule: QuorumRule, members: readonly Member[]): QuorumRule {
   if ("and" in rule) return { and: rule.and.map((part) => restrictedTo(part, members)) };
   if ("or" in rule) return { or: rule.or.map((part) => restrictedTo(part, members)) };
@@ -138,72 +139,85 @@ export function withoutAz(membership: SegmentSet, az: AzId, placement: Placement
   return segmentSet(Object.keys(membership).filter((copy) => placement[copy]!.az !== az));
 }
 
-// The state of the membership of a group, and its transitions.
+// Membership state and transitions.
 
 /** A transition that is being written to the segments. */
 export interface Proposal {
-  /** The membership epoch that it opens. */
+  /** The membership epoch that the transition starts. */
   readonly epoch: Epoch;
-  /** The memberships that take effect with it. */
+  /** The memberships that take effect with the transition. */
   readonly to: readonly SegmentSet[];
-  /** Segments that must enter it, besides a write quorum. */
+  /** Segments that must enter the new epoch, in addition to a write quorum. */
   readonly awaited?: SegmentSet;
-  /** True if it begins a repair. */
+  /** True if the transition begins a repair. */
   readonly isRepair?: true;
 }
 
 /** The state of the membership of a group. */
 export interface MembershipContext {
-  /** The membership epoch: one more for each transition. */
+  /** The membership epoch, incremented by each transition. */
   readonly epoch: Epoch;
   /** The configuration in effect. */
   readonly configuration: QuorumConfig;
   /** Earlier configurations, epoch by epoch from the first. */
   readonly past: readonly QuorumConfig[];
-  /** The transition that is being written, if there is one. */
+  /** The transition that is being written, if any. */
   readonly proposal: Proposal | null;
   /** The segments that have entered the epoch of the proposal. */
   readonly entered: SegmentSet;
-  /** Their records when they entered: from then on they refuse requests of older epochs. */
+  /**
+   * The records that the entered segments held on entry. After entry, segments reject older epochs.
+   */
   readonly recordsAtEntry: readonly Link[];
-  /** Their highest GC point when they entered: all up to there was durable. */
+  /**
+   * The highest GC point of the entered segments on entry. All records up to this LSN were durable.
+   */
   readonly collectedAtEntry: Lsn;
-  /** Records that may have been durable at the last transition: each new member must have them. */
+  /**
+   * Records that may have been durable at the last transition. Each new member must have these
+   * records.
+   */
   readonly requiredLsns: readonly Lsn[];
-  /** Newcomers must be complete up to here as well, though these records may all be collected. */
+  /**
+   * The SCL that newcomers must reach, even if all records up to this LSN are garbage-collected.
+   */
   readonly requiredScl: Lsn;
   /** What segments reported since the last proposal. */
   readonly reports: Readonly<Record<SegmentId, SegmentReport>>;
   /** The latest volume epochs that the entered segments knew. */
   readonly knownRecovery: RecoveryKnowledge;
-  /** The same as of the last transition, so that it is not lost with segments that leave. */
+  /**
+   * `knownRecovery` as of the last transition, kept in case the segments that reported it leave.
+   */
   readonly lastKnownRecovery: RecoveryKnowledge;
 }
 
 /** The volume epochs that a segment knows. */
 export interface RecoveryKnowledge {
-  /** The volume epoch that it has entered. */
+  /** The volume epoch that the segment has entered. */
   readonly epoch: Epoch;
-  /** The volume epoch whose truncation it knows. */
+  /** The volume epoch of the latest truncation that the segment knows. */
   readonly truncationEpoch: Epoch;
 }
 
 /** No recovery is known. */
 export const NO_RECOVERY: RecoveryKnowledge = { epoch: FIRST_EPOCH, truncationEpoch: FIRST_EPOCH };
 
-/** What a segment has, and the recoveries that it knows of. */
+/** A segment's report of its contents and of the recoveries that the segment knows. */
 export interface SegmentReport extends RecoveryKnowledge {
-  /** Its SCL: it has all up to here, from its log or in a baseline. */
+  /**
+   * The segment's SCL. The segment has every record up to this LSN, in its log or in a baseline.
+   */
   readonly scl: Lsn;
-  /** The records that it has in its log. */
+  /** The records in the segment's log. */
   readonly records: readonly Link[];
-  /** Its log is collected up to here. */
+  /** The segment's log is garbage-collected up to this LSN. */
   readonly collected: Lsn;
-  /** The ranges that it knows to be annulled. */
+  /** The LSN ranges that the segment knows to be annulled. */
   readonly annulled: readonly Annulment[];
 }
 
-/** The report of a segment that enters a membership epoch, or that is asked for it. */
+/** The report that a segment sends on entering a membership epoch, or on request. */
 export type SegmentReportReply =
   | { readonly type: "entered"; readonly membership: Epoch; readonly report: SegmentReport }
   | { readonly type: "reported"; readonly report: SegmentReport };
@@ -218,12 +232,12 @@ export function hasRecord(log: OwnLog, lsn: Lsn, latest: Epoch): boolean {
   return log.truncationEpoch >= latest && (isHeld || isAnnulled(log.annulled, lsn));
 }
 
-/** The log of a segment, as it tells it to the membership or to a recovery. */
+/** The log of a segment, as reported to the membership or to a recovery. */
 interface OwnLog extends Pick<SegmentReport, "scl" | "annulled" | "truncationEpoch"> {
   readonly records: readonly Pick<RedoRecord, "lsn">[];
 }
 
-/** What happens to the membership of a group. `seenEpoch` is the epoch that the monitor has seen. */
+/** The events of the membership of a group. `seenEpoch` is the epoch that the monitor has seen. */
 export type MembershipEvent =
   | {
     readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack" | "repair";
@@ -256,10 +270,10 @@ export function proposalOf(
 }
 
 /**
- * Have enough segments entered the proposed epoch to stop every older write? Usually that takes a
- * write quorum. A repair has only a read quorum, which overlaps every write quorum, too. Two read
- * quorums need not overlap, so only the single metadata service keeps two repairs apart. Derived
- * from S17 §2.1 and S18 §2.4.
+ * Checks whether enough segments have entered the proposed epoch to block every older write. This
+ * usually takes a write quorum. A repair has only a read quorum, which also overlaps every write
+ * quorum. Two read quorums need not overlap, so only the single metadata service prevents two
+ * concurrent repairs. Derived from S17 §2.1 and S18 §2.4.
  */
 export function isWritten(
   { configuration, entered, proposal }: MembershipContext,
@@ -290,7 +304,9 @@ export function withEntry(
   };
 }
 
-/** A transition is written: remembers the old configuration, and what newcomers must have. */
+/**
+ * Records the old configuration, and the records that newcomers need, once a transition is written.
+ */
 export function withRequiredRecords(context: MembershipContext): Partial<MembershipContext> {
   const { configuration, past, recordsAtEntry, collectedAtEntry, knownRecovery } = context;
   const end = completeUpto(collectedAtEntry, recordsAtEntry);
@@ -323,7 +339,7 @@ export function stageOf({ to, isRepair }: Proposal, size: number): MembershipSta
   return sizes[0] === size ? "leaving" : "returning";
 }
 
-/** The members of the first of these memberships that the last single membership did not have. */
+/** The members of the first given membership that were not in the last settled membership. */
 export function newcomersIn(
   [first]: readonly SegmentSet[],
   past: readonly QuorumConfig[],
@@ -338,7 +354,10 @@ export function areHydrated(to: readonly SegmentSet[], context: MembershipContex
     .every((copy) => hasRequiredRecords(context.reports[copy], newMembersOf(context)));
 }
 
-/** Does a segment have what newcomers must have? One that does not answer has nothing. */
+/**
+ * Checks whether a segment has the records that newcomers need. False if the segment has not
+ * reported.
+ */
 function hasRequiredRecords(
   log: OwnLog = { ...NO_RECOVERY, scl: NO_LSN, records: [], annulled: [] },
   { requiredLsns, requiredScl, truncationEpoch }: NewMembers,
@@ -390,12 +409,12 @@ export function isSpreadOver(
 }
 
 // Writers and recoveries learn the members of a group from a message, and stamp every request with
-// the membership epoch that they know.
+// the latest membership epoch that they know.
 
 /** A configuration with its membership epoch. */
 export interface EpochQuorumConfig {
   readonly membership: Epoch;
-  /** The memberships in effect in it. */
+  /** The memberships in effect in this epoch. */
   readonly configuration: QuorumConfig;
 }
 
@@ -414,15 +433,15 @@ export function knownEpoch(members: KnownMembers, pg: PgId): Epoch {
   return members[pg]?.membership ?? FIRST_EPOCH;
 }
 
-/** Which members are new, and what they must have before a recovery may count them. */
+/** The new members of a group, and what each new member needs before a recovery may count it. */
 export interface NewMembers {
-  /** The last single membership: all other members are new. */
+  /** The last settled membership. All other members are new. */
   readonly settled: SegmentSet;
   /** Records that may have been durable before the newcomers joined. */
   readonly requiredLsns: readonly Lsn[];
-  /** Newcomers must be complete up to here as well. */
+  /** The SCL that newcomers must reach. */
   readonly requiredScl: Lsn;
-  /** And they must know the truncation of this volume epoch, or of a later one. */
+  /** Newcomers must know the truncation of this volume epoch, or of a later epoch. */
   readonly truncationEpoch: Epoch;
 }
 
@@ -458,10 +477,10 @@ function isHydrated(log: OwnLog, required: NewMembers): boolean {
 }
 
 /**
- * Has a read quorum of some membership answered, not counting newcomers that are not hydrated? A
- * read with such newcomers could miss a durable record, or what an earlier recovery annulled. So could
- * a read of a membership that has given up an AZ, until the records are spread over it.
- * Source: S18 §4.1; that they do not count is derived.
+ * Checks whether a read quorum of some membership has answered. Newcomers that are not hydrated do
+ * not count, because the read could miss a durable record or an earlier truncation. For the same
+ * reason, a membership that has removed an AZ counts only after the records are replicated across
+ * that membership. Source: S18 §4.1. These exclusions are derived.
  */
 export function isReadable(
   answers: Readonly<Record<SegmentId, OwnLog>>,

@@ -37,7 +37,7 @@ const NOTHING: SegmentReport = {
 };
 const FIRST: SegmentReport = { ...NOTHING, records: [{ lsn: 1n, prev: 0n }] };
 
-/** Segments report what they have, and a change is to be completed. */
+/** Segments report their contents, and then completion of the change is requested. */
 const completes = (
   seenEpoch: number,
   to: Memberships[number],
@@ -47,7 +47,7 @@ const completes = (
   ...asks("complete", seenEpoch, to),
 ];
 
-/** These segments enter an epoch, and have the first record or nothing. */
+/** The given segments enter an epoch, each holding either the first record or no records. */
 const enter = (membership: number, having: string, lacking = ""): MembershipEvent[] => [
   ...entering(membership, having, FIRST),
   ...entering(membership, lacking, NOTHING),

@@ -1,6 +1,6 @@
 /**
- * What the designs beside Aurora's share: their charts say what each transition shows to an
- * observer, and their moves are plain events of the environment.
+ * Helpers shared by the designs that are compared with Aurora. Each chart declares the trace lines
+ * that its transitions emit, and each move is a plain external event.
  *
  * @module
  */
@@ -8,18 +8,20 @@ import { type AnyEventObject, emit, type EventObject, type MachineContext } from
 import type { Delivery, Event, GlobalState, Machine, Move } from "../../checker/mod.ts";
 import type { Lsn, PageId, TxnId } from "../terms.ts";
 
-/** A transaction of a workload: it changes one row of one page. */
+/** A workload transaction, which changes one row of one page. */
 export interface Update {
   readonly txn: TxnId;
   readonly page: PageId;
 }
 
-/** An update that has its place in a log. */
+/** An update with its log position. */
 export interface Logged extends Update {
   readonly lsn: Lsn;
 }
 
-/** Transactions T1, T2, ... that change the pages of a text such as `"x x y"`, one each. */
+/**
+ * Parses a string such as `"x x y"` into transactions T1, T2, ..., each of which changes one page.
+ */
 export function workloadOf(text: string) {
   const updates = text.split(" ").map((page, nth): Update => ({ txn: `T${nth + 1}`, page }));
   const inWords = updates.map(({ txn, page }) => `${txn} changes ${page}`).join(", ");
@@ -31,9 +33,9 @@ export type Workload = ReturnType<typeof workloadOf>;
 /** The LSN of the last record of a log in which LSNs count the records. */
 export const endOf = (log: readonly unknown[]): Lsn => BigInt(log.length);
 
-// Machines.
+// Helpers for defining machines.
 
-/** The `types` of a machine. An event has those of the fields that its rules read. */
+/** The `types` of a machine. Each event carries only the fields that its rules read. */
 export function typed<Context, Fields = unknown>() {
   type Message = Readonly<Logged & { type: string; from: string } & Fields>;
   return {} as { context: Readonly<Context>; events: Message };
@@ -42,13 +44,15 @@ export function typed<Context, Fields = unknown>() {
 /** The `meta` of a machine: the rule behind each guard, with its source. */
 export const guardsSay = (guards: Readonly<Record<string, string>>) => ({ guards });
 
-/** A line of a trace. Where its kind has a `node` and it names none, that is the actor. */
+/**
+ * A trace line. If the line's kind has a `node` field, the field defaults to the emitting actor.
+ */
 export interface Shown {
   readonly kind: string;
   readonly [field: string]: unknown;
 }
 
-/** An action that puts a line into the trace, or one for each of a list of fields. */
+/** Creates an action that emits one trace line, or one line per item of a list. */
 export function show<Context extends MachineContext, Taken extends EventObject>(
   kind: string,
   fields: Record<string, unknown> | ((args: { context: Context; event: Taken }) => object) = {},
@@ -59,27 +63,30 @@ export function show<Context extends MachineContext, Taken extends EventObject>(
   });
 }
 
-// Systems.
+// Helpers for composing systems.
 
 /** The machines of a design, composed within bounds. */
 export interface Design {
   /** The bounds, in one line. */
   readonly size: string;
-  /** The lines that its traces begin with. */
+  /** The lines at the start of each trace of the design. */
   readonly header?: readonly Shown[];
-  /** The kinds of all other lines, with spaces between. */
+  /** The kinds of trace lines that the design emits after the header, separated by spaces. */
   readonly shows: string;
   readonly actors: Readonly<Record<string, Machine>>;
   readonly moves: readonly Move[];
 }
 
-/** A move that gives one event to one actor; `routes` say who receives what follows from it. */
+/**
+ * Creates a move that sends one event to one actor. `routes` names the receivers of resulting
+ * messages.
+ */
 export function step(name: string, to: string, sent: string | Event, routes?: Delivery["routes"]) {
   const event = typeof sent === "string" ? { type: sent } : sent;
   return { name, plan: (): Delivery[] => [{ to, event, ...routes && { routes } }] };
 }
 
-/** The same move, where a condition on the whole system allows it. */
+/** Restricts a move to the system states that satisfy a condition. */
 export function onlyIf(isAllowed: (state: GlobalState) => boolean, move: Move): Move {
   return { ...move, plan: (state) => isAllowed(state) ? move.plan(state) : undefined };
 }

@@ -11,10 +11,13 @@ import type { Design, Update, Workload } from "./design.ts";
 import { actorsOf, endOf, guardsSay, show, step, typed } from "./design.ts";
 import { type Copies, type Entries, isDurable, journalGroup } from "./journal.ts";
 
-/** The time of a snapshot: the number of commits before it. */
+/** The time of a snapshot, measured as the number of earlier commits. */
 type AsOf = { at: Lsn };
 
-/** It reads as of its start, keeps its write to itself, and asks for a commit. It takes no lock. */
+/**
+ * A query processor reads from its start snapshot, buffers its write, and requests a commit,
+ * without locks.
+ */
 const processor = setup({
   types: typed<Update & AsOf, Entries & AsOf>(),
   guards: { isDurable },
@@ -40,7 +43,8 @@ const processor = setup({
     open: {
       on: { askForRow: { actions: "sendRead" }, row: { actions: "showRow" }, finish: "committing" },
     },
-    // A conflict comes in the step that asks, and so both states must show it.
+    // A conflict is reported in the same step as the commit request, so both states must emit the
+    // conflict.
     committing: {
       initial: "asking",
       states: {
@@ -57,7 +61,9 @@ const processor = setup({
   },
 });
 
-/** Of two writers of one row, the first to ask commits. It also stands in for the clocks. */
+/**
+ * The adjudicator lets the first of two conflicting writers commit, and also replaces the clocks.
+ */
 export const adjudicator = setup({
   types: typed<{ commits: Update[] }, AsOf>(),
   guards: {
@@ -91,7 +97,7 @@ export const adjudicator = setup({
   },
 });
 
-/** It follows the journal, and has no duty to be durable. */
+/** DSQL storage follows the journal, and does not need to be durable. */
 export const storage = setup({
   types: typed<Entries, Entries & AsOf>(),
   guards: { isCaughtUp: ({ context, event }) => endOf(context.entries) >= event.at },

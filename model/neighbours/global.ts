@@ -1,7 +1,7 @@
 /**
- * A global database: the primary Region `us` commits without waiting for any other; a secondary
- * follows its log, and may take over. Source: User Guide (Aurora Global Database: switchover and
- * failover; rds.global_db_rpo; write forwarding).
+ * A global database. The primary Region `us` commits without waiting for other Regions. A secondary
+ * Region follows the primary's log, and may take over. Source: User Guide (Aurora Global Database:
+ * switchover and failover; rds.global_db_rpo; write forwarding).
  *
  * @module
  */
@@ -16,13 +16,13 @@ import { actorsOf, endOf, guardsSay, onlyIf, show, step, typed } from "./design.
 type Lag = { readonly limit?: number };
 
 interface Region extends Lag {
-  /** The commits that are durable here. */
+  /** The commits that are durable in this Region. */
   readonly log: readonly TxnId[];
-  /** Of a primary: how many of them each secondary has. */
+  /** On a primary: the number of commits that each secondary has replayed. */
   readonly replayed: Readonly<Record<string, number>>;
 }
 
-/** For each secondary: does it lag by less than the limit? */
+/** Checks, for each secondary, whether its lag is below the limit. */
 export function withinLimit({ log, replayed, limit = Infinity }: Region): boolean[] {
   return Object.values(replayed).map((count) => log.length - count < limit);
 }
@@ -141,7 +141,7 @@ type Query = { session: string; consistency: "eventual" | "session" | "global" }
 
 /** A client of a secondary Region that forwards its writes to the primary. */
 export const session = setup({
-  // `own`: its last forwarded commit. `needs`: how much of the log the open query waits for.
+  // `own`: the session's last forwarded commit. `needs`: the LSN that the open query waits for.
   types: typed<{ own: Lsn; needs: Lsn }, Query>(),
   guards: { hasEnough: ({ context, event }) => event.lsn >= context.needs },
   actions: {
@@ -178,7 +178,7 @@ const stream = (from: string, secondary: string): Move => ({
   plan: () => [lossy(to(from, "tellLog", {}, { stream: secondary, replayed: from }))],
 });
 
-/** Commits and their replication, and nothing else. */
+/** A global database without write forwarding. */
 export function globalDatabase({ updates }: Workload, others: string[], lag: Lag = {}): Design {
   const { limit } = lag;
   const isNew = (state: GlobalState) =>
@@ -219,7 +219,9 @@ export function globalTakeover(workload: Workload, others: string[]): Design {
   };
 }
 
-/** A client in Region `eu` writes through the primary, and reads where it is. */
+/**
+ * A global database in which a client in Region `eu` writes through the primary and reads locally.
+ */
 export function globalForwarding(workload: Workload): Design {
   const plain = globalDatabase(workload, ["eu"]);
   const forward = { type: "forward", txn: "T9", session: "client" };

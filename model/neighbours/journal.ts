@@ -1,7 +1,7 @@
 /**
- * A log that a consensus group keeps, without its elections: the leader gives each entry its place,
- * and the entry is durable once a majority of the copies has it. DSQL and the designs with several
- * writers are built on it.
+ * A log replicated by a consensus group, without elections. The leader orders the entries, and an
+ * entry is durable once a majority of the acceptors holds the entry. DSQL and the multi-writer
+ * designs are built on this journal.
  *
  * @module
  */
@@ -10,24 +10,24 @@ import { plural } from "../bounded_system.ts";
 import { type Lsn, NO_LSN, type TxnId } from "../terms.ts";
 import { actorsOf, endOf, guardsSay, type Logged, show, step, typed } from "./design.ts";
 
-/** What a journal sends: all its entries to a copy, and the durable ones to whoever waits. */
+/** A journal's message: all entries for an acceptor, or the durable entries for a waiting actor. */
 export type Entries = { readonly entries: readonly Logged[] };
 
-/** `held`: up to where each copy has said that it holds the entries. */
+/** The state of a journal. `held` is the position that each acceptor has acknowledged. */
 type Journal = Entries & { readonly held: Record<string, Lsn> };
 
-/** The entries that at least so many copies hold. */
+/** The entries held by at least `copies` acceptors. */
 export function entriesOn(copies: number, { entries, held }: Journal): Logged[] {
   const holders = (lsn: Lsn) => Object.values(held).filter((upto) => upto >= lsn);
   return entries.filter(({ lsn }) => holders(lsn).length >= copies);
 }
 
-/** The guard of whoever waits for its own entry: is it among those that are durable? */
+/** A guard that checks whether the waiting actor's own entry is durable. */
 export function isDurable({ context, event }: { context: { txn: TxnId }; event: Entries }) {
   return event.entries.some(({ txn }) => txn === context.txn);
 }
 
-/** The leader of a group. An entry is `commit`ted, or only `note`d. */
+/** The leader of a consensus group. An entry is appended by either a `commit` or a `note` event. */
 export const journal = (quorum: number) =>
   setup({
     types: typed<Journal>(),
@@ -60,7 +60,7 @@ export const journal = (quorum: number) =>
     },
   });
 
-/** A copy of a journal. */
+/** An acceptor, which stores one replica of a journal. */
 const acceptor = setup({
   types: typed<{ upto: Lsn }, Entries>(),
   guards: { isNews: ({ context, event }) => endOf(event.entries) > context.upto },
@@ -76,10 +76,10 @@ const acceptor = setup({
   on: { accept: { guard: "isNews", actions: ["keep", "showWrite", "sendAccepted"] } },
 });
 
-/** How many copies each journal of a design has. */
+/** The number of acceptors in each journal of a design. */
 export type Copies = { readonly copies: 1 | 3 };
 
-/** The part of a design that one journal is. Its copies are named after their AZ: `journal-a`. */
+/** The actors and moves of one journal. Acceptors are named after their AZ, as in `journal-a`. */
 export function journalGroup(name: string, { copies }: Copies) {
   const nodes = ["a", "b", "c"].slice(0, copies).map((az) => `${name}-${az}`);
   const quorum = Math.floor(copies / 2) + 1;

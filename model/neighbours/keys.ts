@@ -1,5 +1,5 @@
 /**
- * Encryption keys, and what is encrypted with them. Source: User Guide (Encrypting Aurora resources).
+ * Encryption keys and encrypted resources. Source: User Guide (Encrypting Aurora resources).
  *
  * @module
  */
@@ -7,23 +7,26 @@ import { and, assign, emit, setup } from "xstate";
 import { ignoring } from "../bounded_system.ts";
 import { actorsOf, type Design, guardsSay, show, step, typed } from "./design.ts";
 
-/** A user asks for a resource with this name and in this Region, with a key or with none. */
+/** A user's request to create a named resource in a Region, with or without a key. */
 interface Request {
   readonly name: string;
   readonly region: string;
   readonly key: string | null;
   readonly keyRegion: string;
-  /** What it is made of, and how. */
+  /** The source resource from which the new resource is created. */
   readonly of?: string;
   readonly replica?: true;
   readonly restored?: true;
-  /** A request comes by the key `via`, which passes it on `as` what it is, and may be `unusable`. */
+  /**
+   * The key that handles the request. The key forwards the request as event `as`, and may be
+   * `unusable`.
+   */
   readonly via: string;
   readonly as: string;
   readonly unusable?: string;
 }
 
-/** Only while a key is enabled does it unwrap the key that data are encrypted with. */
+/** An encryption key, which unwraps the data key only while enabled. */
 export const key = setup({
   types: typed<object, Request>(),
   actions: {
@@ -65,7 +68,7 @@ export const key = setup({
 
 const SOURCE = "(User Guide: Encrypting Aurora resources)";
 
-/** A cluster, a replica or a snapshot, and the key that it has for as long as it exists. */
+/** A cluster, replica or snapshot. A resource keeps the same key for its whole lifetime. */
 export const resource = setup({
   types: typed<Pick<Request, "key">, Request>(),
   guards: {
@@ -135,7 +138,9 @@ export const resource = setup({
   },
 });
 
-/** The Region of each key. `k3` is one that a replica could have, and its cluster not. */
+/**
+ * The Region of each key. `k3` lets a replica request a key that differs from its cluster's key.
+ */
 const KEYS: Readonly<Record<string, string>> = { k1: "us", k2: "eu", k3: "us" };
 
 function requestsWith(key: string | null) {
@@ -157,7 +162,10 @@ function requestsWith(key: string | null) {
 
 const DATA_KEY = { unwrap: "k1", unwrapped: "cluster", refused: "cluster" };
 
-/** A user asks for each resource with every key and with none. `k1` may be disabled or deleted. */
+/**
+ * A design that requests each resource with each key and with no key. `k1` may be disabled or
+ * deleted.
+ */
 export const keys = (): Design => ({
   size:
     "a cluster, a replica, a snapshot and its restore in another Region; one of three keys, or none",

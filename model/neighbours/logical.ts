@@ -11,13 +11,13 @@ import { type Lsn, maxLsn, minLsn, NO_LSN, type TxnId } from "../terms.ts";
 import { type Design, endOf, guardsSay, show, step, typed, type Workload } from "./design.ts";
 
 interface Publisher {
-  /** Changes and, without `page`, commits. Those up to `recycled` cannot be read any more. */
+  /** The WAL: changes, and commits (no `page`). Records up to `recycled` can no longer be read. */
   readonly wal: readonly { readonly txn: TxnId; readonly page?: string }[];
   readonly recycled: Lsn;
   readonly decoded: Lsn;
   /** The reorder buffer: the transaction of each change that was decoded and is not sent yet. */
   readonly buffer: readonly TxnId[];
-  /** The slot: decoding begins again above this LSN. */
+  /** The restart LSN of the replication slot. Decoding resumes above this LSN. */
   readonly restart: Lsn;
 }
 
@@ -31,7 +31,10 @@ function restartPoint({ wal }: Publisher, confirmed: Lsn): Lsn {
   return minLsn(confirmed, ...sent.flatMap(({ txn }, nth) => isCommitted(txn) ? [] : BigInt(nth)));
 }
 
-/** It decodes its WAL, holds changes back until their commit, and keeps the WAL that its slot needs. */
+/**
+ * The publisher decodes its WAL, buffers changes until commit, and retains the WAL that its slot
+ * needs.
+ */
 export const publisher = setup({
   types: typed<Publisher>(),
   guards: {

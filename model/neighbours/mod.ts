@@ -1,5 +1,5 @@
 /**
- * The designs that Aurora's is compared with, and the services around it.
+ * The designs that Aurora is compared with, and the services around an Aurora cluster.
  *
  * @module
  */

@@ -14,9 +14,9 @@ import { actorsOf, guardsSay, onlyIf, show, step, typed } from "./design.ts";
 type What = "redo" | "binlog" | "double-write" | "page" | "metadata";
 
 interface Primary {
-  /** The commits by the LSN of their commit record; the change has the LSN before it. */
+  /** The commits, by the LSN of their commit record. Each commit's change has the preceding LSN. */
   readonly log: readonly Logged[];
-  /** How many of them are in the binlog on disk. */
+  /** The number of commits in the on-disk binlog. */
   readonly durable: number;
   /** For each dirty page, the LSN below its oldest change. */
   readonly dirty: Readonly<Record<PageId, Lsn>>;
@@ -30,13 +30,13 @@ function logWrite(what: What, { log }: Primary) {
   return { type: "write", write: { what, lsn: lastLsn(log) } };
 }
 
-/** The message that writes the page at hand, or its copy in the double-write buffer. */
+/** The message that writes the current page, or the page's copy in the double-write buffer. */
 export function pageWrite(what: What, { log, page }: Primary) {
   const lsn = lastLsn(log.filter((one) => one.page === page)) - 1n;
   return { type: "write", write: { what, lsn, page } };
 }
 
-/** It waits for each write before it begins the next. */
+/** The MySQL primary, which waits for each write to finish before starting the next write. */
 export const primary = setup({
   types: typed<Primary>(),
   guards: {
@@ -70,7 +70,7 @@ export const primary = setup({
       commits: log.slice(0, durable),
     })),
     showCrash: show("crash"),
-    // The checkpoint of InnoDB is wherever the oldest dirty page is.
+    // The InnoDB checkpoint is the position of the oldest dirty page.
     redo: show("crash-redo", ({ context: { log, durable, dirty } }) => {
       const to = lastLsn(log.slice(0, durable));
       return { from: minLsn(to, ...Object.values(dirty)), to };
@@ -111,12 +111,12 @@ export const primary = setup({
 });
 
 /**
- * A link in the chain of a mirrored set-up: it takes a write, hands it to the links behind it one
- * after the other, and only then says that it is done.
+ * A link in a mirroring chain. A link accepts a write, forwards the write to each downstream link
+ * in turn, and only then acknowledges the write.
  */
 export const link = setup({
-  // A disk is told to `store`, and an instance to `write`: `as` says which of them is next.
-  // `turn`: how many links behind this one come before the receiver, or are there in all.
+  // `as`: the event for the next link, `store` for a disk or `write` for an instance. `turn`: the
+  // number of downstream links before the receiver, or their total number.
   types: typed<{ write: object; passed: number }, { write: object; turn: number; as: string }>(),
   guards: {
     isItsTurn: ({ context, event }) => context.passed === event.turn,
@@ -156,12 +156,16 @@ export const link = setup({
   },
 });
 
-/** `relayed` is its relay log; `dirty` has the page LSN of each dirty page. */
+/**
+ * A binlog replica's state. `relayed` is the relay log, and `dirty` has the LSN of each dirty page.
+ */
 type Replica = { relayed: Logged[]; done: number; dirty: Record<PageId, Lsn> };
 
 const next = ({ relayed, done }: Replica) => relayed[done]!;
 
-/** A binlog replica executes each commit again, with writes of its own. Nobody waits for it. */
+/**
+ * A binlog replica re-executes each commit with its own writes. No commit waits for the replica.
+ */
 export const applier = setup({
   types: typed<Replica, { commits: Logged[] }>(),
   guards: {
@@ -206,7 +210,10 @@ export const applier = setup({
   },
 });
 
-/** The links behind each link, in their turn. `host` and `standby` are instances, the others disks. */
+/**
+ * The downstream links of each link, in order. `host` and `standby` are instances, the rest are
+ * disks.
+ */
 export const CHAINS: Record<"mirrored" | "binlog", Record<string, readonly string[]>> = {
   mirrored: { host: ["ebs1", "standby"], ebs1: ["mirror1"], standby: ["ebs2"], ebs2: ["mirror2"] },
   binlog: { host: ["ebs1"] },

@@ -1,5 +1,5 @@
 /**
- * Classic PostgreSQL: a server with its disk; and, apart from these, the versions of one row.
+ * Classic PostgreSQL: a server with its disk, and a separate model of the versions of one row.
  * Source: PostgreSQL documentation (Reliability and the Write-Ahead Log; Concurrency Control;
  * Routine Vacuuming).
  *
@@ -14,16 +14,18 @@ import { endOf, guardsSay, show, step, typed } from "./design.ts";
 /** A record of the WAL (write-ahead log): a change of a page or, without `page`, a commit. */
 interface WalRecord extends Partial<Update> {
   readonly lsn: Lsn;
-  /** The page LSN that the change is made for. */
+  /** The page LSN to which the change applies. */
   readonly prev?: Lsn;
   /** True if the record holds the whole page: a full-page image. */
   readonly image?: boolean;
 }
 
-/** A page on disk. A torn one has the new LSN in its first half, and old rows in the second. */
+/**
+ * A page on disk. A torn page has the new LSN in its first half, and old rows in its second half.
+ */
 type StoredPage = { readonly lsn: Lsn; readonly damaged: boolean };
 
-/** What outlives a crash. */
+/** The disk contents, which survive a crash. */
 interface Contents {
   readonly wal: readonly WalRecord[];
   readonly pages: Readonly<Record<PageId, StoredPage>>;
@@ -31,7 +33,7 @@ interface Contents {
   readonly redo: Lsn;
 }
 
-/** A page takes two sectors, so a crash can tear it. */
+/** A disk. A page spans two sectors, so a crash can tear a page. */
 const disk = setup({
   types: typed<Contents & { writing: PageId }, Pick<Contents, "wal">>(),
   actions: {
@@ -78,19 +80,19 @@ const disk = setup({
   },
 });
 
-/** The memory of a server, as it is at the start and after a crash. */
+/** The memory of a server at startup and after a crash. */
 const EMPTY = {
-  /** All records: those above `flushed` are in the WAL buffer only. */
+  /** All WAL records. Records above `flushed` exist only in the WAL buffer. */
   wal: [] as readonly WalRecord[],
   flushed: NO_LSN,
-  /** The end of the WAL when the leader of the last flush began it. */
+  /** The end of the WAL at the start of the latest flush. */
   flushing: NO_LSN,
   /** The commit records whose clients wait. */
   waiting: [] as readonly WalRecord[],
   dirty: {} as NameSet,
   /** The redo point of the checkpoint that began last. */
   redo: NO_LSN,
-  /** The pages that were dirty then, and are not written yet. */
+  /** The pages that were dirty at the start of the checkpoint, and are not yet written. */
   due: {} as NameSet,
 };
 
@@ -105,7 +107,10 @@ function withChange(context: Memory, { txn, page }: Update, image: boolean) {
   return { wal: [...context.wal, record], dirty: withNames(context.dirty, page) };
 }
 
-/** An image replaces the page. Any other record is applied unless the page has it, whatever it holds. */
+/**
+ * Redoes one record. A full-page image replaces the page. Any other record is applied if the page
+ * does not have the record yet, even if the page is damaged.
+ */
 function redone(stored: StoredPage, { lsn, prev, image }: WalRecord): StoredPage {
   if (image) return { lsn, damaged: false };
   return stored.lsn >= lsn ? stored : { lsn, damaged: stored.damaged || stored.lsn !== prev };
@@ -221,7 +226,8 @@ export const server = setup({
         wal: {
           initial: "idle",
           states: {
-            // `commit_delay` is a leader that takes its time here, so that more commits join.
+            // `commit_delay` is modelled as a flush leader that waits in this state so that more
+            // commits can join.
             idle: {
               on: { flush: { guard: "hasUnflushed", target: "flushing", actions: "takeBuffer" } },
             },
@@ -287,8 +293,8 @@ export const postgres = ({ updates, pages, inWords }: Workload, setting: "on" | 
 });
 
 /**
- * Row x: an update adds a version, named by the LSN of its commit; a snapshot reads the last one
- * before it; and vacuum removes the oldest once no snapshot can read it.
+ * The versions of row x. An update adds a version, named by its commit LSN. A snapshot reads the
+ * latest earlier version. Vacuum removes the oldest version once no snapshot can read that version.
  */
 export const heap = setup({
   types: typed<{ versions: Lsn[]; snapshots: Record<string, Lsn> }>(),

@@ -10,7 +10,7 @@ import { type InstanceId, type NameSet, omit, withNames } from "../terms.ts";
 import { actorsOf, type Design, guardsSay, show, step, typed } from "./design.ts";
 
 interface Group {
-  /** The range of the cluster. With `min` 0 instances may pause. */
+  /** The minimum capacity of the cluster. If the minimum is 0, instances may pause. */
   readonly min: number;
   readonly max: number;
   /** The promotion tier of each instance. The writer is named `writer`. */
@@ -98,7 +98,7 @@ export const scaler = setup({
         },
       },
     },
-    // The client that wakes them waits, and connects once they run.
+    // A client that wakes paused instances waits, and connects once the instances run.
     paused: { on: { connect: "resuming" } },
     resuming: { on: { resume: { target: "running", actions: ["startSmall", "showCapacity"] } } },
   },

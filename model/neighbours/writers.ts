@@ -10,11 +10,11 @@ import type { Design, Update, Workload } from "./design.ts";
 import { actorsOf, guardsSay, show, step, typed } from "./design.ts";
 import { type Copies, type Entries, isDurable, journalGroup } from "./journal.ts";
 
-// Shared storage with a lock manager: a writer gets the lock of a row, and with it the latest
-// version, before it changes the row, and keeps it until its commit is durable.
+// Shared storage with a lock manager. Before changing a row, a writer acquires the row's lock
+// together with the latest version. The writer holds the lock until its commit is durable.
 
 export const manager = setup({
-  // `latest`: the last commit that it has heard of.
+  // `latest`: the last commit known to the lock manager.
   types: typed<{ holders: Record<string, TxnId>; latest: Lsn }>(),
   guards: { isFree: ({ context, event }) => !(event.page in context.holders) },
   actions: {
@@ -34,7 +34,7 @@ export const manager = setup({
   }),
   context: { holders: {}, latest: NO_LSN },
   on: {
-    // A request that is refused waits, and any that waits may be the next.
+    // A blocked lock request waits, and waiting requests may be granted in any order.
     lock: { guard: "isFree", actions: ["handOut", "sendGrant"] },
     unlock: { actions: "release" },
   },
@@ -100,11 +100,11 @@ export function locks({ updates, inWords }: Workload, size: Copies): Design {
   };
 }
 
-// Two-phase commit over consensus groups: each shard makes its vote durable in a journal of its own,
-// and so does the coordinator with its decision. A shard whose row is taken refuses. Source: Gray and
-// Lamport, "Consensus on Transaction Commit" (2006), §3.
+// Two-phase commit over consensus groups. Each shard makes its vote durable in its own journal, and
+// the coordinator does the same with its decision. A shard whose row is locked votes no. Source:
+// Gray and Lamport, "Consensus on Transaction Commit" (2006), §3.
 
-/** Every transaction changes a row on each. */
+/** The shards. Every transaction changes one row on each shard. */
 export const SHARDS = ["s1", "s2"] as const;
 
 export const coordinator = setup({
@@ -157,7 +157,7 @@ export const coordinator = setup({
 });
 
 export const shard = setup({
-  // `txn`: the transaction that holds its row.
+  // `txn`: the transaction that has locked the shard's row.
   types: typed<{ txn: TxnId }, Entries & { abort: boolean }>(),
   guards: {
     isDurable,
@@ -237,8 +237,8 @@ export function twoPhase({ updates }: Workload, size: Copies): Design {
   };
 }
 
-// One global order: a transaction gets its place in a journal first, and then every writer executes
-// it in that place. Source: Thomson and others, "Calvin" (SIGMOD 2012), §3.
+// A global order: a journal orders the transactions first, and then every writer executes the
+// transactions in that order. Source: Thomson and others, "Calvin" (SIGMOD 2012), §3.
 
 type Executor = { own: TxnId[]; executed: number };
 
@@ -269,7 +269,7 @@ export const executor = setup({
   },
 });
 
-/** The writer of the n-th transaction, from 0: there are two. */
+/** Assigns the n-th transaction (zero-based) to one of the two writers. */
 export const writerOf = (nth: number): string => `w${nth % 2 + 1}`;
 
 export function globalOrder({ updates, inWords }: Workload, size: Copies): Design {

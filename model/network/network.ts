@@ -1,10 +1,10 @@
 /**
- * The network between writers and segments. It may deliver late, twice, in any order or never.
+ * The network between writers and segments. Messages may be delayed, duplicated, reordered or lost.
  *
- * No message is stored on its own. A writer may send each record of its log at any time, so its log
- * is what it has in flight; a segment keeps its acknowledgements and the records that it offers to
- * peers (`segment/messages.ts`). An answer is taken in the same step as the request: a late answer
- * has the same effect as a late request.
+ * Messages are not stored separately. A writer may send any record of its log at any time, so the
+ * log represents the writer's in-flight messages. A segment stores its own in-flight
+ * acknowledgements and gossip (`segment/messages.ts`). A reply is delivered in the same step as the
+ * request, because a late reply has the same effect as a late request.
  *
  * @module
  */
@@ -25,10 +25,14 @@ export function segmentIn(state: GlobalState, segment: SegmentId): SegmentContex
   return state.local(segment).context;
 }
 
-/** An instance that writes, or wrote: the first one of a volume, or the one that took its place. */
+/**
+ * The role of a writer: the first writer of a volume, or the writer that opens after a recovery.
+ */
 export type WriterRole = "writer" | "newWriter";
 
-/** A record of a writer's log reaches a segment: its incoming queue, or at once its hot log. */
+/**
+ * Delivers a writer's record to a segment's incoming queue, or directly to the segment's hot log.
+ */
 export function deliverRecord(
   { segment, pg }: SegmentLocation,
   lsn: Lsn,
@@ -62,12 +66,12 @@ export function deliverAck(
   };
 }
 
-/** The event by which a writer takes an acknowledgement of a segment. */
+/** The event that delivers a segment's acknowledgement to a writer. */
 export function ackEvent(segment: SegmentId, pg: PgId, sent: SentAck): Event {
   return { type: "ack", segment, pg, ...sent };
 }
 
-/** A segment takes a record that it lacks, and that a peer has offered. */
+/** A segment receives a missing record that a peer has offered. */
 export function deliverGossip(
   { segment }: SegmentLocation,
   peer: SegmentId,

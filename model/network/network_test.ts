@@ -21,7 +21,7 @@ describe("a message", () => {
   const nothing = play(segment);
   const crash: SegmentEvent = { type: "crash" };
 
-  /** What a move delivers to whom, with these copies. */
+  /** The deliveries of a move, given the states of some segments. */
   function plan(move: ReturnType<typeof deliverAck>, copies: Record<string, AnyMachineSnapshot>) {
     const states: Record<string, AnyMachineSnapshot> = {
       writer: wrote,

@@ -1,28 +1,28 @@
 /**
- * Whether any two quorums have a copy in common, by arithmetic: copies that stand in the same sets of
- * both rules are interchangeable, so that their number is all that matters. Listing sets would end
- * at some 20 copies; this goes on to hundreds.
+ * Decides by counting whether any two quorums overlap. Segments that belong to the same sets in
+ * both rules are interchangeable, so only their number matters. Enumerating subsets is feasible for
+ * about 20 segments, whereas counting scales to hundreds.
  *
  * @module
  */
 import type { Member, SegmentId } from "../terms.ts";
 import { countedBy, meets, type QuorumRule } from "./quorum.ts";
 
-/** A rule, and the copies that may meet it. */
+/** A quorum rule, and the segments that may count towards the rule. */
 export interface Electorate {
   readonly rule: QuorumRule;
   readonly members: readonly Member[];
 }
 
-/** The result for rules with too many different sets of copies to compare their quorums. */
+/** The result for rules with too many different sets of segments to compare their quorums. */
 export const TOO_COMPLEX: unique symbol = Symbol("too complex");
 
-/** The search gives up after evaluating this many thresholds: some 0.1 s. */
+/** The search gives up after evaluating this many thresholds, which takes about 0.1 s. */
 const MAX_THRESHOLDS = 2 ** 20;
 
 /**
- * Two quorums that have no copy in common, one of each rule; undefined if there are none. No copy
- * can be spared from either. Source: S17 §2.1 (Vr + Vw > V).
+ * Finds two disjoint minimal quorums, one for each rule. Returns undefined if all quorums overlap.
+ * Source: S17 §2.1 (Vr + Vw > V).
  */
 export function disjointQuorums(
   one: Electorate,
@@ -40,7 +40,10 @@ export function disjointQuorums(
   return [first, leastQuorum(rest, other)];
 }
 
-/** The rule that exactly those sets meet whose complement does not meet this one. */
+/**
+ * The dual of a rule: a set meets the dual exactly if its complement does not meet the original
+ * rule.
+ */
 export function blockingRule(rule: QuorumRule, members: readonly Member[]): QuorumRule {
   if ("and" in rule) return { or: rule.and.map((part) => blockingRule(part, members)) };
   if ("or" in rule) return { and: rule.or.map((part) => blockingRule(part, members)) };
@@ -66,7 +69,7 @@ function interchangeable(sets: readonly ReadonlySet<SegmentId>[]): SegmentId[][]
   return [...Map.groupBy(keys.keys(), (copy) => keys.get(copy)).values()];
 }
 
-/** A quorum within these copies from which none can be spared. */
+/** Finds a minimal quorum among the given segments. */
 function leastQuorum(copies: readonly SegmentId[], { rule, members }: Electorate): SegmentId[] {
   const quorum = new Set(copies);
   for (const copy of copies.toReversed()) {
@@ -76,13 +79,13 @@ function leastQuorum(copies: readonly SegmentId[], { rule, members }: Electorate
   return members.map(({ segment }) => segment).filter((segment) => quorum.delete(segment));
 }
 
-/** What is left of a rule to be met once some copies were given out. */
+/** The part of a rule that remains to be met after some segments have been assigned. */
 type Goal =
   | boolean
   | { readonly set: number; readonly missing: number; readonly left: number }
   | { readonly every: boolean; readonly goals: readonly Goal[] };
 
-/** The goal of a rule while no copy was given out. Adds the sets of copies that it counts to `sets`. */
+/** The initial goal of a rule. Adds the segment sets that the rule counts to `sets`. */
 function goalOf(rule: QuorumRule, members: readonly Member[], sets: Set<SegmentId>[]): Goal {
   if ("count" in rule) {
     const counted = countedBy(rule.of, members);
@@ -105,8 +108,8 @@ function joined(every: boolean, goals: readonly Goal[]): Goal {
 }
 
 /**
- * Do both sides need more copies of one set than it has, whichever parts of their rules they meet?
- * That is so of most rules in use, and saves the search.
+ * Checks whether two goals always need more segments from one set than the set has. This holds for
+ * most practical rules, and makes the search unnecessary.
  */
 function areOpposed(one: Goal, other: Goal): boolean {
   if (typeof one === "boolean" || typeof other === "boolean") return false;
@@ -123,13 +126,15 @@ function keyOf(goal: Goal): string {
   return `(${goal.goals.map(keyOf).join(goal.every ? "&" : "|")})`;
 }
 
-/** The search for a way to share out all copies so that both sides reach their goals. */
+/**
+ * Searches for a split of all segments between two sides such that both sides reach their goals.
+ */
 class Split {
-  /** Interchangeable copies together. */
+  /** The segments, grouped into interchangeable parts. */
   readonly parts: readonly (readonly SegmentId[])[];
-  /** For each part the numbers of the sets that count its copies. */
+  /** For each part, the indexes of the sets that count the part's segments. */
   readonly #countedIn: readonly ReadonlySet<number>[];
-  /** The goals that cannot be reached with the parts from the n-th on. */
+  /** Caches the goals that are unreachable with the remaining parts. */
   readonly #hopeless = new Set<string>();
   #thresholds = 0;
 
@@ -140,19 +145,22 @@ class Split {
     );
   }
 
-  /** Were there too many ways to look at all of them? */
+  /** True if the search gave up because there were too many splits. */
   get isGivenUp(): boolean {
     return this.#thresholds > MAX_THRESHOLDS;
   }
 
-  /** How many copies of each part, from the n-th on, the one side takes; the other has the rest. */
+  /**
+   * Finds how many segments of each part, from `nth` on, go to side `one`. The other side gets the
+   * rest.
+   */
   search(nth: number, one: Goal, other: Goal): number[] | undefined {
     if (one === false || other === false || this.isGivenUp) return undefined;
     if (one === true && other === true) return this.parts.slice(nth).map(() => 0);
     const key = `${nth} ${keyOf(one)} ${keyOf(other)}`;
     if (this.#hopeless.has(key)) return undefined;
     const { length } = this.parts[nth]!;
-    // Where there is a way at all, one is most often found by halving.
+    // Try an even split first, because an even split succeeds most often.
     for (let i = 0, taken = length >> 1; i <= length; i++, taken += i % 2 > 0 ? i : -i) {
       const rest = this.search(
         nth + 1,
@@ -165,7 +173,7 @@ class Split {
     return undefined;
   }
 
-  /** The goal once all copies of a part are given out, and so many of them to this side. */
+  /** The remaining goal after this side receives `taken` segments of a part. */
   #give(goal: Goal, nth: number, taken: number): Goal {
     if (typeof goal === "boolean") return goal;
     if ("goals" in goal) {

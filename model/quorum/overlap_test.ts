@@ -13,7 +13,7 @@ const anyMembers = fc.tuple(fc.subarray([...six]), fc.subarray([...six]))
 
 const segmentOf = ({ segment }: Member) => segment;
 
-/** As many copies as are asked for, in AZs of ten. */
+/** Creates `size` members, ten per AZ. */
 function crowd(size: number): Member[] {
   return Array.from({ length: size }, (_, i) => ({
     segment: `s${i + 1}`,
@@ -30,7 +30,7 @@ describe("quorums that have no copy in common", () => {
         const found = disjointQuorums({ rule: write, members: old }, { rule: read, members: next });
         assert(found !== TOO_COMPLEX);
         assertEquals(found !== undefined, listed.length > 0);
-        // What is found is one of the listed pairs: no copy can be spared from it.
+        // The result must be one of the enumerated pairs, and so must be minimal.
         const isListed = listed.some((pair) => `${pair.join("/")}` === found?.join("/"));
         assertEquals(isListed, found !== undefined);
       }),

@@ -1,35 +1,36 @@
 /**
- * Quorum rules as data, and what it means to meet one.
+ * Quorum rules as data, and functions that evaluate the rules.
  *
  * @module
  */
 import type { AzId, Member, SegmentId } from "../terms.ts";
 
 /**
- * A rule that a set of copies meets or not. `of` names the copies that count: all members, the full
- * ones, the tail ones, or a list. Source: S17 §2.1, S18 §4.1 (AND and OR of sets), S18 §4.2.
+ * A quorum rule over a set of segments. `of` names the segments that count: all members, full
+ * segments, tail segments, or an explicit list. Source: S17 §2.1, S18 §4.1 (AND and OR of sets),
+ * S18 §4.2.
  */
 export type QuorumRule =
   | { readonly count: number; readonly of: CountedCopies }
   | { readonly and: readonly QuorumRule[] }
   | { readonly or: readonly QuorumRule[] };
 
-/** The copies that a part of a rule counts. */
+/** The segments that a part of a rule counts. */
 export type CountedCopies = "all" | "full" | "tail" | readonly SegmentId[];
 
-/** The members of one protection group and the two rules they keep. */
+/** The members of one protection group, with the group's write and read rules. */
 export interface Group {
-  /** The copies, each in its AZ. */
+  /** The segments, each in its AZ. */
   readonly members: readonly Member[];
-  /** What a write needs. */
+  /** The write quorum rule. */
   readonly write: QuorumRule;
-  /** What recovery and repair need. */
+  /** The read quorum rule, used by recovery and repair. */
   readonly read: QuorumRule;
 }
 
 /**
- * Do these copies meet the rule? Only distinct, current members count: a copy named twice counts
- * once, and one that is no member, such as a retired one, not at all. Source: S17 §2.1, S18 §4.1.
+ * Checks whether some segments meet a rule. Duplicates count once, and non-members, such as retired
+ * segments, do not count. Source: S17 §2.1, S18 §4.1.
  */
 export function meets(
   rule: QuorumRule,
@@ -37,13 +38,13 @@ export function meets(
   members: readonly Member[],
 ): boolean {
   const given = new Set(copies);
-  // `delete` is true once for each copy, so that no copy counts twice.
+  // `delete` is true once for each segment, so that no segment counts twice.
   return isMetBy(rule, members.filter(({ segment }) => given.delete(segment)));
 }
 
 /**
- * Do these distinct members meet the rule, or those of them that pass a test? No more of them are
- * tested than it takes.
+ * Checks whether distinct members, optionally filtered by a predicate, meet a rule. Stops calling
+ * the predicate as soon as the result is known.
  */
 export function isMetBy(
   rule: QuorumRule,
@@ -74,10 +75,13 @@ function countsAmong(of: CountedCopies, { kind, segment }: Member): boolean {
   return names.has(segment);
 }
 
-/** Up to this length, searching a list is faster than making a set of it. */
+/** Up to this length, searching a list is faster than building a set. */
 const SHORT_LIST = 8;
 
-/** The lists of rules as sets: a rule may list hundreds of copies, and is asked about every record. */
+/**
+ * Caches each rule's segment list as a set. A rule may list hundreds of segments, and is evaluated
+ * per record.
+ */
 const listed = new WeakMap<readonly SegmentId[], ReadonlySet<SegmentId>>();
 
 /** The names of the members that a part of a rule counts, each once. */
@@ -89,18 +93,18 @@ export function countedBy(of: CountedCopies, members: readonly Member[]): Set<Se
 
 // The published quorum rules, as data.
 
-/** A write rule and the read rule that goes with it. */
+/** A write rule and the matching read rule. */
 export type QuorumRules = Pick<Group, "write" | "read">;
 
-/** The rule of a volume in health: write 4 of 6, read 3 of 6. Source: S17 §2.1. */
+/** The rules of a healthy volume: write 4 of 6, read 3 of 6. Source: S17 §2.1. */
 export const fourOfSix: QuorumRules = {
   write: { count: 4, of: "all" },
   read: { count: 3, of: "all" },
 };
 
 /**
- * While an AZ is gone for long: write 3 of 4, read 2 of 4. The write rule is printed, the read rule
- * follows from Vr + Vw > V. Source: S18 §4.1.
+ * The rules during a long AZ outage: write 3 of 4, read 2 of 4. The paper states the write rule,
+ * and the read rule follows from Vr + Vw > V. Source: S18 §4.1.
  */
 export const threeOfFour: QuorumRules = {
   write: { count: 3, of: "all" },
@@ -116,31 +120,32 @@ export const fullAndTail: QuorumRules = {
   read: { and: [{ count: 3, of: "all" }, { count: 1, of: "full" }] },
 };
 
-/** The rule that the design rejects: one AZ and one copy lost leave a single copy. Source: S17 §2.1. */
+/**
+ * The 2-of-3 rule, which Aurora rejects because an AZ+1 failure can destroy the quorum. Source: S17
+ * §2.1.
+ */
 export const twoOfThree: QuorumRules = {
   write: { count: 2, of: "all" },
   read: { count: 2, of: "all" },
 };
 
-/**
- * The smallest group in which, as with 4 of 6, two copies lie outside a write quorum.
- */
+/** The smallest group in which, as with 4 of 6, two segments lie outside a write quorum. */
 export const threeOfFive: QuorumRules = {
   write: { count: 3, of: "all" },
   read: { count: 3, of: "all" },
 };
 
-/** A copy that may be lost, and the one that would stand in for it. Source: S18 §4.1. */
+/** A segment that may be lost, and its replacement. Source: S18 §4.1. */
 export interface Replacement {
-  /** The member under suspicion. */
+  /** The member that is suspected of failure. */
   readonly suspect: SegmentId;
-  /** The copy that is being hydrated. */
+  /** The segment that is being hydrated. */
   readonly newcomer: SegmentId;
 }
 
 // The AZs of a group, and the segments that an outage takes away.
 
-/** The segments of each AZ that members name, in the order of the members. */
+/** Groups the segments by AZ, in member order. */
 export function segmentsByAz(members: readonly Member[]): Map<AzId, SegmentId[]> {
   const azs = new Map<AzId, SegmentId[]>();
   for (const { az, segment } of members) {
@@ -151,7 +156,7 @@ export function segmentsByAz(members: readonly Member[]): Map<AzId, SegmentId[]>
   return azs;
 }
 
-/** The segments in one AZ: its loss takes them away. Source: S17 §2.1. */
+/** The segments in one AZ, which all fail in an outage of that AZ. Source: S17 §2.1. */
 export function segmentsInAz(members: readonly Member[], az: AzId): SegmentId[] {
   return segmentsByAz(members).get(az) ?? [];
 }

@@ -14,7 +14,9 @@ import {
   twoOfThree,
 } from "./quorum.ts";
 
-/** The plain second version: how many copies of the set are among these letters? */
+/**
+ * A simple reference implementation: counts the segments of a set that are among the given letters.
+ */
 const among = (letters: string, set: string) => [...set].filter((c) => letters.includes(c)).length;
 
 const six = membersDrawn("AB CD EF");
@@ -147,7 +149,7 @@ const writes = minimalSets(fourOfSix.write, sixSegments);
 const reads = minimalSets(fourOfSix.read, sixSegments);
 const least = (count: number) => minimalSets({ count, of: "all" }, sixSegments);
 
-/** The pairs that do not meet, as `write/read`. */
+/** The disjoint quorum pairs, formatted as `write/read`. */
 function apart(write: string[][], read: string[][]): string[] {
   return disjointPairs(write, read).map((pair) => pair.map((set) => set.join("")).join("/")).sort();
 }

@@ -1,5 +1,6 @@
 /**
- * A volume: where its copies stand and which quorums they keep. Source: S17 §2.1-2.2, S18 §4.2.
+ * The volume machine: the placement of segments, and the quorum rules. Source: S17 §2.1-2.2, S18
+ * §4.2.
  *
  * @module
  */
@@ -23,46 +24,49 @@ import {
   twoOfThree,
 } from "./quorum.ts";
 
-/** One protection group as the volume keeps it. */
+/** The layout of one protection group. */
 export interface GroupLayout {
-  /** Where each copy stands, and what it keeps. */
+  /** The AZ and kind of each segment. */
   readonly members: Readonly<Record<SegmentId, { readonly az: AzId; readonly kind: SegmentKind }>>;
-  /** What a write needs. */
+  /** The write quorum rule. */
   readonly write: QuorumRule;
-  /** What recovery and repair need. */
+  /** The read quorum rule, used by recovery and repair. */
   readonly read: QuorumRule;
 }
 
 /** The shapes that a group can have. */
 export type GroupShape = "sixCopies" | "fullAndTail" | "threeCopies" | "fiveCopies" | "unequalAzs";
 
-/** What a volume is asked to have. */
+/** The requested layout of a volume. */
 export interface VolumeLayout {
-  /** The shape of each of its groups. */
+  /** The shape of each group. */
   readonly groups: Readonly<Record<PgId, GroupShape>>;
 }
 
-/** What a volume knows. */
+/** The state of a volume. */
 export interface VolumeContext {
-  /** Its groups: none before it is created. */
+  /** The volume's groups. Empty before the volume is created. */
   readonly groups: Readonly<Record<PgId, GroupLayout>>;
   /** The volume epoch, as the metadata service keeps it. Source: S18 §2.4. */
   readonly epoch: Epoch;
-  /** The earliest point that a backtrack may go to; absent: the volume has no backtrack window. */
+  /** The earliest allowed backtrack target. Absent if the volume has no backtrack window. */
   readonly keepFrom?: Lsn;
-  /** The last backtrack. It is kept, so that any later recovery can finish it after a crash. */
+  /** The last backtrack, stored so that a later recovery can finish the backtrack after a crash. */
   readonly rewind?: Rewind;
 }
 
-/** A backtrack: a recovery to a chosen point. Source: User Guide (Backtracking); how, is derived. */
+/**
+ * A backtrack: a recovery to a chosen LSN. Source: User Guide (Backtracking). The mechanism is
+ * derived.
+ */
 export interface Rewind {
-  /** The volume epoch that it opened. */
+  /** The volume epoch that the backtrack started. */
   readonly epoch: Epoch;
-  /** The last record that stays. */
+  /** The last record that the backtrack keeps. */
   readonly target: Lsn;
 }
 
-/** What happens to a volume. */
+/** The events of a volume. */
 export type VolumeEvent =
   /** A clone starts in the epoch of its source, and cannot go back below its fork. */
   | { readonly type: "create"; readonly plan: VolumeLayout }
@@ -73,7 +77,7 @@ export type VolumeEvent =
   | { readonly type: "backtrack"; readonly target: Lsn }
   | { readonly type: "narrowWindow"; readonly point: Lsn; readonly epoch: Epoch };
 
-/** The AZs of each shape, and the number of copies in each of them. */
+/** The AZs of each shape, and the number of segments in each AZ. */
 const COPIES_PER_AZ: Readonly<
   Record<GroupShape, Readonly<Record<AzId, number>>>
 > = {
@@ -84,7 +88,9 @@ const COPIES_PER_AZ: Readonly<
   unequalAzs: { A: 2, B: 2, C: 1 },
 };
 
-/** The n-th group, with copies `a1 a2 b1 b2 c1 c2`, then `a3 a4 b3 ...`; the letter tells the AZ. */
+/**
+ * The layout of the n-th group: `a1 a2 b1 b2 c1 c2`, then `a3 a4 b3 ...`. The letter names the AZ.
+ */
 export function layoutOf(shape: GroupShape, nth: number): GroupLayout {
   const members: Record<SegmentId, { readonly az: AzId; readonly kind: SegmentKind }> = {};
   for (const [az, each] of Object.entries(COPIES_PER_AZ[shape])) {
@@ -105,7 +111,7 @@ const QUORUM_RULES: Readonly<Record<GroupShape, Pick<GroupLayout, "write" | "rea
   unequalAzs: threeOfFive,
 };
 
-/** A layout with its members as a list, as `meets` takes them. */
+/** Converts a layout to a group with a member list, the form that `meets` expects. */
 export function groupOf({ members, write, read }: GroupLayout): Group {
   return {
     members: Object.entries(members).map(([segment, member]) => ({ segment, ...member })),

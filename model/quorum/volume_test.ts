@@ -29,7 +29,7 @@ const create = (plan: VolumeLayout) => ({ type: "create", plan });
 const created = (groups: VolumeLayout["groups"]): VolumeContext =>
   play(volume, create({ groups })).context;
 
-/** What stands in each AZ. */
+/** Counts the segments in each AZ of a group shape, filtered by kind. */
 function perAz(shape: GroupShape, which: (kind: string) => boolean): number[] {
   const members = Object.values(created({ "1": shape }).groups["1"]!.members);
   return ["A", "B", "C"].map((az) =>
@@ -82,7 +82,7 @@ describe("a volume", () => {
   });
 });
 
-/** How many of these losses leave a write quorum, and how many leave a read quorum. */
+/** Counts the losses that leave a write quorum, and the losses that leave a read quorum. */
 function left(members: Member[], { write, read }: QuorumRules, losses: Iterable<string>[]) {
   const remains = losses.map((lost) => survivorsOf(members, [...lost]));
   return {

@@ -1,7 +1,7 @@
 /**
- * The reader: the buffer cache of an instance, the page that it waits for, and its read view. One
- * segment answers a read, no quorum; a page that is dropped is never written back. Source: S17
- * §4.2.3, S18 §3.1.
+ * The reader: an instance's buffer cache, pending page request and read view. A read goes to a
+ * single segment, not to a quorum. An evicted page is never written back. Source: S17 §4.2.3, S18
+ * §3.1.
  *
  * @module
  */
@@ -19,39 +19,40 @@ import {
   type RedoRecord,
 } from "../terms.ts";
 
-/** A page that is asked of storage. */
+/** A page request to storage. */
 export interface PageRequest {
   readonly page: PageId;
-  /** The read point: VDL when the page was asked for. */
+  /** The read point: the VDL at the time of the request. */
   readonly at: Lsn;
   /**
-   * The last record of its group up to there: the segment that answers must be complete up to it.
+   * The group's last record at or below the read point. The serving segment must be complete up to
+   * this LSN.
    */
   readonly needs: Lsn;
-  /** Records written to the page since, to be applied when it arrives. */
+  /** Records written to the page after the request, to be applied when the page arrives. */
   readonly later: Block;
-  /** Whether an answer arrived: any later one is ignored. */
+  /** Whether a reply has arrived. Later replies are ignored. */
   readonly isAnswered: boolean;
 }
 
-/** A read view: every read through it is as of one point. */
+/** A read view: a snapshot in which all reads use the same read point. */
 export interface ReadView {
-  /** The point. */
+  /** The read point of the view. */
   readonly at: Lsn;
-  /** The pages that are still to be read through it. */
+  /** The pages that remain to be read in this view. */
   readonly left: readonly PageId[];
-  /** The pages that were read: as of which point, and what they held. */
+  /** The pages already read, each with its read point and contents. */
   readonly seen: Readonly<Record<PageId, { readonly at: Lsn; readonly block: Block }>>;
 }
 
 export interface ReaderContext {
-  /** The pages in its cache, with its own records, durable or not. */
+  /** The cached pages, including the instance's own changes that are not yet durable. */
   readonly cache: Readonly<Record<PageId, Block>>;
-  /** The page that it asked for last. */
+  /** The most recent page request. */
   readonly request: PageRequest | null;
-  /** Its read view, if one is open. */
+  /** The open read view, if any. */
   readonly view: ReadView | null;
-  /** The lowest read point that it may still use, as it announced it. */
+  /** The lowest read point that the reader may still use, as last announced. */
   readonly lowest: Lsn;
 }
 
@@ -60,12 +61,12 @@ function isCached({ cache }: Pick<ReaderContext, "cache">, page: PageId): boolea
   return cache[page] !== undefined;
 }
 
-/** Does the reader wait for this page, or for any if none is named? */
+/** Checks whether the reader is waiting for the given page, or for any page if no page is given. */
 function isWaiting({ request }: Pick<ReaderContext, "request">, page?: PageId): boolean {
   return request !== null && !request.isAnswered && (page === undefined || page === request.page);
 }
 
-/** The request with more records for its page. */
+/** Adds newly written records to a pending page request. */
 function withLater(request: PageRequest, records: readonly RedoRecord[]): PageRequest {
   const later = records.filter(({ page }) => page === request.page).map(({ lsn }) => lsn);
   return { ...request, later: [...request.later, ...later] };
@@ -76,12 +77,12 @@ export function cachedLsn({ cache }: Pick<ReaderContext, "cache">, page: PageId)
   return pageLsn(cache[page] ?? []);
 }
 
-/** A block as of an earlier point: undo takes back the records above. */
+/** A block as of an earlier LSN, with all later records undone. */
 export function blockAsOf(block: Block, at: Lsn): Block {
   return block.filter((lsn) => lsn <= at);
 }
 
-/** The cache with records applied to the pages that are in it. */
+/** Applies records to the cached pages. */
 function withRecords(
   cache: ReaderContext["cache"],
   records: readonly RedoRecord[],
@@ -99,7 +100,7 @@ function pagesUpTo(cache: ReaderContext["cache"], upto: Lsn): ReaderContext["cac
   return Object.fromEntries(Object.entries(cache).filter(([, block]) => pageLsn(block) <= upto));
 }
 
-/** A read view, once a page was read through it. */
+/** Updates a read view after a page is read. */
 export function withSeen(view: ReadView, page: PageId, block: Block, at: Lsn): ReadView {
   return {
     ...view,
@@ -109,8 +110,8 @@ export function withSeen(view: ReadView, page: PageId, block: Block, at: Lsn): R
 }
 
 /**
- * The lowest read point in use: that of the page that the reader waits for, that of its read view, or
- * VDL. It never goes back.
+ * The lowest read point in use: the minimum over the pending request, the read view and VDL. The
+ * result never decreases.
  */
 function lowestInUse({ request, view, lowest }: ReaderContext, vdl: Lsn): Lsn {
   const waiting = request !== null && !request.isAnswered ? request.at : vdl;
@@ -119,7 +120,7 @@ function lowestInUse({ request, view, lowest }: ReaderContext, vdl: Lsn): Lsn {
 
 const NEW_READER: ReaderContext = { cache: {}, request: null, view: null, lowest: NO_LSN };
 
-/** What happens to a reader. `vdl` is the VDL that the instance knows at that moment. */
+/** The events of a reader. `vdl` is the VDL that the instance knows at that moment. */
 export type ReaderEvent =
   | { readonly type: "open"; readonly cache: ReaderContext["cache"] }
   | { readonly type: "reopen"; readonly vdl: Lsn }
@@ -208,7 +209,7 @@ export const reader = setup({
     advanceLowest: assign(({ context, event }) =>
       event.type === "announce" ? { lowest: lowestInUse(context, event.vdl) } : {}
     ),
-    // The cache is a process of its own, so it survives a crash of the engine.
+    // The cache is a separate process, so the cache survives a crash of the engine.
     dropWork: assign({ request: null, view: null }),
   },
 }).createMachine({

@@ -1,5 +1,5 @@
 /**
- * The steps of a reader: it asks for pages, segments answer, and it reads through a view.
+ * The moves of a reader: page requests, replies from segments, and reads in a read view.
  *
  * @module
  */
@@ -22,7 +22,7 @@ export function readerIn(state: GlobalState): ReaderContext {
   return state.local("reader").context;
 }
 
-/** The writer that reads: the first one, or the one after a recovery. */
+/** The writer instance that reads: the first writer, or the writer that opens after a recovery. */
 export function readingWriter(state: GlobalState, { recovery }: Bounds): WriterRole {
   return recovery && !state.part("newWriter", isClosed) ? "newWriter" : "writer";
 }
@@ -40,7 +40,7 @@ export function readMoves(
   reads: ReadBounds,
 ): StorageMove[] {
   const pages = Object.keys(reads.pages);
-  /** The reader is a part of the instance that writes, and so knows its VDL. */
+  /** The reader is part of the writer instance, and so knows the writer's VDL. */
   const withVdl = (type: string, data = {}) => (state: GlobalState) => [
     to("reader", type, { ...data, vdl: vdlIn(state, bounds) }),
   ];
@@ -57,7 +57,7 @@ export function readMoves(
   ];
 }
 
-/** Adds the reader's part to a move of others: it opens, changes pages, or closes. */
+/** Extends a move with the reader's part: opening, applying changes to pages, or closing. */
 export function withReader(move: StorageMove, bounds: Bounds, reads: ReadBounds): StorageMove {
   const joining = readerPart(move, bounds, reads);
   return joining === undefined ? move : {

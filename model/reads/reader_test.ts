@@ -19,7 +19,7 @@ const answer = (at: bigint, ...block: bigint[]): ReaderEvent => ({
 const openView = (vdl: bigint): ReaderEvent => ({ type: "openView", vdl, pages: ["x"] });
 const look = (vdl: bigint): ReaderEvent => ({ type: "look", page: "x", vdl });
 
-/** What a reader knows after these events, from the opening on. */
+/** The context of a reader that opens and then receives these events. */
 function after(...events: readonly ReaderEvent[]): ReaderContext {
   return play(reader, open, ...events).context as ReaderContext;
 }

@@ -1,6 +1,7 @@
 /**
- * Crash recovery of a volume: what an instance does before it may write. A backtrack is a recovery to
- * a chosen point. Source: S17 §4.3, S18 §2.4; the order of its steps is derived, each from what goes wrong without it.
+ * Crash recovery, which an instance must complete before writing to a volume. A backtrack is a
+ * recovery to a chosen LSN. Source: S17 §4.3, S18 §2.4. The order of the steps is derived from the
+ * failures that other orders allow.
  *
  * @module
  */
@@ -31,7 +32,7 @@ import {
   withLsn,
 } from "./recovery_state.ts";
 
-/** What a recovery needs to know of its volume. */
+/** The volume configuration that a recovery needs. */
 export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement">;
 
 /** Do these segments meet the read or write quorum of every group? */
@@ -43,7 +44,7 @@ export function meetEveryQuorum(
   return Object.values(groups).every((group) => meets(group[rule], copies, group.members));
 }
 
-/** The recovered record that an event names, unless the segment is known to hold it. */
+/** The recovered record that an event names, unless the segment is known to hold that record. */
 function lackingRecord({ recovered, recordsBySegment }: RecoveryContext, event: RecoveryEvent) {
   return event.type === "tellRecord" && !recordsBySegment[event.segment]?.includes(event.lsn)
     ? recovered.records.find(({ lsn }) => lsn === event.lsn)
@@ -53,7 +54,7 @@ function lackingRecord({ recovered, recordsBySegment }: RecoveryContext, event: 
 const truncationOf = ({ sentTruncations }: RecoveryContext, event: RecoveryEvent) =>
   sentTruncations.find(({ epoch }) => "epoch" in event && epoch === event.epoch);
 
-/** The members have changed: the recovery asks the new ones as well, from the start. */
+/** After a membership change, the recovery restarts its requests to include the new members. */
 const RESTART_ON_NEW_MEMBERS = {
   learn: { guard: "isNewMembership", target: "fencing", actions: "learnMembers" },
 } as const;
@@ -238,7 +239,7 @@ export const recovery = (config: RecoveryConfig) => {
     on: {
       ...ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
       ...ignoring("askForLog tellRecord"),
-      // These may arrive long after the recovery that sent them has ended, or crashed.
+      // These requests may arrive long after the recovery that sent them has ended or crashed.
       tellFence: { guard: and(["hasBegun", "isNotUnderRepair"]), actions: "sendFence" },
       tellTruncation: { guard: "isDecided", actions: "sendTruncation" },
     },

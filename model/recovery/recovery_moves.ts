@@ -1,6 +1,6 @@
 /**
- * The steps of a recovery: its requests reach segments, which answer in the same step. Requests of
- * a recovery that crashed may still arrive; a segment is asked twice only while the recovery waits.
+ * The moves of a recovery. Segments reply in the same step as the request. Requests from a crashed
+ * recovery may still arrive. A request to a segment is repeated only while the recovery is waiting.
  *
  * @module
  */
@@ -62,7 +62,7 @@ export function recoveryMoves(
       to("recovery", "open", {}, { open: "newWriter" }),
       ...deposeWriter(state),
     ]),
-    // The last recovery does not crash, so that some recovery ends.
+    // The last recovery attempt never crashes, so some recovery always completes.
     fault(
       "recovery.crashes",
       { action: "recover", step: "crash" },
@@ -71,7 +71,7 @@ export function recoveryMoves(
   ];
 }
 
-/** The metadata service starts a recovery, or a backtrack in place of the first one. */
+/** The metadata service starts a recovery. The first recovery may be a backtrack instead. */
 function startMoves(
   bounds: Bounds,
   { attempts, writer, backtrackTo }: RecoveryBounds,
@@ -100,12 +100,12 @@ function startMoves(
   ];
 }
 
-/** The old writer stops, if it has not yet. */
+/** Stops the old writer if the writer is still running. */
 function deposeWriter(state: GlobalState): Delivery[] {
   return state.part("writer", isDeposed) ? [] : [to("writer", "depose")];
 }
 
-/** A segment enters an epoch, and refuses older writers from then on. */
+/** A segment enters an epoch, and rejects older writers from then on. */
 function fence({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
   const request = to("recovery", "tellFence", { epoch, pg }, {
     fence: segment,
@@ -116,7 +116,7 @@ function fence({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
     { action: "fence", segment, epoch },
     (state) => {
       const entered = state.part(segment, epochOf);
-      // The fence of an older recovery arrives late: it is for the segment to refuse it.
+      // The fence of an older recovery arrives late, and the segment must reject the fence.
       if (entered > epoch) return [{ ...request, routes: { fence: segment } }];
       const isAwaited = state.part("recovery", epochIn("fencing")) === epoch;
       return isAwaited || entered < epoch ? [lossy(request)] : undefined;
@@ -124,14 +124,14 @@ function fence({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
   );
 }
 
-/** A fenced segment answers what it has: no older writer can change that any more. */
+/** A fenced segment reports its log, which older writers can no longer change. */
 function answer({ segment, pg }: SegmentLocation): StorageMove {
   return move(`${segment}.answers`, { action: "recover", step: "answer" }, () => [
     to("recovery", "askForLog", { pg }, { report: segment, answer: "recovery" }),
   ]);
 }
 
-/** A segment takes back a record that it is not known to hold. */
+/** The recovery writes a record back to a segment that is not known to hold the record. */
 function writeBack({ segment }: SegmentLocation, lsn: Lsn): StorageMove {
   return move(`${segment}.takes.back.${lsn}`, { action: "writeBack", segment, lsn }, () => [
     to("recovery", "tellRecord", { lsn, segment }, { writeBack: segment, writtenBack: "recovery" }),
@@ -157,7 +157,7 @@ const vdlOf = ({ context }: LocalState): Lsn => context.vdl;
 
 const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");
 
-/** The epoch of the recovery, if it is at this step. */
+/** The epoch of the recovery, if the recovery is at the given step. */
 const epochIn = memoizeByName((step) => (recovery: LocalState): Epoch | undefined =>
   recovery.matches(step) ? recovery.context.epoch : undefined
 );

@@ -1,6 +1,6 @@
 /**
- * The state of a recovery, and how it computes VCL, VDL and the range to annul from what segments
- * answer.
+ * The state of a recovery, and the computation of VCL, VDL and the annulled range from segment
+ * replies.
  *
  * @module
  */
@@ -29,17 +29,17 @@ import {
 } from "../terms.ts";
 import type { InFlightTransaction, WriterStart } from "../writer/writer_state.ts";
 
-/** The state of a recovery. A crash loses it, but for the messages in flight. */
+/** The state of a recovery. A crash loses everything except the messages in flight. */
 export interface RecoveryContext {
-  /** The volume epoch that it opens. */
+  /** The volume epoch that the recovery starts. */
   readonly epoch: Epoch;
-  /** What else the metadata service has told it. */
+  /** The backtrack settings received from the metadata service. */
   readonly order: RecoveryOrder;
-  /** The segments that entered that epoch. */
+  /** The segments that have entered the recovery's epoch. */
   readonly fenced: SegmentSet;
   /** The answers, by segment. */
   readonly answers: Readonly<Record<SegmentId, RecoveryAnswer>>;
-  /** What it found from these answers. */
+  /** The volume state computed from the segments' answers. */
   readonly recovered: RecoveredVolume;
   /** The transactions that are to be undone once the volume is open. */
   readonly inFlight: readonly InFlightTransaction[];
@@ -47,13 +47,13 @@ export interface RecoveryContext {
   readonly recordsBySegment: Readonly<Record<SegmentId, readonly Lsn[]>>;
   /** The segments that know what is annulled. */
   readonly truncatedSegments: SegmentSet;
-  /** The members that it has learned. */
+  /** The group members that the recovery has learned. */
   readonly members: KnownMembers<Omit<MembersReply, "type" | "pg">>;
-  /** The last epoch that segments were asked to enter: the request may arrive late. */
+  /** The last epoch that segments were asked to enter. The request may arrive late. */
   readonly lastEpochAsked: Epoch;
-  /** Every truncation that was sent: it may arrive late. */
+  /** Every truncation sent so far. Any of these truncations may arrive late. */
   readonly sentTruncations: readonly Truncation[];
-  /** The recoveries that ended: a write quorum knows what each of them annulled. */
+  /** The completed recoveries. A write quorum knows the truncation of each completed recovery. */
   readonly finished: readonly FinishedRecovery[];
 }
 
@@ -63,9 +63,9 @@ export interface RecoveryOrder {
   readonly keepFrom?: Lsn;
 }
 
-/** A recovery that ended. */
+/** A completed recovery. */
 export interface FinishedRecovery extends Truncation {
-  /** The VDL from which the log went on. */
+  /** The VDL from which the log continued. */
   readonly vdl: Lsn;
 }
 
@@ -113,7 +113,7 @@ export const AFTER_CRASH: Omit<
   truncatedSegments: {},
 };
 
-/** Some records, by the segments that answered that they hold them. */
+/** Maps each responding segment to the given records that the segment reported. */
 export function recordsHeldBySegment(
   answers: RecoveryContext["answers"],
   records: readonly RedoRecord[],
@@ -127,57 +127,64 @@ export function recordsHeldBySegment(
   );
 }
 
-/** Has this recovery told any segment what it annuls? That cannot be taken back. */
+/** Checks whether this recovery has sent its truncation to any segment, which cannot be undone. */
 export function hasSentTruncation({ sentTruncations, epoch }: RecoveryContext): boolean {
   return sentTruncations.at(-1)?.epoch === epoch;
 }
 
-/** The recovery asks again from the start, in its own epoch. */
+/** Restarts the recovery's requests, without changing the epoch. */
 export function restarted(context: RecoveryContext): Partial<RecoveryContext> {
   const { epoch, order, recovered } = context;
   return { ...AFTER_CRASH, epoch, order, ...hasSentTruncation(context) && { recovered } };
 }
 
-/** What the recovery found before it had to ask again: its truncation is sent, so that stands. */
+/**
+ * The result from before the recovery restarted. The result is final because its truncation was
+ * sent.
+ */
 export function recoveredBefore({ recovered, answers }: RecoveryContext): RecoveredVolume {
   return { ...recovered, responders: segmentSet(Object.keys(answers)) };
 }
 
-/** Ordered LSNs with one more. */
+/** Inserts an LSN into a sorted list. */
 export function withLsn(lsns: readonly Lsn[], lsn: Lsn): Lsn[] {
   return [...new Set([...lsns, lsn])].sort((a, b) => Number(a - b));
 }
 
-// From answers to records, points and the range to annul. Source: S17 §4.3, S18 §2.4.
+// Computing the records, log points and annulled range from segment replies. Source: S17 §4.3, S18
+// §2.4.
 
-/** All that a segment has, as it answers. */
+/** A segment's report of its contents to a recovery. */
 export interface RecoveryAnswer {
-  /** Its group. */
+  /** The segment's protection group. */
   readonly pg: PgId;
-  /** Its durable records, in order. */
+  /** The segment's durable records, in order. */
   readonly records: readonly RedoRecord[];
   readonly scl: Lsn;
-  /** Its GC point: all records up to here were durable. */
+  /** The segment's GC point. All records up to this LSN were durable. */
   readonly collected: Lsn;
-  /** The volume epoch whose truncation it knows. */
+  /** The volume epoch of the latest truncation that the segment knows. */
   readonly truncationEpoch: Epoch;
-  /** What that truncation annuls. */
+  /** The LSN ranges that the segment's latest truncation annuls. */
   readonly annulled: readonly Annulment[];
   /** Changes and commits that were garbage-collected from its log, and remain in its blocks. */
   readonly inBlocks: readonly RedoRecord[];
 }
 
-/** What a recovery found. */
+/** The volume state that a recovery computed. */
 export interface RecoveredVolume {
   /** The segments that answered. */
   readonly responders: Readonly<Record<SegmentId, true>>;
   /** Volume Complete LSN. */
   readonly vcl: Lsn;
-  /** Volume Durable LSN: what lies above is annulled. */
+  /** Volume Durable LSN. Records above this LSN are annulled. */
   readonly vdl: Lsn;
-  /** The records up to VDL and above what was collected, in order. */
+  /** The records above the GC point and up to VDL, in order. */
   readonly records: readonly RedoRecord[];
-  /** The highest GC point of each group: all up to there is durable, and in blocks. */
+  /**
+   * The highest GC point of each group. All records up to a GC point are durable and applied to
+   * blocks.
+   */
   readonly collected: Readonly<Record<PgId, Lsn>>;
   /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
   readonly inBlocks: readonly RedoRecord[];
@@ -187,9 +194,7 @@ export interface RecoveredVolume {
   readonly rewoundFrom?: Lsn;
 }
 
-/**
- * What earlier recoveries annulled: the ranges of the latest truncation that any answer tells of.
- */
+/** The ranges that earlier recoveries annulled, taken from the latest truncation in any answer. */
 function latestAnnulments(answers: readonly RecoveryAnswer[]): readonly Annulment[] {
   const latest = Math.max(...answers.map(({ truncationEpoch }) => truncationEpoch));
   return answers.find(({ truncationEpoch }) => truncationEpoch === latest)!.annulled;
@@ -207,8 +212,8 @@ function uniqueRecords(records: readonly RedoRecord[]): RedoRecord[] {
 }
 
 /**
- * The highest GC point of each group. PGMRPL was at or above it, so each record of the group up to
- * there was on a write quorum.
+ * The highest GC point of each group. PGMRPL had reached that point, so every record of the group
+ * up to that point was on a write quorum.
  */
 function highestGcPoints(answers: readonly RecoveryAnswer[]): Record<PgId, Lsn> {
   const points: Record<PgId, Lsn> = {};
@@ -230,8 +235,8 @@ export function recoveredPgcls(answers: readonly RecoveryAnswer[]): Record<PgId,
 }
 
 /**
- * The records before the first missing LSN. The LSNs of a volume are consecutive, but for annulled
- * ones.
+ * The records before the first missing LSN. The LSNs of a volume are consecutive, except for
+ * annulled ones.
  */
 export function recordsBeforeGap(
   records: readonly RedoRecord[],
@@ -271,8 +276,8 @@ export function recoverFrom(
 }
 
 /**
- * The volume as of the target of a backtrack, unless an earlier recovery has carried that out: every
- * truncation since the epoch of the backtrack annuls what lies above the target.
+ * Rewinds the recovered volume to the backtrack target, unless an earlier recovery already did so.
+ * Every truncation since the backtrack's epoch annuls the records above the target.
  */
 export function rewound(
   { recovered, answers, order: { rewind } }: RecoveryContext,
@@ -286,8 +291,8 @@ export function rewound(
 }
 
 /**
- * The ranges that are annulled once a recovery ends. The last one reaches as far as the dead writer
- * can have allocated LSNs: LAL beyond its VDL.
+ * The annulled ranges after a recovery. The last range extends to the highest LSN that the dead
+ * writer could have allocated, which is LAL above its VDL.
  */
 export function annulmentsAfter(
   { vdl, annulled, rewoundFrom = vdl }: RecoveredVolume,
@@ -297,7 +302,7 @@ export function annulmentsAfter(
   return [...annulled, { from: vdl, to: maxLsn(used, rewoundFrom) + lal }];
 }
 
-/** Where the next writer starts. */
+/** The initial state of the writer that opens after a recovery. */
 export function newWriterStart(context: RecoveryContext): WriterStart {
   const { epoch, recovered, sentTruncations, inFlight, order: { keepFrom } } = context;
   const { vdl, records, collected, inBlocks } = recovered;

@@ -23,7 +23,7 @@ import {
   unionOfRecords,
 } from "./recovery_state.ts";
 
-/** Records of one chain with these LSNs; those marked are CPLs. */
+/** A chain of records with the given LSNs. The records listed in `cpls` are CPLs. */
 function chain(lsns: readonly Lsn[], cpls: readonly Lsn[] = lsns, pg = "1"): RedoRecord[] {
   return lsns.map((lsn, i) => ({ lsn, pg, prev: lsns[i - 1] ?? 0n, cpl: cpls.includes(lsn) }));
 }
@@ -162,7 +162,7 @@ const record = (lsn: Lsn, prev: Lsn, more: Partial<RedoRecord> = {}): RedoRecord
 const one = record(1n, 0n, { commits: "T1" });
 const two = record(2n, 1n, { txn: "T2" });
 
-/** What a copy answers that has collected its log up to a point. */
+/** The answer of a segment that has garbage-collected its log up to an LSN. */
 const answer = (collected: Lsn, records: readonly RedoRecord[], pg = "1") => ({
   pg,
   records,

@@ -1,6 +1,6 @@
 /**
- * A replica: an instance that reads the shared storage, and follows the log of the writer in its
- * cache. It stores nothing, and no commit waits for it. Source: S17 §4.2.4, S18 §3.2-3.4.
+ * A replica: an instance that reads from shared storage and applies the writer's log to its cache.
+ * A replica stores nothing, and no commit waits for a replica. Source: S17 §4.2.4, S18 §3.2-3.4.
  *
  * @module
  */
@@ -19,43 +19,47 @@ import {
   type RedoRecord,
 } from "../terms.ts";
 
-/** The last record of each group that has one. */
+/** The last record of each non-empty group. */
 type GroupEnds = Readonly<Record<PgId, Lsn>>;
 
-/** Where each group ends in these records, which are in the order of the log. */
+/** Finds the last record of each group. The records must be in log order. */
 function groupEndsOf(records: readonly RedoRecord[]): GroupEnds {
   return Object.fromEntries(records.map(({ pg, lsn }) => [pg, lsn]));
 }
 
 /** A request for a page to storage. */
 export interface PageFetch {
-  /** The read point of the request: VDL at that time. */
+  /** The read point: the VDL at the time of the request. */
   readonly at: Lsn;
-  /** The last record of the group of the page up to there: a segment needs it to answer. */
+  /**
+   * The group's last record at or below the read point. The serving segment must have this record.
+   */
   readonly needs: Lsn;
-  /** The records of the page that became durable since: they are applied once the page is here. */
+  /**
+   * The page's records that became durable after the request, to be applied when the page arrives.
+   */
   readonly held: readonly Lsn[];
 }
 
-/** What a replica knows, all of it in memory. */
+/** The state of a replica, held entirely in memory. */
 export interface ReplicaContext {
-  /** The volume epoch of the writer that it follows. */
+  /** The volume epoch of the writer that the replica follows. */
   readonly epoch: Epoch;
-  /** VDL, as the writer told it last. */
+  /** The latest VDL received from the writer. */
   readonly vdl: Lsn;
-  /** The last record that it received: whole mini-transactions come, in the order of the log. */
+  /** The last record received. Records arrive as whole mini-transactions, in log order. */
   readonly received: Lsn;
   /** The last record of each group up to VDL. Source: S18 §3.4. */
   readonly groupEnds: GroupEnds;
   /** The received records above VDL. */
   readonly pending: readonly RedoRecord[];
-  /** The last record that it applied to a page. */
+  /** The last record that the replica applied to a page. */
   readonly applied: Lsn;
-  /** The highest SCN of the commits that it shows. */
+  /** The highest SCN among the commits that are visible on the replica. */
   readonly noted: Lsn;
-  /** Its cache: the last record applied to each page. */
+  /** The cache, as the last record applied to each page. */
   readonly pages: Readonly<Record<PageId, Lsn>>;
-  /** The pages that it waits for. */
+  /** The pending page requests. */
   readonly fetching: Readonly<Record<PageId, PageFetch>>;
   /** The read point of each open read view. */
   readonly views: Readonly<Record<string, Lsn>>;
@@ -99,7 +103,7 @@ export function withRecordsInCache(
   };
 }
 
-/** The requests for pages once some records became durable: each holds the records of its page. */
+/** Adds newly durable records to the pending request for each record's page. */
 function withRecordsForFetches(
   { fetching }: ReplicaContext,
   records: readonly RedoRecord[],
@@ -139,33 +143,35 @@ export function readPointOf({ vdl, views, fetching }: ReplicaContext): Lsn {
 /** A replica tells the writer its lowest read point. Source: S17 §4.2.3. */
 export interface ReadPointReport {
   readonly type: "hear";
-  /** It reads nothing below this. */
+  /** The replica will not read below this LSN. */
   readonly readPoint: Lsn;
 }
 
 export type ReplicaEvent =
-  /** The writer lets it open the volume, and tells it VDL. */
+  /** The writer admits the replica and sends the current VDL. */
   | {
     readonly type: "attach";
     readonly vdl: Lsn;
     readonly groupEnds: GroupEnds;
     readonly epoch: Epoch;
   }
-  /** The records of one mini-transaction come. */
+  /** The records of one mini-transaction arrive. */
   | { readonly type: "stream"; readonly records: readonly RedoRecord[] }
-  /** A control record comes: VDL has moved. */
+  /** A control record announces a new VDL. */
   | { readonly type: "learn"; readonly vdl: Lsn }
   /** The writer says that a commit was acknowledged. */
   | { readonly type: "note"; readonly scn: Lsn }
-  /** It asks storage for a page, a segment answers, or it makes room in its cache. */
+  /** The replica requests a page, receives a page, or evicts a page. */
   | { readonly type: "fetch"; readonly page: PageId; readonly pg: PgId }
   | { readonly type: "tellRequest" | "evict"; readonly page: PageId }
   | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn }
-  /** It asks the writer to let it open the volume, or tells it its lowest read point. */
+  /** The replica asks the writer for admission, or reports its lowest read point. */
   | { readonly type: "open" | "report" }
   | { readonly type: "openView" | "closeView"; readonly view: string }
   | { readonly type: "read"; readonly view: string; readonly page: PageId }
-  /** It has recovered the volume and becomes the writer: these are the records up to VDL. */
+  /**
+   * The replica has recovered the volume and becomes the writer. `records` is the log up to VDL.
+   */
   | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
   | { readonly type: "crash" };
 
@@ -214,7 +220,7 @@ export const replica = setup({
         }
         : {}
     ),
-    // Segments send it no acknowledgements, so it cannot compute VDL itself.
+    // A replica receives no acknowledgements from segments, and so cannot compute VDL itself.
     adoptVdl: assign(({ event }) => event.type === "learn" ? { vdl: event.vdl } : {}),
     holdForFetch: assign(({ context }) => ({
       fetching: withRecordsForFetches(context, applicableRecords(context)),
@@ -269,13 +275,14 @@ export const replica = setup({
     sendReadPoint: emit(({ context }) =>
       ({ type: "hear", readPoint: readPointOf(context) }) as const
     ),
-    // It was not told that these records are durable: the recovery has found them so.
+    // The old writer never announced these records as durable, but the recovery found them to be
+    // durable.
     applyRecovered: assign(({ context, event }) =>
       event.type === "promote"
         ? withRecordsInCache(context, pendingAndRecovered(context, event.records))
         : {}
     ),
-    // Drops a page that lacks a record: it would be taken for the newest.
+    // Evicts pages that lack a record, because such pages would be mistaken for the latest version.
     keepWholePages: assign(({ context, event }) =>
       event.type === "promote"
         ? { ...NEW_REPLICA, pages: completePages(context, event.records) }
@@ -327,7 +334,7 @@ export const replica = setup({
             evict: { guard: "isCached", actions: "dropPage" },
           },
         },
-        // It waits for one page at a time.
+        // A replica waits for one page at a time.
         fetching: {
           on: {
             tellRequest: { actions: "sendRequest" },
@@ -340,7 +347,7 @@ export const replica = setup({
         },
       },
     },
-    // It writes now, with the cache that it has.
+    // The replica is now the writer, and keeps its cache.
     promoted: {},
   },
 });

@@ -1,7 +1,7 @@
 /**
- * What happens between a writer, its replicas and the segments. The stream from the writer is not
- * stored: the writer sends what comes next when the replica takes it. So it may lag as long as it
- * likes.
+ * The moves between a writer, its replicas and the segments. The replication stream is not stored:
+ * the writer sends the next item when the replica is ready for the item, so replica lag is
+ * unbounded.
  *
  * @module
  */
@@ -19,7 +19,7 @@ export function replicasOf({ replicas }: Bounds): InstanceId[] {
   return Array.from({ length: replicas?.count ?? 0 }, (_, nth) => `r${nth + 1}`);
 }
 
-/** What a replica knows in a state of the system. */
+/** The context of a replica in a system state. */
 export function replicaIn(state: GlobalState, replica: InstanceId): ReplicaContext {
   return state.local(replica).context;
 }
@@ -29,7 +29,7 @@ export function isAttached(state: GlobalState, replica: InstanceId): boolean {
   return state.local(replica).matches("attached");
 }
 
-/** Everything that replicas do, and what is done to them. */
+/** All moves that involve replicas. */
 export function replicaMoves(
   locations: readonly SegmentLocation[],
   bounds: Bounds,
@@ -50,7 +50,9 @@ export function replicaMoves(
 const label = (replica: InstanceId, action: ReplicaAction) =>
   ({ action: "replica", replica, ...action }) as const;
 
-/** A replica loses all that it had in memory, and nobody waits for its read views any more. */
+/**
+ * A replica crashes and loses its memory. Its read views no longer hold back garbage collection.
+ */
 function crash(replica: InstanceId): StorageMove {
   return fault(
     `${replica}.crashes`,
@@ -62,7 +64,7 @@ function crash(replica: InstanceId): StorageMove {
   );
 }
 
-/** A replica opens the volume once those before it have. */
+/** A replica opens the volume after all lower-numbered replicas have done so. */
 function attach(replica: InstanceId, before: readonly InstanceId[]): StorageMove {
   return move(
     `${replica}.opens.the.volume`,
@@ -72,7 +74,7 @@ function attach(replica: InstanceId, before: readonly InstanceId[]): StorageMove
   );
 }
 
-/** A replica asks the writer to let it open the volume, and starts at VDL. */
+/** A replica asks the writer for admission, and starts at VDL. */
 export function joinVolume(replica: InstanceId): Delivery {
   return to(replica, "open", {}, { join: "writer", attach: replica });
 }
@@ -90,7 +92,7 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
         to("writer", "tellMtr", { after: replicaIn(state, replica).received }, { stream: replica }),
       ],
     ),
-    // A control record comes behind the records that it covers.
+    // A control record arrives after the records that it covers.
     ...cpls.map((vdl) =>
       move(
         `${replica}.is.told.VDL.${vdl}`,
@@ -107,7 +109,9 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
   ];
 }
 
-/** A replica asks for a page, gets it from a segment that has all of it, and drops it again. */
+/**
+ * A replica requests a page, receives the page from a complete segment, and later evicts the page.
+ */
 function pageMoves(
   replica: InstanceId,
   page: PageId,
@@ -162,7 +166,7 @@ function viewMoves(replica: InstanceId, view: string, pages: readonly PageId[]):
   ];
 }
 
-/** The writer hears the lowest read point that a replica may still use. */
+/** A replica reports its lowest read point to the writer. */
 function reportReadPoint(replica: InstanceId): StorageMove {
   return move(
     `writer.hears.of.${replica}`,

@@ -33,7 +33,7 @@ describe("a replica", () => {
     const both = [...cached("x"), ...cached("y"), split];
     assertEquals(knows(...both).pages, { x: 0n, y: 0n });
     assertEquals(knows(...both, learn(2n)).pages, { x: 1n, y: 2n });
-    // No VDL ends inside a mini-transaction; if one did, the replica would wait.
+    // VDL never falls inside a mini-transaction. If VDL did, the replica would wait.
     assertEquals(knows(...both, learn(1n)).pages, { x: 0n, y: 0n });
   });
 

@@ -1,6 +1,7 @@
 /**
- * The messages of a segment: acknowledgements to writers, records to its peers, and answers. What
- * it sends unasked may arrive late, twice or never, so it stays in the state of the segment.
+ * The messages of a segment: acknowledgements to writers, records to peers, and replies.
+ * Unsolicited messages may be delayed, duplicated or lost, so they are stored in the segment's
+ * state.
  *
  * @module
  */
@@ -28,9 +29,9 @@ import {
 } from "./segment_state.ts";
 
 /**
- * Acknowledges each record in the log of the segment, and the last one that it has collected, with its
- * present SCL. The acknowledgements go to the writer that sent the last write. Records from a peer are
- * acknowledged as if the writer of the segment's own epoch had sent them again.
+ * Acknowledges each record in the segment's log, and the last garbage-collected record, with the
+ * current SCL. The acknowledgements go to the writer that sent the last write. Records from a peer
+ * are acknowledged as if the writer of the segment's own epoch had resent them.
  */
 function acksOf(copy: SegmentContext): SentAck[] {
   const { sender, scl, collected, membership } = copy;
@@ -40,9 +41,9 @@ function acksOf(copy: SegmentContext): SentAck[] {
 }
 
 /**
- * The acknowledgements in flight once the segment has acknowledged all that it has. A later one
- * replaces an earlier one of the same record and epochs: whatever the earlier one can cause when it
- * arrives late, it could have caused when it was sent.
+ * The in-flight acknowledgements after the segment acknowledges all its records. A new
+ * acknowledgement replaces an older one for the same record and epochs. This loses no behaviour,
+ * because the older acknowledgement could have had the same effect when first sent.
  */
 export function withLatestAcks(copy: SegmentContext): Pick<SegmentContext, "sentAcks" | "sender"> {
   const sentAcks = [...copy.sentAcks.filter((ack) => !isCurrentAck(copy, ack)), ...acksOf(copy)];
@@ -53,7 +54,7 @@ function isCurrentAck(copy: SegmentContext, { epoch, membership = FIRST_EPOCH }:
   return epoch === (copy.sender ?? copy.epoch) && membership === copy.membership;
 }
 
-/** The messages in flight, without those about older epochs or collected records. */
+/** Drops in-flight messages that concern older epochs or garbage-collected records. */
 export function withoutOldMessages(copy: SegmentContext): Partial<SegmentContext> {
   return {
     sentAcks: copy.sentAcks.filter((ack) => isCurrentAck(copy, ack)),
@@ -62,9 +63,8 @@ export function withoutOldMessages(copy: SegmentContext): Partial<SegmentContext
 }
 
 /**
- * The records in flight to peers once the segment has offered its hot log. A later offer replaces
- * an earlier one of the same record; an offer of a record that was collected since may still
- * arrive.
+ * The in-flight gossip after the segment offers its hot log to peers. A new offer replaces an older
+ * offer of the same record. An offer may still arrive after its record is garbage-collected.
  */
 export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "sentRecords"> {
   const { hotLog, truncationEpoch, membership } = copy;
@@ -77,7 +77,7 @@ export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "se
   return { sentRecords: [...copy.sentRecords.filter(isCollected), ...offers] };
 }
 
-// Replies: the actor that asked takes them in the same step.
+// Replies, which the requesting actor receives in the same step as the request.
 
 /** Any answer of a segment. */
 export type SegmentReply =
@@ -87,35 +87,33 @@ export type SegmentReply =
   | BaselineReply
   | RepairReply;
 
-/** A page as of a read point, for the instance that reads it. */
+/** A reply to a read: a page as of a read point. */
 export interface BlockReply {
   readonly type: "answer";
   readonly page: PageId;
   /** The read point. */
   readonly at: Lsn;
-  /** The block as of that point. */
+  /** The block as of the read point. */
   readonly block: Block;
 }
 
-/** Answers a read: makes the block as of the read point. */
+/** Replies to a read with the block as of the read point. */
 export function blockReply(copy: SegmentContext, event: SegmentEvent): BlockReply {
   const { page, at } = event as Extract<SegmentEvent, { readonly type: "serve" }>;
   return { type: "answer", page, at, block: blockAt(copy, page, at) };
 }
 
-/** A block, for a peer that has a damaged one. */
+/** A reply with a block, for a peer whose own block is damaged. */
 export type RepairReply = Extract<SegmentEvent, { readonly type: "repair" }>;
 
-/**
- * Answers a peer with a damaged block: the block as of a point, and whether its checksum is right.
- */
+/** Replies to a repair request with the block as of an LSN, and whether its checksum is valid. */
 export function repairReply(copy: SegmentContext, event: SegmentEvent): RepairReply {
   const { page, at } = event as Extract<SegmentEvent, { readonly type: "fetchBlock" }>;
   const isGood = !copy.damaged.includes(page);
   return { type: "repair", page, block: blockAt(copy, page, at), isGood };
 }
 
-/** Answers a recovery: all that the segment has. */
+/** Replies to a recovery with the segment's contents. */
 export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryReply {
   const { scl, collected, truncationEpoch, annulled, inBlocks } = copy;
   const { pg, epoch, membership = FIRST_EPOCH } = event as Extract<
@@ -127,32 +125,36 @@ export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryRep
   return { type: "answer", epoch, answer, ...membershipStamp(membership) };
 }
 
-/** Tells the membership of its group what the segment has. */
+/** Reports the segment's contents to the group's membership machine. */
 export function reportOf(copy: SegmentContext): SegmentReport {
   const { scl, collected, epoch, truncationEpoch, annulled } = copy;
   const records = durableRecords(copy).map(({ lsn, prev }) => ({ lsn, prev }));
   return { scl, records, collected, epoch, truncationEpoch, annulled };
 }
 
-/** Tells the membership of its group that the segment has entered an epoch, and with what. */
+/**
+ * Reports to the membership machine that the segment has entered an epoch, with the segment's
+ * contents.
+ */
 export function enteredReply(copy: SegmentContext, event: SegmentEvent): SegmentReportReply {
   const { membership } = event as Extract<SegmentEvent, { readonly type: "enter" }>;
   return { type: "entered", membership, report: reportOf(copy) };
 }
 
-/** Answers a recovery: the record that it wrote back is durable. */
+/** Confirms to a recovery that a written-back record is durable. */
 export function writtenBackReply({ epoch }: SegmentContext, event: SegmentEvent): RecoveryReply {
   const { record } = event as SegmentEvent & { readonly record: RedoRecord };
   return { type: "writtenBack", epoch, lsn: record.lsn };
 }
 
-/** A baseline: blocks as of a point, in place of the log up to there. */
+/** A baseline: blocks as of an LSN, which replace the log up to that LSN. */
 export type BaselineReply = Omit<HydrateEvent, "from">;
 
-/** Answers a peer that lacks collected records: a baseline. */
+/** Replies with a baseline to a peer that lacks garbage-collected records. */
 export function baselineReply(copy: SegmentContext, event: SegmentEvent): BaselineReply {
   const { scl, collected, truncationEpoch, membership, hotLog, inBlocks } = copy;
-  // PGMRPL has reached the GC point, so a baseline as of that point needs no word from a writer.
+  // PGMRPL has reached the GC point, so a baseline as of the GC point needs no PGMRPL from a
+  // writer.
   const { upto, pgmrpl } = event.type === "fetchBaseline"
     ? event
     : { upto: collected, pgmrpl: collected };
@@ -169,7 +171,7 @@ export function baselineReply(copy: SegmentContext, event: SegmentEvent): Baseli
   };
 }
 
-/** The records in the blocks as of a point, those included that are applied on demand. */
+/** The records in the blocks as of an LSN, including records that are applied on demand. */
 function recordsUpTo({ applied, hotLog, scl }: SegmentContext, upto: Lsn): Lsn[] {
   const last = lastApplied({ applied });
   const onDemand = hotLog.map(({ lsn }) => lsn).filter((lsn) => lsn > last && lsn <= scl);

@@ -1,6 +1,6 @@
 /**
- * A segment: one copy of a protection group on one storage node, and the pipeline that a record
- * goes through there. Source: S17 §3.3 and Figure 4, S18 §2.1 and Figure 2.
+ * A segment: one copy of a protection group on one storage node, with the pipeline that processes
+ * each record. Source: S17 §3.3 and Figure 4, S18 §2.1 and Figure 2.
  *
  * @module
  */
@@ -76,7 +76,7 @@ export const segment = setup({
       (truncationEpoch <= event.epoch || !isAnnulled(annulled, event.at)),
     isNewMembership: ({ context, event }) =>
       event.type === "enter" && event.membership > context.membership,
-    // By LSN, not by epoch: what was written before a crash may still be needed.
+    // Compares LSNs, not epochs, because records written before a crash may still be needed.
     isNotAnnulled: ({ context, event }) =>
       "record" in event && !isAnnulled(context.annulled, event.record.lsn),
     isNew: ({ context, event }) =>
@@ -97,8 +97,8 @@ export const segment = setup({
     isCurrentRead: ({ context, event }) =>
       event.type === "serve" && event.epoch === context.epoch &&
       context.truncationEpoch === event.epoch,
-    // A read point may be an LSN of another group, so SCL is compared with the last record below
-    // it.
+    // A read point may be an LSN of another group, so SCL is compared with this group's last record
+    // up to the read point.
     isComplete: ({ context, event }) => event.type === "serve" && context.scl >= event.needs,
     isKept: ({ context, event }) => event.type === "serve" && event.at >= context.collected,
     isIntact: ({ context, event }) =>
@@ -131,7 +131,7 @@ export const segment = setup({
     takeBaseline: assign(({ context, event }) =>
       event.type === "hydrate" ? withBaseline(context, event) : {}
     ),
-    // What lies above the baseline comes by gossip.
+    // Records above the baseline arrive by gossip.
     startAtBaseline: assign(({ context, event }) =>
       event.type === "hydrate" ? { scl: completeUpto(event.upto, context.hotLog) } : {}
     ),
@@ -176,14 +176,15 @@ export const segment = setup({
       };
     }),
     stageHotLog: assign(({ context }) => ({ staged: context.scl })),
-    // Records that are applied, staged, and below every read point may be collected.
+    // Records that are applied, staged, and below every read point may be garbage-collected.
     advanceGcPoint: assign(({ context, event }) => {
       if (event.type !== "collect") return {};
       return withGcPoint(context, minLsn(lastApplied(context), context.staged, event.pgmrpl));
     }),
     dropCollected: assign(({ context }) => withoutCollected(context)),
     loseIncoming: assign({ incoming: [], sender: null }),
-    // A record that is persisted after the answer to a recovery would be acknowledged unseen.
+    // A record persisted after the reply to a recovery would be acknowledged without the recovery's
+    // knowledge.
     dropOlderWrites: assign(({ context: { sender, epoch } }) =>
       sender !== null && sender < epoch ? { incoming: [], sender: null } : {}
     ),
@@ -369,7 +370,7 @@ export const segment = setup({
             guard: "isNewMembership",
             actions: ["enterMembership", "sendAcks", "offerToPeers", "sendEntered"],
           },
-          // A request may have told it of the epoch before.
+          // The segment may already have learned the epoch from an earlier request.
           { actions: "sendEntered" },
         ],
         describe: { actions: "sendReport" },
@@ -386,9 +387,9 @@ export const segment = setup({
         destroy: { target: "destroyed", actions: "dropAll" },
       },
     },
-    // Its disk is lost for good.
+    // The segment's disk is permanently lost.
     destroyed: { on: { ...IGNORED_EVENTS, restart: {} } },
-    // Another segment has taken its place.
+    // Another segment has replaced this segment.
     retired: { on: { ...IGNORED_EVENTS, restart: {} } },
   },
 });

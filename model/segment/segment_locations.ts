@@ -10,15 +10,15 @@ import type { AzId, PgId, SegmentId, SegmentKind } from "../terms.ts";
 /** A segment and where it is placed. */
 export interface SegmentLocation {
   readonly segment: SegmentId;
-  /** Its protection group. */
+  /** The segment's protection group. */
   readonly pg: PgId;
   /** The other segments of the group. */
   readonly peers: readonly SegmentId[];
-  /** Its availability zone. */
+  /** The segment's availability zone. */
   readonly az: AzId;
-  /** What it keeps. */
+  /** Whether the segment is a full segment or a tail segment. */
   readonly kind: SegmentKind;
-  /** True if it is not a member when the volume is created. */
+  /** True if the segment is not a member when the volume is created. */
   readonly isNewcomer: boolean;
 }
 
@@ -28,7 +28,7 @@ export function segmentLocations(bounds: Bounds): SegmentLocation[] {
   for (const [nth, [pg, shape]] of Object.entries(bounds.volume.groups).entries()) {
     const first = layoutOf(shape, nth).members;
     const members = { ...first };
-    // A newcomer is placed where the segment is that it replaces, and is of the same kind.
+    // A newcomer has the same AZ and kind as the segment that it replaces.
     for (const { suspect, newcomer } of nth === 0 ? replacementsIn(bounds) : []) {
       members[newcomer] = members[suspect]!;
     }

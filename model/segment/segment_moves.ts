@@ -1,6 +1,6 @@
 /**
- * What can happen on a storage node: records arrive and are acknowledged, then become blocks, are
- * staged and collected.
+ * The moves of a storage node: receiving and acknowledging records, then coalescing, staging and
+ * garbage-collecting the records.
  *
  * @module
  */
@@ -44,7 +44,7 @@ export function pipelineMoves(
 /** A segment coalesces, stages and collects its log. */
 export function backgroundMoves(location: SegmentLocation, bounds: Bounds): StorageMove[] {
   const { kind } = location;
-  // A tail segment keeps no blocks, so it never has what would let it collect. Source: S18 §4.2.
+  // A tail segment has no blocks, and so can never garbage-collect its log. Source: S18 §4.2.
   if (kind === "tail") return [segmentStep(location, "stage")];
   const writers: WriterRole[] = bounds.recovery ? ["writer", "newWriter"] : ["writer"];
   return [
@@ -56,7 +56,7 @@ export function backgroundMoves(location: SegmentLocation, bounds: Bounds): Stor
   ];
 }
 
-/** A segment coalesces and stages all up to its SCL in one step. */
+/** A segment coalesces and stages all records up to its SCL in one step. */
 function coalesceAndStage({ segment }: SegmentLocation): StorageMove {
   return {
     name: `${segment}.coalesces.and.stages`,
@@ -69,7 +69,7 @@ function coalesceAndStage({ segment }: SegmentLocation): StorageMove {
   };
 }
 
-/** A segment learns the PGMRPL of a writer, and collects its log up to there. */
+/** A segment learns a writer's PGMRPL, and garbage-collects its log up to that LSN. */
 function collectLog({ segment, pg }: SegmentLocation, bounds: Bounds, by: WriterRole): StorageMove {
   return {
     name: `${segment}.collects${by === "writer" ? "" : ".for.the.next.writer"}`,
@@ -92,7 +92,7 @@ function collectLog({ segment, pg }: SegmentLocation, bounds: Bounds, by: Writer
   };
 }
 
-/** The events that coalesce all up to a point, and stage the log. */
+/** The events that coalesce all records up to an LSN, and stage the log. */
 function eventsToCatchUp(copy: SegmentContext, upto: Lsn): { readonly type: string }[] {
   const unapplied = copy.hotLog.filter(({ lsn }) =>
     lsn > lastApplied(copy) && lsn <= copy.scl && lsn <= upto
@@ -127,7 +127,7 @@ export function scrubMoves(
   bounds: Bounds,
   damage: number,
 ): StorageMove[] {
-  // A tail segment has no blocks: none to lose, and none to repair from.
+  // A tail segment has no blocks to damage, and no blocks to offer for a repair.
   const full = locations.filter(({ kind }) => kind === "full");
   return full.flatMap((location) =>
     pagesOf(location.pg, bounds).flatMap((page) => [
@@ -140,7 +140,7 @@ export function scrubMoves(
   );
 }
 
-/** A block is damaged, unless as many as the budget allows are already. */
+/** Damages a block, unless the damage budget is used up. */
 function damageBlock(
   { segment }: SegmentLocation,
   page: PageId,

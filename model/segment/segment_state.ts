@@ -1,5 +1,5 @@
 /**
- * The state of a segment, its events, and the functions that change it.
+ * The state and events of a segment, and the functions that update the state.
  *
  * @module
  */
@@ -22,16 +22,18 @@ import {
   type Truncation,
 } from "../terms.ts";
 
-/** A baseline from a peer: blocks as of a point, in place of records that were collected. */
+/**
+ * A baseline from a peer: blocks as of a point, in place of records that were garbage-collected.
+ */
 export interface HydrateEvent extends MembershipStamp {
   readonly type: "hydrate";
-  /** The peer. */
+  /** The peer that sent the baseline. */
   readonly from: SegmentId;
   /** The blocks are as of this point. */
   readonly upto: Lsn;
-  /** The records that they are made of. */
+  /** The records applied to the baseline's blocks. */
   readonly applied: readonly Lsn[];
-  /** The blocks, where records name them. */
+  /** The blocks by page, in workloads whose records name pages. */
   readonly blocks: Readonly<Record<PageId, Block>>;
   /** Changes and commits that remain only in these blocks. */
   readonly inBlocks: readonly RedoRecord[];
@@ -39,11 +41,11 @@ export interface HydrateEvent extends MembershipStamp {
   readonly pgmrpl: Lsn;
   /** The SCL and the GC point of the peer. */
   readonly peer: { readonly scl: Lsn; readonly collected: Lsn };
-  /** The epoch whose truncation the peer knows. */
+  /** The epoch of the latest truncation that the peer knows. */
   readonly truncationEpoch: Epoch;
 }
 
-/** What happens to a segment. */
+/** The events of a segment. */
 export type SegmentEvent =
   | ({
     readonly type: "receive" | "store" | "writeBack";
@@ -54,34 +56,36 @@ export type SegmentEvent =
     readonly type: "gossip";
     readonly from: SegmentId;
     readonly record: RedoRecord;
-    /** The epoch whose truncation the peer knows. */
+    /** The epoch of the latest truncation that the peer knows. */
     readonly truncationEpoch: Epoch;
   } & MembershipStamp)
-  /** It wants a baseline: first it asks the writer for PGMRPL, then a peer for the blocks. */
+  /**
+   * The segment needs a baseline, and asks first the writer for PGMRPL, then a peer for the blocks.
+   */
   | { readonly type: "askForBaseline"; readonly upto: Lsn; readonly pg: PgId }
   | { readonly type: "pgmrpl"; readonly upto: Lsn; readonly pgmrpl: Lsn }
-  /** A peer asks for a baseline, or for a block that is damaged there. */
+  /** A peer requests a baseline, or a replacement for a damaged block. */
   | { readonly type: "fetchBaseline"; readonly upto: Lsn; readonly pgmrpl: Lsn }
   | { readonly type: "fetchBlock"; readonly page: PageId; readonly at: Lsn }
   | HydrateEvent
   | { readonly type: "enter"; readonly membership: Epoch }
-  /** The membership of its group asks what it has. */
+  /** The group's membership machine requests a report of the segment's contents. */
   | { readonly type: "describe" }
   | ({ readonly type: "report"; readonly epoch: Epoch; readonly pg: PgId } & MembershipStamp)
   | ({ readonly type: "fence"; readonly epoch: Epoch } & MembershipStamp)
   | ({ readonly type: "truncate" } & Truncation & MembershipStamp)
-  /** It passes its truncation, or its blocks as of its GC point, on to a peer. */
+  /** The segment sends a peer its truncation, or its blocks as of its GC point. */
   | { readonly type: "tellTruncation" | "tellBaseline" }
-  /** A writer clones the volume at a durable point, and tells what is annulled below it. */
+  /** A writer clones the volume at a durable LSN, and sends the annulled ranges below that LSN. */
   | ({ readonly type: "fork"; readonly at: Lsn } & Truncation)
   /** The first event of a segment of a clone. */
   | { readonly type: "inherit"; readonly contents: Partial<SegmentContext> }
-  /** The network loses the messages that are about collected records or older epochs. */
+  /** The network loses the messages that are about garbage-collected records or older epochs. */
   | { readonly type: "expire" }
   | {
     readonly type: "collect";
     readonly pgmrpl: Lsn;
-    /** The volume epoch of the writer; absent: the first. */
+    /** The volume epoch of the writer. Default: the first epoch. */
     readonly epoch?: Epoch;
   }
   | {
@@ -89,7 +93,7 @@ export type SegmentEvent =
     readonly page: PageId;
     /** The read point. */
     readonly at: Lsn;
-    /** The last record of the group up to there. */
+    /** The group's last record at or below the read point. */
     readonly needs: Lsn;
     readonly epoch: Epoch;
   }
@@ -99,7 +103,7 @@ export type SegmentEvent =
     readonly page: PageId;
     /** The block of a peer. */
     readonly block: Block;
-    /** Whether its checksum is right. */
+    /** Whether the block's checksum is valid. */
     readonly isGood: boolean;
   }
   | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
@@ -113,20 +117,20 @@ export const IGNORED_EVENTS = ignoring(
   "tellTruncation tellBaseline fork inherit expire",
 );
 
-/** Could the peer make its blocks as of that point? */
+/** Checks whether the peer could build its blocks as of the baseline's LSN. */
 export function canServeBaseline({ upto, peer }: HydrateEvent): boolean {
   return upto <= peer.scl && upto >= peer.collected;
 }
 
-// Blocks, each as the LSNs of the records that were applied to it, in that order. Source: S17 §3.2,
-// §3.3 (steps 5 and 8); S18 §3.4.
+// A block is modelled as the ordered list of LSNs applied to the block. Source: S17 §3.2, §3.3
+// (steps 5 and 8); S18 §3.4.
 
 /** The LSNs of the records applied to a block, in that order. */
 export type Block = readonly Lsn[];
 
 /** The blocks of a segment. */
 export interface Blocks {
-  /** Each block as it was coalesced last, where records name their blocks. */
+  /** The last coalesced version of each block, in workloads whose records name pages. */
   readonly blocks: Readonly<Record<PageId, Block>>;
   /** The damaged blocks: their content is not what was written. */
   readonly damaged: readonly PageId[];
@@ -136,18 +140,18 @@ export interface Blocks {
 
 /** The part of a segment from which blocks are made. */
 export interface BlockSource extends Pick<Blocks, "blocks"> {
-  /** Its log. */
+  /** The segment's sorted, durable log. */
   readonly hotLog: readonly RedoRecord[];
-  /** The end of the unbroken chain in it. */
+  /** The end of the unbroken chain in the hot log. */
   readonly scl: Lsn;
-  /** The log is collected up to here, and so are the older versions of blocks. */
+  /** The GC point. The log and older block versions are garbage-collected up to this LSN. */
   readonly collected: Lsn;
 }
 
-/** No block was made yet. */
+/** The block state of a segment that has no blocks yet. */
 const NO_BLOCKS: Blocks = { blocks: {}, damaged: [], suspected: [] };
 
-/** The block that a record changes: its records are applied in the order of its chain. */
+/** The block that a record changes. A block's records are applied in chain order. */
 export function pageOfRecord({ pg, page }: Pick<RedoRecord, "pg" | "page">): PageId {
   return page ?? `${pg}-block`;
 }
@@ -158,8 +162,8 @@ export function pageLsn(block: Block): Lsn {
 }
 
 /**
- * A block as of a point: the newest version at or below it, and what the log adds to that on
- * demand. Below the GC point there is one version only, and no log.
+ * Builds a block as of an LSN from the newest version at or below that LSN, plus log records
+ * applied on demand. Below the GC point, only one version and no log remain.
  */
 export function blockAt({ blocks, hotLog, scl, collected }: BlockSource, page: PageId, at: Lsn) {
   const made = blocks[page] ?? [];
@@ -171,8 +175,8 @@ export function blockAt({ blocks, hotLog, scl, collected }: BlockSource, page: P
 }
 
 /**
- * The blocks with the record that was applied last. A block that was repaired from a peer may have
- * the record already, so its page LSN is compared.
+ * Applies the latest coalesced record to its block. Compares the page LSN first, because a block
+ * that was repaired from a peer may already contain the record.
  */
 export function withRecordInBlock(
   { applied, blocks, hotLog }: BlockSource & { readonly applied: readonly Lsn[] },
@@ -194,34 +198,37 @@ function filterBlocks(
   );
 }
 
-// The whole state.
+// The complete state of a segment.
 
-/** An acknowledgement on its way to the writer of a volume epoch. */
+/** An acknowledgement in flight to the writer of a volume epoch. */
 export interface SentAck extends MembershipStamp {
   /** The volume epoch of the writer. */
   readonly epoch: Epoch;
   /** A record that is durable. */
   readonly lsn: Lsn;
-  /** The SCL of the segment when it sent this. */
+  /** The segment's SCL when the acknowledgement was sent. */
   readonly scl: Lsn;
 }
 
-/** A record on its way to the peers of a segment. */
+/** A record in flight to the peers of a segment. */
 export interface SentRecord extends MembershipStamp {
   readonly record: RedoRecord;
-  /** The epoch whose truncation the segment knew when it sent this. */
+  /** The epoch of the latest truncation that the segment knew when the record was sent. */
   readonly truncationEpoch: Epoch;
 }
 
 /** The state of a segment. Only the incoming queue is in memory: the rest survives a crash. */
 export interface SegmentContext extends Blocks {
-  /** Step 1: received, not durable. */
+  /** Step 1: records that are received but not yet durable. */
   readonly incoming: readonly RedoRecord[];
-  /** The volume epoch of the writer that sent those records, until they are acknowledged. */
+  /**
+   * The volume epoch of the writer that sent the incoming records, until the records are
+   * acknowledged.
+   */
   readonly sender: Epoch | null;
-  /** Step 2: durable, not sorted. */
+  /** Step 2: records that are durable but not yet sorted. */
   readonly updateQueue: readonly RedoRecord[];
-  /** Step 3: durable, sorted by LSN, open to gossip. */
+  /** Step 3: durable records, sorted by LSN and available for gossip. */
   readonly hotLog: readonly RedoRecord[];
   /** Segment Complete LSN: the end of the unbroken chain in the hot log, inclusive. */
   readonly scl: Lsn;
@@ -229,25 +236,32 @@ export interface SegmentContext extends Blocks {
   readonly applied: readonly Lsn[];
   /** Step 6: the log is staged to the backup store up to here. */
   readonly staged: Lsn;
-  /** Step 7: the GC point: the log is collected up to here. */
+  /** Step 7: the GC point: the log is garbage-collected up to here. */
   readonly collected: Lsn;
   /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
   readonly inBlocks: readonly RedoRecord[];
-  /** The latest volume epoch that it knows: it refuses reads and writes of any other. */
+  /**
+   * The latest volume epoch that the segment knows. Reads and writes from other epochs are
+   * rejected.
+   */
   readonly epoch: Epoch;
-  /** The volume epoch whose truncation it knows. */
+  /** The volume epoch of the latest truncation that the segment knows. */
   readonly truncationEpoch: Epoch;
-  /** The ranges that this truncation annulled. */
+  /** The LSN ranges that the latest known truncation annulled. */
   readonly annulled: readonly Annulment[];
-  /** Annulled records that it held once, and may have acknowledged. */
+  /** Annulled records that the segment once held, and may have acknowledged. */
   readonly annulledRecords: readonly Lsn[];
   /** Acknowledgements in flight. */
   readonly sentAcks: readonly SentAck[];
-  /** Records in flight to its peers. */
+  /** Records in flight to the segment's peers. */
   readonly sentRecords: readonly SentRecord[];
-  /** The latest membership epoch that it knows: it refuses requests of older ones. */
+  /**
+   * The latest membership epoch that the segment knows. Requests from older epochs are rejected.
+   */
   readonly membership: Epoch;
-  /** What it held when it left each membership epoch, and may have acknowledged in it. */
+  /**
+   * For each past membership epoch, what the segment held, and may have acknowledged, at the end.
+   */
   readonly lastStateByEpoch: Readonly<Record<Epoch, LastStateInEpoch>>;
 }
 
@@ -277,10 +291,10 @@ export const NEW_SEGMENT: SegmentContext = {
 export interface LastStateInEpoch {
   /** The records that were durable. */
   readonly held: readonly Lsn[];
-  /** Its SCL. */
+  /** The segment's SCL at the end of the epoch. */
   readonly scl: Lsn;
 }
-/** The log of a segment as far as it survives a crash. */
+/** The part of a segment's log that survives a crash. */
 export type DurableLog = Pick<SegmentContext, "updateQueue" | "hotLog" | "collected" | "annulled">;
 
 /** The records that survive a crash. */
@@ -295,12 +309,12 @@ export function holds(durable: DurableLog, lsn: Lsn): boolean {
   return hasCollected(durable, lsn) || durableRecords(durable).some((record) => record.lsn === lsn);
 }
 
-/** Was a record collected? An annulled LSN does not count, even below the GC point. */
+/** Was a record garbage-collected? An annulled LSN does not count, even below the GC point. */
 function hasCollected({ collected, annulled }: DurableLog, lsn: Lsn): boolean {
   return lsn <= collected && !isAnnulled(annulled, lsn);
 }
 
-/** The next record to apply to blocks, if the segment has it. */
+/** The next record to apply to blocks, if the segment has that record. */
 export function nextToApply({ hotLog, applied, scl }: SegmentContext): Lsn | undefined {
   return hotLog.find(({ lsn }) => lsn <= scl && lsn > (applied.at(-1) ?? NO_LSN))?.lsn;
 }
@@ -310,7 +324,7 @@ export function lastApplied({ applied }: Pick<SegmentContext, "applied">): Lsn {
   return applied.at(-1) ?? NO_LSN;
 }
 
-/** The logs with a record from a peer, which goes straight to the hot log. */
+/** Adds a record from a peer directly to the hot log. */
 export function withGossiped(
   { incoming, hotLog }: SegmentContext,
   record: RedoRecord,
@@ -321,7 +335,7 @@ export function withGossiped(
   };
 }
 
-/** A segment that starts at a baseline, with the part of its log above that. */
+/** Resets a segment to a baseline, and keeps the log records above the baseline. */
 export function withBaseline(
   { incoming, updateQueue, hotLog }: SegmentContext,
   { upto, applied, blocks, inBlocks }: Pick<
@@ -341,7 +355,7 @@ export function withBaseline(
   };
 }
 
-/** Advances the GC point, which never goes back. */
+/** Advances the GC point, which never decreases. */
 export function withGcPoint({ collected }: SegmentContext, upto: Lsn): Partial<SegmentContext> {
   return upto > collected ? { collected: upto } : {};
 }
@@ -356,7 +370,7 @@ export function withoutCollected(
   };
 }
 
-/** The changes and commits among records: undo needs them after the log is collected. */
+/** Selects the changes and commits, which undo still needs after the log is garbage-collected. */
 export function transactionRecords(records: readonly RedoRecord[]): RedoRecord[] {
   return records.filter(({ commits, txn }) => commits !== undefined || txn !== undefined);
 }
@@ -387,8 +401,9 @@ export function withoutAnnulled(
 }
 
 /**
- * What the segment of a clone shares with the segment of its source on the same node: the records and
- * blocks up to the fork. Neither changes them in place. Source: User Guide (Cloning a volume).
+ * The records and blocks up to the fork, which a clone's segment shares with the source's segment
+ * on the same node. Neither segment changes shared data in place. Source: User Guide (Cloning a
+ * volume).
  */
 export function sharedUpTo(
   copy: SegmentContext,
@@ -410,7 +425,7 @@ function lastStateOf(copy: SegmentContext): LastStateInEpoch {
   return { held: durableRecords(copy).map(({ lsn }) => lsn), scl: copy.scl };
 }
 
-/** Enters a newer membership epoch, if the event carries one. */
+/** Enters the event's membership epoch, if that epoch is newer. */
 export function withMembership(
   copy: SegmentContext,
   event: SegmentEvent,
@@ -423,7 +438,10 @@ export function withMembership(
   };
 }
 
-/** Drops all contents of a segment that is thrown away, but for what it may have acknowledged. */
+/**
+ * Drops the contents of a discarded segment, except the record of what the segment may have
+ * acknowledged.
+ */
 export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
   return {
     incoming: [],

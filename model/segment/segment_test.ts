@@ -18,7 +18,7 @@ const record = (lsn: Lsn, prev = lsn - 1n, page?: string): RedoRecord => ({
   ...{ lsn, prev, pg: "1", cpl: true },
   ...page !== undefined && { page },
 });
-/** A chain of one group: LSNs 2, 3 and 5 went elsewhere. */
+/** The chain of one group. LSNs 2, 3 and 5 belong to other groups. */
 const one = record(1n, 0n);
 const four = record(4n, 1n);
 const six = record(6n, 4n);
@@ -26,7 +26,7 @@ const chain = [one, four, six];
 const lsns = chain.map(({ lsn }) => lsn);
 
 const store = (record: RedoRecord, epoch = 1): SegmentEvent => ({ type: "store", record, epoch });
-/** Stores a record of a page, right behind the LSN before it. */
+/** Stores a record for a page, with a back-link to the preceding LSN. */
 const write = (lsn: Lsn, page = "x"): SegmentEvent => store(record(lsn, lsn - 1n, page));
 const receive = (record: RedoRecord): SegmentEvent => ({ type: "receive", record, epoch: 1 });
 const gossip = (record: RedoRecord, truncationEpoch = 1): SegmentEvent => ({
@@ -60,7 +60,7 @@ const anyEvent: fc.Arbitrary<SegmentEvent> = fc.oneof(
 
 const collects = [store(one), store(six), coalesce, stage, collect(1n), store(one), gossip(four)];
 
-/** Asks something of every step of random lives of a copy. */
+/** Asserts a property on every step of random event sequences of a segment. */
 function always(
   check: (before: SegmentContext, event: SegmentEvent, after: SegmentContext) => void,
 ): void {
@@ -283,7 +283,7 @@ describe("a segment that learns what is annulled", () => {
   it("keeps what is in no range, wherever it got it, and links the next record to it", () => {
     const copy = play(segment, store(one), store(two), cut, store(next, 2));
     assertEquals(copy.context.scl, 12n);
-    // One that was written before the crash may still be missing: it comes by gossip.
+    // A record written before the crash may still be missing, and can arrive by gossip.
     assertEquals(play(segment, cut).can(gossip(one, 1)), true);
   });
 
@@ -303,7 +303,8 @@ describe("a segment that learns what is annulled", () => {
   it("believes the later recovery, not the one that comes later", () => {
     const late = play(segment, store(one), store(two), truncate(3, 2n, 12n));
     assertEquals([late.context.scl, late.can(cut)], [2n, false]);
-    // What an interrupted recovery annulled on some copies only, the next one may have found.
+    // A later recovery may keep records that an interrupted recovery annulled on only some
+    // segments.
     const revived = play(
       segment,
       store(one),
@@ -328,7 +329,7 @@ describe("a segment that learns what is annulled", () => {
   });
 });
 
-/** A baseline as of 2, from a peer that has collected up to 1 and is complete up to 3. */
+/** A baseline as of 2, from a peer that has garbage-collected up to 1 and is complete up to 3. */
 const baseline = {
   type: "hydrate",
   from: "b1",
@@ -421,7 +422,7 @@ describe("a block as of a point", () => {
 });
 
 describe("a segment answers", () => {
-  /** The block, or nothing where the copy does not answer. */
+  /** The block that the segment serves, or nothing if the segment does not reply. */
   const served = (event: SegmentEvent, ...events: readonly SegmentEvent[]) =>
     answers(segment, events, event).map((answer) => (answer as BlockReply).block);
 

@@ -1,8 +1,8 @@
 /**
- * A simulated cluster: volumes on shared nodes, stepped from outside. Nothing in it happens by itself
- * or at random, so the same calls give the same run.
+ * A simulated cluster: volumes on shared nodes, driven step by step by the caller. The cluster is
+ * deterministic, so the same calls give the same run.
  *
- * Every operation returns false, and does nothing, where it cannot happen.
+ * An operation that is not currently possible does nothing and returns false.
  *
  * @module
  */
@@ -38,37 +38,39 @@ import type { WorkloadRecord, WriterContext } from "../writer/writer_state.ts";
 import { pursueRecovery, sendRecords } from "./retries.ts";
 import { type Envelope, instanceOf, NODES_PER_AZ, placement, SimulatedVolume } from "./volume.ts";
 
-/** What happens in a cluster besides the steps of its actors. */
+/** A cluster event other than an actor step. */
 export type ClusterEvent =
   | { readonly type: "crash" | "restart" | "destroy"; readonly node: SegmentId }
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId }
   | { readonly type: "create" | "delete"; readonly volume: SimulatedVolume }
   | { readonly type: "kill"; readonly volume: SimulatedVolume; readonly instance: string };
 
-/** Hears of everything that happens in a cluster. */
+/** Receives every event and actor step of a cluster. */
 export interface ClusterObserver {
   onStep(volume: SimulatedVolume, step: ActorStep): void;
   onEvent(event: ClusterEvent): void;
 }
 
-/** How a cluster is made. */
+/** The options for creating a cluster. */
 export interface ClusterOptions {
-  /** The groups of its first volume, `v1`: at most two, of three or six copies. */
+  /** The groups of the first volume, `v1`: at most two groups, of three or six segments each. */
   readonly volume: VolumeLayout;
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
-  /** Whether its volumes have a backtrack window. */
+  /** Whether the cluster's volumes have a backtrack window. */
   readonly hasWindow: boolean;
-  /** Whether segments queue, persist and sort a record in three steps, and not in one. */
+  /** Whether segments queue, persist and sort a record in three steps instead of one. */
   readonly hasQueues?: boolean;
-  /** Gives the machine to run in place of a correct one, such as a mutant. */
+  /** Returns the machine to run in place of a correct machine, such as a mutant. */
   readonly mutate?: (machine: Machine) => Machine;
 }
 
 /** The group of a page: the pages of group `p1` are `p1.0`, `p1.1` and so on. */
 export const groupOfPage = (page: PageId): PgId => page.split(".")[0]!;
 
-/** The first nodes of each AZ hold the segments of the first volume. */
+/**
+ * The number of the first spare node in each AZ. Lower numbers are reserved for the first volume.
+ */
 const FIRST_SPARE = 5;
 
 /** The groups of a new volume, as the volume machine places them. */
@@ -87,9 +89,12 @@ export class SimulatedCluster {
   readonly volumes = new Map<VolumeId, SimulatedVolume>();
   /** The nodes that have crashed on their own, and the AZs that are down. */
   readonly down = new Set<SegmentId | AzId>();
-  /** The nodes whose disks are lost for good. */
+  /** The nodes whose disks are permanently lost. */
   readonly destroyed = new Set<SegmentId>();
-  /** Messages wait while their sender or receiver is cut off, or the link `SENDER>RECEIVER`. */
+  /**
+   * Partitioned names and `SENDER>RECEIVER` links. Messages wait while their sender, receiver or
+   * link is cut.
+   */
   readonly cuts = new Set<string>();
   /** How many records writers have allocated. */
   records = 0;
@@ -134,7 +139,10 @@ export class SimulatedCluster {
     return volume;
   }
 
-  /** A commit of a writer that a backtrack has replaced may be undone, so it is no target. */
+  /**
+   * A commit by a writer that a backtrack has replaced may be undone, and so is not a backtrack
+   * target.
+   */
   #noteCommits(volume: SimulatedVolume, { before, after }: ActorStep): void {
     const { commitQueue, start, log }: WriterContext = before.context;
     const done = commitQueue.slice(0, commitQueue.length - after.context.commitQueue.length);
@@ -147,9 +155,9 @@ export class SimulatedCluster {
     }
   }
 
-  // Clients.
+  // Client operations.
 
-  /** A writer gets a transaction: one mini-transaction with a record for each page. */
+  /** Submits a transaction to a writer: one mini-transaction with a record for each page. */
   commit(volume: SimulatedVolume, writer: string, pages: readonly PageId[]): boolean {
     const mtr = pages.map((page) => ({ pg: groupOfPage(page), page }));
     const commits = `T${this.records + pages.length}`;
@@ -157,13 +165,16 @@ export class SimulatedCluster {
       0;
   }
 
-  /** A writer allocates a mini-transaction and sends it. Gives its records; none if it has to wait. */
+  /**
+   * A writer allocates and sends a mini-transaction. Returns the records, or none if the writer
+   * must wait.
+   */
   write(volume: SimulatedVolume, writer: string, mtr: readonly WorkloadRecord[]): RedoRecord[] {
     volume.give(to(writer, "submit", { mtr }));
     return this.#allocate(volume, writer, "allocate");
   }
 
-  /** A writer takes back one change of a transaction that its recovery has found unfinished. */
+  /** A writer undoes one change of a transaction that recovery found unfinished. */
   undo(volume: SimulatedVolume, writer: string): RedoRecord[] {
     return this.#allocate(volume, writer, "undo");
   }
@@ -195,9 +206,9 @@ export class SimulatedCluster {
       volume.give(to(instance, "tellRequest", { page }, { serve: segment, answer: instance }));
   }
 
-  // Operators.
+  // Operator actions.
 
-  /** A new instance recovers the volume. Older instances go on until they are killed. */
+  /** A new instance recovers the volume. Older instances keep running until they are killed. */
   failOver(volume: SimulatedVolume): boolean {
     return this.#startInstance(volume, "raiseEpoch", {});
   }
@@ -222,7 +233,7 @@ export class SimulatedCluster {
     return true;
   }
 
-  /** The backtrack window gives up all but the last so many marks. */
+  /** Shrinks the backtrack window to the given number of most recent marks. */
   narrowWindow(volume: SimulatedVolume, writer: string, kept: number): boolean {
     if (volume.marks.length <= kept) return false;
     const routes = { narrowWindow: "volume", keep: writer };
@@ -242,7 +253,7 @@ export class SimulatedCluster {
   }
 
   /**
-   * A new volume is to start at the VDL of a writer, or at one of the `marks` below it, on the nodes
+   * Starts a clone at a writer's VDL, or at an earlier entry of `marks`. The clone uses the nodes
    * of the members that the writer knows.
    */
   clone(source: SimulatedVolume, writer: string, mark?: Lsn): boolean {
@@ -280,7 +291,7 @@ export class SimulatedCluster {
     return volume.give(inherit);
   }
 
-  /** A volume is deleted, once its clones have their segments. They keep what they share with it. */
+  /** Deletes a volume once its clones have their segments. The clones keep the shared data. */
   delete(volume: SimulatedVolume): boolean {
     const isBeingCloned = this.volumes.values()
       .some(({ origin }) => origin?.source === volume && origin.waiting.size > 0);
@@ -291,7 +302,7 @@ export class SimulatedCluster {
     return true;
   }
 
-  /** Newcomers are to replace members: one by a joint change, several by a repair. */
+  /** Starts replacing members: a joint change for one member, or a repair for several members. */
   replace(volume: SimulatedVolume, pg: PgId, suspects: readonly SegmentId[]): boolean {
     const { epoch: seenEpoch, configuration: { memberships }, proposal } = volume.context<
       MembershipContext
@@ -315,19 +326,19 @@ export class SimulatedCluster {
     );
   }
 
-  /** Are there unused nodes in every AZ, with room for the repairs that may be due? */
+  /** True if every AZ has enough unused nodes for the repairs that may be needed. */
   get hasSpares(): boolean {
     return ["a", "b", "c"].every((az) => (this.#counts.get(az) ?? 0) < NODES_PER_AZ - 10);
   }
 
-  /** A replacement is taken back. */
+  /** Reverses a pending replacement. */
   reverse(volume: SimulatedVolume, pg: PgId): boolean {
     const { epoch: seenEpoch, configuration, proposal } = volume.context<MembershipContext>(pg);
     const old = segmentSet(Object.keys(configuration.memberships[0]!));
     return proposal === null && volume.give(to(pg, "reverse", { seenEpoch, to: [old] }));
   }
 
-  /** A segment that is no member any more is thrown away. */
+  /** Discards a segment that is no longer a member. */
   discard(volume: SimulatedVolume, segment: SegmentId): boolean {
     const pg = volume.segments.get(segment);
     if (pg === undefined || !volume.call(to(pg, "discard", { segment }, { discard: segment }))) {
@@ -338,9 +349,9 @@ export class SimulatedCluster {
     return true;
   }
 
-  // Faults.
+  // Fault injection.
 
-  /** An instance or a replica dies, with the messages that it has not got out yet. */
+  /** Kills an instance or a replica. Its unsent messages are lost. */
   kill(volume: SimulatedVolume, instance: string): boolean {
     if (!/^[wr]\d/.test(instance) || volume.actors.local(instance) === undefined) return false;
     if (volume.replicas.includes(instance)) {
@@ -378,7 +389,7 @@ export class SimulatedCluster {
     return true;
   }
 
-  /** The disks of some nodes are lost for good. */
+  /** Permanently destroys the disks of some nodes. */
   destroy(nodes: readonly SegmentId[]): boolean {
     const fresh = nodes.filter((node) => !this.destroyed.has(node));
     for (const node of fresh) {

@@ -1,5 +1,5 @@
 /**
- * The plan of a simulated run: the size of the cluster, its features, and how often each fault comes.
+ * The plan of a simulated run: the cluster's size and features, and the rate of each fault.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { plural } from "../bounded_system.ts";
 import type { ClusterOptions } from "./cluster.ts";
 
 /**
- * What is done to a cluster: a message is lost or duplicated, a node crashes, an AZ goes down, a link
- * or a node is cut off, disks are destroyed (up to AZ+1), a new instance takes over while the old one
- * lives, an instance dies, a member that may be healthy is replaced, and volumes are rewound, cloned
- * and deleted.
+ * The kinds of injected faults and operations: message loss and duplication, node crash, AZ outage,
+ * link or node partition, disk destruction (up to AZ+1), failover while the old instance is alive,
+ * instance crash, replacement of a possibly healthy member, and backtrack, cloning and deletion of
+ * volumes.
  */
 export const FAULTS = [
   ...["loss", "duplicate", "crash", "az", "partition", "disk", "failover", "kill"] as const,
@@ -20,35 +20,38 @@ export const FAULTS = [
 /** One of the {@link FAULTS}. */
 export type Fault = typeof FAULTS[number];
 
-/** The plan of a run. It is plain JSON. */
+/** The plan of a run, as plain JSON. */
 export interface Plan {
   /** The number of protection groups. */
   readonly groups: 1 | 2;
-  /** The segments of each group. */
+  /** The number of segments in each group. */
   readonly copies: 3 | 6;
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: number;
-  /** The most records that clients write; absent: no limit. */
+  /** The maximum number of records that clients write. Default: no limit. */
   readonly records?: number | undefined;
-  /** The most recoveries that faults cause; absent: no limit. */
+  /** The maximum number of recoveries that faults cause. Default: no limit. */
   readonly recoveries?: number;
   /** Whether segments coalesce, stage and collect. */
   readonly gc: boolean;
   /** Whether clients read. */
   readonly reads: boolean;
-  /** The replicas of each volume. */
+  /** The number of replicas of each volume. */
   readonly replicas: number;
-  /** How long faults come before each short lull; absent: there are no lulls. Unit: steps. */
+  /**
+   * The length of each fault period, which a short quiet period follows. Default: no quiet periods.
+   * Unit: steps.
+   */
   readonly storm?: number | undefined;
   /** The verbs of steps that are taken ten times less often, such as `gossip`. */
   readonly slow?: readonly string[];
   /** How long a crash or a partition lasts, on average. Unit: steps. */
   readonly outage: number;
-  /** How often each fault is tried; absent: never. Unit: times in 10,000 steps. */
+  /** The rate at which each fault is attempted. Default: never. Unit: attempts per 10,000 steps. */
   readonly rates: Readonly<Partial<Record<Fault, number>>>;
-  /** For some types of messages, such as `truncate`: how many are lost besides. Unit: percent. */
+  /** Additional loss rates by message type, such as `truncate`. Unit: percent. */
   readonly lossy?: Readonly<Record<string, number>>;
-  /** A type of message whose arrival is often followed by a fault, in the middle of an operation. */
+  /** A message type whose arrival often triggers a fault, to interrupt an operation midway. */
   readonly trigger?: string | undefined;
 }
 
@@ -74,7 +77,7 @@ export function clusterOptionsOf({ groups, copies, lal, rates }: Plan): ClusterO
   return { volume, lal: BigInt(lal), hasWindow: Boolean(rates.backtrack) } as ClusterOptions;
 }
 
-/** A plan in one line, as every result states it. */
+/** Describes a plan in one line, for printing with results. */
 export function describePlan(plan: Plan): string {
   const {
     groups,

@@ -1,7 +1,8 @@
 /**
- * The timers of the simulated cluster. Messages get lost, so every actor sends again what it still
- * waits for. A timer only chooses the event and the receivers; what is sent, and whether, is on the
- * chart of the actor. A timer looks at the receiver only to skip a message that would change nothing.
+ * The retry timers of the simulated cluster. Messages can be lost, so every actor resends its
+ * unanswered requests. A timer chooses only the event and the receivers, and the actor's chart
+ * decides what is sent. A timer inspects the receiver only to skip a message that would have no
+ * effect.
  *
  * Each function returns false if there was nothing to do.
  *
@@ -45,7 +46,7 @@ export function sendRecords(volume: SimulatedVolume, writer: string, after?: big
   });
 }
 
-/** A writer or a recovery whose requests are refused asks the metadata service for the members. */
+/** A writer or a recovery whose requests are rejected asks the metadata service for the members. */
 export function askForMembers(volume: SimulatedVolume, actor: string, pg: PgId): boolean {
   const known = volume.actors.local(actor)?.context.members;
   return known !== undefined &&
@@ -54,8 +55,8 @@ export function askForMembers(volume: SimulatedVolume, actor: string, pg: PgId):
 }
 
 /**
- * A message arrives. A membership whose transition is complete then announces it, and a recovery that
- * has its quorum goes on at once, and waits for no others.
+ * Delivers a message. If the message completes a membership transition, the membership announces
+ * the transition. If the message completes a recovery's quorum, the recovery proceeds at once.
  */
 export function arrive(volume: SimulatedVolume, message: Envelope): void {
   const { to: actor } = message;
@@ -94,8 +95,9 @@ export function pursueRecovery(volume: SimulatedVolume, actor: string): boolean 
 }
 
 /**
- * A recovery that waits fences the segments that it has missed, and asks again. The quorum that it
- * fenced at first may have gone down since, and only a fenced segment answers or takes records back.
+ * A waiting recovery fences the segments that it missed, and repeats its requests. The originally
+ * fenced quorum may have gone down, and only a fenced segment replies or accepts written-back
+ * records.
  */
 export function retryRecovery(volume: SimulatedVolume, actor: string): boolean {
   const state = volume.actors.local(actor);
@@ -119,7 +121,7 @@ function writeBack(volume: SimulatedVolume, actor: string, context: RecoveryCont
   });
 }
 
-/** A segment sends a peer what that lacks: a truncation, a baseline, or records. */
+/** A segment sends a peer what the peer lacks: a truncation, a baseline, or records. */
 export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId): boolean {
   if (from === peer || !volume.is(from, "online") || !volume.is(peer, "online")) return false;
   volume.drainQueues(peer);
@@ -146,7 +148,7 @@ export function coalesce(volume: SimulatedVolume, segment: SegmentId): boolean {
   return count > 0 && any(["stage", "expire"], (type) => volume.give(to(segment, type)));
 }
 
-/** A writer tells the segments how far they may collect, and forgets that much of its own log. */
+/** A writer tells the segments how far to garbage-collect, and prunes its own log accordingly. */
 export function collect(volume: SimulatedVolume, writer: string): boolean {
   if (volume.writer(writer) === undefined) return false;
   for (const pg of volume.groups) {
@@ -155,7 +157,9 @@ export function collect(volume: SimulatedVolume, writer: string): boolean {
   return volume.give(to(writer, "trim"));
 }
 
-/** The membership of a group drives its transition on, or tells a member of the last one. */
+/**
+ * A group's membership machine advances its transition, or informs a member of the last transition.
+ */
 export function pursueChange(volume: SimulatedVolume, pg: PgId): boolean {
   const { proposal, entered, configuration, epoch } = volume.context<MembershipContext>(pg);
   const tell = (membership: number, enter: readonly SegmentId[]) =>
@@ -180,12 +184,12 @@ export function pursueChange(volume: SimulatedVolume, pg: PgId): boolean {
   return volume.give(to(pg, "askForReport", {}, { describe, reported: pg }));
 }
 
-/** The writer that a replica follows streams to it, and hears its read point. */
+/** A writer streams its log to a replica, and receives the replica's read point. */
 export function stream(volume: SimulatedVolume, replica: string): boolean {
   if (!volume.is(replica, "attached")) return false;
   const { epoch, received, vdl: known } = volume.context<ReplicaContext>(replica);
   const writer = `w${epoch}`;
-  // A control record comes behind the records that it covers.
+  // A control record is sent after the records that it covers.
   const vdl = minLsn(volume.writer(writer)?.vdl ?? known, received);
   const hasSent = volume.give(to(writer, "tellMtr", { after: received }, { stream: replica }));
   return vdl <= known ? hasSent : any([

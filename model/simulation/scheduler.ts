@@ -15,19 +15,22 @@ import { type Fault, FAULTS, type Plan } from "./plan.ts";
 import { takeStep } from "./steps.ts";
 import { type Envelope, placement, type SimulatedVolume } from "./volume.ts";
 
-/** How often a step is a delivery, while a message can arrive. */
+/** The probability that a step is a delivery, if any message can be delivered. */
 const DELIVERY_SHARE = 0.8;
 
-/** The steps between two storms. */
+/** The length of the quiet period between two fault periods. Unit: steps. */
 const LULL = 80;
 
-/** With more messages in flight than this, the network loses one. */
+/** The network drops a message whenever more than this many messages are in flight. */
 const MAX_IN_FLIGHT = 300;
 
-/** The marks that a backtrack window keeps, and the most volumes, instances and views at once. */
+/**
+ * The number of marks in a backtrack window, and the maximum numbers of volumes, instances and
+ * views.
+ */
 const [WINDOW, MAX_VOLUMES, MAX_INSTANCES, MAX_VIEWS] = [6, 3, 5, 32];
 
-/** A step, or nothing where there is none to propose. */
+/** A proposed step, or a falsy value if there is nothing to propose. */
 type Proposal = string | false | undefined;
 
 /** The members of a group that will never answer again. */
@@ -37,7 +40,9 @@ export function lostMembers(volume: SimulatedVolume, pg: PgId): SegmentId[] {
   return volume.membersOf(pg).filter(isLost);
 }
 
-/** Is no member lost or still to be cloned, and no change of members under way? */
+/**
+ * Checks that no member is lost or waiting to be cloned, and that no membership change is pending.
+ */
 export function isHealthy(volume: SimulatedVolume): boolean {
   return !volume.origin?.waiting.size &&
     volume.groups.every((pg) =>
@@ -48,7 +53,7 @@ export function isHealthy(volume: SimulatedVolume): boolean {
 
 /** Drives a cluster at random. The same seed and plan give the same steps. */
 export class Scheduler {
-  /** Once true, no fault begins any more, and those that last come to an end. */
+  /** When true, no new faults begin, and ongoing faults end. */
   isSettling = false;
   readonly #cluster: SimulatedCluster;
   readonly #plan: Plan;
@@ -59,7 +64,7 @@ export class Scheduler {
   #recoveries = 0;
   #isTriggered = false;
 
-  /** @param allows Rejects the steps that somebody else is in charge of. */
+  /** @param allows Returns false for steps that the caller controls itself. */
   constructor(
     cluster: SimulatedCluster,
     plan: Plan,
@@ -73,7 +78,10 @@ export class Scheduler {
     this.#faultShare = FAULTS.reduce((sum, fault) => sum + (plan.rates[fault] ?? 0), 0) / 10_000;
   }
 
-  /** Takes one step, and returns it; `undefined` if none was found in so many tries. */
+  /**
+   * Takes one step and returns the step. Returns `undefined` if no step is found within `tries`
+   * attempts.
+   */
   step(tries = 2000): string | undefined {
     for (; tries > 0; tries--) {
       const step = this.#propose(this.#pick([...this.#cluster.volumes.values()])!);
@@ -85,7 +93,10 @@ export class Scheduler {
     return undefined;
   }
 
-  /** One message of a volume arrives or is lost, if more than so many can arrive. */
+  /**
+   * Delivers or drops one message of a volume, if the deliverable messages exceed the allowed
+   * backlog.
+   */
   relieve(volume: SimulatedVolume, backlog: number): boolean {
     const open = this.#openMessages(volume);
     return open.length > backlog &&
@@ -97,7 +108,7 @@ export class Scheduler {
     return cluster.cuts.size === 0 ? inFlight : inFlight.filter((one) => cluster.isOpen(one));
   }
 
-  /** In a lull, the cluster finishes what the faults before it have interrupted. */
+  /** In a quiet period, the cluster finishes the operations that earlier faults interrupted. */
   get #isCalm(): boolean {
     const { storm = Infinity } = this.#plan;
     return this.isSettling || this.#steps % (storm + LULL) >= storm;
@@ -147,7 +158,9 @@ export class Scheduler {
     return FAULTS.find((fault) => (left -= this.#plan.rates[fault] ?? 0) < 0) ?? "loss";
   }
 
-  /** What clients, timers and the control plane do. An entry that stands twice is twice as likely. */
+  /**
+   * The actions of clients, timers and the control plane. An entry listed twice is twice as likely.
+   */
   readonly #routines: readonly ((volume: SimulatedVolume) => Proposal)[] = [
     (volume) => this.#commit(volume),
     (volume) => this.#commit(volume),
@@ -159,12 +172,12 @@ export class Scheduler {
     (volume) => this.#gossip(volume),
     (volume) => this.#background(volume),
     (volume) => this.#background(volume),
-    (volume) => this.#mendGroup(volume, this.#pick(volume.groups)!),
+    (volume) => this.#repairGroup(volume, this.#pick(volume.groups)!),
     (volume) => this.#follow(volume),
     (volume) => this.#finishClone(volume),
   ];
 
-  /** A timeout usually comes only after the messages in flight had the time to arrive. */
+  /** Timeouts usually fire only after the in-flight messages have had time to arrive. */
   #isQuiet({ inFlight }: SimulatedVolume): boolean {
     return this.#chance(inFlight.length < 8 ? 0.7 : 0.15);
   }
@@ -199,7 +212,10 @@ export class Scheduler {
     return `read ${volume.name} ${instance} ${page} ${segment}`;
   }
 
-  /** A recovery goes on; one starts if no instance has the latest epoch; an old instance is stopped. */
+  /**
+   * Advances a recovery, starts a recovery if no instance has the latest epoch, or stops an old
+   * instance.
+   */
   #recover(volume: SimulatedVolume): Proposal {
     const { name, instances } = volume;
     const { epoch } = volume.context<VolumeContext>("volume");
@@ -235,8 +251,8 @@ export class Scheduler {
     return `coalesce ${volume.name} ${this.#pick([...volume.segments.keys()])}`;
   }
 
-  /** The control plane replaces lost members, finishes changes, and discards what they leave. */
-  #mendGroup(volume: SimulatedVolume, pg: PgId): Proposal {
+  /** The control plane replaces lost members, completes changes, and discards replaced segments. */
+  #repairGroup(volume: SimulatedVolume, pg: PgId): Proposal {
     const { name } = volume;
     const { proposal, configuration } = volume.context<MembershipContext>(pg);
     if (proposal !== null || configuration.memberships.length > 1 || this.#chance(0.5)) {
@@ -252,12 +268,12 @@ export class Scheduler {
     const alive = members.filter((one) => !lost.includes(one));
     const hasQuorum = (rule: "read" | "write") =>
       meets(volume.options.groups[pg]![rule], alive, members.map((one) => placement[one]!));
-    // Only a clone can be without a read quorum here: too few of its source's segments had the fork.
+    // Only a clone can lack a read quorum here, when too few source segments had the fork point.
     if (!hasQuorum("read")) return `delete ${name}`;
     return `replace ${name} ${pg} ${hasQuorum("write") ? lost[0] : lost}`;
   }
 
-  /** A replica follows its writer, or starts again once that is replaced. */
+  /** A replica follows its writer, or restarts after the writer is replaced. */
   #follow(volume: SimulatedVolume): Proposal {
     const [replica, writer] = [this.#pick(volume.replicas), volume.writers.at(-1)];
     if (volume.replicas.length < this.#plan.replicas) {
@@ -318,20 +334,23 @@ export class Scheduler {
     }
   }
 
-  /** The last volume that can still be read must stay. */
+  /** Proposes deleting a volume, but never the last readable volume. */
   #deletion(volume: SimulatedVolume): Proposal {
     const others = [...this.#cluster.volumes.values()].filter((other) => other !== volume);
     return others.some(isHealthy) && `delete ${volume.name}`;
   }
 
-  /** The nodes of a random AZ, and one more. */
+  /** Picks the nodes of a random AZ, plus one more node. */
   #azPlusOne(nodes: readonly SegmentId[]): SegmentId[] {
     const az = placement[this.#pick(nodes)!]!.az;
     const others = nodes.filter((one) => placement[one]!.az !== az);
     return [...nodes.filter((one) => !others.includes(one)), this.#pick(others)!];
   }
 
-  /** Disks are lost only while every group has all its members: no design survives more. */
+  /**
+   * Destroys disks only while every group has all its members, since no design survives a larger
+   * loss.
+   */
   #destruction(segment: SegmentId): Proposal {
     const volumes = [...this.#cluster.volumes.values()];
     if (!this.#cluster.hasSpares || !volumes.every(isHealthy)) return false;

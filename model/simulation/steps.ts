@@ -1,6 +1,6 @@
 /**
- * The steps of a simulated cluster as text, so that a run can be written down, shortened and
- * replayed. A step is a verb and its arguments, such as `commit v1 w1 p1.0,p2.3` or `crash a1`.
+ * The steps of a simulated cluster as text, so that a run can be saved, shrunk and replayed. A step
+ * is a verb and its arguments, such as `commit v1 w1 p1.0,p2.3` or `crash a1`.
  *
  * @module
  */
@@ -39,7 +39,7 @@ function taken({ inFlight }: SimulatedVolume, name: string): Envelope | undefine
   return index < 0 ? undefined : inFlight.splice(index, 1)[0];
 }
 
-/** The second word of these steps is a volume. */
+/** The verbs whose first argument is a volume. */
 const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   deliver({ volume }, name) {
     const message = taken(volume, name);
@@ -76,7 +76,9 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   delete: ({ cluster, volume }) => cluster.delete(volume),
 };
 
-/** Takes a step that is well formed. False if it cannot happen now: then nothing has changed. */
+/**
+ * Executes a well-formed step. Returns false, and changes nothing, if the step is not possible now.
+ */
 export function takeStep(cluster: SimulatedCluster, step: string): boolean {
   const [verb = "", ...words] = step.split(" ");
   if (verb in CLUSTER_VERBS) return CLUSTER_VERBS[verb]!(cluster, ...words);
@@ -84,7 +86,7 @@ export function takeStep(cluster: SimulatedCluster, step: string): boolean {
   return volume !== undefined && VOLUME_VERBS[verb]!({ cluster, volume }, ...words.slice(1));
 }
 
-/** The arguments of each verb. A final `S` stands for a list with commas. */
+/** The arguments of each verb. A final `S` stands for a comma-separated list. */
 const FORMS: readonly (readonly [verbs: string, words: string])[] = [
   ["crash restart", "PLACE"],
   ["destroy", "NODES"],
@@ -126,9 +128,10 @@ function isOfKind(word: string, kind: string, groups: readonly string[]): boolea
 }
 
 /**
- * Checks the form of a step that comes from outside.
+ * Validates the syntax of a user-supplied step.
  *
- * @throws {RangeError} If its verb is unknown, or a word is missing, extra or of the wrong kind.
+ * @throws {RangeError} If the verb is unknown, or an argument is missing, extra or of the wrong
+ * kind.
  */
 export function assertWellFormed(cluster: SimulatedCluster, step: string): void {
   const [verb = "", ...words] = step.split(" ");

@@ -34,7 +34,7 @@ import type { WriterContext } from "../writer/writer_state.ts";
 /** How many nodes each AZ has. A node that is lost or replaced is not used again. */
 export const NODES_PER_AZ = 2000;
 
-/** Every node: its name is the letter of its AZ and a number, as in the scopes. */
+/** The placement of every node. As in the scopes, a node's name is its AZ letter and a number. */
 export const placement: Placement = Object.fromEntries(
   ["A", "B", "C"].flatMap((az) =>
     Array.from({ length: NODES_PER_AZ }, (_, nth) => {
@@ -47,18 +47,18 @@ export const placement: Placement = Object.fromEntries(
 /** A message in flight. */
 export interface Envelope extends Delivery {
   readonly from: string;
-  /** Names the message in a step. Copies of one message have the same name. */
+  /** Identifies the message in a step. Duplicates of a message have the same name. */
   readonly name: string;
 }
 
-/** How a volume is made. */
+/** The options for creating a volume. */
 export interface VolumeOptions {
   readonly groups: Readonly<Record<PgId, Group>>;
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
-  /** Whether segments queue, persist and sort a record in three steps, and not in one. */
+  /** Whether segments queue, persist and sort a record in three steps instead of one. */
   readonly hasQueues: boolean;
-  /** Gives the machine to run in place of a correct one, such as a mutant. */
+  /** Returns the machine to run in place of a correct machine, such as a mutant. */
   readonly mutate: (machine: Machine) => Machine;
   readonly onStep: (step: ActorStep) => void;
 }
@@ -68,11 +68,14 @@ export interface Origin {
   readonly source: SimulatedVolume;
   /** The `fork` request of the source's writer. */
   readonly request: Event;
-  /** The segments of the source that have not answered it. */
+  /** The source's segments that have not yet answered the `fork` request. */
   readonly waiting: Set<SegmentId>;
 }
 
-/** The instance that an actor runs on: a recovery shares one with the writer that it opens. */
+/**
+ * The instance that an actor runs on. A recovery runs on the same instance as the writer that it
+ * opens.
+ */
 export const instanceOf = (actor: string): string => actor.replace("recovery", "w");
 
 /** The actors of one volume, and the messages in flight between them. */
@@ -87,7 +90,9 @@ export class SimulatedVolume {
   replicas: string[] = [];
   /** The segments that exist, each with its group. */
   readonly segments = new Map<SegmentId, PgId>();
-  /** Where a backtrack may go: the ends of the MTRs of acknowledged commits, oldest first. */
+  /**
+   * The possible backtrack targets: the last LSN of each acknowledged commit's MTR, oldest first.
+   */
   marks: Lsn[] = [];
   origin: Origin | undefined;
   readonly #machines: Readonly<Record<"segment" | "writer" | "recovery" | "replica", Machine>>;
@@ -120,7 +125,7 @@ export class SimulatedVolume {
     return this.actors.local(actor)!.context;
   }
 
-  /** Does an actor exist, and is it in this state? */
+  /** Checks whether an actor exists and is in the given state. */
   is(actor: string, state: string): boolean {
     return this.actors.local(actor)?.matches(state) ?? false;
   }
@@ -130,17 +135,21 @@ export class SimulatedVolume {
     return Object.keys(allMembers(this.context<MembershipContext>(pg).configuration));
   }
 
-  /** The writers that are open, oldest first. All but the last are replaced, and may not know. */
+  /**
+   * The open writers, oldest first. All except the last are superseded, possibly without knowing.
+   */
   get writers(): string[] {
     return this.instances.map((epoch) => `w${epoch}`).filter((name) => this.is(name, "open"));
   }
 
-  /** The actor at work on the instance of an epoch: its recovery, until that opens its writer. */
+  /**
+   * The active actor on an epoch's instance: the recovery until the writer opens, then the writer.
+   */
   activeActor(epoch: Epoch): string {
     return this.is(`w${epoch}`, "open") ? `w${epoch}` : `recovery${epoch}`;
   }
 
-  /** The state of a writer, if it is open. */
+  /** The state of a writer, if the writer is open. */
   writer(name: string): WriterContext | undefined {
     return this.is(name, "open") ? this.context(name) : undefined;
   }
@@ -166,14 +175,20 @@ export class SimulatedVolume {
     this.actors.spawn(name, this.#machines.replica);
   }
 
-  /** An actor takes an event, and what it sends is put in flight. False if it refuses the event. */
+  /**
+   * Sends an event to an actor, and puts the resulting messages in flight. False if the event is
+   * rejected.
+   */
   give(delivery: Delivery): boolean {
     const messages = this.actors.give(delivery);
     for (const message of messages ?? []) this.post(message.event["from"] as string, message);
     return messages !== undefined;
   }
 
-  /** As {@link give}, but the messages arrive at once: within one instance, or on one connection. */
+  /**
+   * Like {@link give}, but delivers the messages at once, as within one instance or on one
+   * connection.
+   */
   call(delivery: Delivery): boolean {
     const messages = this.actors.give(delivery);
     for (const message of messages ?? []) this.call(message);
@@ -187,7 +202,7 @@ export class SimulatedVolume {
     this.inFlight.push({ ...delivery, from, name: `${from}>${delivery.to}:${type}${detail}` });
   }
 
-  /** A message arrives. A write is answered by the acknowledgement that the segment has sent for it. */
+  /** Delivers a message. For a write, also sends the segment's acknowledgement of that write. */
   deliver(message: Envelope): void {
     const { to, from, event } = message;
     const before: SegmentContext | undefined = this.actors.local(to)?.context;
@@ -208,7 +223,9 @@ export class SimulatedVolume {
     if (ack !== undefined) this.post(segment, { to: writer, event: ackEvent(segment, pg, ack) });
   }
 
-  /** A segment reminds itself of its queues by messages, so that other events can come first. */
+  /**
+   * A segment drains its queues by sending messages to itself, so that other events can interleave.
+   */
   drainQueues(segment: SegmentId): void {
     const { incoming, updateQueue } = this.context<SegmentContext>(segment);
     for (const [type, { length }] of [["persist", incoming], ["sort", updateQueue]] as const) {

@@ -1,6 +1,6 @@
 /**
- * A storage system whose network keeps every message, for tests: the long form of `network.ts`,
- * where a later message may replace an earlier one.
+ * A storage system whose network stores every message. Tests compare this system with `network.ts`,
+ * in which a later message may replace an earlier message.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { type StorageSystem, writerConfig } from "../system.ts";
 import type { RedoRecord, SegmentId } from "../terms.ts";
 import { writer } from "../writer/writer.ts";
 
-/** The system as it is if only these copies are ever heard of. */
+/** Restricts a system so that only the given segments respond. */
 export function onlyHearing(system: StorageSystem, heard: readonly SegmentId[]): StorageSystem {
   const isHeard = ({ label }: StorageSystem["moves"][number]) =>
     !("segment" in label) || heard.includes(label.segment);
@@ -21,10 +21,10 @@ export function onlyHearing(system: StorageSystem, heard: readonly SegmentId[]):
 }
 
 /**
- * The system with real messages. The writer sends each record to the copies that are heard of. A
- * copy sends all that it could be asked for, and again whenever something has changed: each durable
- * record acknowledged to the writer, with its SCL of that moment, and each sorted record offered to
- * its peers. To send less is the same as to lose some of it, and the network may lose anything.
+ * Builds the system with explicit messages. The writer sends each record to the responding
+ * segments. After every change, a segment acknowledges each durable record with its current SCL,
+ * and offers each sorted record to its peers. Sending fewer messages adds no behaviour, because the
+ * network may lose any message.
  */
 export function withExplicitMessages(system: StorageSystem, heard: readonly SegmentId[]): System {
   const places = segmentLocations(system.bounds).filter(({ segment }) => heard.includes(segment));
@@ -68,7 +68,7 @@ function sendingSegment(
     actions: {
       persistIncoming: enqueueActions(({ event, enqueue }) => {
         enqueue(persistIncoming!);
-        // In the middle of `store` there is no moment.
+        // `store` is atomic, so no messages are sent partway through that step.
         if (event.type === "persist") enqueue(sendAll);
       }),
       advanceScl: enqueueActions(({ enqueue }) => {

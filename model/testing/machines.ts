@@ -1,5 +1,5 @@
 /**
- * Machines played through XState's own pure functions, with everything frozen. For tests.
+ * Test helpers that run machines through XState's pure functions, with frozen contexts and events.
  *
  * @module
  */
@@ -18,7 +18,7 @@ import {
 import { emittedBy, keyOf } from "../../checker/mod.ts";
 import { deepFreeze } from "../../checker/plain_values.ts";
 
-/** The first state, and the one after each event. A rule that changes an old context throws. */
+/** The initial state, and the state after each event. A rule that mutates an old context throws. */
 export function statesOf(
   machine: AnyStateMachine,
   events: readonly AnyEventObject[],
@@ -35,7 +35,10 @@ export function play(machine: AnyStateMachine, ...events: AnyEventObject[]): Any
   return statesOf(machine, events).at(-1)!;
 }
 
-/** What the machine emits as it takes an event after others; nothing where it refuses it. */
+/**
+ * The messages that a machine emits for an event after a given history. Empty if the event is
+ * rejected.
+ */
 export function answers(
   machine: AnyStateMachine,
   events: readonly AnyEventObject[],
@@ -50,9 +53,11 @@ function frozen(snapshot: AnyMachineSnapshot): AnyMachineSnapshot {
   return snapshot;
 }
 
-// Laws of every machine.
+// Properties that every machine must satisfy.
 
-/** Any event of these types, with any of these values in each field: `eventsOf("ack", { lsn: [1n, 2n] })`. */
+/**
+ * Generates events of the given types and field values, as in `eventsOf("ack", { lsn: [1n, 2n] })`.
+ */
 export function eventsOf(
   types: string,
   fields: Readonly<Record<string, readonly unknown[]>> = {},
@@ -62,7 +67,7 @@ export function eventsOf(
     .map(([type, rest]) => ({ ...rest, type }));
 }
 
-/** State by state, the events of these types that neither it nor a state around it mentions. */
+/** For each state, the event types that neither the state nor its ancestors handle or ignore. */
 function unanswered(machine: AnyStateMachine, types: readonly string[]): string[] {
   const mentions = (node: AnyStateNode | undefined, type: string): boolean =>
     node !== undefined && (node.transitions.has(type) || mentions(node.parent, type));
@@ -75,7 +80,7 @@ function unanswered(machine: AnyStateMachine, types: readonly string[]): string[
   );
 }
 
-/** The transitions of a state and of those in it that lead or do anywhere. */
+/** The transitions of a state and its descendants that have a target or an action. */
 function transitionsIn(node: AnyStateNode): AnyTransitionDefinition[] {
   return [
     ...[...node.transitions.values()].flat()
@@ -84,7 +89,7 @@ function transitionsIn(node: AnyStateNode): AnyTransitionDefinition[] {
   ];
 }
 
-/** Every type of event that a state mentions, or a state in it, taken or ignored. */
+/** Every event type that a state or its descendants handle or ignore. */
 function eventTypesIn(node: AnyStateNode): Set<string> {
   return new Set([
     ...node.transitions.keys(),
@@ -94,7 +99,7 @@ function eventTypesIn(node: AnyStateNode): Set<string> {
   ]);
 }
 
-/** The actions of a state and of those in it. */
+/** The actions of a state and its descendants. */
 function actionsIn(node: AnyStateNode): unknown[] {
   const transitions = [...node.transitions.values(), node.always ?? []].flat();
   return [
@@ -112,19 +117,19 @@ function hasEffect(action: unknown): boolean {
   return type === "xstate.emit" || Object.keys(assignment).length > 0;
 }
 
-/** The events that a machine takes in no state, and its actions that change and send nothing. */
+/** Finds the events that no state of a machine handles, and the actions that have no effect. */
 export function deadParts(
   { root, implementations: { actions } }: AnyStateMachine,
 ): { readonly events: string[]; readonly actions: string[] } {
   const taken = new Set(transitionsIn(root).map(({ eventType }) => eventType));
   return {
-    // XState's own list of events leaves out those that every state ignores.
+    // XState's own event list omits events that every state ignores.
     events: [...eventTypesIn(root).difference(taken)],
     actions: [...new Set(actionsIn(root).map(String))].filter((name) => !hasEffect(actions[name])),
   };
 }
 
-/** Tests of one machine, given any event that it may get. */
+/** Defines the property tests of one machine, given a generator of its events. */
 export function machineLaws(
   name: string,
   machine: AnyStateMachine,

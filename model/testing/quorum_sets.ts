@@ -1,6 +1,6 @@
 /**
- * Quorums listed set by set, for tests: the plain second version of what `quorum/overlap.ts` finds by
- * arithmetic. Looks at every subset, so it is meant for small groups.
+ * Enumerates quorums, as a simple reference implementation for the tests of `quorum/overlap.ts`.
+ * Visits every subset, and so suits only small groups.
  *
  * @module
  */
@@ -8,14 +8,14 @@ import fc from "fast-check";
 import { meets, type QuorumRule } from "../quorum/quorum.ts";
 import type { Member, SegmentId } from "../terms.ts";
 
-/** The copies of a mask, in the order of the members. */
+/** The segments of a mask, in the order of the members. */
 function segmentsOfMask(mask: number, members: readonly Member[]): SegmentId[] {
   return members.filter((_, i) => mask & 1 << i).map(({ segment }) => segment);
 }
 
 /**
- * The sets of copies that meet the rule and of which no copy can be spared, in the order of the
- * members. Looks at every subset: meant for up to about 16 members.
+ * The minimal sets of segments that meet a rule, in member order. Visits every subset, and so suits
+ * up to about 16 members.
  */
 export function minimalSets(rule: QuorumRule, members: readonly Member[]): SegmentId[][] {
   const isMet = (mask: number) => meets(rule, segmentsOfMask(mask, members), members);
@@ -27,9 +27,9 @@ export function minimalSets(rule: QuorumRule, members: readonly Member[]): Segme
 }
 
 /**
- * The pairs of a write set and a read set that share no copy: a read that misses the write. Given
- * minimal sets, none is left exactly when every write quorum meets every read quorum.
- * Source: S17 §2.1 (Vr + Vw > V).
+ * The disjoint pairs of a write set and a read set, in which the read would miss the write. Given
+ * minimal sets, the result is empty exactly if all write and read quorums overlap. Source: S17 §2.1
+ * (Vr + Vw > V).
  */
 export function disjointPairs(
   writes: readonly (readonly SegmentId[])[],
@@ -42,7 +42,7 @@ export function disjointPairs(
   );
 }
 
-/** Any rule over copies that are named by these letters. */
+/** Generates quorum rules over segments named by the given letters. */
 export function anyRule(letters: string): fc.Arbitrary<QuorumRule> {
   const count = fc.record({
     count: fc.nat(Math.min(letters.length, 6)),

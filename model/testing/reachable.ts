@@ -1,32 +1,35 @@
 /**
- * All that a system can reach, seen through a projection, as sets that can be compared. For tests.
+ * Test helpers that compute the projected reachable states and steps of a system, as comparable
+ * sets.
  *
  * @module
  */
 import { type Delivery, keyOf, type LocalState, type System } from "../../checker/mod.ts";
 import { TransitionSystem } from "../../checker/transition_system.ts";
 
-/** What is looked at in the local state of an actor; undefined: nothing. */
+/** Projects the local state of an actor. Returns undefined to ignore the actor. */
 export type LocalView = (snapshot: LocalState, actor: string) => unknown;
 
-/** The whole of a local state. */
+/** The projection that keeps the whole local state. */
 export const whole: LocalView = ({ value, context }) => [value, context];
 
-/** What is looked at in an event that an actor gets. */
+/** Projects an event that an actor receives. */
 export type EventView = (delivery: Delivery) => unknown;
 
-/** What a system reaches. */
+/** The reachable states and steps of a system. */
 export interface Reached {
   /** Number of states before the projection. */
   readonly size: number;
   /** Each projected state. */
   readonly states: ReadonlySet<string>;
-  /** Each pair of different projected states that one step leads from and to. If events are looked
-   * at: each projected state with the events of a step, and the projected state after it. */
+  /**
+   * Each pair of distinct projected states that one step connects. If events are projected too,
+   * each entry also contains the events of the step.
+   */
   readonly steps: ReadonlySet<string>;
 }
 
-/** Numbers for values: equal values have equal numbers. */
+/** Assigns numbers to values, so that equal values get the same number. */
 export class Names {
   readonly #numbers = new Map<string, number>();
 
@@ -69,7 +72,7 @@ export function reachableSets(
   return { size: known.size, states, steps };
 }
 
-/** A vector as the numbers of what is looked at, actor by actor; messages are not looked at. */
+/** Projects a state vector to one number per actor. Messages are ignored. */
 function projection(
   model: TransitionSystem,
   look: LocalView,

@@ -6,11 +6,11 @@
 import type { Bounds } from "../bounds.ts";
 import { storageSystem } from "../system.ts";
 
-/** A workload of so many transactions, each of one record. */
+/** A workload of `count` transactions, each with one record. */
 export const commits = (count: number) =>
   Array.from({ length: count }, (_, i) => [{ pg: "1", commits: `T${i + 1}` }]);
 
-/** Two commits on three copies, without faults. */
+/** Two commits on three segments, without faults. */
 export const three: Bounds = {
   volume: { groups: { "1": "threeCopies" } },
   workload: commits(2),
@@ -20,10 +20,10 @@ export const three: Bounds = {
   background: false,
 };
 
-/** The same on six copies. */
+/** Two commits on six segments, without faults. */
 export const six: Bounds = { ...three, volume: { groups: { "1": "sixCopies" } } };
 
-/** The system with every copy told from every other. */
+/** Builds a system without symmetry reduction. */
 export function withoutSymmetry(name: string, bounds: Bounds) {
   const { symmetry: _, ...system } = storageSystem(name, bounds);
   return system;

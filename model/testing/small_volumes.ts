@@ -1,5 +1,5 @@
 /**
- * Sets of copies named by single letters, as in the figures of the papers. For tests.
+ * Sets of segments named by single letters, as in the figures of the papers. For tests.
  *
  * @module
  */
@@ -9,7 +9,10 @@ import type { Lsn, Member, PgId, RedoRecord, SegmentId } from "../terms.ts";
 import type { WriterEvent } from "../writer/writer.ts";
 import type { WorkloadRecord, WriterConfig, WriterContext } from "../writer/writer_state.ts";
 
-/** Members from a drawing: `AB CD EF` puts two in each of three AZs. All are full, or just `fulls`. */
+/**
+ * Parses members: `AB CD EF` puts two in each of three AZs. `fulls` lists the full segments
+ * (default: all).
+ */
 export function membersDrawn(azs: string, fulls: string = azs): Member[] {
   return azs.split(" ").flatMap((letters, i) =>
     [...letters].map((segment): Member => ({
@@ -47,12 +50,12 @@ export function configOf(
 /** A mini-transaction of one record, the commit record of a transaction. */
 export const commit = (pg: PgId, txn: string): WorkloadRecord[] => [{ pg, commits: txn }];
 
-/** Acknowledgements of one record by some copies, each with this SCL. */
+/** Acknowledgements of one record by some segments, each with this SCL. */
 export function acks(pg: PgId, lsn: Lsn, scl: Lsn, copies: string): WriterEvent[] {
   return copies.split(" ").map((segment) => ({ type: "ack", segment, pg, lsn, scl }));
 }
 
-/** What the writer tells the world, in plain numbers. */
+/** The writer's observable log points and commits, as plain numbers. */
 export function pointsShown({ pgcl, vcl, vdl, acknowledged }: WriterContext) {
   return {
     pgcl: Object.values(pgcl).map(Number),
@@ -62,20 +65,20 @@ export function pointsShown({ pgcl, vcl, vdl, acknowledged }: WriterContext) {
   };
 }
 
-/** The records up to an LSN that an acknowledgement speaks for, read plainly. */
+/** A simple reference implementation of the records that an acknowledgement covers. */
 export function recordsCoveredBy(log: readonly RedoRecord[], ack: WriterEvent): RedoRecord[] {
   if (ack.type !== "ack") return [];
   return log.filter(({ pg, lsn }) => lsn === ack.lsn || pg === ack.pg && lsn <= ack.scl);
 }
 
-/** Names of the copies of a group of six. */
+/** Names of the segments of a group of six. */
 export function segmentsOfGroup({ groups }: WriterConfig, pg: PgId): SegmentId[] {
   return groups[pg]!.members.map(({ segment }) => segment);
 }
 
-// Where copies stand whose group changes. For tests.
+// Segment placements for tests of membership changes.
 
-/** Eight copies, each in the AZ that its letter tells. */
+/** Eight segments, each in the AZ named by its letter. */
 export const EIGHT_SEGMENTS: Placement = Object.fromEntries(
   ["a1", "a2", "b1", "b2", "b3", "c1", "c2", "c3"].map((segment) => [segment, {
     segment,

@@ -48,7 +48,7 @@ import {
   type WriterStart,
 } from "./writer_state.ts";
 
-/** What happens to a writer. */
+/** The events of a writer. */
 export type WriterEvent =
   | { readonly type: "open"; readonly start?: WriterStart }
   | { readonly type: "allocate" | "undo" | "depose" | "trim" }
@@ -68,31 +68,33 @@ export type WriterEvent =
 /** A segment that wants a baseline as of `upto` asks for the lowest read point of its group. */
 type PgmrplRequest = { readonly type: "fetchPgmrpl"; readonly pg: PgId; readonly upto: Lsn };
 
-/** Sends or resends a message and delivers it in one step: a delay is modelled as a late send. */
+/**
+ * Sends or resends a message, with delivery in the same step. A delay is modelled as a late send.
+ */
 type SendEvent =
   | {
     readonly type: "tellRecord";
     readonly lsn: Lsn;
     readonly pg: PgId;
-    /** Whether the segment stores it in the same step. */
+    /** Whether the segment also persists the record in the same step. */
     readonly as: "receive" | "store";
   }
   | {
     readonly type: "tellPgmrpl";
     readonly pg: PgId;
-    /** The lowest read point of this instance; absent: VDL. */
+    /** The lowest read point of this instance. Default: VDL. */
     readonly readPoint?: Lsn;
   }
   /** Asks a segment for a page as of VDL. */
   | { readonly type: "tellRead"; readonly page: PageId; readonly pg: PgId }
   /** Asks the metadata service to let the backtrack window start at a durable point. */
   | { readonly type: "tellWindow"; readonly vdl: Lsn }
-  /** Asks segments to start those of a clone at a durable point. */
+  /** Asks segments to create the segments of a clone at a durable LSN. */
   | { readonly type: "tellFork"; readonly vdl: Lsn }
-  /** Sends a replica the next MTR after the last LSN that it has. */
+  /** Sends a replica the first MTR after the replica's last LSN. */
   | { readonly type: "tellMtr"; readonly after: Lsn }
   | { readonly type: "tellVdl"; readonly vdl: Lsn }
-  /** Sends a replica the next acknowledged commit after the last one that it shows. */
+  /** Sends a replica the first acknowledged commit after the replica's last visible commit. */
   | { readonly type: "tellCommit"; readonly after: Lsn };
 
 /** What a writer sends to segments, replicas and its recovery. */
@@ -103,15 +105,15 @@ type WriterMessage =
   | Extract<VolumeEvent, { readonly type: "narrowWindow" }>
   | Extract<ReplicaEvent, { readonly type: "attach" | "stream" | "learn" | "note" }>;
 
-/** The data of an event that has the writer send something. */
+/** The payload of an event that makes the writer send a message. */
 type Asked<Type extends SendEvent["type"]> = Extract<SendEvent, { readonly type: Type }>;
 
-/** Events that a writer ignores unless it is open. */
+/** Events that a writer ignores while not open. */
 const IGNORED_EVENTS = ignoring(
   "open allocate undo ack learn depose join hear miss submit keep trim",
 );
 
-/** Recomputes the points and acknowledges commits, after news of the segments. */
+/** Recomputes the log points and acknowledges commits after an update from the segments. */
 const ADVANCE_POINTS = ["advancePgcl", "advanceVcl", "advanceVdl", "acknowledgeCommits"] as const;
 
 /** The writer machine of a volume and a workload. */
@@ -130,7 +132,8 @@ export const writer = (config: WriterConfig) =>
         event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
       isRecovered: ({ event }) => event.type === "open" && event.start !== undefined,
       hasBatch: ({ context }) => context.batch.length > 0,
-      // A mini-transaction is allocated as a whole: half of one could never reach its CPL.
+      // A mini-transaction is allocated as a whole, because a partial allocation could never reach
+      // its CPL.
       isWithinLal: ({ context }) =>
         (context.batch.at(-1)?.lsn ?? NO_LSN) <= allocationLimit(context, config),
       hasCompensation: ({ context }) => nextCompensation(context).length > 0,

@@ -1,5 +1,5 @@
 /**
- * The steps of writers: allocate, undo, and what the writer after a recovery exchanges with
+ * The moves of writers: allocation, undo, and the messages between the post-recovery writer and
  * segments.
  *
  * @module
@@ -36,9 +36,10 @@ export function writerMoves({ volume, lal, recovery }: Bounds): StorageMove[] {
 }
 
 /**
- * The writer after a recovery. Its LSNs lie above all that a recovery may have annulled.
+ * The moves of the post-recovery writer, whose LSNs are above every range that a recovery may
+ * annul.
  *
- * @throws {RangeError} where LAL is so small that an LSN may be of a record of either writer.
+ * @throws {RangeError} If LAL is so small that an LSN could belong to either writer.
  */
 export function newWriterMoves(
   locations: readonly SegmentLocation[],
@@ -62,7 +63,7 @@ export function newWriterMoves(
   ];
 }
 
-/** The writer after a recovery takes back changes, in a workload with transactions. */
+/** The post-recovery writer undoes changes, in a workload with transactions. */
 function undoMoves({ workload }: Bounds): StorageMove[] {
   if (workload.flat().every(({ txn }) => txn === undefined)) return [];
   const undo = to("newWriter", "undo", {}, { undone: "recovery" });
@@ -71,12 +72,17 @@ function undoMoves({ workload }: Bounds): StorageMove[] {
 
 const isOpen = (recovery: LocalState): boolean => recovery.matches("open");
 
-/** A move that needs the volume to be open: an instance that crashed must recover it first. */
+/**
+ * Restricts a move to states in which the volume is open. A crashed instance must recover first.
+ */
 function whileOpen({ plan, ...move }: StorageMove): StorageMove {
   return { ...move, plan: (state) => state.part("recovery", isOpen) ? plan(state) : undefined };
 }
 
-/** The LSNs that the next writer may give to the records of a group. Moves are named by them. */
+/**
+ * The LSNs that the next writer may allocate to the records of a group. Move names contain these
+ * LSNs.
+ */
 function newWriterLsnsOfGroup(bounds: Bounds, pg: PgId): Lsn[] {
   const first = bounds.workload.flat();
   const lsns = newWriterLsns(bounds, (draft) => draft.pg === pg);
@@ -97,7 +103,7 @@ export function newWriterLsns(
   const vdls = [0n, ...workload.flat().map((_, index) => BigInt(index + 1))];
   const lsns = vdls.flatMap((vdl) => {
     const undone = workload.flat().slice(0, Number(vdl)).filter(({ txn }) => txn !== undefined);
-    // Compensation records may come between, so that any of these LSNs may be of any record.
+    // Compensation records may be interleaved, so any of these LSNs may belong to any record.
     const drafts = [...next.flat(), ...undone];
     const own = drafts.flatMap((draft, index) =>
       undone.length > 0 || isOne(draft) ? [BigInt(index + 1)] : []

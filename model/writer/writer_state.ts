@@ -1,5 +1,6 @@
 /**
- * The state of a writer: its log, what it knows of segments, and the points that follow from both.
+ * The state of a writer: its log, its knowledge of the segments, and the log points derived from
+ * both.
  *
  * @module
  */
@@ -33,21 +34,21 @@ import {
 
 /** One record of a workload. */
 export interface WorkloadRecord {
-  /** The group of the block it changes. */
+  /** The group of the block that the record changes. */
   readonly pg: PgId;
-  /** The transaction that it commits, if it is a commit record. */
+  /** For a commit record, the committed transaction. */
   readonly commits?: TxnId;
-  /** The block it changes; absent: the one block of its group. */
+  /** The block that the record changes. Default: the only block of the record's group. */
   readonly page?: PageId;
-  /** The transaction whose change it is, if the scope models undo. */
+  /** The transaction that makes the change, if the scope models undo. */
   readonly txn?: TxnId;
 }
 
 /** The configuration of a writer. */
 export interface WriterConfig {
-  /** The groups of its volume. */
+  /** The groups of the writer's volume. */
   readonly groups: Readonly<Record<PgId, Group>>;
-  /** Its workload: mini-transactions in the order in which they are generated. */
+  /** The mini-transactions to write, in order. */
   readonly workload: readonly (readonly WorkloadRecord[])[];
   /** LSN Allocation Limit: how far LSNs may run ahead of VDL. Source: S17 §4.2.1. */
   readonly lal: Lsn;
@@ -58,21 +59,21 @@ export interface WriterConfig {
 /** A commit that waits for VDL. */
 export interface PendingCommit {
   readonly txn: TxnId;
-  /** LSN of its commit record. */
+  /** The LSN of the commit record. */
   readonly scn: Lsn;
 }
 
 /** The state of the volume from which a writer starts. */
 export interface WriterStart {
-  /** The volume epoch of all its requests. */
+  /** The volume epoch of all the writer's requests. */
   readonly epoch: Epoch;
-  /** VDL: what lies at or below is durable. */
+  /** VDL. All records at or below this LSN are durable. */
   readonly vdl: Lsn;
-  /** The last annulled LSN: the writer allocates above it. */
+  /** The last annulled LSN. The writer allocates only higher LSNs. */
   readonly annulledUpto: Lsn;
-  /** The records up to VDL that are found, in order. */
+  /** The recovered records up to VDL, in order. */
   readonly records: readonly RedoRecord[];
-  /** The log of each group was collected up to here: its records lie above. */
+  /** The GC point of each group. `records` contains only records above these points. */
   readonly collected: Readonly<Record<PgId, Lsn>>;
   /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
   readonly inBlocks: readonly RedoRecord[];
@@ -82,7 +83,7 @@ export interface WriterStart {
   readonly members: KnownMembers;
   /** The ranges that all recoveries so far have annulled. */
   readonly annulled: readonly Annulment[];
-  /** The earliest point that a backtrack may go to; absent: the volume has no backtrack window. */
+  /** The earliest allowed backtrack target. Absent if the volume has no backtrack window. */
   readonly keepFrom?: Lsn;
 }
 
@@ -99,13 +100,13 @@ export const NEW_VOLUME: WriterStart = {
   annulled: [],
 };
 
-/** The state of a writer: all of it in memory, none of it agreed on with other nodes. */
+/** The state of a writer, held entirely in memory and without consensus with other nodes. */
 export interface WriterContext {
-  /** The state of the volume from which it started. */
+  /** The volume state from which the writer started. */
   readonly start: WriterStart;
-  /** The mini-transaction that gets its LSNs next; empty when there is none. */
+  /** The next mini-transaction to allocate. Empty if no mini-transaction is waiting. */
   readonly batch: readonly RedoRecord[];
-  /** The records that it started with, and every record to which it gave an LSN. */
+  /** The records that the writer started with, and every record that the writer allocated. */
   readonly log: readonly RedoRecord[];
   /** The records that each segment is known to hold, in order. */
   readonly acks: Readonly<Record<SegmentId, readonly Lsn[]>>;
@@ -117,29 +118,29 @@ export interface WriterContext {
   readonly vdl: Lsn;
   /** Commits that wait, in SCN order. */
   readonly commitQueue: readonly PendingCommit[];
-  /** Transactions whose clients were told that they are durable, in that order. */
+  /** The transactions whose commits were acknowledged to clients, in order. */
   readonly acknowledged: readonly TxnId[];
   /** The lowest read point of each replica, as last reported. Source: S17 §4.2.3. */
   readonly replicaReadPoints: Readonly<Record<InstanceId, Lsn>>;
-  /** The members that it has learned. */
+  /** The group members that the writer has learned. */
   readonly members: KnownMembers;
-  /** Its earlier incarnations that wrote anything: their messages may still arrive. */
+  /** Earlier incarnations of the writer that wrote records. Their messages may still arrive. */
   readonly previousIncarnations: readonly PreviousIncarnation[];
 }
 
-/** A segment acknowledges a record, and tells its SCL. */
+/** A segment's acknowledgement of a record, with the segment's SCL. */
 export interface Acknowledgement {
   readonly segment: SegmentId;
-  /** Its group. */
+  /** The segment's protection group. */
   readonly pg: PgId;
   readonly lsn: Lsn;
-  /** Its SCL when the record was durable. */
+  /** The segment's SCL when the record became durable. */
   readonly scl: Lsn;
 }
 
 /**
- * LSN of the last record of a group, at or below `upto`; if there is none, the point up to which the
- * group was collected.
+ * The LSN of a group's last record at or below `upto`, or the group's GC point if there is no such
+ * record.
  */
 export function lastLsnOf(
   records: readonly RedoRecord[],
@@ -164,7 +165,10 @@ export function knownAfterAck({ log, acks, start }: WriterContext, ack: Acknowle
   return held;
 }
 
-/** How far a segment is known to hold what was collected before this writer started. */
+/**
+ * How far a segment is known to hold the records that were garbage-collected before this writer
+ * started.
+ */
 function knownCollected(
   known: readonly Lsn[],
   { pg, scl }: Acknowledgement,
@@ -181,7 +185,7 @@ export function holders({ acks }: WriterContext, lsn: Lsn): SegmentId[] {
   return Object.keys(acks).filter((segment) => acks[segment]!.includes(lsn));
 }
 
-/** The acknowledgements without those of the members of one group. */
+/** Removes the acknowledgements from the members of one group. */
 export function withoutAcksOf(context: WriterContext, config: WriterConfig, pg: PgId) {
   const { members } = knownGroup(config, context.members, pg);
   return members.reduce((acks, { segment }) => omit(acks, segment), context.acks);
@@ -201,7 +205,7 @@ export function pgclOfEachGroup(
 ): Record<PgId, Lsn> {
   const points: Record<PgId, Lsn> = {};
   for (const pg of Object.keys(groups)) {
-    // PGCL never goes back when members change: what was durable stays so.
+    // PGCL never decreases when members change, because durable records stay durable.
     points[pg] = pgclByRecord(log.filter((record) => record.pg === pg), isDurable, pgcl[pg]);
   }
   return points;
@@ -247,7 +251,7 @@ export function allocationLimit({ vdl, start }: WriterContext, { lal }: WriterCo
 }
 
 /**
- * PGMRPL of a group: no instance will read below it again. Source: S17 §4.2.3.
+ * PGMRPL of a group: the LSN below which no instance will read again. Source: S17 §4.2.3.
  *
  * @param readPoint The lowest read point of the writer itself.
  */
@@ -260,17 +264,17 @@ function lowestNeeded({ replicaReadPoints, start }: WriterContext, readPoint: Ls
   return minLsn(readPoint, start.keepFrom ?? readPoint, ...Object.values(replicaReadPoints));
 }
 
-/** The last record of each group that has one, up to a point. */
+/** The last record of each non-empty group, at or below an LSN. */
 export function groupEndsAt({ log, start }: WriterContext, upto: Lsn): Record<PgId, Lsn> {
   const ends = Object.entries(start.collected).filter(([, lsn]) => lsn > NO_LSN);
   for (const { pg, lsn } of log) if (lsn <= upto) ends.push([pg, lsn]);
   return Object.fromEntries(ends);
 }
 
-/** The writer without the records that it will never send again: segments get those from peers. */
+/** Prunes the records that the writer will never resend. Segments get pruned records from peers. */
 export function trimmed(context: WriterContext): Pick<WriterContext, "log" | "start"> {
   const { log, start, vdl } = context;
-  // The record at VDL stays: the next LSN and the points follow from it.
+  // Keep the record at VDL, because the next LSN and the log points are computed from that record.
   const upto = lowestNeeded(context, vdl) - 1n;
   const isKept = ({ lsn }: RedoRecord) => lsn > upto;
   const changes = transactionRecords(log.filter((record) => !isKept(record)));
@@ -298,9 +302,11 @@ export function nextAcknowledged(
   )?.lsn;
 }
 
-// The next records of a writer, with their LSNs and back-links.
+// Allocation of LSNs and back-links to new records.
 
-/** The records of the next mini-transaction, as they would be allocated behind a log. */
+/**
+ * The records of the next mini-transaction, with the LSNs that they would get after a given log.
+ */
 export function nextMtr(
   { log, start }: Pick<WriterContext, "log" | "start">,
   { workload }: WriterConfig,
@@ -321,7 +327,7 @@ export function nextMtr(
   return [];
 }
 
-/** The records of a mini-transaction, as they would be allocated behind a log. */
+/** Assigns LSNs and back-links to the records of a mini-transaction that follows a given log. */
 export function withLsns(
   { log, start }: Pick<WriterContext, "log" | "start">,
   mtr: readonly WorkloadRecord[],
@@ -334,7 +340,7 @@ export function withLsns(
   return records.slice(log.length);
 }
 
-/** The next compensation record, as it would be allocated behind a log. */
+/** The next compensation record, with the LSN that it would get after a given log. */
 export function nextCompensation(
   { log, start }: Pick<WriterContext, "log" | "start">,
 ): RedoRecord[] {
@@ -352,17 +358,17 @@ function nextLsnAndLink(
   return { lsn: (last > vdl ? last : annulledUpto) + 1n, prev: lastLsnOf(records, pg, collected) };
 }
 
-// Undo: the writer after a crash takes back the changes of transactions that did not commit, one
-// after the other, while it serves clients. Source: S17 §4.3, S18 §2.4.
+// Undo: after a crash, the writer undoes the changes of uncommitted transactions one by one, while
+// serving clients. Source: S17 §4.3, S18 §2.4.
 
 /** A transaction that was under way when its writer died. */
 export interface InFlightTransaction {
   readonly txn: TxnId;
-  /** Its changes that are to be taken back, the last one first. */
+  /** The transaction's changes to undo, newest first. */
   readonly changes: readonly Lsn[];
 }
 
-/** The changes of each transaction that were not taken back yet. */
+/** The changes of each transaction that are not yet undone. */
 export function changesToUndo(records: readonly RedoRecord[]): InFlightTransaction[] {
   const undone = new Set(records.flatMap(({ undoes }) => undoes ?? []));
   const changes = new Map<TxnId, Lsn[]>();
@@ -373,13 +379,13 @@ export function changesToUndo(records: readonly RedoRecord[]): InFlightTransacti
   return [...changes].map(([txn, changes]) => ({ txn, changes }));
 }
 
-/** The transactions without a commit record that have changes left to take back. */
+/** The uncommitted transactions that still have changes to undo. */
 export function inFlightTransactions(records: readonly RedoRecord[]): InFlightTransaction[] {
   const committed = new Set(records.flatMap(({ commits }) => commits ?? []));
   return changesToUndo(records).filter(({ txn }) => !committed.has(txn));
 }
 
-/** Removes a change that was taken back. A transaction ends with its last change. */
+/** Removes an undone change. A transaction is removed together with its last change. */
 export function withoutChange(
   inFlight: readonly InFlightTransaction[],
   lsn: Lsn,
@@ -389,13 +395,13 @@ export function withoutChange(
     .filter(({ changes }) => changes.length > 0);
 }
 
-/** The compensation record that comes next behind a log, as it would be allocated there. */
+/** The contents of a compensation record, which undoes one change. */
 export interface Compensation extends Pick<RedoRecord, "pg" | "page" | "cpl"> {
   readonly txn: TxnId;
   readonly undoes: Lsn;
 }
 
-/** The first change that is still to be taken back: each in a mini-transaction of its own. */
+/** The next change to undo. Each change is undone in a separate mini-transaction. */
 export function nextToUndo(
   inFlight: readonly InFlightTransaction[],
   log: readonly RedoRecord[],
@@ -410,21 +416,21 @@ export function nextToUndo(
   return undefined;
 }
 
-// An instance may crash, recover the volume and write again. What it sent before may still arrive.
+// An instance may crash, recover the volume and write again. Its earlier messages may still arrive.
 
-/** A writer that crashed, on an instance that writes again. */
+/** A crashed writer whose instance has since become the writer again. */
 export interface PreviousIncarnation {
-  /** The volume epoch of its requests. */
+  /** The volume epoch of the crashed writer's requests. */
   readonly epoch: Epoch;
-  /** The records to which it gave an LSN. */
+  /** The records that the crashed writer allocated. */
   readonly records: readonly RedoRecord[];
-  /** Its VDL. */
+  /** The crashed writer's VDL. */
   readonly vdl: Lsn;
   /** The commits that still waited for VDL. */
   readonly commitQueue: readonly PendingCommit[];
 }
 
-/** The incarnations of an instance that starts again, without those that wrote nothing. */
+/** The earlier incarnations of a restarting instance, except incarnations that wrote nothing. */
 function previousIncarnations(
   { previousIncarnations, start, log, vdl, commitQueue }: WriterContext,
 ): readonly PreviousIncarnation[] {
@@ -433,14 +439,14 @@ function previousIncarnations(
   return [...previousIncarnations, { epoch: start.epoch, records, vdl, commitQueue }];
 }
 
-/** A record on its way to the segments of its group. */
+/** A record in flight to the segments of its group. */
 export interface RecordRequest extends MembershipStamp {
   readonly record: RedoRecord;
-  /** The volume epoch of the writer that sent it. */
+  /** The volume epoch of the writer that sent the record. */
   readonly epoch: Epoch;
 }
 
-/** A record as the writer sends it, or as an earlier incarnation did. */
+/** Builds the write request for a record of the writer, or of an earlier incarnation. */
 export function recordRequest(
   { log, start, members, previousIncarnations }: WriterContext,
   { lsn, pg }: Pick<RedoRecord, "lsn" | "pg">,

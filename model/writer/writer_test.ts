@@ -187,7 +187,7 @@ const record = (lsn: bigint, more: Partial<RedoRecord>): RedoRecord => ({
   ...more,
 });
 
-/** T1 changed two blocks, T2 one and committed, T3 was taken back halfway. */
+/** T1 changed two blocks. T2 changed one block and committed. T3 was partly undone. */
 const LOG = [
   record(1n, { txn: "T1" }),
   record(2n, { txn: "T2" }),
@@ -327,7 +327,9 @@ const start = (
   records,
 });
 
-/** What an instance has after it opened a volume, wrote so often, and recovered it again. */
+/**
+ * The state of a writer that opened a volume, wrote `wrote` times, and then recovered the volume.
+ */
 function again(wrote: number, found: (log: readonly RedoRecord[]) => readonly RedoRecord[]) {
   const events = [
     { type: "open", start: start(2, 1n) } as const,
@@ -363,7 +365,7 @@ describe("an instance that crashed and recovered the volume again", () => {
 const openEvent: WriterEvent = { type: "open" };
 
 describe("Figure 3 of S18, through the machines (facts 2.4, appendix A5)", () => {
-  // The log of the model begins at 1, that of the figure at 100: 99 lies between them.
+  // The model's log starts at LSN 1 and the figure's log at LSN 100, so the offset is 99.
   const figure: Record<PgId, Record<string, [holds: number[], scl: number]>> = {
     pg1: {
       A: [[101, 105], 101],
@@ -396,7 +398,7 @@ describe("Figure 3 of S18, through the machines (facts 2.4, appendix A5)", () =>
     play(writer(config), openEvent, ...workload.map((): WriterEvent => ({ type: "allocate" })))
       .context;
 
-  /** A copy of the figure: it stores what the figure says, and then acknowledges it. */
+  /** Each segment stores the records shown in the figure, and then acknowledges the records. */
   const copies = Object.entries(figure).flatMap(([pg, copies]) =>
     Object.entries(copies).map(([letter, [holds, scl]]) => {
       const records = log.filter(({ lsn }) => holds.includes(Number(lsn) + 99));
@@ -426,7 +428,7 @@ describe("Figure 3 of S18, through the machines (facts 2.4, appendix A5)", () =>
   });
 });
 
-/** A workload over two groups, all of it allocated, and acknowledgements that copies can send. */
+/** A fully allocated workload over two groups, and acknowledgements that the segments can send. */
 interface Past {
   readonly workload: readonly WorkloadRecord[][];
   readonly log: readonly RedoRecord[];
@@ -444,7 +446,9 @@ const anyWorkload = fc.array(fc.array(anyDraft, { minLength: 1, maxLength: 2 }),
     )
   );
 
-/** Each copy gets some records in some order, and acknowledges each with its SCL of that moment. */
+/**
+ * Each segment gets some records in some order, and acknowledges each with its SCL of that moment.
+ */
 const anyPast: fc.Arbitrary<Past> = anyWorkload.chain((workload) => {
   const config = configOf(workload);
   const log = workload.reduce<RedoRecord[]>(
@@ -475,7 +479,7 @@ const eventsOf = ({ workload, acks }: Past): WriterEvent[] => [
 const holdsFor = (check: (past: Past) => void) =>
   fc.assert(fc.property(anyPast, check), { seed: 2018, numRuns: 200 });
 
-/** The points by their definitions, from all that was acknowledged, read plainly. */
+/** A reference implementation that computes the log points directly from all acknowledgements. */
 function plainly(log: readonly RedoRecord[], acks: readonly WriterEvent[]) {
   const spoken = acks.map((ack) => ({ ack, records: recordsCoveredBy(log, ack) }));
   const isDurable = (record: RedoRecord) =>

@@ -1,6 +1,6 @@
 /**
- * Generated mutants searched by `verify`, one search after the other: the yardstick of the shared
- * search. It runs in the instrumented copy.
+ * Searches generated mutants one at a time with `verify`, as a reference for the shared search.
+ * This module is loaded from the instrumented copy of the sources.
  *
  * @module
  */
@@ -18,7 +18,7 @@ export function reachedIn({ scope }: RecordedRun): Set<number> {
   return reached;
 }
 
-/** Whether a mutant dies in a scope, and else whether its numbers of states and steps are others. */
+/** Reports whether a scope kills a mutant and, if not, whether the state and step counts change. */
 export function plainOutcome(
   mutant: number,
   run: RecordedRun,
@@ -35,7 +35,7 @@ export function plainOutcome(
   }
 }
 
-/** The invariants that a path violates under a mutant, played by XState alone. */
+/** Returns the invariants that a path violates under a mutant, replayed with plain XState. */
 export function violatedBy(mutant: number, scope: string, path: readonly string[]): string[] {
   return under(mutant, () => {
     const system = systemOfScope(scope);

@@ -25,7 +25,7 @@ import {
 } from "./system.ts";
 import { commits, six, three, withoutSymmetry } from "./testing/small_systems.ts";
 
-/** Permutations of the copies 0 to 5, two in each AZ: exchanges in an AZ, and of whole AZs. */
+/** Permutations of the segments 0 to 5, two in each AZ: exchanges in an AZ, and of whole AZs. */
 const exchanges: number[][] = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]]
   .flatMap((azs) =>
     [0, 1, 2, 3, 4, 5, 6, 7].map((flips) =>
@@ -36,7 +36,7 @@ const exchanges: number[][] = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0
     )
   );
 
-/** Burnside: colourings of the copies up to permutations of them. */
+/** Counts the colourings of the segments up to permutation, by Burnside's lemma. */
 function colourings(colours: number, permutations: readonly (readonly number[])[]): number {
   const fixed = permutations.map((permutation) => {
     const seen = new Set<number>();
@@ -51,8 +51,8 @@ function colourings(colours: number, permutations: readonly (readonly number[])[
 }
 
 describe("a storage system, counted by hand", () => {
-  // Absent, then created; then each record, on each copy, is absent, stored, or stored and known
-  // to the writer: 3 ways before the second record is allocated, 9 after.
+  // The volume is absent, then created. Each record is then absent, stored or acknowledged on each
+  // segment: 3 cases per segment before record 2 is allocated, and 9 afterwards.
   it("has 1 + 1 + 3^3 + 9^3 = 758 states with three copies, two records and no faults", () => {
     assertEquals(explore(withoutSymmetry("three", three)).states, 1 + 1 + 3 ** 3 + 9 ** 3);
   });
@@ -62,8 +62,8 @@ describe("a storage system, counted by hand", () => {
     assertEquals(explore(withoutSymmetry("three", bounds)).states, 1 + 1 + 3 ** 3);
   });
 
-  // The second record comes when two copies or three are known to have the first: 3 * 2 + 1 of
-  // the 27 ways. It is absent, stored or known on each copy then.
+  // Record 2 is allocated once two or three segments are known to have record 1: 3 * 2 + 1 of the
+  // 27 cases. Record 2 is then absent, stored or acknowledged on each segment.
   it("has 1 + 1 + 3^3 + 7 * 3^3 = 218 where LAL lets no record in flight behind another", () => {
     const { states } = explore(withoutSymmetry("three", { ...three, lal: 1n }));
     assertEquals(states, 1 + 1 + 3 ** 3 + 7 * 3 ** 3);
@@ -150,7 +150,7 @@ const [alive, warm] = [boundsOf("failover"), boundsOf("failover-narrow")];
 const reads = boundsOf("reads-takeover");
 const twoGroups = boundsOf("two-groups").volume;
 
-/** For each combination bounds that have it, made of a scope that has not. */
+/** An example of each unsupported combination, derived from a supported scope. */
 const examples: Readonly<Record<string, Bounds>> = {
   "a cluster, and no recovery": unrecovered,
   "replicas and a recovery, and no cluster": alone,
