@@ -1,10 +1,10 @@
 /**
- * The comparison of the designs, and the trial of claims. Kept apart from `verification.ts`, so that
- * a search of a scope loads neither.
+ * The comparison of designs and the evaluation of claims. Separate from `verification.ts`, so that
+ * searching a scope loads neither.
  *
  * @module
  */
-import type { Judgement } from "./claims/verdict.ts";
+import type { ClaimResult } from "./claims/verdict.ts";
 import recorded from "./claims/verdicts.json" with { type: "json" };
 
 export { allClaims, trial } from "./claims/trial.ts";
@@ -14,5 +14,8 @@ export * from "./comparison/compare.ts";
 export { classicPostgres } from "./comparison/contenders.ts";
 export { BYTES } from "./comparison/meter.ts";
 
-/** The last trial, for pages that cannot wait for one: `claims --ledger spec/claims/verdicts.json`. */
-export const recordedJudgements = recorded as readonly Judgement[];
+/**
+ * The recorded verdicts on all claims, used to generate the documentation. To update, run `claims
+ * --ledger spec/claims/verdicts.json`.
+ */
+export const recordedClaims = recorded as readonly ClaimResult[];

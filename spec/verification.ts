@@ -1,6 +1,6 @@
 /**
- * The invariants asked of the model: scopes, mutants, witnesses and searches. Kept apart from
- * `mod.ts`, so that judging a trace loads no machine.
+ * Model checking of the invariants: scopes, mutants, witnesses and searches. Separate from
+ * `mod.ts`, so that checking a trace loads no machines.
  *
  * @module
  */
@@ -31,7 +31,6 @@ export {
   scopes,
   smallScopes,
   systemOfScope,
-  withoutZeros,
 } from "./search/scopes.ts";
 export { refutedClaims, witnesses, witnessesOf } from "./catalogue/witnesses.ts";
 export {

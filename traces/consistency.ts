@@ -30,7 +30,7 @@ interface Volume extends Readonly<Record<What, Names>> {
   first?: { readonly pg: string; readonly pages: Names } | undefined;
   /** The group of each other page. */
   homes?: Map<string, string> | undefined;
-  /** The line of its first event after the header. */
+  /** The line of the volume's first event after the header. */
   firstEvent?: number;
   /** True after a `geometry-epoch` line: groups may be added. */
   grows?: true;
@@ -228,7 +228,7 @@ export class TraceValidator {
     for (const segment of learners) volume.segment.add(segment);
   }
 
-  /** Takes note of a name that is not declared yet. */
+  /** Records the use of a name, if the name is not declared yet. */
   #use(located: Located, owner: Volume, what: What, field: string, name: string | undefined): void {
     if (name === undefined || declares(owner, what, name)) return;
     const { volume = "" } = located.event;

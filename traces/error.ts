@@ -3,12 +3,13 @@
  *
  * @module
  */
+import { closestMatch } from "leven";
 
 /** A line of a file. */
 export interface Place {
-  /** As the user named it. */
+  /** The file name, as the user gave it. */
   readonly file: string;
-  /** From 1. */
+  /** The line number, from 1. */
   readonly line: number;
   /** The text of the line. */
   readonly text: string;
@@ -18,11 +19,11 @@ export interface Place {
 export interface Misread {
   /** The expected input, in words. */
   readonly expected: string;
-  /** From 1, in UTF-16 units as editors count. */
+  /** The column, from 1, in UTF-16 units as editors count. */
   readonly column: number;
   /** How many characters the caret marks; 1 if absent. */
   readonly length?: number;
-  /** What to do about it. */
+  /** A suggestion for fixing the error. */
   readonly hint?: string | undefined;
 }
 
@@ -31,13 +32,13 @@ export interface Misread {
  * expected input.
  */
 export class TraceError extends SyntaxError {
-  /** Distinguishes it from other syntax errors. */
+  /** Distinguishes a trace error from other syntax errors. */
   override readonly name = "TraceError";
   /** The file, as the user named it. */
   readonly file: string;
-  /** From 1. */
+  /** The line number, from 1. */
   readonly line: number;
-  /** From 1, in UTF-16 units as editors count. */
+  /** The column, from 1, in UTF-16 units as editors count. */
   readonly column: number;
   /** The expected input, in words. */
   readonly expected: string;
@@ -159,34 +160,12 @@ export function suggestion(word: string, words: readonly string[], what: string)
   return meant === undefined ? `${what} of your own starts with x-` : `did you mean "${meant}"?`;
 }
 
-/** The edit distance between two words, where a swap of neighbouring letters counts as one edit. */
-function distance(a: string, b: string): number {
-  let two: number[] = [];
-  let one: number[] = [];
-  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= a.length; i++) {
-    [two, one, row] = [one, row, [i]];
-    for (let j = 1; j <= b.length; j++) {
-      const same = a[i - 1] === b[j - 1] ? 0 : 1;
-      row[j] = Math.min(one[j]! + 1, row[j - 1]! + 1, one[j - 1]! + same);
-      const swapped = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1];
-      if (swapped) row[j] = Math.min(row[j]!, two[j - 2]! + 1);
-    }
-  }
-  return row[b.length]!;
-}
-
 /**
- * The one of `words` that was probably meant by `word`, or undefined if none is close enough: at most
- * one edit for every three letters, ignoring case. Of equally close words it is the first.
+ * The candidate that a misspelled `word` most likely means, ignoring the case of `word`. Undefined if
+ * every candidate needs more than one edit for each three letters, rounded up.
  */
-export function nearest(word: string, words: readonly string[]): string | undefined {
+export function nearest(word: string, candidates: readonly string[]): string | undefined {
   const asked = word.slice(0, 40).toLowerCase();
-  let best: string | undefined;
-  let least = Math.min(asked.length, Math.max(1, Math.floor(asked.length / 3)) + 1);
-  for (const candidate of words) {
-    const edits = distance(asked, candidate);
-    if (edits < least) [best, least] = [candidate, edits];
-  }
-  return best;
+  const maxDistance = Math.min(asked.length - 1, Math.ceil(asked.length / 3));
+  return closestMatch(asked, candidates, { maxDistance });
 }

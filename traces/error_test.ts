@@ -39,7 +39,7 @@ const CASES: readonly (readonly [line: string, column: number, says: string])[] 
   ["store", 6, 'Expected "seg="'],
   ["store seg=a1", 13, 'Expected "lsn="'],
   [
-    "vdl lns=1 t=5",
+    "vdl lsm=1 t=5",
     5,
     'Expected "lsn=", "term=", "volume=", "by=", "t=" or the end of the line; did you mean "lsn="?',
   ],

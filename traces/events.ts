@@ -1,6 +1,6 @@
 /**
- * Events as TypeScript sees them, and the fields of each kind as a list: both made from the table in
- * `vocabulary.ts`.
+ * The TypeScript types of events, and the field list of each kind. Both are derived from the table
+ * in `vocabulary.ts`.
  *
  * @module
  */
@@ -46,7 +46,7 @@ export type FieldsOf<R> =
   & { readonly [F in Exclude<keyof R, Optional<R>>]: ValueOf<R[F]> }
   & { readonly [F in Optional<R>]?: ValueOf<R[F]> };
 
-/** What every event may have besides its own fields. */
+/** The fields that every event may have besides its own. */
 export interface Tail extends FieldsOf<typeof TAIL_FIELDS> {
   /** Vendor fields: each name starts with `x-`. */
   readonly x?: Readonly<Record<string, string>>;
@@ -74,7 +74,7 @@ export type EventOf<K extends EventKind> = Events[K];
 
 /** A vendor event: passed through and never checked. */
 export interface Extension extends Tail {
-  /** Its name starts with `x-`. */
+  /** The kind of the event, which starts with `x-`. */
   readonly kind: `x-${string}`;
 }
 
@@ -87,20 +87,20 @@ export type Clock = EventOf<"trace">["clock"];
 /** The epochs that a request to a segment was made in. */
 export type Epochs = Pick<EventOf<"ship">, "vepoch" | "mepoch">;
 
-/** What a field holds. */
+/** The type of a field's value. */
 export type FieldType = ValueType | "oneOf";
 
 /** One field of a kind of event. */
 export interface Field {
-  /** Its name, the same in a line, in a JSON object and in the event. */
+  /** The field's name, which is the same in a line, in a JSON object and in the event. */
   readonly name: string;
-  /** What it holds. */
+  /** The type of the field's value. */
   readonly type: FieldType;
-  /** True if an event may be without it. */
+  /** True if an event may omit the field. */
   readonly optional: boolean;
   /** The allowed values, if the type is `oneOf`. */
   readonly words: readonly string[];
-  /** Its meaning. */
+  /** The meaning of the field. */
   readonly summary: string;
 }
 

@@ -26,7 +26,7 @@ interface Recipes {
 
 /**
  * The grammar `trace.ohm`, loaded from Ohm's precompiled form of it: compiling takes 50 ms at every
- * start. `grammar_test.ts` fails if the precompiled form is out of date, and says how to rewrite it.
+ * start. `grammar_slow_test.ts` fails if the precompiled form is out of date, and says how to rewrite it.
  */
 export const grammar: () => ohm.Grammar = once(() =>
   (ohm as typeof ohm & Recipes).makeRecipe(JSON.parse(recipe))
@@ -115,7 +115,7 @@ function eventOf(kind: string, byName: ReadonlyMap<string, Build>): Build {
 function kindAt(node: ohm.Node): string {
   const word = node.sourceString;
   const kind = kindOf(word);
-  // The vocabulary's own string is compared by identity, a part of a line letter by letter.
+  // Return the vocabulary's own string, which compares by identity and so is faster.
   if (isKind(kind) || VENDOR_NAME.test(kind)) return KINDS.find((own) => own === kind) ?? kind;
   const hint = word.startsWith("{")
     ? "one file is either JSON Lines or lines such as `vdl lsn=17`"
@@ -261,7 +261,7 @@ const VALUES: ohm.ActionDict<Build> = {
 
 const recentLsns = new Array<{ token: string; lsn: bigint | undefined } | undefined>(1024);
 
-/** Most lines repeat a recent LSN, and making a bigint is slow. */
+/** Parses an LSN with a cache: most lines repeat a recent LSN, and making a bigint is slow. */
 function cachedLsnOf(token: string): bigint | undefined {
   const slot = hashOf(token) & (recentLsns.length - 1);
   if (recentLsns[slot]?.token !== token) recentLsns[slot] = { token, lsn: lsnOf(token) };
@@ -337,7 +337,7 @@ export function expectations(match: ohm.FailedMatchResult): string {
   return words.length === 0 ? "another character" : either(words);
 }
 
-/** `a, b or c`. */
+/** Joins words as `a, b or c`. */
 function either(words: readonly string[]): string {
   return words.length < 2 ? words.join() : `${words.slice(0, -1).join(", ")} or ${words.at(-1)}`;
 }

@@ -22,7 +22,7 @@ import { print } from "./print.ts";
 import { DEPTH_MAX, lsnOf, plainRule } from "./values.ts";
 import { VENDOR_NAME } from "./vocabulary.ts";
 
-/** What a line of JSON Lines holds. */
+/** The object on one line of JSON Lines. */
 export type JsonEvent = { readonly kind: string } & Readonly<Record<string, unknown>>;
 
 /**
@@ -137,7 +137,7 @@ export function readJsonLine(place: Place): TraceEvent | undefined {
   }
 }
 
-/** The column at which values are nested deeper than this. */
+/** The first column at which values are nested deeper than `most`. */
 function columnAtDepth(text: string, most: number): number {
   let depth = 0;
   for (const { 0: part, index } of text.matchAll(/"(?:[^"\\]|\\.)*"|[[\]{}]/g)) {
@@ -202,12 +202,12 @@ function keysIn(value: unknown): number {
   return keys;
 }
 
-/** Keys of objects and indices of lists, from the outside in. */
+/** The location of a nested JSON value: object keys and array indices, outermost first. */
 type Path = readonly (string | number)[];
 
 /** An invalid JSON value, or an unexpected key. */
 class FieldError extends Error {
-  /** Empty for the whole object. */
+  /** The location of the error; empty for the whole object. */
   readonly path: Path;
   readonly expected: string;
   readonly hint: string | undefined;

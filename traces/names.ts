@@ -1,14 +1,14 @@
 /**
- * Sets of names that only grow. Most systems count their transactions and their copies: names that
- * end in consecutive numbers take the room of one.
+ * Compact add-only sets of names. Most systems number their transactions and segments, so names
+ * that end in consecutive numbers are stored as one range.
  *
  * @module
  */
 
-/** Up to so many names are listed one by one, in the order in which they came. */
+/** The first names of a set, up to this count, are stored individually in insertion order. */
 const FEW_NAMES = 64;
 
-/** A number joins the ranges only among the last so many: an insertion moves all behind it. */
+/** A number is inserted only among this many trailing ranges, to bound the cost of shifting. */
 const OPEN_RANGES = 256;
 
 /** Below this, a JavaScript number is exact. */
@@ -23,7 +23,7 @@ interface CountedName {
   readonly number: number;
 }
 
-/** Several sets are asked about one name in a row. */
+/** The last name split, cached because several sets often look up the same name in a row. */
 let last: CountedName = { name: "", stem: "", number: 0 };
 
 function split(name: string): CountedName {
@@ -52,14 +52,14 @@ function countUpto(bounds: readonly number[], number: number): number {
 /** A set of names that only grows. */
 export class Names {
   #listed: Set<string> | undefined;
-  /** By what stands before the number: the first number of each range, and the one behind it. */
+  /** For each stem, the sorted ranges of numbers, as pairs of start and exclusive end. */
   #bounds: Map<string, number[]> | undefined;
-  /** How many names it has. */
+  /** The number of names in the set. */
   size = 0;
-  /** How many listed names and ranges it has. */
+  /** The number of individually stored names and ranges. */
   entries = 0;
 
-  /** Was the name added? */
+  /** Whether the set contains `name`. */
   has(name: string): boolean {
     if (this.#listed?.has(name)) return true;
     if (this.#bounds === undefined) return false;
@@ -76,7 +76,7 @@ export class Names {
     this.entries++;
   }
 
-  /** The listed names, then those of the ranges. */
+  /** Yields the individually stored names, then the names in ranges. */
   *[Symbol.iterator](): Generator<string> {
     yield* this.#listed ?? [];
     for (const [stem, bounds] of this.#bounds ?? []) {
@@ -86,13 +86,13 @@ export class Names {
     }
   }
 
-  /** False where the name is better listed. */
+  /** Adds a name to the ranges. Returns false if the name should be stored individually. */
   #addToRanges(name: string): boolean {
     const { stem, number } = split(name);
     if (number === 0) return false;
     let bounds = this.#bounds?.get(stem);
     if (bounds === undefined) {
-      // Random names may end in digits, too.
+      // Start a range only after a consecutive name, because random names may end in digits too.
       if (!this.#listed!.has(stem + (number - 1))) return false;
       (this.#bounds ??= new Map()).set(stem, bounds = []);
     }

@@ -20,7 +20,7 @@ export const LINE_MAX = 65_536;
 export interface Located {
   /** The event. */
   readonly event: TraceEvent;
-  /** From 1. */
+  /** The line number, from 1. */
   readonly line: number;
   /** The line itself. */
   readonly text: string;
@@ -52,7 +52,7 @@ export class Lines {
     this.#file = file;
   }
 
-  /** The place of the next line, if that is `text`. */
+  /** The location of the next line, with `text` as its content. */
   next(text = ""): Place {
     return { file: this.#file, line: this.#line + 1, text };
   }

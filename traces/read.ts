@@ -97,7 +97,7 @@ async function* followedBy(
   yield* rest;
 }
 
-/** zlib names its errors `Z_DATA_ERROR`, `Z_BUF_ERROR` and so on; others are of the source. */
+/** Whether an error comes from zlib (`Z_DATA_ERROR` and so on) and not from the input stream. */
 function isGzipError(error: unknown): boolean {
   return error instanceof Error && "code" in error && `${error.code}`.startsWith("Z_");
 }
@@ -112,7 +112,7 @@ interface Block {
 }
 
 const NEWLINE = 10;
-/** Small enough for the events of a block to stay in the processor's cache until they are checked. */
+/** The block size in bytes, small enough for a block's events to stay in the CPU cache. */
 const PIECE = 16_384;
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const lenient = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -6,7 +6,7 @@ import { locate, type Located, parse } from "./parse.ts";
 import { readTrace } from "./read.ts";
 import { SEED } from "./testing/generators.ts";
 
-/** A stream reads as the whole text does, whatever its packing and however it is cut. */
+/** Reading a stream gives the same events as parsing the text, for any compression and chunking. */
 
 const HEADER = "trace version=1 clock=order\nsees kinds=store,vdl,crash\n";
 const TEXT =

@@ -129,7 +129,7 @@ export function kindsTable(): string {
   return tableOf(EVENTS);
 }
 
-/** The same table for the kinds that `profile=neighbours` adds. */
+/** A Markdown table of the kinds that `profile=neighbours` adds. */
 export function neighbourKindsTable(): string {
   return tableOf(NEIGHBOUR_EVENTS);
 }

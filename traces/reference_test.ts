@@ -12,7 +12,7 @@ import { kindsTable, neighbourKindsTable, type Schema, schema, schemaText } from
 import { OUT_OF_DATE } from "./testing/generate.ts";
 import { anyEvent, SEED } from "./testing/generators.ts";
 
-/** The schema file and the README are current, and say what the reader does. */
+/** Tests that the schema file and the README are current, and agree with the reader. */
 
 Deno.test("trace.schema.json is generated from the vocabulary", () => {
   assertEquals(file, schemaText(), OUT_OF_DATE);
@@ -26,7 +26,7 @@ Deno.test("the kinds of the neighbours have their own table, and are in no other
   }
 });
 
-/** The part of JSON Schema that the file uses, done plainly. */
+/** A minimal validator for the subset of JSON Schema that the schema file uses. */
 function fits(rule: Schema, value: unknown): boolean {
   const sub = (inner: unknown, part: unknown) => fits(inner as Schema, part);
   const entries = typeof value === "object" && value !== null ? Object.entries(value) : [];

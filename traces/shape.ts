@@ -13,7 +13,9 @@ export type Build<T = unknown> = (tokens: readonly string[]) => T;
 
 /** The shape of a parsed line. */
 export interface Shape<T> {
-  /** Matches the lines of this shape and captures their tokens; absent if there are too many. */
+  /**
+   * Matches the lines of this shape and captures their tokens; absent if there are too many tokens.
+   */
   readonly matcher: RegExp | undefined;
   readonly build: Build<T>;
   /** The tokens of the parsed line, from index 1 like the captures of `matcher`. */

@@ -52,8 +52,9 @@ export function depthOf(rule: QuorumRule): number {
 }
 
 /**
- * The same rule with no `and` or `or` of a single part. Throws a RangeError for a rule that has no
- * text: one that joins no part or counts no segment, or is nested deeper than {@link DEPTH_MAX}.
+ * Simplifies a rule by removing each `and` or `or` of a single part. Throws a RangeError for a rule
+ * that has no text: one that joins no part or counts no segment, or is nested deeper than {@link
+ * DEPTH_MAX}.
  */
 export function plainRule(rule: QuorumRule): QuorumRule {
   if ("count" in rule) {

@@ -272,7 +272,7 @@ export const EVENTS = {
     from: ["name?", "The peer that supplied the good page."],
   }],
 
-  // Points: what a node announces.
+  // Consistency points that a node announces.
   scl: [
     "A segment announces its SCL (Segment Complete LSN): it holds every record of its group up to it.",
     { seg: SEGMENT, lsn: ["lsn", "The SCL."] },

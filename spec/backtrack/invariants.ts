@@ -1,5 +1,5 @@
 /**
- * How near to its target a backtrack ends, how far it may go, and what it does to transactions.
+ * Invariants about backtracks: the point reached, the allowed window, and open transactions.
  *
  * @module
  */
@@ -55,7 +55,9 @@ export const backtrackEndsNearestToItsTarget = defineInvariant({
   },
 });
 
-/** The changes that a backtrack needs are kept for a limited time. */
+/**
+ * A backtrack must stay in the window, because the changes that it needs are kept only that long.
+ */
 export const backtrackStaysInTheWindow = defineInvariant({
   id: "backtrack-stays-in-the-window",
   code: "B2a",
@@ -112,7 +114,7 @@ export const windowStaysWithinItsLimit = defineInvariant({
   },
 });
 
-/** Such a transaction would commit on the basis of data that is undone. */
+/** A transaction that stayed open across a backtrack would commit based on undone data. */
 export const backtrackEndsOpenTransactions = defineInvariant({
   id: "backtrack-ends-open-transactions",
   code: "B3",

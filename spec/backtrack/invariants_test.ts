@@ -12,7 +12,7 @@ const FOUR_DAYS = "rewindable earliest=0 latest=345600000000";
 const since = (time: number) => `rewindable earliest=${time}`;
 const back = (target: number, actual = target) => `backtrack target=${target} actual=${actual}`;
 
-/** The situation, all alarms, the declared kinds, and the lines. */
+/** Each case has a description, all expected alarms, the declared kinds, and the lines. */
 const cases: readonly (readonly [string, string, string, ...string[]])[] = [
   ["a commit too many is kept", "B1 violated", KINDS, THREE_COMMITS, back(2, 3)],
   ["a backtrack forward stops short", "B1 violated", KINDS, THREE_COMMITS, back(1), back(3, 2)],

@@ -1,5 +1,5 @@
 /**
- * Mutants of a backtrack: where it cuts the log, what it annuls, and what segments keep for it.
+ * Mutants of a backtrack: bugs in the truncation point, the annulled range, and retention.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import {
 } from "../../model/basics.ts";
 import type { Replacement, StorageMutant } from "../catalogue/mutant.ts";
 
-/** Cuts the log at another point than the target. */
+/** Builds a rule that truncates the log at a point other than the target. */
 const cutAt = (
   pointFor: (records: readonly RedoRecord[], target: Lsn) => Lsn,
 ): Replacement<StorageMutant, "recovery.cutAtTarget"> =>

@@ -1,5 +1,5 @@
 /**
- * What must be seen of backtracks.
+ * Witnesses of backtracks.
  *
  * @module
  */

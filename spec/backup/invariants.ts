@@ -1,5 +1,5 @@
 /**
- * What snapshots and restores contain, and what they leave alone.
+ * Invariants about what snapshots and restores contain, and what they must not change.
  *
  * @module
  */
@@ -21,7 +21,7 @@ import {
   violation,
 } from "../monitor/mod.ts";
 
-/** The promise of point-in-time recovery. It covers the commits that the source inherited. */
+/** The guarantee of point-in-time recovery, including commits that the source volume inherited. */
 export const restoreHasTheCommitsOfItsTime = defineInvariant({
   id: "restore-has-the-commits-of-its-time",
   code: "T1",
@@ -35,7 +35,7 @@ export const restoreHasTheCommitsOfItsTime = defineInvariant({
       : and(checkWindow(facts, time), checkCommits(facts, time)),
 });
 
-/** A restore takes time, so any window that was once announced will do. */
+/** Checks that a time is restorable. A restore is slow, so any window ever announced counts. */
 function checkWindow({ past }: Facts, time: bigint): Finding {
   return given(past.everRestorable(), (window) => {
     const { isEmpty, earliest = time } = window ?? {};
@@ -59,7 +59,7 @@ function checkCommits({ line, log, times }: Facts, time: bigint): Finding {
   return and(given(times.latestCommit(position), check(true)), given(next, check(false)));
 }
 
-/** A restore must not overwrite a volume that is in use. */
+/** A restore must create a new volume, and never overwrite a volume that is in use. */
 export const restoreMakesANewVolume = defineInvariant({
   id: "restore-makes-a-new-volume",
   code: "T2",
@@ -79,7 +79,7 @@ function checkNameIsFree({ catalog }: Facts, { kind, of, as }: EventOf<"restore"
   );
 }
 
-/** The backup store has what was staged to it, and nothing else. */
+/** A backup can contain only the log that was staged to the backup store. */
 export const backupsDoNotRunAheadOfStaging = defineInvariant({
   id: "backups-do-not-run-ahead-of-staging",
   code: "T3",
@@ -96,7 +96,7 @@ export const backupsDoNotRunAheadOfStaging = defineInvariant({
     snapshot === undefined ? checkStaged(facts, "The restore", "at") : undefined,
 });
 
-/** Is the log staged up to a time or, without one, up to the position of the line? */
+/** Checks that the log is staged up to `time` or, by default, up to the current line's position. */
 function checkStaged(facts: Facts, what: string, field: string, time?: bigint): Finding {
   const { line, log, past, times } = facts;
   const upto = time === undefined
@@ -110,7 +110,7 @@ function checkStaged(facts: Facts, what: string, field: string, time?: bigint): 
         so: the backup store lacks a part of that log`));
 }
 
-/** A snapshot outlives the restore window, and its volume. */
+/** A snapshot must stay restorable after the restore window has passed or its volume is deleted. */
 export const restoreMatchesItsSnapshot = defineInvariant({
   id: "restore-matches-its-snapshot",
   code: "T4",

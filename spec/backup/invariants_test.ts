@@ -12,7 +12,7 @@ write lsn=2 pg=p2 prev=0 txn=t2 cpl commit time=20
 stage seg=b1 upto=1`;
 const restore = (fields: string) => `restore of=db as=r1 ${fields}`;
 
-/** The situation, all alarms, the declared kinds, and the lines. */
+/** Each case has a description, all expected alarms, the declared kinds, and the lines. */
 const cases: readonly (readonly [string, string, string, ...string[]])[] = [
   ["a restore has the commit of its very time", "", KINDS, COMMITS, restore("at=2 time=20")],
   ["a restore goes to before the first commit", "", KINDS, COMMITS, restore("at=0 time=9")],

@@ -1,5 +1,5 @@
 /**
- * Mutants of backups: what is staged, for how long it is kept, and what a restore makes of it.
+ * Mutants of backups: bugs in staging, retention and restores.
  *
  * @module
  */
@@ -19,7 +19,7 @@ import type { MutantOf, Replacement } from "../catalogue/mutant.ts";
 
 type BackupMutant = MutantOf<BackupMachines, BackupBounds>;
 
-/** Cuts the log for a restore at another point. */
+/** Builds a rule that truncates the restored log at a different point. */
 const cutAt = (
   point: (contents: BackupContents, wanted: RestoreTarget) => Lsn | undefined,
 ): Replacement<BackupMutant, "database.cut"> =>

@@ -1,6 +1,5 @@
 /**
- * A model with backups and restores as an observer sees it: the events of its steps, and summaries
- * of its states.
+ * The refinement mapping of the backup model: the events of its steps and states.
  *
  * @module
  */
@@ -56,7 +55,7 @@ function historyOf(bounds: BackupBounds, state: GlobalState): TraceEvent[] {
   ];
 }
 
-/** Gives the summaries of the states of a system. */
+/** Returns a function that describes each state of a system as events. */
 function summariesOf({ bounds }: BackupSystem): (state: GlobalState) => Summary {
   const history = memoizeRule((state) => historyOf(bounds, state));
   return (state) => ({
@@ -78,14 +77,14 @@ function summariesOf({ bounds }: BackupSystem): (state: GlobalState) => Summary 
   });
 }
 
-/** The times that are announced as restorable; undefined before the first ones are. */
+/** The announced restore window; undefined before the first announcement. */
 function restoreWindow(state: GlobalState): { earliest: bigint; latest: bigint } | undefined {
   const { earliest, latest } = archiveIn(state);
   if (earliest === undefined || latest === undefined) return undefined;
   return { earliest: BigInt(earliest), latest: BigInt(latest) };
 }
 
-/** The kinds of events that its transitions can show. */
+/** The event kinds that the backup model can produce. */
 export const BACKUP_EVENT_KINDS: readonly EventKind[] = [
   "group",
   "write",
@@ -126,7 +125,7 @@ function backupEvents(system: BackupSystem, { move, before, after }: Transition)
     }
     case "restore":
       return restoreEvents(after, label.as, label.wanted);
-    // Nobody outside sees the clock, or that a volume is stopped.
+    // Clock ticks and stopping a volume produce no events.
     case "tick":
     case "stop":
     case "start":
@@ -134,7 +133,7 @@ function backupEvents(system: BackupSystem, { move, before, after }: Transition)
   }
 }
 
-/** Whole mini-transactions, which are durable and acknowledged at once. */
+/** The events of whole mini-transactions, which are durable and acknowledged immediately. */
 function writeEvents(fresh: DatabaseContext["log"]): TraceEvent[] {
   if (fresh.length === 0) return [];
   const commits = fresh.flatMap(({ commits: txn, lsn }) => txn === undefined ? [] : [{ txn, lsn }]);
@@ -156,7 +155,7 @@ function restoreWindowEvents(before: GlobalState, after: GlobalState): TraceEven
   return isSame ? [] : [{ kind: "restorable", ...now }];
 }
 
-/** A new volume, and what is read there and in the source afterwards. */
+/** The events of a restore: the new volume, then reads from the new volume and from the source. */
 function restoreEvents(after: GlobalState, as: string, wanted: RestoreTarget): TraceEvent[] {
   const [source, restored] = [databaseIn(after, SOURCE)!, databaseIn(after, as)!];
   const { at } = restored;
@@ -179,7 +178,7 @@ function readEvent(page: string, at: Lsn, blocks: PageVersions) {
   return { kind: "read", page, at, lsn: blocks[page] ?? NO_LSN } as const;
 }
 
-/** How the scopes with backups are made into systems. */
+/** Builds the systems of the backup scopes. */
 export const backupKind: SystemKind<BackupBounds, BackupMachines> = {
   kind: "backups",
   machinesFor: backupMachines,

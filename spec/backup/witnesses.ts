@@ -1,5 +1,5 @@
 /**
- * What must be seen of backups.
+ * Witnesses of backups.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { NO_LSN } from "../../model/basics.ts";
 import { and, type Facts, given, not, some, type Truth } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "../catalogue/witness.ts";
 
-/** Is the whole log staged? In this model, all of it is durable and acknowledged. */
+/** Whether the whole log is staged. In this model, every record is durable and acknowledged. */
 function isAllStaged({ log, past }: Facts): Truth {
   return given(log.tip(), (tip) => past.isBackedUp(tip));
 }

@@ -1,5 +1,5 @@
 /**
- * Every invariant, in the order in which a reader should meet them.
+ * The catalogue of all invariants, in reading order.
  *
  * @module
  */
@@ -32,8 +32,9 @@ const ofClients = [commits, answers, undo, reads, results, replica];
 const ofVolumes = [cluster, lifecycle, backup, clones, backtrack];
 
 /**
- * The letters of the codes: quorums, log, commits, recovery, pages, replicas, clusters, backups; then
- * the neighbours. Of the violations on one line, the first in this order is reported as the cause.
+ * The first letters of invariant codes, in sort order: quorums, log, commits, recovery, pages,
+ * replicas, clusters, backups, then the neighbouring designs. If a line violates several
+ * invariants, the first in this order is reported as the cause.
  */
 const AREAS = "QMNLCDRUPGSVETKBXJFWAH";
 
@@ -55,7 +56,9 @@ export const neighbourInvariants: readonly Invariant[] = sorted(classic, followe
 /** The invariants of a store, and those of the neighbouring designs. */
 export const allInvariants: readonly Invariant[] = [...invariants, ...neighbourInvariants];
 
-/** Of the invariants of a store, only the one about answers to clients applies to a neighbour. */
+/**
+ * The invariants of the neighbouring designs, plus the one store invariant that applies to them.
+ */
 const ofNeighbours = [answers.commitIsAnsweredOnce, ...neighbourInvariants];
 
 /** The invariants that apply to a trace with this `trace` line, or to a system of the model. */

@@ -7,12 +7,12 @@ import { messagesOf } from "../search/observable_system.ts";
 import { systemOfScope } from "../search/scopes.ts";
 
 /**
- * What moves may give to a machine: what clients and operators ask, faults, and its own timers. Those
- * that only have it send something are named `tell…` or `askFor…`, and are not listed.
+ * The events that a move may inject into each machine: client and operator requests, faults, and
+ * timers. Events that only make a machine send a message (`tell…`, `askFor…`) are not listed.
  */
 const ENVIRONMENT: Readonly<Record<string, string>> = {
   volume: "create raiseEpoch backtrack",
-  // `ack` and `gossip` wait in the state of the segment whose chart sent them: see `network.ts`.
+  // `ack` and `gossip` messages are queued in the state of the sending segment: see `network.ts`.
   writer: "open allocate undo depose miss ack",
   segment: "persist sort coalesce stage damage scrub crash restart destroy gossip",
   recovery: "compute open crash",
@@ -40,25 +40,25 @@ const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair 
   "life-stops life-deletion life-instances life-statuses growth backup " +
   "failover-endpoints small undo-reads az-given-up az-plus-one";
 
-/** The events that no scope has: only the simulated cluster sends them. */
+/** The events that occur in no scope, because only the simulated cluster sends them. */
 const SIMULATED_ONLY = unexercised.filter(({ why }) => why === ONLY_SIMULATED)
   .map(({ machine, part }) => `${machine}.${part.match(/--(\w+)/)![1]}`);
 
-/** The fields of these events that a move may read from the state. All others are constants. */
+/** The event fields that a move may read from the global state. All other fields are constants. */
 const READ_FROM_STATE = [
   // Memory that the machines of one instance share.
   /^(reader\.\w+\.(vdl|needs|epoch|records)|writer\.tellPgmrpl\.readPoint)$/,
   // The receiver's own state: its epoch, or its place in the workload.
   /^(engine\.askForGroup\.seenEpoch|database\.write\.batch|branch\.allocate\.pages)$/,
-  // The network: a message that waits, or how much of a stream has arrived.
+  // The network: a queued message, or how much of a stream has arrived.
   /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$)/,
-  // A monitor is no machine: it asks for a change of the members that it saw.
+  // The failure monitor is not a machine: it requests a change based on the members that it saw.
   /^membership\.\w+\.(to|awaited)$/,
   // The time, and a history variable that only the spec reads.
   /^(database\.\w+\.now|archive\.restore\w+\.since)$/,
 ];
 
-/** What walks through the scopes show. Events are named `machine.type`. */
+/** The messages observed on random walks through the scopes. Events are named `machine.type`. */
 class Traffic {
   readonly charted = new Set<string>();
   readonly given = new Set<string>();
@@ -72,7 +72,7 @@ class Traffic {
     for (const { id, events } of Object.values(system.actors) as AnyStateMachine[]) {
       for (const type of events) this.charted.add(`${id}.${type}`);
     }
-    // Plans of moves that a walk tries and does not take count, too.
+    // Also record the moves that a walk tries but does not take.
     const moves = system.moves.map(({ name, plan }): Move => ({
       name,
       plan: (state) => {
@@ -82,7 +82,7 @@ class Traffic {
       },
     }));
     const choices = Array.from({ length: 80 }, (_, nth) => nth ** 3 % 101);
-    // A walk ends early where all is deleted: then another begins.
+    // A walk ends early once everything is deleted, so start new walks until the choices run out.
     for (let steps = 0; steps < choices.length;) {
       for (const step of randomWalk({ ...system, moves }, choices.slice(steps))) {
         for (const { type } of messagesOf(step)) this.sentTypes.add(type);
@@ -110,7 +110,9 @@ function isMessage(event: string): boolean {
   return !/^(tell|askFor)[A-Z]/.test(type) && !ENVIRONMENT[id]?.split(" ").includes(type);
 }
 
-/** A volume that may go back to its start: a short walk seldom reaches a later target. */
+/**
+ * A system that backtracks to the start of the log, since short walks rarely reach later targets.
+ */
 function earlyBacktrack(): System {
   const { bounds } = storageScopes["backtrack-recovery"]!;
   return storageSystem("early", { ...bounds, recovery: { ...bounds.recovery!, backtrackTo: 0n } });
@@ -127,7 +129,7 @@ Deno.test("every event has a sender, every message a receiver, and no move carri
     sentByNobody: [
       ...charted.difference(given).difference(routed).difference(new Set(SIMULATED_ONLY)),
     ],
-    // A `page` is the answer to a client, and clients are no machines.
+    // A `page` message answers a client, and clients are not modelled as machines.
     receivedByNobody: [...sentTypes.difference(routedTypes)].filter((type) => type !== "page"),
     carriedByAMove: [...varying].filter((field) => !READ_FROM_STATE.some((is) => is.test(field))),
   }, { madeUpByAMove: [], sentByNobody: [], receivedByNobody: [], carriedByAMove: [] });

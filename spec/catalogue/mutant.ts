@@ -1,6 +1,6 @@
 /**
- * Mutants: the correct machines with one rule replaced by a bug. An invariant that no mutant
- * breaks might as well check nothing.
+ * Mutants: the correct machines with one rule replaced by a bug. Mutants show that the invariants
+ * can detect real mistakes.
  *
  * @module
  */
@@ -10,35 +10,35 @@ import type * as model from "../../model/mod.ts";
 import { writerConfig } from "../../model/mod.ts";
 import { placement } from "../../model/simulation/mod.ts";
 
-/** A bug in one rule of one machine, and the invariant that catches it. */
+/** A bug in one rule of one machine, and the invariant that catches the bug. */
 export interface Mutant {
-  /** The bug in a few words, with hyphens. */
+  /** The name of the mutant: a few words joined by hyphens. */
   readonly name: string;
-  /** Its number in the catalogue of mutations; absent for one of our own. */
+  /** The number in the catalogue of mutations; absent if the catalogue does not list the bug. */
   readonly number?: number;
   /** The bug, in one sentence. */
   readonly summary: string;
-  /** The smallest scope that shows it. */
+  /** The smallest scope in which the bug is caught. */
   readonly scope: string;
-  /** Code of the invariant, or of the liveness requirement, that must catch it. */
+  /** The code of the invariant or liveness requirement that must catch the mutant. */
   readonly caughtBy: string;
-  /** True if no single state or transition is wrong: what must eventually happen never does. */
+  /** True if the bug violates only liveness: no single state or transition is wrong. */
   readonly liveness?: true;
-  /** The guard or action that is replaced, behind the name of its machine: `writer.advancePgcl`. */
+  /** The replaced guard or action, prefixed with its machine: `writer.advancePgcl`. */
   readonly rule: string;
-  /** The XState guard or action that replaces it. */
+  /** The XState guard or action that replaces the rule. */
   readonly replacement?: unknown;
-  /** The same, where it depends on the bounds of the scope. */
+  /** Builds the replacement guard or action, if that depends on the bounds of the scope. */
   replacementFor?(bounds: never): unknown;
-  /** A second mutant that is applied as well, where another rule would hide the bug. */
+  /** A second mutant to apply as well, if another rule would otherwise mask the bug. */
   readonly also?: Mutant;
   /** True if the bug names a segment or an AZ: symmetry reduction would be unsound. */
   readonly namesCopies?: true;
 }
 
 /**
- * A mutant of one of these machines. The type knows the context and the events of the rule that is
- * replaced, and refuses a rule that the machine does not have.
+ * A mutant of one of the given machines. The replacement is typed with the context and events of
+ * the replaced rule, and a rule that the machine does not have is a type error.
  */
 export type MutantOf<Machines, Bounds> =
   & Omit<Mutant, "rule" | "replacement" | "replacementFor">
@@ -53,12 +53,12 @@ export type MutantOf<Machines, Bounds> =
 /** A mutant of the storage of one volume. */
 export type StorageMutant = MutantOf<model.StorageMachines, Bounds>;
 
-/** What may stand in the place of a rule: the type of a guard or an action that several mutants build. */
+/** The type of a replacement for a rule, for helpers that several mutants share. */
 export type Replacement<Mutants extends { readonly rule: string }, Rule extends string> =
   & Extract<Mutants, { readonly rule: Rule; readonly replacement?: unknown }>["replacement"]
   & object;
 
-/** The machines by their names in a system, or what makes them. A `newWriter` is a writer, too. */
+/** The machines or machine factories, by their names in a system. `newWriter` is also a writer. */
 type CorrectMachines = typeof model & { readonly newWriter: typeof model.writer };
 
 /** The named guards and actions of a machine, as `provide` takes them. */
@@ -75,12 +75,12 @@ type ReplacedRule<Name extends string, Rules, Bounds> = {
   };
 }[keyof Rules & string];
 
-/** The configuration of a writer or a recovery, also where members change beyond the bounds. */
+/** The configuration of a writer or a recovery, also for membership changes beyond the bounds. */
 export function configOf(bounds: Bounds): WriterConfig {
   return { placement, ...writerConfig(bounds) };
 }
 
-/** The machines of a system, with the rule replaced that a mutant names. */
+/** Applies a mutant: returns the machines with the mutant's rule replaced. */
 export function withMutant<Machines extends object>(
   machines: Machines,
   bounds: unknown,

@@ -1,5 +1,5 @@
 /**
- * Every mutant, by mechanism, and in how many steps it was caught.
+ * All mutants, by mechanism, and the lengths of their counterexamples.
  *
  * @module
  */
@@ -41,22 +41,22 @@ const all: readonly Mutant[] = [
 /** The mutants that reach a state or take a transition that violates an invariant. */
 export const mutants: readonly Mutant[] = all.filter(({ liveness }) => !liveness);
 
-/** The mutants that only a liveness requirement catches: something that must happen never does. */
+/** The mutants that only a liveness requirement catches. */
 export const livenessMutants: readonly Mutant[] = all.filter(({ liveness }) => liveness);
 
 /**
- * Steps of the shortest path, or of the lasso, that shows each mutant, by its name.
- * `deno task mutants --ledger spec/catalogue/caught.json` records them again.
+ * The length of the shortest counterexample (a path or a lasso) of each mutant, by name. To update,
+ * run `deno task mutants --ledger spec/catalogue/caught.json`.
  */
 export const counterexampleLengths: Readonly<Record<string, number>> = recorded;
 
-/** Their scopes use the queues or the garbage collection of segments, but their bugs are elsewhere. */
+/** Mutants whose scopes use segment queues or garbage collection, but whose bugs lie elsewhere. */
 const BESIDE_BACKGROUND_WORK = [
   ...["ack-from-the-incoming-queue", "one-group-recovered", "gap-between-groups-overlooked"],
   ...backtrackMutants.map(({ name }) => name),
 ];
 
-/** Does the scope of a mutant need a feature beyond the five mechanisms? */
+/** Whether a mutant's scope needs a feature outside {@link mutantsOfFiveMechanisms}. */
 function needsAnotherFeature({ name, scope }: Mutant): boolean {
   const bounds = storageScopes[scope]?.bounds;
   if (bounds === undefined) return false;

@@ -1,6 +1,6 @@
 /**
- * Witnesses, which a search must reach, and refuted claims: they sound true, and each has a shortest
- * path to a state in which it is false.
+ * Witnesses are situations that a search must reach. Refuted claims are plausible statements, each
+ * with a shortest path to a state in which the statement is false.
  *
  * @module
  */
@@ -9,37 +9,37 @@ import type { Facts, Finding } from "../monitor/mod.ts";
 
 /** A plausible claim that is false. */
 export interface RefutedClaim {
-  /** Its name: the claim in a few words, with hyphens. */
+  /** The name of the claim: a few words joined by hyphens. */
   readonly id: string;
-  /** The claim, in one sentence: it is false. */
+  /** The false claim, in one sentence. */
   readonly summary: string;
-  /** Who says so, or what suggests it. */
+  /** The source that makes or suggests the claim. */
   readonly claimedBy: string;
-  /** What is true instead, with its source. */
+  /** The correct statement, with its source. */
   readonly instead: string;
-  /** The smallest scope that refutes it. */
+  /** The smallest scope that refutes the claim. */
   readonly scope: string;
-  /** A shortest path from the first state to one that refutes it. */
+  /** A shortest path from the initial state to a state that refutes the claim. */
   readonly path: readonly string[];
   /** Is the claim true in this state? */
   holds(facts: Facts): Finding;
 }
 
-/** A situation that must be reachable: an exploration that never meets it proves little. */
+/** A situation that a search must reach, to show that the invariants do not hold vacuously. */
 export interface Witness {
-  /** Its name: the situation in a few words, with hyphens. */
+  /** The name of the witness: a few words joined by hyphens. */
   readonly id: string;
   /** The situation, in one sentence. */
   readonly summary: string;
-  /** The scopes in which it must be seen. */
+  /** The scopes that must reach the situation. */
   readonly scopes: readonly string[];
-  /** The kind of event at which it comes about. */
+  /** The kind of event at which the situation occurs. */
   readonly on: EventKind;
-  /** Is this event the situation? `facts` are as of the moment before it. */
+  /** Whether the situation occurs at this event. `facts` describe the moment before the event. */
   seen(facts: Facts, event: TraceEvent): Finding;
 }
 
-/** A witness as it is written down: `seen` gets the event of the kind that `on` names. */
+/** The definition of a witness, typed so that `seen` receives the event kind that `on` names. */
 export type WitnessDefinition = {
   [Kind in EventKind]: Omit<Witness, "on" | "seen"> & {
     readonly on: Kind;

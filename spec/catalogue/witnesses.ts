@@ -1,5 +1,5 @@
 /**
- * Every witness, which some search must reach, and every refuted claim.
+ * The catalogue of all witnesses and refuted claims.
  *
  * @module
  */
@@ -39,7 +39,10 @@ export const witnesses: readonly Witness[] = [
   ...neighbourWitnesses,
 ];
 
-/** The witnesses that a scope promises. No others are sought: one that is never seen costs most. */
+/**
+ * The witnesses that a scope must reach. A search looks for no others, because an unreachable
+ * witness would be evaluated on every step.
+ */
 export function witnessesOf(scope: string): Witness[] {
   return witnesses.filter(({ scopes }) => scopes.includes(scope));
 }

@@ -1,13 +1,13 @@
 /**
- * Where the sources disagree or are silent: what they say, the reading that the model takes, and the
- * other one. That is mostly put to a mutant which takes it.
+ * Design choices on which the sources disagree or are silent. Each has the interpretation that the
+ * model uses and an alternative, which is usually tested with a mutant.
  *
  * @module
  */
 import { type Claim, type Count, headOf, type Reading, that } from "./claim.ts";
 import * as shared from "./readings.ts";
 
-/** No rule of the protocol depends on a figure, and the sources give several. */
+/** The readings for a figure on which the sources differ, and on which no protocol rule depends. */
 const changing = (figures: string): [Reading, Reading] => [
   that("It is a parameter.").bySource(true, figures),
   that("It has one value.").bySource(false, "the sources give several"),

@@ -1,6 +1,6 @@
 /**
- * A claim about the storage, its formal readings, and the evidence that decides each of them. No
- * verdict is written down here: `trial.ts` computes it.
+ * A claim about the storage, its formal readings, and the evidence that decides each reading.
+ * Verdicts are not stored here: `trial.ts` computes them.
  *
  * @module
  */
@@ -9,19 +9,19 @@ import type { Figures } from "../comparison/compare.ts";
 import type { Facts, Finding } from "../monitor/mod.ts";
 import type { Witness } from "../catalogue/witness.ts";
 
-/** An event in a situation: a witness by its id, or one that is described on the spot. */
+/** A situation to search for: the id of a witness, or an inline witness definition. */
 export type Situation = string | Pick<Witness, "on" | "seen">;
 
-/** A condition on a state: a refuted claim by its id, or a function that says what is wrong. */
+/** A condition on a state: the id of a refuted claim, or a function that checks the facts. */
 export type Condition = string | ((facts: Facts) => Finding);
 
-/** What was found, and whether that bears the reading out; null where nothing can tell. */
+/** Whether the evidence supports a reading (null if undecidable), and the evidence in words. */
 export type Count = readonly [isTrue: boolean | null, found: string];
 
-/** The figures of the comparison for the design with a name. */
+/** Looks up the measured figures of a design by name. */
 export type Measured = (design: string) => Required<Figures>;
 
-/** One statement that is true or false, and the evidence that decides it. */
+/** One precise interpretation of a claim, and the evidence that decides whether it is true. */
 export type Reading =
   & { readonly says: string }
   & Readonly<
@@ -31,27 +31,29 @@ export type Reading =
     | { kind: "enumeration" | "measurement" | "source"; count: (measured: Measured) => Count }
   >;
 
-/** What somebody has said, or a point on which the sources disagree or are silent. */
+/** A published statement, or a design choice on which the sources disagree or are silent. */
 export interface Claim {
-  /** The number of its document and its number there, such as `1-7`; `c-7` for a design choice. */
+  /** The document number and claim number, such as `1-7`; `c-7` for a design choice. */
   readonly id: string;
-  /** In a few words of our own. */
+  /** A short paraphrase of the claim. */
   readonly says: string;
-  /** Who says so. */
+  /** The source of the claim. */
   readonly source: string;
-  /** All that it says. Of a design choice: the reading that the model takes, then the other. */
+  /** The readings of the claim. For a design choice: the model's reading, then the alternative. */
   readonly readings: readonly Reading[];
-  /** What is exactly true, with its source, where the claim is not. */
+  /** The correct statement with its source, if the claim is not exactly true. */
   readonly instead?: string;
 }
 
-/** The id and the words of a head such as `1-7 Writes go on.` */
+/** Splits a heading such as `1-7 Writes go on.` into the id and the text of a claim. */
 export function headOf(head: string): Pick<Claim, "id" | "says"> {
   const [id, ...words] = head.split(" ");
   return { id: id!, says: words.join(" ") };
 }
 
-/** The claims of one document, by their heads. A text after the readings is what is true instead. */
+/**
+ * Builds the claims of one document, keyed by heading. A string among the readings is `instead`.
+ */
 export function claimsOf(source: string, claims: Record<string, (Reading | string)[]>): Claim[] {
   return Object.entries(claims).map(([head, parts]) => {
     const readings = parts.filter((part) => typeof part !== "string");
@@ -60,13 +62,13 @@ export function claimsOf(source: string, claims: Record<string, (Reading | strin
   });
 }
 
-/** A statement, and the ways to decide it. */
+/** Builds a reading of a statement. Each method chooses a kind of evidence. */
 export const that = (says: string) => ({
-  /** Invariants (`C2`, the family `D1`, or `K1 and P1a`) hold in a scope, or for a mutant. */
+  /** True if the invariants (`C2`, the family `D1`, or `K1 and P1a`) hold in a scope or mutant. */
   holds(code: string, scope: string, mutant?: string): Reading {
     return { kind: "holds", says, code, scope, mutant };
   },
-  /** A mutant violates an invariant: the rule that it replaces is needed. */
+  /** True if a mutant violates an invariant, which shows that the replaced rule is needed. */
   breaks(code: string, scope: string, mutant: string): Reading {
     return { kind: "breaks", says, code, scope, mutant };
   },
@@ -79,22 +81,22 @@ export const that = (says: string) => ({
   always(scope: string, condition: Condition): Reading {
     return { kind: "always", says, scope, condition };
   },
-  /** All cases are listed, or figures are worked out. */
+  /** Decides the reading by enumerating all cases, or by calculation. */
   counted: (count: () => Count): Reading => ({ kind: "enumeration", says, count }),
-  /** The comparison of the designs decides. */
+  /** Decides the reading from the measured comparison of the designs. */
   measured: (count: (of: Measured) => Count): Reading => ({ kind: "measurement", says, count }),
-  /** There, a figure of one design is below that of another. */
+  /** True if a measured figure is lower for design `one` than for design `other`. */
   less(one: string, other: string, figure: (of: Required<Figures>) => number): Reading {
     return this.measured((of) => {
       const [ours, theirs] = [figure(of(one)), figure(of(other))];
       return [ours < theirs, `${ours} for ${one}, ${theirs} for ${other}`];
     });
   },
-  /** Nothing can be run: a source confirms it, contradicts it or, for null, none can tell. */
+  /** Decides the reading by citing a source, when nothing can be run. Null means undecidable. */
   bySource: (...found: Count): Reading => ({ kind: "source", says, count: () => found }),
 });
 
-/** An event of a kind; `facts` are as of the moment before it. */
+/** The situation in which an event of this kind passes `seen`, given the facts before the event. */
 export function on<Kind extends EventKind>(
   kind: Kind,
   seen: (facts: Facts, event: EventOf<Kind>) => Finding = () => true,

@@ -1,5 +1,5 @@
 /**
- * The claims of five documents: each with its readings and, where it is not exactly true, with what is.
+ * The claims of five documents, each with its readings and, if needed, a correction.
  *
  * @module
  */

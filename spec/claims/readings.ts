@@ -1,5 +1,5 @@
 /**
- * Readings that several claims share, and what enumerations are made with.
+ * Readings that several claims share, and helpers for enumerations.
  *
  * @module
  */
@@ -21,10 +21,10 @@ import {
 } from "../monitor/mod.ts";
 import { type Count, on, that } from "./claim.ts";
 
-/** A protection group as the model lays it out. */
+/** The model's protection group of six segments. */
 export const sixCopies = (): Group => groupOf(layoutOf("sixCopies", 0));
 
-/** All sets of so many of these names. */
+/** All subsets of `names` that have `size` elements. */
 export function setsOf(size: number, names: readonly string[]): string[][] {
   if (size === 0) return [[]];
   return names.flatMap((name, nth) =>
@@ -32,7 +32,7 @@ export function setsOf(size: number, names: readonly string[]): string[][] {
   );
 }
 
-/** Does every write quorum of so many copies overlap every read quorum? */
+/** Whether every write quorum overlaps every read quorum, for these quorum sizes. */
 export function overlap(copies: number, write: number, read: number): Count {
   const names = sixCopies().members.slice(0, copies).map(({ segment }) => segment);
   const pairs = setsOf(write, names).flatMap((one) =>
@@ -45,7 +45,10 @@ export function overlap(copies: number, write: number, read: number): Count {
   ];
 }
 
-/** With at most an AZ and so many more copies down, are those that are up a quorum? */
+/**
+ * A condition: the live segments form a quorum whenever at most one AZ and `besides` more segments
+ * are down.
+ */
 export function quorumIsUp(rule: "write" | "read", besides: number) {
   return ({ groups, faults }: Facts): Finding =>
     each(groups.names(), (pg) =>
@@ -81,7 +84,7 @@ export const TWO_IN_EACH_AZ = that("A group has two copies in each of three AZs.
 export const AZ_LOSS_IS_SURVIVED = that("That is enough to write on after the loss of any AZ.")
   .holds("Q5", "one-commit");
 
-/** The model is built that way, so that running it would prove nothing. */
+/** A reading that is true of the model by construction, so a search would prove nothing. */
 export const NO_PAGES_SENT = that("The writer sends log records to storage, and no page.")
   .bySource(true, "S17 §3.2, S18 §2.2");
 

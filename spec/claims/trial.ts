@@ -1,6 +1,6 @@
 /**
- * The trial: each reading is decided by its evidence, and a claim by its readings. Those that ask of
- * one scope share one search.
+ * Evaluates claims: each reading is decided by its evidence, and each claim by its readings.
+ * Readings about the same scope share one search.
  *
  * @module
  */
@@ -20,16 +20,16 @@ import { refutedClaims, witnesses } from "../catalogue/witnesses.ts";
 import { designChoices } from "./choices.ts";
 import type { Claim, Condition, Measured, Reading } from "./claim.ts";
 import { claimsOfDocuments } from "./documents.ts";
-import { type Finding, type Judgement, verdictOf } from "./verdict.ts";
+import { type ClaimResult, type Finding, verdictOf } from "./verdict.ts";
 
 export const allClaims: readonly Claim[] = [...claimsOfDocuments, ...designChoices];
 
-/** No search of a trial may have more states. */
+/** The maximum number of states in one search. */
 export const MAX_STATES = 200_000;
 
 type Question = Extract<Reading, { readonly scope: string }>;
 
-/** The one of these with a name, which must be there. */
+/** Finds the element whose `field` equals `name`. Throws if there is none. */
 function named<T>(all: readonly T[], field: keyof T, name: string): T {
   const found = all.find((one) => one[field] === name);
   if (found === undefined) throw new Error(`a claim names ${name}, which the spec does not have`);
@@ -57,7 +57,10 @@ function isBroken(condition: Condition, facts: Facts): boolean {
   return isFalse(holds(facts));
 }
 
-/** What a search looks for, each named by the place of its question. `never` must not be vacuous. */
+/**
+ * The properties to search for, each named by the index of its question. A `never` question must
+ * not hold vacuously.
+ */
 function propertiesFor(system: ObservableSystem, questions: readonly Question[]): Properties {
   const asked = new Set(
     questions.flatMap((one) => "code" in one ? invariantsNamed(one.code) : []),
@@ -94,7 +97,7 @@ function propertiesFor(system: ObservableSystem, questions: readonly Question[])
   };
 }
 
-/** Searches until every question has its path, or to the end. */
+/** Searches until every question has a path, or until all states are explored. */
 function search(system: ObservableSystem, questions: readonly Question[]): Exploration {
   const properties = propertiesFor(system, questions);
   const open = new Set(questions.keys());
@@ -117,7 +120,7 @@ function search(system: ObservableSystem, questions: readonly Question[]): Explo
   return running.result();
 }
 
-/** Why the last state or step of a path refutes a reading, where it can be told. */
+/** Explains why the last state or step of a path refutes a reading, if an explanation exists. */
 function argumentAt(system: ObservableSystem, question: Question, path: readonly string[]) {
   const found = "code" in question
     ? verifyPath(system, path, invariantsNamed(question.code)).violations[0]?.violation
@@ -128,7 +131,7 @@ function argumentAt(system: ObservableSystem, question: Question, path: readonly
   return { why, given, so };
 }
 
-/** What the search of its scope says to the n-th question. */
+/** The answer to the n-th question, from the search of its scope. */
 function findingOf(
   system: ObservableSystem,
   question: Question,
@@ -170,9 +173,12 @@ const mutantOf = (question: Question) =>
 /**
  * Decides every reading of these claims.
  *
- * @throws {Error} for a reading that its scope never triggers, or cannot search to the end.
+ * @throws {Error} if a reading is never triggered in its scope, or the search does not finish.
  */
-export function trial(claims: readonly Claim[], onProgress?: (doing: string) => void): Judgement[] {
+export function trial(
+  claims: readonly Claim[],
+  onProgress?: (doing: string) => void,
+): ClaimResult[] {
   const readings = [...new Set(claims.flatMap((claim) => claim.readings))];
   const findings = new Map<Reading, Finding>();
   const questions = readings.filter((reading) => "scope" in reading);

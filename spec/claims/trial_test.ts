@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { recordedRuns } from "../search/scopes.ts";
-import { recordedJudgements } from "../trial.ts";
+import { recordedClaims } from "../trial.ts";
 import { on, type Reading, that } from "./claim.ts";
 import { allClaims, MAX_STATES, trial } from "./trial.ts";
 import { verdictOf } from "./verdict.ts";
@@ -89,7 +89,7 @@ describe("the claims", () => {
   it("are those on record; the full trial is held in spec/exhaustive/claims.ts", () => {
     assertEquals(
       allClaims.map(({ id, says, readings }) => [id, says, readings.map(({ says }) => says)]),
-      recordedJudgements.map((
+      recordedClaims.map((
         { id, says, findings },
       ) => [id, says, findings.map(({ says }) => says)]),
     );

@@ -1,5 +1,5 @@
 /**
- * What a trial finds, as plain data.
+ * The results of evaluating claims, as plain data.
  *
  * @module
  */
@@ -9,14 +9,14 @@ import type { Claim } from "./claim.ts";
 /** How one reading was decided. */
 export interface Finding {
   readonly says: string;
-  /** Null where nothing can tell. */
+  /** Whether the reading is true; null if the evidence cannot decide. */
   readonly isTrue: boolean | null;
   readonly evidence: keyof typeof EVIDENCE;
-  /** What was found, in a few words. */
+  /** The evidence, in a few words. */
   readonly found: string;
-  /** Of a witness or a counterexample: a shortest path, as `verify --replay` takes it. */
+  /** A shortest path to the witness or counterexample, in the format of `verify --replay`. */
   readonly trail?: string;
-  /** Why the end of that path refutes the reading. */
+  /** Why the end of `trail` refutes the reading. */
   readonly argument?: Pick<Violation, "why" | "given" | "so">;
 }
 
@@ -30,11 +30,14 @@ export const EVIDENCE = {
   source: "by source alone",
 };
 
-/** A design choice is `settled` if the reading that the model takes is true, and the other false. */
+/**
+ * The verdict on a claim. A design choice is `settled` if the model's reading is true and the
+ * alternative is false.
+ */
 export type ClaimVerdict = "true" | "partly true" | "false" | "settled" | "open";
 
 /** A claim with its verdict. */
-export interface Judgement extends Omit<Claim, "readings"> {
+export interface ClaimResult extends Omit<Claim, "readings"> {
   readonly verdict: ClaimVerdict;
   readonly findings: readonly Finding[];
 }
@@ -44,12 +47,17 @@ export function isChoice(id: string): boolean {
   return id.startsWith("c-");
 }
 
-/** The heading under which a claim is listed: its document, or that of all design choices. */
-export function headingOf({ id, source }: Judgement): string {
+/**
+ * The heading under which a claim is listed: its document, or one heading for all design choices.
+ */
+export function headingOf({ id, source }: ClaimResult): string {
   return isChoice(id) ? "Design choices" : `From ${source}`;
 }
 
-/** A claim is true if all that it says is, and false if nothing is and something is refuted. */
+/**
+ * Combines findings into a verdict. A claim is true if all its readings are true, and false if none
+ * is true and at least one is refuted.
+ */
 export function verdictOf(id: string, findings: readonly Pick<Finding, "isTrue">[]): ClaimVerdict {
   const values = findings.map(({ isTrue }) => isTrue);
   if (isChoice(id)) return values[0] === true && values[1] === false ? "settled" : "open";
@@ -57,8 +65,10 @@ export function verdictOf(id: string, findings: readonly Pick<Finding, "isTrue">
   return values.includes(false) ? "false" : "open";
 }
 
-/** What a verdict rests on: `invariant, source`, or `by source alone` where nothing was run. */
-export function basisOf({ findings }: Judgement): string {
+/**
+ * The kinds of evidence for a verdict: `invariant, source`, or `by source alone` if nothing ran.
+ */
+export function basisOf({ findings }: ClaimResult): string {
   const kinds = new Set(findings.map(({ evidence }) => evidence));
   return kinds.size === 1 && kinds.has("source") ? "by source alone" : [...kinds].join(", ");
 }

@@ -1,6 +1,6 @@
 /**
- * Where a clone, a snapshot, a restore or a backtrack may go, and what volumes that share physical
- * pages owe each other. What they read is checked against the log, like every other read.
+ * Invariants about the valid targets of clones, snapshots, restores and backtracks, and about
+ * physical pages that volumes share. Their reads are checked against the log like all others.
  *
  * @module
  */
@@ -26,10 +26,10 @@ import {
 
 const OPERATIONS = ["clone", "snapshot", "restore", "backtrack"] as const;
 
-/** An operation that goes to a position of a volume. */
+/** An operation that targets a position in a volume's log. */
 type Operation = EventOf<typeof OPERATIONS[number]>;
 
-/** The field with the LSN that an operation goes to, and that LSN. */
+/** The name and value of the field that holds an operation's target LSN. */
 function targetOf(event: Operation): [field: string, lsn: bigint] {
   return event.kind === "backtrack" ? ["actual", event.actual] : ["at", event.at];
 }
@@ -40,13 +40,15 @@ function describeNeed({ kind, name }: Need): string {
   return kind === "snapshot" ? `snapshot ${name}` : `the ${kind} of ${volume}`;
 }
 
-/** Can a state do without its physical pages? A backtrack may undo changes by the log instead. */
+/** Whether a state can be rebuilt without its physical pages, as a backtrack can from the log. */
 function isRebuilt(facts: Facts, { kind, volume, position }: Need): boolean {
   return kind === "backtrack window" ||
     kind !== "volume" && facts.of(volume).past.isBackedUp(position) === true;
 }
 
-/** Two volumes may use one LSN for different records, so a version belongs to one of them. */
+/**
+ * Two volumes may use one LSN for different records, so each page version belongs to one volume.
+ */
 export const storedPageIsOwnVersion = defineInvariant({
   id: "stored-page-is-own-version",
   code: "K1a",
@@ -65,7 +67,9 @@ export const storedPageIsOwnVersion = defineInvariant({
   },
 });
 
-/** Copy on write. Applying a record that all sharers have in their logs needs no copy. */
+/**
+ * A shared page is copied on write, unless every sharing volume has the applied record in its log.
+ */
 export const sharedPageIsCopiedOnWrite = defineInvariant({
   id: "shared-page-is-copied-on-write",
   code: "K1b",
@@ -95,7 +99,9 @@ export const sharedPageIsCopiedOnWrite = defineInvariant({
   },
 });
 
-/** A backtrack may also go forward, or to a branch that was abandoned. */
+/**
+ * The target state must be consistent. A backtrack may also go forward, or to an abandoned branch.
+ */
 export const targetStateIsConsistent = defineInvariant({
   id: "target-state-is-consistent",
   code: "K2a",
@@ -119,7 +125,9 @@ function checkConsistent({ log, past, line }: Facts, event: Operation): Finding 
   return and(exists, isWhole);
 }
 
-/** Garbage collection folds old versions into newer ones, which cannot be taken apart again. */
+/**
+ * Garbage collection merges old versions into newer versions, so old states may be unrecoverable.
+ */
 export const targetStateCanBeBuilt = defineInvariant({
   id: "target-state-can-be-built",
   code: "K2b",
@@ -142,13 +150,13 @@ function checkUncollected({ catalog, past, line }: Facts, event: Operation): Fin
         so: nobody can build the pages as of ${position} any more`),
   );
   const isBackedUp = past.isBackedUp(position);
-  // Restores and snapshots are made from backups; the others only if a backup is recorded.
+  // Restores and snapshots always use backups; other operations only if a backup is recorded.
   const usesBackups = event.kind === "restore" || event.kind === "snapshot";
   const hasBackup = usesBackups ? isBackedUp : isBackedUp === true;
   return unless(() => or(catalog.hasSnapshotAt(position), hasBackup), finding);
 }
 
-/** A clone outlives its source, and a snapshot outlives its volume. */
+/** A needed page must not be freed: a clone outlives its source, and a snapshot its volume. */
 export const neededPageIsNotFreed = defineInvariant({
   id: "needed-page-is-not-freed",
   code: "K3a",
@@ -186,7 +194,7 @@ export const sharedPageIsChargedOnce = defineInvariant({
   },
 });
 
-/** Other stores free whole files, or never. */
+/** Applies only to Aurora: other stores free whole files, or never free pages. */
 export const unneededPageIsFreed = defineInvariant({
   id: "unneeded-page-is-freed",
   code: "K3c",
@@ -194,7 +202,7 @@ export const unneededPageIsFreed = defineInvariant({
     "Aurora eventually frees every physical page that no volume, snapshot or window needs.",
   source: "User Guide (Cloning a volume); derived",
 }, {
-  // Every volume gets the `end` line; the unnamed volume always exists, and checks for all.
+  // Every volume receives the `end` line, so check once, in the unnamed volume that always exists.
   end: ({ log, physical }) =>
     when(log.isAurora && log.volume === "", () =>
       physical.eachUnneeded((name) =>
@@ -208,7 +216,7 @@ export const unneededPageIsFreed = defineInvariant({
 
 const AURORA_CLONE_LIMIT = 15;
 
-/** A full copy starts a family of its own. */
+/** A clone beyond the limit is a full copy, which starts a new family of volumes. */
 export const clonesBeyondTheLimitAreFull = defineInvariant({
   id: "clones-beyond-the-limit-are-full",
   code: "K5",
@@ -231,7 +239,7 @@ export const clonesBeyondTheLimitAreFull = defineInvariant({
   },
 });
 
-/** Other stores let a clone go back into the history that it inherited. */
+/** Applies only to Aurora: other stores let a clone backtrack into its inherited history. */
 export const cloneIsNotRewoundPastItsOrigin = defineInvariant({
   id: "clone-is-not-rewound-past-its-origin",
   code: "B6",

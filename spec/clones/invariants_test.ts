@@ -23,7 +23,9 @@ ${THREE_COMMITS}
 collect seg=a1 upto=2`;
 const ALL_COLLECTED = `${COLLECTED}\ncollect seg=b1 upto=3`;
 
-/** The situation, the alarms of the K family and B6, the declared kinds, and the lines. */
+/**
+ * Each case has a description, the expected alarms of K and B6, the declared kinds, and the lines.
+ */
 const cases: readonly (readonly [string, string, string, ...string[]])[] = [
   [
     "a clone keeps the page that its source has left",

@@ -1,5 +1,5 @@
 /**
- * Mutants of clones: what a clone begins with, and which volume has which page.
+ * Mutants of clones: bugs in the initial state of a clone, and in page sharing.
  *
  * @module
  */
@@ -21,7 +21,9 @@ import type { MutantOf } from "../catalogue/mutant.ts";
 
 type CloneMutant = MutantOf<CloneMachines, CloneBounds>;
 
-/** Is the page that is written shared, and the volume no exception? */
+/**
+ * Builds a guard that is true if the written page is shared, unless `excepts` exempts the volume.
+ */
 const isSharedUnless =
   (excepts: (context: PagesContext, volume: VolumeId) => boolean) =>
   ({ context, event }: { readonly context: PagesContext; readonly event: PagesEvent }) => {

@@ -1,5 +1,5 @@
 /**
- * A model with clones as an observer sees it: the events of its steps, and summaries of its states.
+ * The refinement mapping of the clone model: the events of its steps and states.
  *
  * @module
  */
@@ -20,7 +20,7 @@ import {
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { type ObservableSystem, pageAnswerOf } from "../search/observable_system.ts";
 
-/** The physical page of a page, and the last record in it. */
+/** The physical page that stores a page, and the last record applied to it. */
 interface PagePointer {
   readonly physical: PhysicalId;
   readonly lsn: Lsn;
@@ -29,12 +29,12 @@ interface PagePointer {
 /** The group of every page: the model of clones has one group only. */
 const ONLY_GROUP = "p0";
 
-/** Has a clone a copy of each page? */
+/** Whether a clone has its own copy of every page. */
 function isFullCopy(state: GlobalState, volume: VolumeId): boolean {
   return pageTableIn(state).sources[volume] === undefined;
 }
 
-/** What the pages of a volume point at, and hold. */
+/** The physical page and the contents of each page of a volume. */
 function pagePointers(
   { pointers, contents }: PagesContext,
   volume: VolumeId,
@@ -47,8 +47,8 @@ function pagePointers(
 }
 
 /**
- * The events that lead to a state. A volume writes nothing after it is rewound, so all backtracks
- * can follow all clones, and the present pointers can follow both.
+ * The events that lead to a state. A volume writes nothing after a backtrack, so the events can be
+ * ordered: clones, then backtracks, then the current page pointers.
  */
 function historyOf({ volumes, sharing }: CloneBounds, state: GlobalState): TraceEvent[] {
   const table = pageTableIn(state);
@@ -76,7 +76,7 @@ function historyOf({ volumes, sharing }: CloneBounds, state: GlobalState): Trace
   ];
 }
 
-/** How a volume began, and what it wrote and announced before any backtrack. */
+/** The events of a volume's creation, and of its writes and announcements before any backtrack. */
 function logEvents(state: GlobalState, volume: VolumeId): TraceEvent[] {
   const branch = branchIn(state, volume);
   const { fork, rewound } = branch;
@@ -93,7 +93,7 @@ function logEvents(state: GlobalState, volume: VolumeId): TraceEvent[] {
   ];
 }
 
-/** The kinds of events that its transitions can show. */
+/** The event kinds that the clone model can produce. */
 export const CLONE_EVENT_KINDS: readonly EventKind[] = [
   "clone-limit",
   "write",
@@ -109,7 +109,7 @@ export const CLONE_EVENT_KINDS: readonly EventKind[] = [
   "end",
 ];
 
-/** What a step can show in a family of these bounds. */
+/** The event kinds that a clone system with these bounds can produce. */
 function cloneEventKinds(bounds: CloneBounds): readonly EventKind[] {
   return mayRewind(bounds)
     ? CLONE_EVENT_KINDS
@@ -179,7 +179,7 @@ function pointEvents({ before, after }: Transition, volume: VolumeId): TraceEven
 
 type PagePointers = Readonly<Record<VolumeId, Readonly<Record<string, PagePointer>>>>;
 
-/** What pages point at and hold, what is free, and what is charged for it, as far as it changed. */
+/** The events for changes to page pointers, page contents, freed pages and billed storage. */
 function pageEvents(old: PagesContext, now: PagesContext, given: PagePointers = {}): TraceEvent[] {
   const before = (volume: VolumeId) => given[volume] ?? pagePointers(old, volume);
   const moved = Object.keys(now.pointers).flatMap((volume) =>

@@ -1,5 +1,5 @@
 /**
- * Witnesses of families of volumes.
+ * Witnesses of clones.
  *
  * @module
  */
@@ -176,7 +176,7 @@ export const refutedAboutClones: readonly RefutedClaim[] = [
   },
 ];
 
-/** Has each page that a clone has not written itself the version that its source has now? */
+/** Whether every page that a clone has not written has the source's current version. */
 function followsItsSource({ log, physical }: Facts, clone: Volume): Finding {
   const { parent, naming: { origin } } = clone;
   return parent &&

@@ -1,6 +1,6 @@
 /**
- * Which replica a failover promotes, where the endpoints of a cluster route to, and what a cache
- * may keep through a recovery.
+ * Invariants about which replica a failover promotes, where the endpoints of a cluster route to,
+ * and what a cache may keep through a recovery.
  *
  * @module
  */
@@ -31,8 +31,8 @@ type RouteCheck = (facts: Facts, route: Route, writer: string) => Finding;
 type Attributes = Partial<EventOf<"instance">>;
 
 /**
- * Checks the endpoints of these roles, unless a failover leaves open which instance writes. They
- * follow a change with a delay, so this is for the `end` line, when nothing is in flight.
+ * Checks the endpoints of these roles, unless a failover is in progress. Endpoints follow a change
+ * with a delay, so use this check only on the `end` line.
  */
 function eachEndpoint(facts: Facts, roles: readonly Route["role"][], check: RouteCheck): Finding {
   const { endpoints, instances } = facts;
@@ -74,7 +74,7 @@ export const endpointsFollowRoles = defineInvariant({
   source: ENDPOINTS,
 }, { end: (facts) => eachEndpoint(facts, ["writer", "reader"], checkRoleRoute) });
 
-/** Checks that a rival has no higher priority. A tier or a size counts only if both state one. */
+/** Checks that a rival has no higher priority. Tiers and sizes count only if both are recorded. */
 function checkPriority({ instances }: Facts, promoted: string, rival: string): Finding {
   const compare = (own: Attributes, { tier, size = 0 }: Attributes) => {
     if (own.tier === undefined || tier === undefined) return undefined;
@@ -122,7 +122,9 @@ export const failoverPromotesTheBestReplica = defineInvariant({
   },
 });
 
-/** A cache may outlive the engine, and a promoted replica brings its own. */
+/**
+ * A cache can hold annulled records: it may outlive the engine, or belong to a promoted replica.
+ */
 export const cacheDropsAnnulledRecords = defineInvariant({
   id: "cache-drops-annulled-records",
   code: "E4",
@@ -142,7 +144,7 @@ export const cacheDropsAnnulledRecords = defineInvariant({
           given: the log continues from ${fork}
           so: ${instance} serves a change that is not part of the volume`;
       }));
-    // A writer that another instance replaces may go on for a while without knowing.
+    // A replaced writer may keep running for a while without knowing that it was replaced.
     const isStale = (role: string) =>
       role === "replaced" || and(role === "writer", instances.isFailingOver());
     return unless(() => given(instances.roleOf(instance), isStale), finding);

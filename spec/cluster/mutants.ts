@@ -1,5 +1,5 @@
 /**
- * Mutants of a cluster: which replica takes over, and where endpoints lead.
+ * Mutants of a cluster: bugs in which replica is promoted, and in endpoint routing.
  *
  * @module
  */

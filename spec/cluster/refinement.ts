@@ -17,7 +17,7 @@ import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { StorageStep } from "../search/observable_system.ts";
 import { cacheAfterPromotionEvents, replicaAttachEvents } from "../replica/refinement.ts";
 
-/** Who writes or recovers: an instance of the cluster, or one of two that need no other name. */
+/** The name of the instance that writes or recovers: a cluster instance, or else a default name. */
 export function instanceNameOf(
   { bounds }: StorageSystem,
   state: GlobalState,
@@ -29,7 +29,7 @@ export function instanceNameOf(
   return targets[0] ?? writer;
 }
 
-/** The `open` lines of a state: of the first writer, of its successor, and of the readers. */
+/** The `open` lines of a state, for the first writer, its successor and the readers. */
 export function clusterInstanceEvents(
   { bounds }: StorageSystem,
   state: GlobalState,
@@ -82,7 +82,7 @@ function routesIn({ bounds }: StorageSystem, state: GlobalState): EventOf<"endpo
   ];
 }
 
-/** Which instances are down, and which cut off: a writer that may be alive is cut off. */
+/** The instances that are down or partitioned. A writer that may still be alive is partitioned. */
 export function unreachableInstances(
   { bounds: { cluster, recovery } }: StorageSystem,
   state: GlobalState,
@@ -95,8 +95,7 @@ export function unreachableInstances(
 
 const isCreating = (cluster: LocalState): boolean => cluster.matches("creating");
 
-// What the instances of a cluster show: what they are, who is gone and who is back, who is promoted,
-// and where endpoints lead.
+// The events of a cluster's steps: instance properties, failures, restarts, promotions and routing.
 
 /** The instances that open a new volume, with their tiers and sizes. */
 export function firstOpenEvents(step: StorageStep): TraceEvent[] {
@@ -115,7 +114,7 @@ export function firstOpenEvents(step: StorageStep): TraceEvent[] {
   ];
 }
 
-/** Who takes over once the volume is recovered. One that read before is promoted. */
+/** The events of the instance that takes over after a recovery. A former reader is promoted. */
 export function takeoverEvents(step: StorageStep, vepoch: Epoch): TraceEvent[] {
   const { system, before } = step;
   if (system.bounds.cluster === undefined) return [writerOpenEvent("newWriter", vepoch)];
@@ -129,7 +128,7 @@ export function takeoverEvents(step: StorageStep, vepoch: Epoch): TraceEvent[] {
   ];
 }
 
-/** What a step of the cluster of its own shows. */
+/** The events of a step of the cluster machine itself. */
 export function clusterEvents(
   step: StorageStep,
   { step: did, instance = "" }: ClusterActionLabel,

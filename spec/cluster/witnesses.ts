@@ -177,7 +177,7 @@ function promotionRank({ instances }: Facts, name: string): Known<string> {
   return derive(instances.attributesOf(name), ({ tier, size }) => `${tier} ${size}`);
 }
 
-/** Was an instance the first writer, and is another the writer now? */
+/** Whether an instance was the first writer and has since been replaced. */
 function isFormerWriter({ instances }: Facts, name: string): boolean {
   const [first] = instances.names();
   return name === first && instances.writer() !== first;

@@ -1,18 +1,18 @@
 /**
- * The figures of the comparison by name, for every table and chart that shows them.
+ * The columns of the design comparison, shared by all its tables and charts.
  *
  * @module
  */
 import { CLIENTS, type Comparison, type Figures } from "./compare.ts";
 
-/** One figure. Less is better in each. */
+/** One metric of the comparison. Lower is always better. */
 export interface Column {
-  /** The table in which it stands. */
+  /** The table that the column belongs to. */
   readonly group: string;
   readonly title: string;
-  /** What is counted. */
+  /** A description of the metric. */
   readonly meaning: string;
-  /** Undefined where the model of a design does not have it. */
+  /** Reads the metric; undefined if the design's model does not cover the metric. */
   readonly of: (figures: Figures) => number | undefined;
 }
 
@@ -73,7 +73,7 @@ export const COLUMNS: readonly Column[] = [
 
 export const PUBLISHED_HEAD: readonly string[] = ["Reproduced", "What", "Published", "The models"];
 
-/** The published figures beside those of the models, under {@link PUBLISHED_HEAD}. */
+/** Table rows that compare published figures with the models', under {@link PUBLISHED_HEAD}. */
 export function publishedRows({ published }: Comparison): string[][] {
   return published.map(({ isReproduced, what, published, source, model }) => [
     model === undefined ? "no model" : isReproduced ? "yes" : "no",
@@ -83,7 +83,7 @@ export function publishedRows({ published }: Comparison): string[][] {
   ]);
 }
 
-/** What the comparison shows, in sentences: the conclusion first, and then its reasons. */
+/** The results of the comparison as sentences: the conclusion first, then the reasons. */
 export function conclusionsOf({ designs }: Comparison): string[] {
   const [aurora, postgres, mysql] = ["Aurora", "PostgreSQL", "MySQL, mirrored"]
     .map((name) => designs.find((one) => one.name === name) as Required<Figures>) as [

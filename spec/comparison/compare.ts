@@ -1,5 +1,5 @@
 /**
- * One workload through all designs, and what of the published figures that reproduces.
+ * Runs one workload through all designs, and compares the results with published figures.
  *
  * @module
  */
@@ -9,12 +9,12 @@ import { verifyPath } from "../search/verify.ts";
 import { type Contender, contenders, ONE_ROW } from "./contenders.ts";
 import { BYTES, type Cost, Meter, type Wait, waitIn } from "./meter.ts";
 
-/** How many clients commit at the same time, where they are many. Each has a page of its own. */
+/** The number of clients in the concurrent workload. Each client changes its own page. */
 export const CLIENTS = 8;
 
 const PAGES = Array.from({ length: CLIENTS }, (_, nth) => `p${nth + 1}`);
 
-/** The transactions from one checkpoint to the next: each page changes twice. */
+/** The number of transactions between two checkpoints, chosen so that each page changes twice. */
 export const INTERVAL = 2 * CLIENTS;
 
 const WORKLOAD =
@@ -22,25 +22,33 @@ const WORKLOAD =
   `a checkpoint, ${CLIENTS} more, a crash. Assumed for all designs: a change takes ` +
   `${BYTES.change} bytes, a commit ${BYTES.commit}, a page ${BYTES.page}. Where a page changes more often between checkpoints, classic designs write less.`;
 
-/** The figures of one design. One that is absent is not in its model. */
+/** The measured figures of one design. A figure is absent if the model does not cover it. */
 export interface Figures extends Pick<Contender, "name" | "summary" | "scope" | "isLogOnly"> {
-  /** A transaction on average over a checkpoint interval: with one client, and with {@link CLIENTS}. */
+  /**
+   * The mean cost of a transaction over a checkpoint interval, with one client (`alone`) and with
+   * {@link CLIENTS} clients (`together`).
+   */
   readonly alone?: Cost;
   readonly together?: Cost;
-  /** What a transaction waits for from its start; and the later of two that change one row. */
+  /**
+   * The messages that a transaction waits for: without contention (`wait`), and as the later of two
+   * transactions that change the same row (`waitInConflict`).
+   */
   readonly wait?: Wait;
   readonly waitInConflict?: Wait;
   /** Records that the instance redoes after the crash. */
   readonly replayed?: number;
-  /** Acknowledged commits that go with the AZ of the writer, at the worst moment. */
+  /** The worst-case number of acknowledged commits that are lost with the writer's AZ. */
   readonly lostWithAz?: number;
-  /** Acknowledged commits that a reader on another node misses, at the worst moment. */
+  /** The worst-case number of acknowledged commits that a reader on another node does not see. */
   readonly late?: number;
-  /** Writes for each transaction that this reader makes itself. */
+  /** The writes for each transaction that a reader on another node makes itself. */
   readonly readerWrites?: number;
 }
 
-/** Plays a path through XState, and checks it: figures of a run that violates an invariant are void. */
+/**
+ * Replays a path with XState and checks the invariants, since a violating run's figures are void.
+ */
 function play(design: Contender, workload: Workload, path: readonly string[]) {
   const system = design.system(workload);
   const verdict = verifyPath(system, path, invariantsFor(system));
@@ -54,7 +62,7 @@ function play(design: Contender, workload: Workload, path: readonly string[]) {
   return verdict;
 }
 
-/** A run with so many clients, and with so many transactions between the checkpoint and the crash. */
+/** Measures a run with `afterCheckpoint` transactions between the last checkpoint and the crash. */
 export function measure(design: Contender, clients: number, afterCheckpoint = 0) {
   const { start = [], checkpoint, crash = [] } = design;
   const workload = workloadOf(
@@ -99,14 +107,14 @@ export function figuresOf(design: Contender): Figures {
   };
 }
 
-/** A published figure, and how far the models bear it out. */
+/** A published figure, and how well the models reproduce it. */
 export interface Published {
   readonly what: string;
   readonly source: string;
   readonly published: string;
-  /** What the models give; absent where they cannot say anything. */
+  /** The result from the models; absent if the models do not cover the figure. */
   readonly model?: string;
-  /** Do they agree in direction or structure? No number is fitted. */
+  /** Whether the models agree with the figure in direction or structure. No number is fitted. */
   readonly isReproduced: boolean;
 }
 
@@ -119,7 +127,7 @@ export interface Comparison {
 const TABLE_1 = { source: "S17 Table 1", published: "0.95 against 7.4" };
 const [MIRRORED, WRITES] = ["MySQL, mirrored", "writes a transaction"];
 
-/** The design than which Aurora is said to need less, of what, and in which unit. */
+/** A published claim that Aurora needs less than another design: the design, metric and unit. */
 type LessThan = [design: string, figure: (of: Required<Figures>) => number, unit: string];
 
 const PUBLISHED: (Pick<Published, "what" | "source" | "published"> & { than?: LessThan })[] = [{
@@ -164,7 +172,7 @@ const PUBLISHED: (Pick<Published, "what" | "source" | "published"> & { than?: Le
   published: "35 times that of MySQL",
 }];
 
-/** Takes the workload through every design: some seconds. */
+/** Runs the workload through every design. Takes a few seconds. */
 export function compare(onProgress?: (design: string) => void): Comparison {
   const designs = contenders.map((design) => {
     onProgress?.(design.name);

@@ -1,6 +1,6 @@
 /**
- * The designs that are compared, and for each the path that takes a workload through its machines.
- * Up to an acknowledgement a path has only the steps that the commit needs; all else comes after it.
+ * The compared designs, each with the path that runs a workload through its machines. Before an
+ * acknowledgement, a path has only the steps that the commit needs; other steps come afterwards.
  *
  * @module
  */
@@ -15,33 +15,35 @@ type Updates = readonly model.Update[];
 export interface Contender {
   readonly name: string;
   readonly summary: string;
-  /** A scope in which it is explored. */
+  /** A scope in which the design is model-checked. */
   readonly scope: string;
   system(workload: model.Workload): ObservableSystem;
   readonly start?: readonly string[];
-  /** Commits transactions that change different pages at the same time; `done` came before them. */
+  /**
+   * The moves that commit concurrent transactions on different pages, after `done` earlier ones.
+   */
   commit(batch: Updates, done: number): string[];
-  /** True where its model has so few rows that transactions can only take turns. */
+  /** True if the model has so few rows that transactions must run one at a time. */
   readonly takesTurns?: true;
-  /** True where its model has a log and no pages. */
+  /** True if the model has a log but no pages. */
   readonly isLogOnly?: true;
   checkpoint?(pages: readonly string[]): string[];
   readonly crash?: readonly string[];
-  /** T1 and T2 change one row at the same time; where T2 fails, T3 is its second try. */
+  /** The moves in which T1 and T2 change one row concurrently. If T2 fails, T3 is its retry. */
   readonly conflict?: readonly string[];
-  /** The disks that the writer sends to itself; absent where the model has no disks. */
+  /** Matches the disks that the writer sends to directly; absent if the model has no disks. */
   readonly disks?: RegExp;
-  /** The nodes outside the AZ of the writer that keep its commits. */
+  /** Matches the nodes outside the writer's AZ that store commits. */
   readonly away?: RegExp;
-  /** A node that answers reads with what it has. */
+  /** A node that answers reads from its own, possibly stale, state. */
   readonly reader?: string;
-  /** The actors that run on one node, each group by a pattern: nothing travels between them. */
+  /** Each pattern matches actors that share a node. Messages between them are not counted. */
   readonly colocated?: readonly RegExp[];
 }
 
 const systemOf = (design: model.Design) => observed("comparison", design);
 
-/** Each of these moves for every transaction of a batch. */
+/** Repeats the moves for every transaction of a batch. */
 const each = (batch: Updates, moves: string) =>
   moves.split(" ").flatMap((move) =>
     batch.map(({ txn, page }) => move.replace("TXN", txn).replace("PAGE", page))
@@ -97,7 +99,7 @@ const aurora: Contender = {
   reader: "r1",
 };
 
-/** Classic PostgreSQL, which the same workload also takes through a real server. */
+/** Classic PostgreSQL. The same workload is also run against a real server. */
 export const classicPostgres: Contender = {
   name: "PostgreSQL",
   summary: "WAL and pages go to one disk; commits that wait together share a flush.",
@@ -148,7 +150,7 @@ function classicMysql(setUp: "mirrored" | "binlog"): Omit<Contender, "name" | "s
 
 const LEADER = /^journal(-a)?$/;
 
-/** What the designs share that stand on journals of three copies. */
+/** The common fields of the designs that are built on journals with three replicas. */
 const onJournals = (design: typeof model.dsql) => ({
   system: (workload: model.Workload) => systemOf(design(workload, { copies: 3 })),
   disks: /-[abc]$/,
@@ -157,7 +159,7 @@ const onJournals = (design: typeof model.dsql) => ({
   colocated: [LEADER],
 });
 
-/** The copies of a journal that an entry waits for. */
+/** The moves that store a journal entry on a majority of the journal's replicas. */
 const majority = (journal: string) => [`${journal}-a.stores`, `${journal}-b.stores`];
 
 const stored = (batch: Updates) => [
@@ -185,7 +187,7 @@ const decided = (txn: string) => [
   ...onShards(`SHARD.hears.of.${txn}`),
 ];
 
-/** The workload of a `conflict`. */
+/** The workload for `conflict` paths: three transactions on the same row. */
 export const ONE_ROW = model.workloadOf("x x x");
 
 const [T1, T2, T3] = ONE_ROW.updates as [model.Update, model.Update, model.Update];

@@ -1,6 +1,6 @@
 /**
- * Counts what a run costs: writes and bytes from the lines of its trace, messages and rounds from
- * what its machines send to each other.
+ * Measures the cost of a run: writes and bytes from its trace, and messages and rounds from the
+ * messages between its machines.
  *
  * @module
  */
@@ -11,12 +11,12 @@ import type { TraceEvent } from "../../traces/mod.ts";
 import { OBSERVER } from "../neighbours/refinement.ts";
 import type { Contender } from "./contenders.ts";
 
-/** Sizes that are assumed, the same for every design. Unit: bytes. */
+/** The assumed record and page sizes, which are the same for every design. Unit: bytes. */
 export const BYTES = { change: 80, commit: 40, page: 8192 } as const;
 
 type Contents = { readonly page?: string; readonly commit?: boolean; readonly image?: boolean };
 
-/** The journals of two-phase commit show no records: each entry stands for one transaction. */
+/** The assumed contents of a two-phase commit journal entry, which stands for one transaction. */
 const ENTRY: Contents = { page: "", commit: true };
 
 function sizeOf({ page, commit, image }: Contents): number {
@@ -25,25 +25,25 @@ function sizeOf({ page, commit, image }: Contents): number {
 }
 
 export interface Cost {
-  /** Writes that the writer sends, as S17 §3.2 counts them: without those to mirrors. */
+  /** Writes sent by the writer, excluding writes to mirrors, as counted in S17 §3.2. */
   writes: number;
   bytes: number;
-  /** Those of them that are whole pages, and the log records that hold one. */
+  /** The number of writes that are whole pages. `images` counts log records with a full page. */
   pageWrites: number;
   images: number;
   /** Writes on all disks. */
   diskWrites: number;
 }
 
-/** The counts of the trace of a run. */
+/** Accumulates costs from the trace of a run. */
 export class Meter {
   readonly cost: Cost = { writes: 0, bytes: 0, pageWrites: 0, images: 0, diskWrites: 0 };
   readerWrites = 0;
   /** Records that the instance redoes before it opens; undefined without a crash. */
   replayed: number | undefined;
-  /** The most commits at any time that no node outside the AZ of the writer had. */
+  /** The peak number of acknowledged commits that no node outside the writer's AZ had. */
   exposed = 0;
-  /** The most commits at any time that a reader missed; undefined where nobody reads. */
+  /** The peak number of acknowledged commits that a reader missed; undefined without a reader. */
   late: number | undefined;
 
   readonly #design: Contender;
@@ -67,14 +67,14 @@ export class Meter {
         this.#records[Number(event.lsn) - 1] = event;
         this.#lastCopy = undefined;
         if ("image" in event) this.cost.images++;
-        // These models have no disks, and so a commit is done with its record.
+        // In a model without disks, a commit is complete as soon as its record is written.
         if (disks === undefined && event.commit) this.#acked++;
         break;
       case "commit-acked":
         if (disks !== undefined) this.#acked++;
         break;
       case "store":
-        // Records that reach one copy right after each other travel in one batch (S17 §3.2).
+        // Consecutive records for the same segment count as one batched write (S17 §3.2).
         if (event.seg !== this.#lastCopy) this.#countWrite(event.seg);
         this.#countLog(this.#lastCopy = event.seg, "redo", event.lsn);
         break;
@@ -114,7 +114,7 @@ export class Meter {
     this.cost.bytes += BYTES.page;
   }
 
-  /** A log on a disk grows up to an LSN. */
+  /** Counts the bytes that extend a log on a disk up to an LSN. */
   #countLog(node: string, what: string, upto: Lsn): void {
     const [log, { disks }] = [`${what} ${node}`, this.#design];
     const records = Array.from({ length: Number(upto) }, (_, nth) => this.#records[nth] ?? ENTRY);
@@ -126,27 +126,27 @@ export class Meter {
   }
 }
 
-/** What an acknowledgement waits for. */
+/** The messages that a commit acknowledgement waits for. */
 export interface Wait {
-  /** Messages that lead up to it. */
+  /** The number of messages that causally precede the acknowledgement. */
   readonly messages: number;
-  /** The longest chain of them, one way each: each is sent after the one before has arrived. */
+  /** The length of the longest causal chain of one-way messages. */
   readonly rounds: number;
-  /** The actors along that chain. */
+  /** The actors along the longest chain of messages. */
   readonly chain: readonly string[];
 }
 
-/** The causal past of the last acknowledgement of some steps, from their start. */
+/** Measures the causal past of the last acknowledgement in a list of steps. */
 export function waitIn(steps: readonly ReplayedTransition[], { colocated = [] }: Contender): Wait {
   const nodeOf = (actor: string) => colocated.find((group) => group.test(actor)) ?? actor;
   const pasts = new Map<unknown, { messages: ReadonlySet<object>; chain: readonly string[] }>();
   const pastOf = (actor: string) =>
     pasts.get(nodeOf(actor)) ?? { messages: new Set<object>(), chain: [actor] };
-  // In the storage model no line is sent to an observer: the last step is that of the writer.
+  // The storage model sends nothing to an observer, so there the writer's last step is used.
   let answered: ReturnType<typeof pastOf> | undefined;
   for (const delivery of steps.flatMap(({ deliveries }) => deliveries)) {
     const { to, event: { type, segment, from = segment, lines } } = delivery;
-    // A DSQL transaction begins by its own clock, for which the adjudicator only stands in.
+    // Skip `begin`: a DSQL transaction reads its own clock, which the adjudicator only simulates.
     if (typeof from !== "string" || type === "begin" || nodeOf(from) === nodeOf(to)) continue;
     const [sender, receiver] = [pastOf(from), pastOf(to)];
     if (to !== OBSERVER) {

@@ -11,8 +11,8 @@ describe("a state and the trace that leads to it give the same findings", () => 
     });
   }
 
-  // The model's writer forgets its acknowledgements when it learns new members, but a trace may go
-  // on counting them. So a state can show this mutant's violation of Q3 where its trace does not.
+  // One mutant is skipped. The model's writer discards its acks when it learns new members, but a
+  // trace may still count them, so a state can violate Q3 while its trace does not.
   for (const mutant of mutants.filter(({ name }) => name !== "ack-of-a-replaced-copy")) {
     it(`on random walks of the mutant ${mutant.name}`, () => {
       agreedAlarmsOnWalks(systemOfScope(mutant.scope, mutant), 10);

@@ -20,9 +20,9 @@ describe("every invariant holds in every state of", () => {
   }
 
   it("scopes that together exercise every state and transition of the charts, or tell why not", () => {
-    // The quick ones are searched with invariants in every run of the tests.
+    // The quick tests already check the invariants in these scopes, so only measure coverage here.
     const quick = [...quickScopes].map((scope) => explore(systemOfScope(scope)).charts);
-    // Writers that follow each other have one chart.
+    // Successive writers share one chart, so merge their coverage.
     const merged = mergeCoverage(
       [...charts, ...quick].map((charts) =>
         charts.map((chart) => ({ ...chart, machine: chart.machine.split(" of ")[0]! }))

@@ -1,10 +1,12 @@
-/** The swarm finds the bugs that no hand-picked scope had found, from seed 1 on and with no help. */
+/**
+ * Checks that swarm testing, starting from seed 1, finds the bugs that no hand-written scope found.
+ */
 import { assert } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { mutants } from "../catalogue/mutants.ts";
 import { runSeed } from "../simulation/swarm.ts";
 
-/** As many seeds as `simulate --swarm` tries by default: less than a minute. */
+/** The default number of seeds of `simulate --swarm`, which takes less than a minute. */
 const SEEDS = 600;
 
 const BUGS = [

@@ -4,7 +4,7 @@ import { mutants } from "../catalogue/mutants.ts";
 import { scopes } from "../search/scopes.ts";
 import { simulateScope } from "../search/verify.ts";
 
-/** Recoveries, replicas and new members take many steps to go wrong. */
+/** The length of a walk. Bugs in recoveries, replicas and membership changes need long walks. */
 const stepsIn = (scope: string) =>
   /^(hydration|recovery-background|failover-narrow)$/.test(scope)
     ? 1_000_000
@@ -12,7 +12,7 @@ const stepsIn = (scope: string) =>
     ? 100_000
     : 20_000;
 
-/** Symmetry serves walks only to count their states, which takes time and is not asked here. */
+/** Walks use symmetry only to count states, which is slow and not needed here. */
 const symmetry = false;
 
 describe("random walks", () => {

@@ -1,6 +1,6 @@
 /**
- * How a volume grows by protection groups. The invariants about its geometry apply to stores that
- * declare `geometry-epoch`.
+ * Invariants about how a volume grows by protection groups. The invariants about geometry apply to
+ * stores that declare `geometry-epoch`.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import {
 } from "../monitor/mod.ts";
 import { checkNextEpoch } from "../quorum/checks.ts";
 
-/** A recovery reads the groups that it finds in the geometry, and no others. */
+/** Writes must go to groups in the geometry, because a recovery reads no other groups. */
 export const writesGoToExistingGroups = defineInvariant({
   id: "writes-go-to-existing-groups",
   code: "N1",
@@ -73,7 +73,7 @@ export const pagesStayInTheirGroup = defineInvariant({
   write: ({ layout, line, log }, { lsn, pg, page }) =>
     page === undefined ? undefined : when(layout.hasGeometry, () => {
       const last = log.versionOf(page, line.written!.parent);
-      // A stated start does not say which group a page is in.
+      // The `initial` lines do not say which group a page is in.
       if (last instanceof Unknown) return given(log.start, () => undefined);
       return last && (last.write.pg === pg || violation("pg")`
         LSN ${lsn} changes page ${page} in group ${pg}, but the page is in ${last.write.pg}
@@ -82,7 +82,7 @@ export const pagesStayInTheirGroup = defineInvariant({
     }),
 });
 
-/** The limit is the one that the last `size-limit` line states. */
+/** The size limit of a volume comes from the last `size-limit` line. */
 export const volumeGrowsUpToItsLimit = defineInvariant({
   id: "volume-grows-up-to-its-limit",
   code: "N4",

@@ -1,5 +1,5 @@
 /**
- * Mutants of a volume that grows: when a group is added, and which pages it holds.
+ * Mutants of volume growth: bugs in when a group is added, and in which pages the group holds.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The model of a growing volume, as the events of its states and steps.
+ * The refinement mapping of volume growth: the events of its states and steps.
  *
  * @module
  */
@@ -49,14 +49,14 @@ function historyOf({ bounds }: GrowthSystem, state: GlobalState): TraceEvent[] {
   ];
 }
 
-/** In this model a record is durable as soon as it is written. */
+/** The events of writing a record. In this model, a record is durable as soon as it is written. */
 function writeEvents(
   { lsn, pg, prev, page, cpl }: ReturnType<typeof engineIn>["log"][number],
 ): TraceEvent[] {
   return [{ kind: "write", lsn, pg, prev, page, cpl }, { kind: "vdl", lsn }];
 }
 
-/** The kinds of events that its steps produce. */
+/** The event kinds that the growth model can produce. */
 export const GROWTH_EVENT_KINDS: readonly EventKind[] = [
   "size-limit",
   "geometry-epoch",
@@ -103,7 +103,7 @@ function growthEvents(system: GrowthSystem, { move, before, after }: Transition)
   }
 }
 
-/** How the scopes in which a volume grows are made into systems. */
+/** Builds the systems of the volume growth scopes. */
 export const growthKind: SystemKind<GrowthBounds, GrowthMachines> = {
   kind: "growth",
   machinesFor: growthMachines,

@@ -1,5 +1,5 @@
 /**
- * Anomalies: which rule each one breaks, and its argument over the few operations involved.
+ * Anomalies in client histories: the rule that each violates, and an explanation in few operations.
  *
  * @module
  */
@@ -9,9 +9,9 @@ import type { InconsistentRead } from "./history.ts";
 import type { RuleName } from "./rules.ts";
 import { type Branch, commonLength, type List, type Operation, type Read } from "./tree.ts";
 
-/** An operation that an argument uses. The argument calls a transaction `T` and its line. */
+/** An operation that an explanation cites. A transaction is named `T` plus its line number. */
 export interface CitedOperation {
-  /** The line on which it ends, or begins if it never ends. */
+  /** The line on which the operation ends, or on which it begins if it never ends. */
   readonly line: number;
   /** The operation in short: `T12 ok on v1: append(3, 17) read(4) = [9]`. */
   readonly text: string;
@@ -21,27 +21,29 @@ export interface CitedOperation {
 export interface Anomaly {
   /** The rule that is violated. */
   readonly rule: RuleName;
-  /** Its name in the literature, such as `G-single`, or in a few words. */
+  /** The name of the anomaly in the literature, such as `G-single`, or else a short description. */
   readonly name: string;
   /** What is wrong, in one sentence. */
   readonly why: string;
-  /** The operations involved, by line. The last one completes the anomaly. */
+  /** The operations involved, in line order. The last operation completes the anomaly. */
   readonly operations: readonly CitedOperation[];
   /** The facts that the argument uses. */
   readonly given: readonly string[];
-  /** What follows from those facts. */
+  /** The consequences of the given facts. */
   readonly so: readonly string[];
 }
 
-/** An anomaly whose text is made only if it is reported. */
+/** An anomaly whose explanation is built only if the anomaly is reported. */
 export interface Finding {
   readonly rule: RuleName;
-  /** Of the findings of a rule, the one with the lowest cost is the easiest to follow. */
+  /**
+   * How hard the anomaly is to follow. For each rule, the finding with the lowest cost is reported.
+   */
   readonly cost: number;
   readonly explain: () => Omit<Anomaly, "rule">;
 }
 
-/** Longer lists are shown by their ends. */
+/** The maximum number of list elements to print. Longer lists are abbreviated. */
 const MAX_SHOWN = 8;
 
 function listText(values: readonly Scalar[]): string {
@@ -68,12 +70,12 @@ function operationText(operation: Operation): string {
   return `${nameOf(operation)} ${outcome} on ${place}: ${parts.join(" ")}`;
 }
 
-/** The transaction whose read this is, or whose read shows the state of a fork point. */
+/** The transaction that made a read or, for a fork point, whose read reveals the state there. */
 function readerOf(read: Read): Operation {
   return read.shownBy ? readerOf(read.shownBy) : read.by;
 }
 
-/** The operations, and the backtracks and restores that separate them. */
+/** Cites the operations, together with the backtracks and restores that separate them. */
 function cited(operations: readonly Operation[]): CitedOperation[] {
   const lines = new Map(operations.map((one) => [one.line, operationText(one)]));
   for (const { branch: { origin, volume } } of operations) {
@@ -96,7 +98,9 @@ function appendText({ key, writers }: List, value: Scalar): string {
   return `${nameOf(writers.get(value)!)} appended ${value} to key ${key}`;
 }
 
-/** The rule for a branch that does not start with the state of its fork point, or does not keep it. */
+/**
+ * The rule that is violated if a branch does not start with, or keep, the state of its fork point.
+ */
 function ruleOfOrigin({ origin }: Branch): RuleName {
   return origin!.kind === "clone" ? "clone-keeps-fork-state" : "backtrack-restores-mark";
 }
@@ -133,10 +137,10 @@ function ofValue(
   return { rule, cost: readerOf(read).line, explain };
 }
 
-/** A value that a read has, or lacks. */
+/** A value that a read contains or lacks, with the read and its list. */
 export type Sighting = readonly [list: List, read: Read, value: Scalar];
 
-/** A read has a value that no transaction appended. */
+/** Anomaly: a read contains a value that no transaction appended. */
 export function garbage(sighting: Sighting): Finding {
   const [{ key }, , value] = sighting;
   return ofValue(sighting, "values-appear-once", () => ({
@@ -146,7 +150,7 @@ export function garbage(sighting: Sighting): Finding {
   }));
 }
 
-/** A read has a value twice. */
+/** Anomaly: a read contains a value twice. */
 export function duplicate(sighting: Sighting): Finding {
   const [list, , value] = sighting;
   return ofValue(sighting, "values-appear-once", () => ({
@@ -157,7 +161,7 @@ export function duplicate(sighting: Sighting): Finding {
   }));
 }
 
-/** A read has a value of a failed transaction. */
+/** Anomaly: a read contains a value of a failed transaction. */
 export function abortedRead(sighting: Sighting): Finding {
   const [list, , value] = sighting;
   return ofValue(sighting, "failed-never-appears", () => ({
@@ -168,7 +172,7 @@ export function abortedRead(sighting: Sighting): Finding {
   }));
 }
 
-/** A read has two values of one transaction in the wrong order. */
+/** Anomaly: a read contains two values of one transaction in the wrong order. */
 export function reordered(sighting: Sighting): Finding {
   const [list, , value] = sighting;
   return ofValue(sighting, "transactions-are-atomic", () => ({
@@ -178,7 +182,7 @@ export function reordered(sighting: Sighting): Finding {
   }));
 }
 
-/** A read has a value that was appended on another branch, and not before a fork point. */
+/** Anomaly: a read contains a value that was appended on another branch, after the fork point. */
 export function foreign(sighting: Sighting): Finding {
   const [list, , value] = sighting;
   const [{ volume, origin }, other] = [list.branch, list.writers.get(value)!.branch];
@@ -192,7 +196,9 @@ export function foreign(sighting: Sighting): Finding {
   }));
 }
 
-/** The last read of a list lacks an acknowledged value. The first read that misses it is cited. */
+/**
+ * Anomaly: the last read of a list lacks an acknowledged value. Cites the first read to miss it.
+ */
 export function lost([list, last, value]: Sighting): Finding {
   const writer = list.writers.get(value)!;
   const hasValue = (read: Read) => list.valuesOf(read).includes(value);
@@ -211,7 +217,7 @@ export function lost([list, last, value]: Sighting): Finding {
   return { rule: "commit-is-never-lost", cost: writer.line, explain };
 }
 
-/** A read disagrees with the appends of its own transaction. */
+/** Anomaly: a read disagrees with the appends of its own transaction. */
 export function inconsistent({ list, read, own }: InconsistentRead): Finding {
   const explain = () => ({
     name: "internal inconsistency",
@@ -223,7 +229,7 @@ export function inconsistent({ list, read, own }: InconsistentRead): Finding {
   return { rule: "transactions-are-atomic", cost: read.by.line, explain };
 }
 
-/** Two reads of a list, of which neither is a prefix of the other. */
+/** Anomaly: of two reads of a list, neither is a prefix of the other. */
 export function incompatible(list: List, read: Read): Finding {
   const at = commonLength(read.diverging!, list.longest);
   const other = list.reads.find(({ diverging, length }) => !diverging && length > at)!;
@@ -272,7 +278,7 @@ function nameOfCycle(cycle: readonly Edge[]): string {
   return count("realtime") > 0 ? `${name}-realtime` : name;
 }
 
-/** A cycle in the dependency graph. */
+/** Anomaly: the dependency graph has a cycle. */
 export function cyclic(cycle: readonly Edge[]): Finding {
   const shownBy = cycle.flatMap((edge) => evidenceOf(edge)?.slice(1, 2) ?? []) as Read[];
   const operations = [...cycle.map(({ from }) => from), ...shownBy.map(readerOf)];

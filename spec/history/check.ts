@@ -33,11 +33,11 @@ const LOCAL_RULES: readonly RuleName[] = [
   "commit-is-never-lost",
 ];
 
-/** The verdicts on a history, in the order of {@link RULES}. The history takes no more events then. */
+/** The verdicts on a history, in the order of {@link RULES}. No events may be added afterwards. */
 export function checkHistory(history: History): RuleVerdict[] {
   const check = new Check();
   history.inconsistentReads.forEach((read) => check.report(anomalies.inconsistent(read)));
-  // A branch adds reads to its parent, so the parent comes later.
+  // Check children before their parents, because a branch adds reads to its parent.
   const ordered = history.branches.toReversed()
     .flatMap((branch) => [...branch.lists.values()].filter((list) => check.values(list)));
   for (const list of ordered) linkDependencies(history.graph, list);
@@ -74,7 +74,9 @@ class Check {
     });
   }
 
-  /** Checks the values of a list. True if its reads agree on an order of values that belong there. */
+  /**
+   * Checks the values of a list. Returns true if all are valid and the reads agree on their order.
+   */
   values(list: List): boolean {
     const { longestRead, reads } = list;
     if (longestRead === undefined) return false;
@@ -106,7 +108,9 @@ class Check {
     checks[rule] += reads.length;
   }
 
-  /** The read that began last on the writer must have every value acknowledged before it. */
+  /**
+   * Checks that the last read on the writer has every value that was acknowledged before it began.
+   */
   #survival(list: List): void {
     let last: Read | undefined;
     for (const read of list.reads) {
@@ -121,7 +125,9 @@ class Check {
     }
   }
 
-  /** A list is the values that its branch inherits, then values of its own. Each stands once. */
+  /**
+   * Checks that a read has the inherited values first, then the branch's own, each exactly once.
+   */
   #valuesOf(list: List, read: Read): boolean {
     const values = read.diverging ?? list.longest;
     const seen = new Set<Scalar>();
@@ -161,7 +167,7 @@ function appendsInOrder({ steps }: Operation, key: Scalar, first: Scalar, second
   return indexOf(first) < indexOf(second);
 }
 
-/** What a branch inherits of a list is what its fork point has read on the parent. */
+/** Records the values that a branch inherits as a read by its fork point on the parent branch. */
 function passInheritedValuesUp({ branch, key, longest, longestRead, reads, writers }: List): void {
   if (branch.origin === undefined) return;
   const own = longest.findIndex((value) => writers.get(value)!.branch === branch);
@@ -187,9 +193,9 @@ function linkDependencies(graph: Graph, list: List): void {
 }
 
 /**
- * Committed appends that no read shows come after the longest read. Gives a node that is before them
- * all. A junction would lead a transaction back to itself if that transaction made such an append
- * and also read or ended the longest list, so such a transaction serves as the node instead.
+ * Orders the committed appends that no read returned after the longest read, and returns a node
+ * that precedes them all. If a transaction made such an append and also read or ended the longest
+ * list, that transaction is used as the node, since a junction would create a false cycle.
  */
 function linkUnreadAppends(graph: Graph, list: List): number | undefined {
   const { longest, writers, reads, appended } = list;

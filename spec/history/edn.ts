@@ -6,14 +6,14 @@
  */
 import { HistoryError, type HistoryEvent } from "./event.ts";
 
-/** Blanks, commas, comments, and the colon behind a key in JSON. */
+/** Matches whitespace, commas, comments, and the colon after a JSON key. */
 const SPACE = /(?:[\s,]+|;.*|(?<="\s*):)*/y;
 const STRING = /"(?:[^"\\]+|\\.)*"/y;
 const WORD = /\\.[^\s,()[\]{}";]*|[^\s,()[\]{}";]+/y;
 const CLOSERS: Readonly<Record<string, string>> = { "[": "]", "(": ")", "{": "}" };
 const CONSTANTS = new Map([["nil", null], ["null", null], ["true", true], ["false", false]]);
 
-/** Deeper values are no events, and would overflow the stack. */
+/** The nesting limit. No event is this deep, and deeper values could overflow the stack. */
 const MAX_DEPTH = 200;
 
 /**
@@ -78,7 +78,7 @@ class Reader {
     return this.#text[this.#at++]!;
   }
 
-  /** The rest of the line as one JSON object, if it is one. This is many times as fast as `value`. */
+  /** Parses the rest of the line as one JSON object, if possible. Much faster than `value`. */
   jsonLine(): unknown {
     if (!this.#text.startsWith('{"', this.#at) || this.#text[this.#lineEnd - 1] !== "}") return;
     try {

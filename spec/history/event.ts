@@ -8,15 +8,17 @@
 /** The key of a list, or one of its elements. */
 export type Scalar = number | string;
 
-/** One operation of a transaction. A read has its list once the transaction is `ok`. */
+/** One operation of a transaction. A read includes its result once the transaction is `ok`. */
 export type Step =
   | readonly [kind: "append", key: Scalar, value: Scalar]
   | readonly [kind: "read" | "r", key: Scalar, list?: readonly Scalar[] | null];
 
-/** How an operation ended: it took effect, it never will, or it may at any later time. */
+/**
+ * The outcome of an operation: it took effect, never will, or may take effect at any later time.
+ */
 export type Outcome = "ok" | "failed" | "unknown";
 
-/** The beginning or the end of an operation. Events stand in the order of real time. */
+/** The invocation or completion of an operation. Events are listed in real-time order. */
 export interface HistoryEvent {
   /** `fail` and `info` are Jepsen's words for `failed` and `unknown`. */
   readonly type: "invoke" | Outcome | "fail" | "info";
@@ -26,7 +28,7 @@ export interface HistoryEvent {
   readonly f?: string;
   /** The operations of a transaction. */
   readonly value?: readonly Step[];
-  /** Default: {@link FIRST_VOLUME}. */
+  /** The volume that the operation runs on. Default: {@link FIRST_VOLUME}. */
   readonly volume?: string;
   /** True for a transaction on a replica, which may lag. */
   readonly replica?: boolean;
@@ -45,7 +47,7 @@ export interface HistoryEvent {
 /** The volume that exists when a history begins. It is empty. */
 export const FIRST_VOLUME = "v1";
 
-/** The operations that change nothing that a client may see. */
+/** The fault operations, which must not change anything that a client can see. */
 export const FAULTS: readonly string[] = [
   "crash",
   "wipe",
@@ -56,7 +58,7 @@ export const FAULTS: readonly string[] = [
   "failover",
 ];
 
-/** A history is malformed or ambiguous. */
+/** The error for a malformed or ambiguous history. */
 export class HistoryError extends Error {
   /** The name of this class. */
   override readonly name = "HistoryError";
@@ -71,7 +73,7 @@ export class HistoryError extends Error {
 export const OTHER_WORKLOADS = "only list-append histories are checked here; for other Jepsen " +
   "workloads use Elle (github.com/jepsen-io/elle) or Porcupine (github.com/anishathalye/porcupine)";
 
-/** Is this a string, or a number that is exact? */
+/** Whether a value is a string, or a number that is represented exactly. */
 export function isScalar(value: unknown): value is Scalar {
   return Number.isSafeInteger(value) || typeof value === "string";
 }

@@ -8,8 +8,8 @@
 import type { List, Operation } from "./tree.ts";
 
 /**
- * Why one operation is before another: the other overwrote it (`ww`), read it (`wr`), wrote what it
- * did not read (`rw`), or began after it had ended (`realtime`).
+ * Why operation A precedes B: B overwrote A's write (`ww`), B read A's write (`wr`), B wrote what A
+ * did not read (`rw`), or B began after A ended (`realtime`).
  */
 export type Dependency = "ww" | "wr" | "rw" | "realtime";
 
@@ -31,7 +31,7 @@ class Integers {
   items = new Int32Array(1024);
   length = 0;
 
-  /** Appends an integer, and gives its index. */
+  /** Appends an integer, and returns its index. */
   push(item: number): number {
     if (this.length === this.items.length) {
       this.items = new Int32Array(this.items.buffer.transfer(2 * this.items.byteLength));
@@ -41,20 +41,24 @@ class Integers {
   }
 }
 
-/** A short cycle is looked for in so many components, from so many operations of each. */
+/** Limits on the search for short cycles: the components searched, and the start nodes in each. */
 const [MAX_COMPONENTS, MAX_STARTS] = [40, 25];
 
 /**
- * The nodes are operations and junctions. A junction, such as a point in time, orders many
- * operations before many others with a linear number of edges.
+ * The dependency graph. Nodes are operations and junctions. A junction, such as a point in time,
+ * orders many operations before many others with a linear number of edges.
  */
 export class Graph {
   readonly #operations: (Operation | undefined)[] = [];
-  /** The latest edge that leaves each node, and for each edge the one before it. */
+  /**
+   * Adjacency lists: each node's latest outgoing edge, and for each edge the node's previous edge.
+   */
   readonly #latest = new Integers();
   readonly #previous = new Integers();
   readonly #targets = new Integers();
-  /** For each edge: four times the index of its list in `#lists`, plus that of its dependency. */
+  /**
+   * For each edge: four times the index of its list in `#lists`, plus the index of its dependency.
+   */
   readonly #reasons = new Integers();
   readonly #lists: (List | undefined)[] = [undefined];
 
@@ -63,7 +67,7 @@ export class Graph {
     return this.#latest.length;
   }
 
-  /** Adds an operation, or without one a junction, and gives its id. */
+  /** Adds a node for an operation, or a junction if none is given. Returns the id of the node. */
   add(operation?: Operation): number {
     this.#operations.push(operation);
     return this.#latest.push(NONE);
@@ -101,7 +105,7 @@ export class Graph {
       path.push(node);
       open.push(node);
     };
-    // Most edges lead to later nodes, so a start from the end keeps the path short.
+    // Most edges lead to later nodes, so starting from the last node keeps the stack shallow.
     for (let root = size - 1; root >= 0; root--) {
       if (order[root] === 0) enter(root);
       while (path.length > 0) {
@@ -128,7 +132,9 @@ export class Graph {
     return found;
   }
 
-  /** A breadth-first search over operations. An edge through junctions counts as one. */
+  /**
+   * Finds a shortest cycle by breadth-first search. A path through junctions counts as one edge.
+   */
   #shortestCycle(start: number, component: ReadonlySet<number>): Edge[] {
     const reachedBy = new Map<number, Edge>();
     const passed = new Set<number>();

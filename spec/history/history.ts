@@ -1,5 +1,5 @@
 /**
- * Folds the events of a history into its tree, and into the real-time order of its operations.
+ * Builds the branch tree of a history, and the real-time order of its operations, from its events.
  *
  * @module
  */
@@ -26,7 +26,7 @@ const OUTCOMES: ReadonlyMap<unknown, Outcome> = new Map([
   ["info", "unknown"],
 ]);
 
-/** An operation that has begun: what to do with the event that ends it. */
+/** An operation in progress, with the handler for the event that completes it. */
 interface Pending {
   readonly f: string;
   readonly line: number;
@@ -50,7 +50,7 @@ export class History {
   readonly graph: Graph = new Graph();
   /** The reads that disagree with their own transaction. */
   readonly inconsistentReads: InconsistentRead[] = [];
-  /** How many transactions have each outcome. One that has not ended is unknown. */
+  /** The number of transactions with each outcome. An unfinished transaction counts as unknown. */
   readonly transactions: Record<Outcome, number> = { ok: 0, failed: 0, unknown: 0 };
   /** How many events were added. */
   events = 0;
@@ -58,13 +58,13 @@ export class History {
   readonly #volumes = new Map<string, Branch | string>([[FIRST_VOLUME, this.branches[0]!]]);
   readonly #marks = new Map<unknown, Operation>();
   readonly #pending = new Map<Scalar, Pending>();
-  /** The junction that every operation which has ended leads to. */
+  /** The junction that follows every completed operation. */
   #now = this.graph.add();
 
   /**
    * Adds the next event.
    *
-   * @throws {HistoryError} If it is malformed, or if the branch that it belongs to is ambiguous.
+   * @throws {HistoryError} If the event is malformed, or its branch is ambiguous.
    */
   add(event: HistoryEvent, line: number): void {
     this.events++;
@@ -107,7 +107,10 @@ export class History {
     throw new HistoryError(line, `the state of volume ${volume} is not known: ${branch}`);
   }
 
-  /** A replica may lag, so a read on it need not come after what has ended before it. */
+  /**
+   * Creates an operation. A replica may lag, so its reads are not ordered after completed
+   * operations.
+   */
   #operation(kind: Operation["kind"], event: HistoryEvent, line: number): Operation {
     const isFork = kind === "mark" || kind === "clone";
     const operation: Operation = {
@@ -127,7 +130,7 @@ export class History {
     return operation;
   }
 
-  /** Orders an operation before all that begin from now on. */
+  /** Orders an operation before all operations that begin from now on. */
   #takesEffect(operation: Operation): void {
     operation.ended = Math.min(operation.ended, this.events);
     operation.isCommitted = true;
@@ -177,7 +180,9 @@ export class History {
     transaction.line = line;
   }
 
-  /** A read must end with the earlier appends of its transaction, and have none of the later ones. */
+  /**
+   * Records a read, which must end with its transaction's earlier appends and have no later append.
+   */
   #read(transaction: Operation, steps: readonly Step[], index: number): void {
     const step = steps[index]!;
     if (step[0] === "append") return;
@@ -216,7 +221,9 @@ export class History {
     throw new HistoryError(line, `volume ${volume} has no mark ${name}`);
   }
 
-  /** Transactions in flight stay on the old branch. None may begin until the backtrack is decided. */
+  /**
+   * Begins a backtrack. Open transactions stay on the old branch, and none may begin until it ends.
+   */
   #beginBacktrack(event: HistoryEvent, began: number) {
     const fork = this.#markOf(event, began);
     const { volume } = fork.branch;

@@ -13,9 +13,9 @@ function stepText([kind, key, operand]: Step): string {
 }
 
 /**
- * The lines of an EDN history. Jepsen knows no branches and no stale replicas, so it has the
- * transactions on the writer of the first volume that begin before the first backtrack. The actions
- * of the operator become those of the nemesis. Keys and values must be numbers.
+ * Converts a history to EDN lines for Jepsen. Jepsen has no branches or stale replicas, so only
+ * transactions on the first volume's writer that begin before the first backtrack are included.
+ * Operator actions become nemesis operations. Keys and values must be numbers.
  */
 export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
   const running = new Set<Scalar>();

@@ -15,7 +15,7 @@ export interface Rule {
 const ADYA = 'Adya, "Weak Consistency", 1999';
 const AURORA = "Verbitski et al., SIGMOD 2017";
 
-/** The rules by name. Of several violations, the one whose rule stands first is explained. */
+/** The rules by name. If several rules are violated, the first in this order is explained. */
 export const RULES = {
   "values-appear-once": {
     statement: "A list holds only values that were appended to it, each at most once.",

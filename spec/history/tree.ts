@@ -1,7 +1,7 @@
 /**
- * A history as a tree, like the log that it comes from. A backtrack, a restore and a clone each start
- * a branch at a fork point. A fork point is a read of every key of its parent branch, and the
- * branches that start there show what it has read.
+ * A history as a tree, like the underlying log. A backtrack, a restore and a clone each start a
+ * branch at a fork point. A fork point is treated as a read of every key on the parent branch; the
+ * branches that start there reveal the result of that read.
  *
  * @module
  */
@@ -9,23 +9,23 @@ import type { Outcome, Scalar, Step } from "./event.ts";
 
 /** A transaction or a fork point. */
 export interface Operation {
-  /** Its node in the dependency graph. */
+  /** The operation's node in the dependency graph. */
   readonly id: number;
   readonly kind: "transaction" | "replica read" | "mark" | "clone";
-  /** The branch that it runs on. */
+  /** The branch that the operation runs on. */
   readonly branch: Branch;
   /** The appends and reads of a transaction, as invoked. */
   readonly steps: readonly Step[];
   /** The name of a mark, or of the volume that a clone makes. */
   readonly label: string | undefined;
-  /** The position of its invocation among the events. */
+  /** The index of the operation's invocation among the events. */
   readonly began: number;
-  /** The position of the event by which it has certainly taken effect, or infinity. */
+  /** The index of the event by which the operation has certainly taken effect, or infinity. */
   ended: number;
-  /** The line of its last event. */
+  /** The line of the operation's last event. */
   line: number;
   outcome: Outcome;
-  /** True if it is acknowledged, or if a read shows one of its values. */
+  /** True if the operation is acknowledged, or if a read returned one of its values. */
   isCommitted: boolean;
 }
 
@@ -33,11 +33,11 @@ export interface Operation {
 export interface Read {
   readonly by: Operation;
   readonly length: number;
-  /** Present if the values are no prefix of the longest read. */
+  /** The values read, stored only if they are not a prefix of the longest read. */
   readonly diverging: readonly Scalar[] | undefined;
-  /** For a fork point: the read on a later branch that shows what the fork point has read. */
+  /** For a fork point, the read on a later branch that reveals the fork point's values. */
   readonly shownBy: Read | undefined;
-  /** True if the fork point has at least these values: only a replica, which may lag, showed them. */
+  /** True if the fork point may have more values, because only a lagging replica revealed these. */
   readonly isPartial: boolean;
 }
 
@@ -91,7 +91,7 @@ export interface Origin {
   readonly fork: Operation;
   /** A restore is a clone from a mark. */
   readonly kind: "backtrack" | "restore" | "clone";
-  /** The line on which the branch exists. */
+  /** The line on which the branch is created. */
   readonly line: number;
 }
 
@@ -104,7 +104,7 @@ export class Branch {
     this.#writers = origin ? origin.fork.branch.#writers : new Map();
   }
 
-  /** The branch that it starts from. */
+  /** The branch that this branch forks from. */
   get parent(): Branch | undefined {
     return this.origin?.fork.branch;
   }

@@ -1,5 +1,5 @@
 /**
- * How a cluster is stopped, started and deleted, and in which order its statuses follow each other.
+ * Invariants about stopping, starting and deleting a cluster, and the order of its statuses.
  *
  * @module
  */
@@ -23,7 +23,7 @@ import { isLeaving, isRunning, mayStatusFollow } from "../monitor/facts/lifecycl
 const STOPPING = "User Guide (Stopping and starting an Aurora DB cluster)";
 const DELETING = "User Guide (Deleting Aurora DB clusters and DB instances)";
 
-/** Unit: microseconds. */
+/** Seven days, in microseconds. */
 const SEVEN_DAYS = 7n * 24n * 3600n * 1_000_000n;
 
 export const stoppedClusterOnlyStarts = defineInvariant({

@@ -113,14 +113,14 @@ testCases(KINDS, [], [["E3a", "not-applicable", "the policy is Aurora's", is("st
 const chart = lifecycle({ relations: [], protection: false });
 const statuses = Object.keys(chart.states).filter((name) => name !== "absent");
 
-/** A state of a chart, as far as it is looked at here. */
+/** The fields of a chart's state node that this test reads. */
 interface Node {
   readonly on: Readonly<
     Record<string, readonly { readonly target?: readonly { key: string }[]; guard?: unknown }[]>
   >;
 }
 
-/** What a status leads to in the chart, at once or later. */
+/** The statuses that are reachable from a status in the chart. */
 function reachedFrom(status: string, reached: readonly string[] = [status]): readonly string[] {
   const { on } = (chart.states as unknown as Readonly<Record<string, Node>>)[status]!;
   const next = Object.values(on).flat()
@@ -131,7 +131,7 @@ function reachedFrom(status: string, reached: readonly string[] = [status]): rea
   return next.reduce((found, key) => [...new Set([...found, ...reachedFrom(key, found)])], all);
 }
 
-/** Rules that are there to be broken. */
+/** Guards that are always false, and exist only for mutants to replace. */
 const NEVER = ["mayBeChanged", "mayBeDecrypted"];
 
 describe("the chart of a cluster", () => {

@@ -1,5 +1,5 @@
 /**
- * Mutants of the life of a cluster: stops, starts, deletion, and the data without instances.
+ * Mutants of the cluster lifecycle: bugs in stopping, starting, deleting, and keeping the data.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { MutantOf } from "../catalogue/mutant.ts";
 
 type LifecycleMutant = MutantOf<LifecycleMachines, LifecycleBounds>;
 
-/** Every segment begins anew behind the last record. */
+/** The state in which every segment has lost all records so far. */
 function allRecordsLost({ places, end }: StoreContext): Pick<StoreContext, "lost"> {
   const segments = end > 0n ? Object.keys(places) : [];
   return { lost: Object.fromEntries(segments.map((segment) => [segment, end])) };

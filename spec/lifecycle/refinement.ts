@@ -69,7 +69,7 @@ function snapshotsIn({ snapshots }: StoreContext): EventOf<"snapshot">[] {
   return Object.entries(snapshots).map(([name, at]) => ({ kind: "snapshot", name, at }));
 }
 
-/** The transaction whose commit a record is. */
+/** The name of the transaction that commits at an LSN. */
 function commitTxn(lsn: Lsn): TxnId {
   return `T${lsn}`;
 }
@@ -79,13 +79,13 @@ function groupOfCluster(state: GlobalState): Group | undefined {
   return state.part("store", groupInStore);
 }
 
-/** The status of the cluster; undefined before there is one. */
+/** The status of the cluster; undefined before the cluster exists. */
 function clusterStatusIn(state: GlobalState): ClusterStatus | undefined {
   const status = statusIn(state);
   return status === "absent" ? undefined : status as ClusterStatus;
 }
 
-/** The status line of an instance; undefined for one that is not there. */
+/** The status line of an instance; undefined if the instance does not exist. */
 function instanceStatusIn(state: GlobalState, instance: InstanceId): TraceEvent | undefined {
   const status = statusIn(state, instance) as InstanceStatus | "absent";
   if (status === "absent") return undefined;
@@ -93,7 +93,7 @@ function instanceStatusIn(state: GlobalState, instance: InstanceId): TraceEvent 
   return { kind: "instance-status", instance, status, ...isWriter && { writer: true } };
 }
 
-/** What keeps the cluster from being stopped or deleted. */
+/** The `cluster` event, with the settings that prevent stopping or deleting the cluster. */
 function clusterEvent({ isProtected, relations }: LifecycleContext): EventOf<"cluster"> {
   return {
     kind: "cluster",
@@ -131,7 +131,7 @@ const groupInStore = (state: LocalState): Group | undefined => {
   return groupOf({ members: Object.fromEntries(members), ...twoOfThree });
 };
 
-/** The kinds of events that its transitions can show. */
+/** The event kinds that the lifecycle model can produce. */
 const LIFECYCLE_EVENT_KINDS: readonly EventKind[] = [
   "group",
   "cluster",
@@ -173,7 +173,7 @@ function lifecycleEvents(
   ];
 }
 
-/** What was asked for, where somebody asked. */
+/** The events for an operator's request, if the step has one. */
 function requestEvents(label: LifecycleActionLabel): TraceEvent[] {
   const asks = (request: EventOf<"admin">["request"], instance?: InstanceId): TraceEvent[] => [
     { kind: "admin", request, ...instance !== undefined && { instance } },
@@ -210,7 +210,7 @@ function requestEvents(label: LifecycleActionLabel): TraceEvent[] {
   }
 }
 
-/** The protection group, if its segments were placed in other AZs. */
+/** The `group` event, if the step moved segments to other AZs. */
 function placementEvents({ before, after }: LifecycleStep): TraceEvent[] {
   const now = groupOfCluster(after);
   const azs = (state: GlobalState) => Object.values(storeIn(state).places).join();
@@ -218,7 +218,7 @@ function placementEvents({ before, after }: LifecycleStep): TraceEvent[] {
   return now === undefined || isSame ? [] : [{ kind: "group", pg: ONLY_GROUP, ...now }];
 }
 
-/** Segments that lost their disk. */
+/** The events for the segments that lost their disks in a step. */
 function diskLossEvents({ before, after }: LifecycleStep): TraceEvent[] {
   const [old, now] = [storeIn(before).lost, storeIn(after).lost];
   return Object.keys(now).filter((node) => now[node] !== old[node])
@@ -236,7 +236,7 @@ function commitEvents({ places }: StoreContext, end: Lsn): TraceEvent[] {
   ];
 }
 
-/** The instances that have another status, or write since. */
+/** The events for the instances that changed status, or became the writer, in a step. */
 function instanceStatusEvents({ system, before, after }: LifecycleStep): TraceEvent[] {
   return Object.keys(system.bounds.instances).flatMap((name): TraceEvent[] => {
     const [old, now] = [instanceStatusIn(before, name), instanceStatusIn(after, name)];
@@ -244,7 +244,7 @@ function instanceStatusEvents({ system, before, after }: LifecycleStep): TraceEv
   });
 }
 
-/** What keeps the cluster from being stopped or deleted, when that changes. */
+/** The `cluster` event, if the step changed the settings that prevent stopping or deleting. */
 function clusterEvents({ before, after }: LifecycleStep): TraceEvent[] {
   const [old, now] = [lifecycleIn(before), lifecycleIn(after)];
   const isNew = clusterStatusIn(before) === undefined && clusterStatusIn(after) !== undefined;
@@ -253,7 +253,7 @@ function clusterEvents({ before, after }: LifecycleStep): TraceEvent[] {
   return isSame && !isNew ? [] : [clusterEvent(now)];
 }
 
-/** The status of the cluster, when it changes, and when seven days have passed. */
+/** The status event of the cluster, if the status changed or seven days have passed. */
 function clusterStatusEvents(
   { before, after }: LifecycleStep,
   { action }: LifecycleActionLabel,
@@ -268,7 +268,7 @@ function snapshotEvents({ before, after }: LifecycleStep): TraceEvent[] {
   return snapshotsIn(storeIn(after)).filter(({ name, at }) => old[name] !== at);
 }
 
-/** How the lives of clusters are made into systems. */
+/** Builds the systems of the cluster lifecycle scopes. */
 export const lifecycleKind: SystemKind<LifecycleBounds, LifecycleMachines> = {
   kind: "lifecycle",
   machinesFor: lifecycleMachines,

@@ -1,5 +1,5 @@
 /**
- * Witnesses of the life of a cluster.
+ * Witnesses of the cluster lifecycle.
  *
  * @module
  */

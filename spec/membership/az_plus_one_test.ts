@@ -10,7 +10,7 @@ import { observableStorage } from "../search/refinement.ts";
 import { systemOfScope } from "../search/scopes.ts";
 import { verifyPath } from "../search/verify.ts";
 
-/** One move of each of some segments: `each("a1 b1", "answers")`. */
+/** The same move for several segments: `each("a1 b1", "answers")`. */
 const each = (segments: string, move: string) =>
   segments.split(" ").map((segment) => `${segment}.${move}`);
 
@@ -22,7 +22,7 @@ const commitsOn = (segments: string) => [
 
 const REPAIRED = "b1 b3 c3 c4";
 
-/** From the loss of the disks to the read. The newcomers take `hydration` during the repair. */
+/** The moves from the loss of the disks to the read. `hydration` fills the new segments. */
 const readBack = (hydration: readonly string[]) => [
   ...["disks.are.destroyed", "membership.repairs.without.b2.c1.c2.at.epoch.1", ...hydration],
   ...["membership.goes.on.without.b2.c1.c2.at.epoch.2", "recovery.starts"],
@@ -34,7 +34,7 @@ const readBack = (hydration: readonly string[]) => [
   ...["recovery.opens", "reader.asks.for.x", "c4.serves.x"],
 ];
 
-/** What a path shows to clients, and the codes of the invariants that it violates. */
+/** The client-visible events of a path, and the codes of the invariants that the path violates. */
 function outcomeOf(system: ObservableSystem, path: readonly string[]) {
   const { replay, steps, violations } = verifyPath(system, path, invariantsFor(system));
   assertEquals(replay.impossible, undefined);

@@ -1,5 +1,5 @@
 /**
- * How the members of a protection group change without losing a record.
+ * Invariants about changing the members of a protection group without losing a record.
  *
  * @module
  */
@@ -23,7 +23,9 @@ import {
 } from "../monitor/mod.ts";
 import { checkNextEpoch, checkOverlap } from "../quorum/checks.ts";
 
-/** The epoch is how a segment recognises a request that counts by outdated rules. */
+/**
+ * A membership change needs a new epoch, so that segments can reject requests that use old rules.
+ */
 export const membersChangeInANewEpoch = defineInvariant({
   id: "members-change-in-a-new-epoch",
   code: "M1",
@@ -48,7 +50,7 @@ export const membersChangeInANewEpoch = defineInvariant({
     }),
 });
 
-/** Whichever membership remains must have every record that was written during the change. */
+/** A change may end with either membership, so both must have every record written meanwhile. */
 export const jointWritesReachEveryMembership = defineInvariant({
   id: "joint-writes-reach-every-membership",
   code: "M2",
@@ -71,7 +73,7 @@ export const jointWritesReachEveryMembership = defineInvariant({
 
 type Rules = readonly QuorumRule[];
 
-/** Checks that, by one of these rules, every read quorum finds the records up to a promise. */
+/** Checks that every read quorum of at least one rule finds the records up to a promise. */
 function checkReadable(facts: Facts, group: GroupConfig, promise: Promised, rules: Rules): Finding {
   const { durability } = facts;
   const { pg, members, segments } = group;
@@ -92,7 +94,8 @@ function checkReadable(facts: Facts, group: GroupConfig, promise: Promised, rule
   const findings = rules.map(checkRule);
   const best = findings.includes(true) ||
     (findings.find((one) => !isFalse(one)) ?? findings.at(-1));
-  // A record that no membership ever made durable was promised too early: the change is not at fault.
+  // If no membership ever made the record durable, the promise was early; the change is not at
+  // fault.
   const wasNeverDurable = () => given(durability.firstNotDurable(promise.position, pg), Boolean);
   return unless(() => wasNeverDurable() === true, best);
 }
@@ -102,7 +105,7 @@ function checkPromises(facts: Facts, group: GroupConfig, rules = group.readRules
   return each([facts.promises.acked, facts.promises.announced], (mark) => given(mark.get(), check));
 }
 
-/** A new, empty segment must not count as evidence that a record does not exist. */
+/** A new, empty member must not count as evidence that a durable record does not exist. */
 export const newMembershipHasWhatWasDurable = defineInvariant({
   id: "new-membership-has-what-was-durable",
   code: "M3",
@@ -130,7 +133,10 @@ export const newMembershipHasWhatWasDurable = defineInvariant({
     }),
 });
 
-/** A change may still be reversed, and the group may need the segment for its repair. */
+/**
+ * A member must not be discarded: the change may still be reversed, or a repair may need the
+ * segment.
+ */
 export const membersAreNotDiscarded = defineInvariant({
   id: "members-are-not-discarded",
   code: "M5",
@@ -145,7 +151,10 @@ export const membersAreNotDiscarded = defineInvariant({
         so: quorums still count ${seg}, and the records that it made durable are gone`),
 });
 
-/** A change counts the records that a segment has when it installs the epoch, and no later ones. */
+/**
+ * A membership change counts only the records that a segment has when it installs the new epoch, so
+ * the segment must reject later writes from older epochs.
+ */
 export const segmentsRejectOlderMemberships = defineInvariant({
   id: "segments-reject-older-memberships",
   code: "M7",

@@ -1,5 +1,5 @@
 /**
- * Mutants of membership changes: when one segment may take the place of another.
+ * Mutants of membership changes: bugs in when one segment may replace another.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * A protection group of the model whose members change, as the events of its states and steps.
+ * The refinement mapping of membership changes: the events of their states and steps.
  *
  * @module
  */
@@ -30,7 +30,7 @@ import { currentWriter } from "../recovery/refinement.ts";
 
 type MembershipState = { readonly context: MembershipContext };
 
-/** The group whose members change, if any do. */
+/** The group whose members change, if the scope has one. */
 export function changingGroup({ bounds }: StorageSystem): PgId | undefined {
   return bounds.membership && Object.keys(bounds.volume.groups)[0];
 }
@@ -71,8 +71,8 @@ export function layoutEvents(system: StorageSystem, state: GlobalState): TraceEv
 }
 
 /**
- * The events that describe what the current writer has counted towards its PGCLs. For a `pgcl`
- * event, only the records that it adds: the less a check reads, the more states share its result.
+ * The events for the acks that the current writer has counted towards its PGCLs. For a `pgcl`
+ * event, only the newly covered records are included, so that more states share a memoized check.
  */
 export function countedAckEvents(
   system: StorageSystem,
@@ -115,13 +115,15 @@ const configurationPart = ({ context }: MembershipState) => context.configuratio
 const epochsPart = ({ context: { past, epoch, configuration } }: MembershipState) =>
   [...past.map((one, nth) => [FIRST_EPOCH + nth, one] as const), [epoch, configuration]] as const;
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
-/** The epoch of a discarded segment went with its disk. */
+/** The membership epoch of a segment. A discarded segment loses its epoch with its disk. */
 const memberEpochPart = (state: LocalState): Epoch =>
   state.matches("retired") || state.matches("destroyed") ? FIRST_EPOCH : membershipEpochOf(state);
 
 // The events of a step of a membership change.
 
-/** The segments that enter an epoch, and the new group once the epoch is on a write quorum. */
+/**
+ * The events for the segments that install an epoch, and for the new group once a write quorum has.
+ */
 export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
   const { system, before, after } = step;
   const pg = changingGroup(system)!;
@@ -141,14 +143,14 @@ export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
   ];
 }
 
-/** The epoch that a step writes, or helps to write. */
+/** The membership epoch that a step installs or helps to install. */
 function requestedEpoch({ move, before }: StorageStep): Epoch {
   const { proposal } = membershipIn(before);
   const request = move.plan(before)!.find(({ event }) => "seenEpoch" in event);
   return proposal?.epoch ?? request?.event["seenEpoch"] as Epoch + 1;
 }
 
-/** A segment is discarded. A spare that never joined the group is not part of the trace. */
+/** The events of discarding a segment. A spare that never joined the group is not in the trace. */
 export function discardEvents({ before }: StorageStep, seg: SegmentId): TraceEvent[] {
   const hasJoined = before.part("membership", epochsPart)
     .some(([, { memberships }]) => memberships.some((members) => members[seg]));
@@ -168,7 +170,7 @@ export function epochEntryEvents(
     : [{ kind: "membership-epoch", pg, mepoch, seg }];
 }
 
-/** The writer, or the next one, has learned the current members. */
+/** The events of the current or next writer learning the current members. */
 export function writerNoticeEvents(step: StorageStep): TraceEvent[] {
   const { system, before, after } = step;
   const pg = changingGroup(system);

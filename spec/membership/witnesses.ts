@@ -1,5 +1,5 @@
 /**
- * Witnesses of changes of members.
+ * Witnesses of membership changes.
  *
  * @module
  */
@@ -362,7 +362,7 @@ function gcPoint(facts: Facts, segment: SegmentId): Lsn {
 const hasBaseline = (facts: Facts, segment: SegmentId) =>
   facts.blocks(segment).hasBaseline() === true;
 
-/** Has no original member collected a part of its log? */
+/** Whether all original members still have their whole logs, with nothing garbage-collected. */
 function hasOriginalLogs(facts: Facts): boolean {
   return firstMembers(facts).every((segment) => gcPoint(facts, segment) === 0n);
 }
@@ -386,7 +386,7 @@ function replacedMembers(facts: Facts): SegmentId[] {
   return firstMembers(facts).filter((segment) => !groupOf(facts).has(segment));
 }
 
-/** The newcomers among the members with which a change ends. */
+/** The new segments among the members at the end of a change. */
 function newcomersWhoStay(facts: Facts, event: EventOf<"group">): SegmentId[] {
   const { isJoint, segments } = GroupConfig.of(event);
   if (isJoint || !isChange(facts)) return [];
@@ -462,12 +462,12 @@ export const refutedAboutMembership: readonly RefutedClaim[] = [
   },
 ];
 
-/** The members when c2 has taken the place of c1. */
+/** The members after c2 has replaced c1. */
 function withC2ForC1(members: readonly Member[]): Member[] {
   return members.map((member) => member.segment === "c1" ? { ...member, segment: "c2" } : member);
 }
 
-/** With other members, would every read quorum of a rule find each durable record? */
+/** Whether every read quorum of a rule would find each durable record, given other members. */
 function findsAllDurable(
   facts: Facts,
   change: (members: readonly Member[]) => readonly Member[],

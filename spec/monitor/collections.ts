@@ -4,11 +4,11 @@
  * @module
  */
 
-/** How many elements pass a test that is true for a prefix of the list and false for the rest. */
+/** Counts the leading elements that pass a test. The test must be false for all later elements. */
 export function countWhile<T>(list: readonly T[], passes: (element: T) => boolean): number {
   let low = 0;
   let high = list.length;
-  // Most questions are about the end of a log.
+  // Try the last element first, because most queries are about the end of a log.
   if (high === 0 || passes(list[--high]!)) return list.length;
   while (low < high) {
     const middle = (low + high) >> 1;

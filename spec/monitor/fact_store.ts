@@ -1,5 +1,5 @@
 /**
- * Holds the parts of all volumes, and applies lines to them.
+ * Stores the facts of all volumes, divided into parts by subject, and applies lines to them.
  *
  * @module
  */
@@ -18,7 +18,7 @@ const typesByKind = Map.groupBy(
   ({ kind }) => kind,
 );
 
-/** Without `volume`, these kinds concern every volume: a node may serve several. */
+/** Event kinds that affect every volume unless they name one, since a node may serve several. */
 const KINDS_OF_ALL_VOLUMES: ReadonlySet<string> = new Set(["crash", "restart", "disk-loss", "end"]);
 
 /** Does an event concern every volume? */
@@ -57,7 +57,9 @@ export class FactStore implements FactSource {
   /** Called once for each new part. */
   protected initialise(_part: Part, _name: PartName, _volume: Naming, _key: string): void {}
 
-  /** Takes a line that was checked, and drops the facts of deleted volumes that nothing can ask about. */
+  /**
+   * Releases a checked line, and drops the facts of deleted volumes that no check can still query.
+   */
   release(line: Line): void {
     const { volumes, volumes: { clock: { horizon, error } } } = this;
     if (line.event.kind === "delete-volume") this.#deletions.push(line);
@@ -78,7 +80,7 @@ export class FactStore implements FactSource {
     }
   }
 
-  /** Makes a line the current one. */
+  /** Sets the current line. */
   moveTo(line: Line): void {
     this.line = line;
     this.volumes.clock.now = line.at;
@@ -105,7 +107,7 @@ export class FactStore implements FactSource {
     }
   }
 
-  /** Lets every part drop what only the lines up to `index` could be asked about. */
+  /** Prunes from every part the data that only checks of lines up to `index` need. */
   prune(index: number): void {
     const all = this.volumes.all().flatMap((volume) => Facts.parts(this.factsOf(volume)));
     for (const part of new Set(all)) part.prune(index);

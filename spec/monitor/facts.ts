@@ -61,7 +61,7 @@ export const PARTS = {
   recoveries: Recoveries,
   /** The records that have reached a write quorum. */
   durability: Durability,
-  /** What was acknowledged or announced, and must therefore survive. */
+  /** The acknowledged commits and announced points, which must survive. */
   promises: Promises,
   /** The membership and geometry epochs, and the size of the volume. */
   layout: Layout,
@@ -79,7 +79,7 @@ export const PARTS = {
   scl: Scl,
   /** The lowest read points that instances have announced (PGMRPL). */
   readPoints: ReadPoints,
-  /** What clients have asked and were told. */
+  /** The commit requests of clients, and the answers. */
   transactions: Transactions,
   /** The versions of pages and their values. */
   pages: Pages,
@@ -87,9 +87,9 @@ export const PARTS = {
   views: ReadViews,
   /** The VDL, the cache and the visible commits of a replica. */
   replica: Replica,
-  /** Who reads, and which logs it may follow. */
+  /** The reading instances, and the logs that each may follow. */
   readers: Readers,
-  /** What earlier reads have found. */
+  /** The results of earlier reads. */
   seen: Seen,
   /** The changes of transactions, and which of them are undone. */
   changes: Changes,
@@ -111,7 +111,7 @@ export const PARTS = {
 export type PartName = keyof typeof PARTS;
 
 /**
- * The facts by subject. Those about one segment or instance are a function of its name.
+ * The facts by subject. Facts about one segment or instance are functions of its name.
  *
  * @ignore The classes of the parts are documented in `facts/`, and are not exported.
  */
@@ -130,20 +130,22 @@ export interface FactSource {
   readonly line: Line;
   /** The facts about another volume. */
   factsOf(volume: Naming): Facts;
-  /** Makes a part of the class with this number, passes it to `keep`, and applies the earlier lines. */
+  /**
+   * Creates a part of the class with this number, passes it to `keep`, and applies earlier lines.
+   */
   create(number: number, volume: Naming, key: string, keep: (part: Part) => void): Part;
-  /** Asks a question with the effect of the current line included. */
+  /** Evaluates a query with the current line already applied. */
   after<T>(ask: () => T): T;
 }
 
 /** The facts about one volume: a property or a method for each of the {@link Subjects}. */
 export interface Facts extends Subjects {}
 
-/** @ignore The interface of the same name describes it. */
+/** @ignore Documented by the interface of the same name. */
 export class Facts {
   readonly #source: FactSource;
   readonly #volume: Naming;
-  /** By the number of their class: the parts by key, and the one part of a class without keys. */
+  /** The parts that have a key, indexed by class number and then by key. */
   readonly #parts = new Array<Map<string, Part> | undefined>(PART_NAMES.length);
   readonly #single = new Array<Part | undefined>(PART_NAMES.length);
 
@@ -165,7 +167,7 @@ export class Facts {
     }
   }
 
-  /** One part, which is made when it is first used. */
+  /** Returns a part, creating it on first use. */
   static part(facts: Facts, number: number, key?: string): Part {
     const part = key === undefined ? facts.#single[number] : facts.#parts[number]?.get(key);
     return part ?? facts.#create(number, key);
@@ -191,7 +193,7 @@ export class Facts {
     return this.#source.line;
   }
 
-  /** Asks a question as of the moment after the line that is being checked. */
+  /** Evaluates a query as of the moment after the line that is being checked. */
   after<T>(ask: () => T): T {
     return this.#source.after(ask);
   }

@@ -26,7 +26,7 @@ const configs = new WeakMap<GroupLine, GroupConfig>();
 export class GroupConfig implements Group {
   /** The name of the group. */
   readonly pg: PgId;
-  /** The voting members, each once. */
+  /** The voting members, without duplicates. */
   readonly members: readonly Member[];
   /** The rule for a write quorum. */
   readonly write: QuorumRule;
@@ -34,18 +34,25 @@ export class GroupConfig implements Group {
   readonly read: QuorumRule;
   /** The names of the members. */
   readonly segments: readonly SegmentId[];
-  /** The members that count in some read quorum: a recovery finds nothing on the others. */
+  /**
+   * The members that count in some read quorum. A recovery does not read from the other members.
+   */
   readonly #readable: readonly SegmentId[];
   /** The members in each AZ. */
   readonly azs: ReadonlyMap<AzId, readonly SegmentId[]>;
-  /** The memberships that a change in progress may end in; otherwise only the current one. */
+  /**
+   * The memberships that a change in progress may end in; otherwise only the current membership.
+   */
   readonly memberships: readonly (readonly Member[])[];
   /**
-   * Must the group tolerate the loss of an AZ? Only if it states at least three: no majority
-   * survives the loss of either of two. That also exempts a group that has given up an AZ.
+   * Whether the group must tolerate the loss of an AZ. True only with at least three AZs: with two,
+   * no majority survives the loss of either. This also exempts a group that has given up an AZ.
    */
   readonly toleratesAzLoss: boolean;
-  /** Must it tolerate the loss of an AZ and one more segment (AZ+1)? Only with two in each AZ. */
+  /**
+   * Whether the group must tolerate losing an AZ and one more segment. Needs two members in each
+   * AZ.
+   */
   readonly toleratesAzPlusOne: boolean;
 
   /** The configuration that a `group` line states. */
@@ -124,8 +131,8 @@ export class GroupConfig implements Group {
   }
 
   /**
-   * A loss that the group must tolerate and that destroys all of these segments, if there is one:
-   * AZ+1, an AZ, or else a single segment. A group of one member tolerates no loss.
+   * Finds a loss that the group must tolerate and that destroys all these segments: an AZ plus one
+   * segment, an AZ, or a single segment. A group of one member tolerates no loss.
    */
   lossOfAll(segments: readonly SegmentId[]): SegmentId[] | undefined {
     if (!this.toleratesAzLoss) {
@@ -141,7 +148,9 @@ export class GroupConfig implements Group {
   }
 }
 
-/** Can any quorum rules both write without an AZ, and read without one more segment? */
+/**
+ * Whether any quorum rules could allow writes without an AZ, and reads without one more segment.
+ */
 function allowsAzPlusOne(azs: GroupConfig["azs"]): boolean {
   const sizes = [...azs.values()].map(({ length }) => length);
   return Math.min(...sizes) > 1 && sizes.reduce((a, b) => a + b) > 2 * Math.max(...sizes) + 1;
@@ -154,7 +163,10 @@ function countsIn(rule: QuorumRule, member: Member): boolean {
   return partsOf(rule).some((part) => countsIn(part, member));
 }
 
-/** A group is joint if the parts of both its rules name the same overlapping sets of members. */
+/**
+ * The memberships in a group's rules. A group is joint if the parts of both its rules name the same
+ * overlapping sets of members.
+ */
 function membershipsOf({ members, write, read }: Group): readonly (readonly Member[])[] {
   if ("count" in write) return [members];
   const [written, answering] = [setsNamedIn(write), setsNamedIn(read)];

@@ -7,11 +7,11 @@ import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { Facts } from "./facts.ts";
 import type { Finding } from "./truth.ts";
 
-/** What an invariant states. */
+/** The name and the statement of an invariant. */
 export interface InvariantStatement {
-  /** Its name: the statement in a few words, with hyphens. */
+  /** The name of the invariant: a few words joined by hyphens. */
   readonly id: string;
-  /** Its short name, such as `L3` or `D1a`. */
+  /** The short code of the invariant, such as `L3` or `D1a`. */
   readonly code: string;
   /** The statement, in one sentence. */
   readonly statement: string;
@@ -21,11 +21,11 @@ export interface InvariantStatement {
 
 /** A rule that is checked on every line of a trace and on every step of the model. */
 export interface Invariant extends InvariantStatement {
-  /** The check for each kind of event that triggers it. */
+  /** The check for each kind of event that triggers the invariant. */
   readonly checks: EventChecks;
 }
 
-/** For each kind of event: may it happen, given the facts as of the moment before it? */
+/** A check for each kind of event: whether the event is allowed, given the facts before it. */
 export type EventChecks = {
   readonly [K in EventKind]?: (facts: Facts, event: EventOf<K>) => Finding;
 };
@@ -35,9 +35,9 @@ export type Check = (facts: Facts, event: TraceEvent) => Finding;
 
 /** The description of an invariant. */
 export interface InvariantDefinition {
-  /** Its name: the statement in a few words, with hyphens. */
+  /** The name of the invariant: a few words joined by hyphens. */
   readonly id: string;
-  /** Its short name. Default: the id. */
+  /** The short code of the invariant. Default: the id. */
   readonly code?: string;
   /** The statement, in one sentence. */
   readonly statement: string;
@@ -58,7 +58,7 @@ export function defineInvariant(
   return { id, code, statement, source, checks };
 }
 
-/** The same check for several kinds of events. */
+/** Uses one check for several kinds of events. */
 export function onEach<K extends EventKind>(
   kinds: readonly K[],
   check: (facts: Facts, event: EventOf<K>) => Finding,

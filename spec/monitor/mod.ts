@@ -1,5 +1,5 @@
 /**
- * The trace monitor, and what an invariant is written with.
+ * The trace monitor, and the helpers for writing invariants.
  *
  * @module
  */

@@ -21,9 +21,9 @@ import { type Line, Volumes } from "./volumes.ts";
 /** The first violation of an invariant. */
 export interface FirstViolation {
   readonly invariant: Invariant;
-  /** The number of the line that violates it. */
+  /** The number of the line that violates the invariant. */
   readonly line: number;
-  /** The text of that line. */
+  /** The text of the violating line. */
   readonly text: string;
   readonly event: TraceEvent;
   readonly violation: Violation;
@@ -39,25 +39,28 @@ export interface Verdict {
    * - `not-applicable`: never triggered, or the events that it is about are not declared.
    */
   readonly verdict: "holds" | "violated" | "unknown" | "not-applicable";
-  /** How many lines passed it. */
+  /** The number of lines that passed the check. */
   readonly checks: number;
-  /** How many lines violated it. */
+  /** The number of lines that violated the invariant. */
   readonly violations: number;
-  /** How many lines could not be decided. */
+  /** The number of lines on which the result was unknown. */
   readonly unknowns: number;
   /** The first violation. */
   readonly found?: FirstViolation;
-  /** For `unknown`, and for `not-applicable` if it was triggered: the first such line, and what to record. */
+  /**
+   * The first line that could not be decided, and what to record to decide it. Set for `unknown`,
+   * and for `not-applicable` if the invariant was triggered.
+   */
   readonly undecided?: { readonly line: number; readonly reason: string };
 }
 
-/** How a trace is monitored. */
+/** The options of a {@link Monitor}. */
 export interface MonitorOptions {
   /** The name of the trace in errors. Default: `trace`. */
   readonly file?: string;
-  /** The invariants that are unknown, rather than not applicable, if their events are not declared. */
+  /** The invariants to report as unknown, not as not applicable, if their events are undeclared. */
   readonly required?: readonly Invariant[];
-  /** At least this many of the latest records are kept. Questions about older ones are unknown. */
+  /** The minimum number of recent records to keep. Facts about pruned records are unknown. */
   readonly retain?: number;
   /** Called for every check that is triggered. */
   readonly onFinding?: (invariant: Invariant, finding: Finding, line: Located) => void;
@@ -119,15 +122,15 @@ export class Monitor {
     }
   }
 
-  /** Has a line after the header passed an invariant, violated one, or made one unknown? */
+  /** Whether any line after the header has triggered an invariant. */
   get isTriggered(): boolean {
     return this.#isTriggered;
   }
 
   /**
-   * Takes the next line. With wall clocks, its checks run later, at the latest in {@link finish}.
+   * Takes the next line. With wall clocks, the line's checks may be delayed until {@link finish}.
    *
-   * @throws {TraceError} For a line that does not say which record it means.
+   * @throws {TraceError} If the line does not identify its record unambiguously.
    */
   take(located: Located): void {
     const { event } = located;
@@ -144,9 +147,9 @@ export class Monitor {
   }
 
   /**
-   * Runs the remaining checks, and gives the verdicts in the order of the invariants.
+   * Runs the remaining checks, and returns the verdicts in the order of the invariants.
    *
-   * @throws {TraceError} As {@link take} does.
+   * @throws {TraceError} If a remaining line does not identify its record unambiguously.
    */
   finish(): Verdict[] {
     try {
@@ -157,7 +160,7 @@ export class Monitor {
     return this.#tallies.map(({ verdict }) => verdict);
   }
 
-  /** Asks about a volume as of the moment after the last line that was checked. */
+  /** Queries the facts of a volume as of the moment after the last checked line. */
   inspect<T>(ask: (facts: Facts) => T, volume = ""): T {
     return this.#store.after(() => ask(this.#store.factsOf(this.#volumes.named(volume))));
   }

@@ -1,6 +1,6 @@
 /**
- * Gives the LSNs of a volume their places in the tree, and grows the tree. Nothing is guessed: a
- * line that fits several records is rejected.
+ * Maps the LSNs of a volume to positions in the log tree, and grows the tree. Nothing is guessed: a
+ * line that matches several records is rejected.
  *
  * @module
  */
@@ -20,12 +20,12 @@ import {
 } from "./tree.ts";
 import { type Known, Unknown } from "./truth.ts";
 
-/** A line that does not say which record it means. */
+/** The error for a line that does not identify its record unambiguously. */
 export class Ambiguity extends Error {
   constructor(
-    /** The field to point at. */
+    /** The field that the error message points at. */
     readonly field: string,
-    /** What the line must have. */
+    /** What the line must contain to be unambiguous. */
     readonly expected: string,
     hint: string,
   ) {
@@ -39,9 +39,11 @@ export interface Written {
   readonly record: LogRecord;
   /** The position that the record follows. */
   readonly parent: Position;
-  /** Where the log of its writer ended; `undefined` for a new writer that no line has placed. */
+  /** The previous end of the writer's log; `undefined` for a new writer that no line has placed. */
   readonly previous: Known<Position | undefined>;
-  /** An LSN that the new one had to exceed, and does not. Then the record is left out of the tree. */
+  /**
+   * An LSN that the new record had to exceed but does not. Such a record is left out of the tree.
+   */
   readonly conflict?: Lsn;
   /** An earlier commit record of the same transaction, on any branch. */
   readonly earlierCommit?: LogRecord | undefined;
@@ -51,11 +53,11 @@ export interface Written {
 export interface NamingContext {
   readonly recording: Recording;
   readonly clock: Clock;
-  /** The highest rank that a branch has. */
+  /** The highest rank of any branch so far. */
   rank: number;
 }
 
-/** The term that a line states for its LSNs. On a `recovery`, `vepoch` is the term that it starts. */
+/** The term of a line's LSNs. On a `recovery` line, `vepoch` is the new term instead. */
 export function termOf(event: TraceEvent): number | undefined {
   return event.term ?? (event.kind === "recovery" ? undefined : (event as Epochs).vepoch);
 }
@@ -70,7 +72,7 @@ const NEW_WRITER = new Unknown<never>(
 export class Naming {
   /** The newest branch, over time. */
   readonly newest: Timeline<Branch>;
-  /** The line that made the volume, or first named it. */
+  /** The moment of the line that created the volume, or first named it. */
   readonly createdAt: Moment;
   /** The state that the volume had before its first line; `undefined` while that is unknown. */
   start: Position | undefined;
@@ -84,23 +86,23 @@ export class Naming {
   hasCpls: boolean;
   /** Whether any record names the page that it changes. */
   hasPages: boolean;
-  /** Whether a clone, a restored volume or a snapshot was made from it. */
+  /** Whether a clone, a restored volume or a snapshot was made from this volume. */
   hasHeirs = false;
   readonly #context: NamingContext;
   /** The branches that were once the newest, oldest first. */
   readonly #history: Branch[];
   readonly #byTerm = new Map<number, Branch>();
   readonly #byWriter = new Map<string, Branch>();
-  /** The records that have each LSN. Without terms, only those that `#allocatorOf` does not find. */
+  /** The records by LSN. Without terms, only the records that `#allocatorOf` does not find. */
   #byLsn: Map<Lsn, LogRecord[]> | undefined;
   /** The index of the last line that named each term. */
   readonly #lastNamed = new Map<number, number>();
   #highestTerm = -1;
-  /** Without terms, while the start is unknown: the highest LSN that a line has named. */
+  /** The highest LSN that a line has named. Used only without terms, while the start is unknown. */
   #highestNamed: Lsn = 0n;
   #firstWritten: Lsn | undefined;
 
-  /** A volume that the trace starts with, or one that is made from a position of `source`. */
+  /** Creates a volume that the trace starts with, or a volume made from a position of `source`. */
   constructor(
     readonly name: string,
     context: NamingContext,
@@ -160,7 +162,8 @@ export class Naming {
   /**
    * The position that an LSN names.
    *
-   * @throws {Ambiguity} If the LSN fits several records. `field` is blamed, and `remedy` asked for.
+   * @throws {Ambiguity} If the LSN matches several records. The error points at `field`, and asks
+   * for the field `remedy`.
    */
   resolve(lsn: Lsn, term: number | undefined, field = "lsn", remedy = "term"): Position {
     if (lsn === 0n) return this.first.at(0n);
@@ -183,14 +186,16 @@ export class Naming {
     throw new Ambiguity(field, `\`${remedy}=\` on this line`, `the LSN exists in terms ${terms}`);
   }
 
-  /** Without terms: the branch that was the newest when the log reached an LSN. */
+  /** The branch that was the newest when the log reached an LSN. Only for logs without terms. */
   #allocatorOf(lsn: Lsn): Branch {
     if (this.mayPrecede(lsn) && this.#context.recording.hasWrites) return this.first;
     if (this.#latest.floor < lsn) return this.#latest;
     return this.#history[Math.max(0, countWhile(this.#history, ({ floor }) => floor < lsn) - 1)]!;
   }
 
-  /** Rejects a line that shows a second writer from before the trace: its fork has no name. */
+  /**
+   * Rejects a line that implies a second writer from before the trace, whose fork point is unknown.
+   */
   #requireStart(field: string): void {
     if (this.start !== undefined) return;
     const hint = "the trace starts in the middle of the log, and more than one writer was active " +
@@ -241,7 +246,7 @@ export class Naming {
     if (known !== undefined) return known;
     if (this.start !== undefined && lsn <= this.start.lsn) return this.first.at(lsn);
     if (this.start !== undefined && recording.hasWrites) return undefined;
-    // No line tells where the log of this term forks, so it starts a tree of its own.
+    // No line says where the log of this term forks, so the term starts a separate tree.
     const claimed = lsn <= this.#latest.end.lsn ? this.#claim(term) : undefined;
     return (claimed ?? this.#open(undefined, term)).at(lsn);
   }
@@ -260,11 +265,11 @@ export class Naming {
     const own = this.#byWriter.get(event.by);
     const isAnnulled = event.kind === "write" && event.lsn <= latest.floor;
     if (own === undefined) return isAnnulled && latest.writer !== undefined ? this.first : latest;
-    // A former writer whose LSN exceeds those of its successor has been elected again.
+    // A former writer whose LSN exceeds all LSNs of its successor has been re-elected.
     const isReelected = event.kind === "write" && event.lsn > this.highest && !latest.isEmpty &&
       !this.#context.recording.isComplete("recovery");
     if (isReelected) return latest;
-    // A node that has recovered the volume itself opens it again before it announces anything.
+    // A node that recovered the volume itself must reopen the volume before announcing anything.
     const isUnopened = event.kind !== "write" && latest.isEmpty &&
       this.#context.recording.isComplete("open");
     return latest.writer !== undefined || isAnnulled || isUnopened ? own : latest;
@@ -275,7 +280,10 @@ export class Naming {
     return this.#byWriter.get(writer);
   }
 
-  /** Gives a term to the newest branch, if that has none yet and the term is not outdated. */
+  /**
+   * Assigns a term to the newest branch, if the branch has no term yet and the term is not
+   * outdated.
+   */
   #claim(term: number): Branch | undefined {
     const latest = this.#latest;
     if (latest.term !== undefined || term < this.#highestTerm) return undefined;
@@ -284,7 +292,7 @@ export class Naming {
     return latest;
   }
 
-  /** Starts a branch, which supersedes the newest one unless its term is lower. */
+  /** Starts a branch, which supersedes the newest branch unless the new term is lower. */
   #open(fork: Position | undefined, term?: number, isOutdated = term! < this.#highestTerm): Branch {
     const branch = this.#branchAt(fork);
     branch.term = term;
@@ -325,7 +333,7 @@ export class Naming {
     return branch;
   }
 
-  /** Takes note of an instance that opens the volume as its writer. */
+  /** Records that an instance opens the volume as its writer. */
   openWriter({ instance, vepoch }: EventOf<"open">): Branch {
     const branch = vepoch === undefined
       ? this.#latest
@@ -370,7 +378,7 @@ export class Naming {
     const isOutdated = own === undefined ? term! < this.#highestTerm : own !== this.#latest;
     const isOtherNode = (own?.writer ?? event.by) !== (event.by ?? own?.writer);
     const isNewWriter = own === undefined || isOtherNode && (mayBeNewWriter || !own.isEmpty);
-    // Where every takeover has a line, a new writer without one took over before the trace.
+    // If every takeover is recorded, a new writer without a takeover line predates the trace.
     if (isNewWriter && !recording.hasTerms && (isOutdated || recording.isComplete("recovery"))) {
       this.#requireStart("lsn");
     }
@@ -403,7 +411,8 @@ export class Naming {
       const hint = "the volume has inherited a record with this term and LSN";
       throw new Ambiguity("lsn", "a term above those of the source volume", hint);
     }
-    // Version 1 had no `pterm`, so its absence does not mean that the writer's own record is the parent.
+    // Format version 1 had no `pterm`, so there a missing `pterm` does not imply that the parent is
+    // the writer's own record.
     if (recording.version > 1 || event.pterm !== undefined || term === undefined) return;
     const own = this.#own(event.prev, term);
     const rival = own &&
@@ -470,7 +479,7 @@ export class Naming {
     const latest = this.#latest;
     const limit = maxLsn(this.highest, latest.floor);
     if (isOutdated ? !this.isWritten(lsn, undefined) : lsn > limit) return undefined;
-    // A writer from before the first record is told from a new one only by a recovery or an epoch.
+    // Only a recovery or an epoch distinguishes a new writer from one that predates the trace.
     const mayBeOlder = isNewWriter && lsn < this.#firstWritten!;
     if (isAurora && !mayBeOlder || !isNewWriter && !(latest.isEmpty && latest !== this.first)) {
       return limit;
@@ -496,7 +505,7 @@ export class Naming {
     (this.#byLsn ??= new Map()).set(lsn, [record]);
   }
 
-  /** Forgets the names of a record that is pruned. */
+  /** Removes a pruned record from the name indexes. */
   prune(record: LogRecord): void {
     const { lsn, write: { txn } } = record;
     if (txn !== undefined && this.commits.get(txn) === record) this.commits.delete(txn);

@@ -1,6 +1,6 @@
 /**
- * The building blocks of facts: a part folds some kinds of events, and keeps what they say in
- * tables whose answers are three-valued.
+ * The building blocks of facts. A part accumulates the events of some kinds in tables, whose
+ * answers are three-valued.
  *
  * @module
  */
@@ -13,14 +13,14 @@ import { UNKNOWN_START } from "./tree.ts";
 import { derive, type Known, Unknown } from "./truth.ts";
 import type { Line, Volumes } from "./volumes.ts";
 
-/** What a part can consult, and an invariant cannot. */
+/** The context that a part can access, but an invariant cannot. */
 export interface PartContext {
   readonly recording: Recording;
   readonly clock: Clock;
   readonly volumes: Volumes;
   /** The volume that the part belongs to. A shared part must use the volume of each line instead. */
   readonly volume: Naming;
-  /** The other facts of that volume. */
+  /** The other facts about the part's volume. */
   readonly facts: Facts;
   /** The segment or instance that the part is about, if its class has `keyOf`. */
   readonly key: string;
@@ -31,11 +31,14 @@ export interface PartContext {
 /** A class of parts. */
 export interface PartType<P extends Part = Part> {
   new (context: PartContext): P;
-  /** The kinds of events that change it. */
+  /** The kinds of events that change the part. */
   readonly kinds: readonly EventKind[];
   /** True if all volumes share one part. */
   readonly isShared?: true;
-  /** Where each segment or instance has a part of its own: the one that an event changes. */
+  /**
+   * The key of the part that an event changes, for classes with a part for each segment or
+   * instance.
+   */
   keyOf?(event: TraceEvent): string | undefined;
 }
 
@@ -43,35 +46,37 @@ export interface PartType<P extends Part = Part> {
 export abstract class Part {
   constructor(protected readonly context: PartContext) {}
 
-  /** Applies a line of one of its kinds. For the monitor, not for invariants. */
+  /** Applies a line of one of the part's kinds. For the monitor, not for invariants. */
   abstract apply(event: TraceEvent, line: Line): void;
 
-  /** Drops what only the lines up to `index` could be asked about. For the monitor. */
+  /** Prunes the data that only checks of lines up to `index` need. Called by the monitor. */
   prune(_index: number): void {}
 
-  /** A value that lines change. */
+  /** Creates a value with a history of changes. */
   protected timeline<T>(initial: T): Timeline<T> {
     return new Timeline(this.context.clock, initial);
   }
 
-  /** Values by name. Only lines of these kinds change them; `empty` is a value in a new volume. */
+  /**
+   * Creates a table that only lines of these kinds change. `empty` is the value in a new volume.
+   */
   protected table<T>(kinds: readonly EventKind[], empty: T): Table<T> {
     return new Table(this.context, kinds, empty);
   }
 
-  /** Why an event of either kind may have happened without a line, if one may have. */
+  /** Unknown, with the reason, if an event of either kind may have happened unrecorded. */
   protected gap(kind: EventKind, other?: EventKind): Unknown<never> | undefined {
     const { recording } = this.context;
     return recording.gap(kind) ?? (other && recording.gap(other));
   }
 
-  /** Why the state before the first line is unknown, if it is. */
+  /** Unknown, with the reason, if the state before the first line is not known. */
   protected get unknownStart(): Unknown<never> | undefined {
     return unknownStartOf(this.context);
   }
 }
 
-/** The segment that an event is about; a fault names it as a node. */
+/** The segment that an event is about. Fault events name the segment in `node`. */
 export function segmentOf(event: TraceEvent): string | undefined {
   return (event as { seg?: string }).seg ?? (event as { node?: string }).node;
 }
@@ -87,7 +92,7 @@ const UNSET: unique symbol = Symbol("unset");
 
 /** Values by name, each with its history. */
 export class Table<T> {
-  /** Made on first use: most tables of most volumes stay empty. */
+  /** Created on first use, because most tables of most volumes stay empty. */
   #timelines: Map<string, Timeline<T | typeof UNSET>> | undefined;
 
   constructor(
@@ -104,7 +109,7 @@ export class Table<T> {
     timeline.set(value);
   }
 
-  /** The value. Unknown if a change may have no line, or may precede the trace. */
+  /** The value of a key. Unknown if a change may be unrecorded, or may precede the trace. */
   get(key: string): Known<T> {
     const { recording } = this.context;
     for (const kind of this.kinds) if (!recording.isComplete(kind)) return recording.gap(kind)!;
@@ -113,7 +118,7 @@ export class Table<T> {
     return derive(this.#raw(key), orStart);
   }
 
-  /** The value that the last line gave it, or `empty`, whatever else may have happened. */
+  /** The last recorded value of a key, or `empty`, ignoring possible unrecorded changes. */
   recorded(key: string): Known<T> {
     const raw = this.#raw(key);
     if (!(raw instanceof Unknown)) return raw === UNSET ? this.empty : raw;
@@ -125,7 +130,7 @@ export class Table<T> {
     return timeline === undefined ? UNSET : timeline.get();
   }
 
-  /** The value in the order of processing, with the current line. Changes build on this value. */
+  /** The value in processing order, including the current line. Updates start from this value. */
   latest(key: string): T {
     const timeline = this.#timelines?.get(key);
     const value = timeline === undefined ? UNSET : timeline.latest;
@@ -142,7 +147,7 @@ export class Table<T> {
     return this.#timelines?.keys() ?? [];
   }
 
-  /** Forgets the names whose latest value passes a test, with their history. */
+  /** Deletes the keys whose latest value passes a test, together with their history. */
   deleteWhere(isOld: (latest: T, key: string) => boolean): void {
     for (const key of this.keys()) if (isOld(this.latest(key), key)) this.#timelines!.delete(key);
   }

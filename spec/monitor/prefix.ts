@@ -1,5 +1,5 @@
 /**
- * Tests every record up to a position without testing any record again and again.
+ * Tests every record up to a position, caching progress so that records are not retested.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { Timeline } from "./time.ts";
 import type { Branch, LogRecord, Position } from "./tree.ts";
 import type { Known, Truth, Unknown } from "./truth.ts";
 
-/** For each branch: the LSN up to which its log has passed a test. */
+/** For each branch, the LSN up to which the branch's log has passed a test. */
 type Cursor = Map<Branch, Timeline<Lsn>>;
 
 /** The LSN up to which the ancestors of a position had certainly passed before the current line. */
@@ -25,8 +25,8 @@ function passedBelow(cursor: Cursor, position: Position, floor: Lsn): Lsn {
 const newCursors = () => ({ certain: new Map() as Cursor, possible: new Map() as Cursor });
 
 /**
- * A test of records whose answer can only change from false to unknown to true as time passes.
- * The records that the volume started with count as passed.
+ * An incremental test of log prefixes. The result for a record may only change from false to
+ * unknown to true over time. The records that the volume started with count as passed.
  */
 export class Prefix {
   readonly #cursors = new Map<PgId | undefined, ReturnType<typeof newCursors>>();

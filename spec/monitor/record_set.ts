@@ -1,6 +1,6 @@
 /**
- * Immutable sets of the records of one protection group, stored as runs without a gap. A segment
- * that is up to date has one run, however long the log is.
+ * Immutable sets of the records of one protection group, stored as gap-free runs. An up-to-date
+ * segment has a single run, however long the log is.
  *
  * @module
  */
@@ -18,7 +18,7 @@ export interface Run {
 /** A list of runs, the highest first; `undefined` is the empty set. */
 export type RecordSet = Run | undefined;
 
-/** The run that has a record, if the set has it. */
+/** The run that contains a record, if the set contains the record. */
 export function runWith(set: RecordSet, record: Position): Run | undefined {
   for (let run = set; run !== undefined && run.last.lsn >= record.lsn; run = run.lower) {
     if (run.after < record.lsn && contains(run.last, record) === true) return run;

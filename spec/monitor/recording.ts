@@ -1,12 +1,12 @@
 /**
- * What the header of a trace says about the recording. Facts consult it; invariants cannot.
+ * What the header of a trace declares about the recording. Only facts, not invariants, can read it.
  *
  * @module
  */
 import { type EventKind, HEADER_KINDS, type TraceEvent, VERSION } from "../../traces/mod.ts";
 import { Unknown } from "./truth.ts";
 
-/** The answer to a question on which no declared event bears. */
+/** An unknown value for a question that no declared event kind can answer. */
 export function undeclared(what: string): Unknown<never> {
   return new Unknown(`record ${what}`, undefined, true);
 }
@@ -17,7 +17,7 @@ export class Recording {
   version: number = VERSION;
   /** Whether a record is named by its term and its LSN. */
   hasTerms = false;
-  /** Whether every `write` has a line. */
+  /** Whether every `write` event is recorded. */
   hasWrites = false;
   /** Whether Aurora's own limits and policies apply. */
   isAurora = false;
@@ -27,7 +27,7 @@ export class Recording {
     [...HEADER_KINDS, "end"].map((kind) => [kind, false]),
   );
 
-  /** Takes note of a `trace` or `declares` line, and ignores all others. */
+  /** Applies a `trace` or `declares` line, and ignores all other lines. */
   take(event: TraceEvent): void {
     if (event.kind === "trace") {
       this.version = event.version;
@@ -43,13 +43,13 @@ export class Recording {
     }
   }
 
-  /** Why an event of this kind may have happened without a line; `undefined` if it cannot have. */
+  /** Unknown, with the reason, if an event of this kind may have happened unrecorded. */
   gap(kind: EventKind): Unknown<never> | undefined {
     const gap = this.#gaps.get(kind) ?? this.#gaps.set(kind, undeclared(`\`${kind}\``)).get(kind);
     return gap || undefined;
   }
 
-  /** Does every event of this kind have a line? */
+  /** Whether every event of this kind is recorded. */
   isComplete(kind: EventKind): boolean {
     return this.gap(kind) === undefined;
   }

@@ -1,6 +1,6 @@
 /**
- * Puts the lines of several wall clocks into one order that fits the trace, and delays each check
- * until every line that may have preceded it is processed.
+ * Orders the lines of several wall clocks consistently with the trace, and delays each check until
+ * every line that may have preceded the checked line is processed.
  *
  * @module
  */
@@ -11,10 +11,10 @@ import { TREE_KINDS } from "./volumes.ts";
 /** A trace of up to this many lines may be in any order. */
 const SHORT_TRACE = 16_384;
 
-/** In a longer trace, a line may stand this many lines later than its timestamp says. */
+/** In a long trace, a line may appear up to this many lines later than its timestamp implies. */
 const SORTED_WITHIN = 512;
 
-/** What the schedule drives. */
+/** The processing stages that the schedule calls. */
 export interface Stages<T> {
   /** Does the line need a record, a branch or a volume that no processed line has made? */
   lacksCause(line: Located): boolean;
@@ -35,14 +35,16 @@ interface Unchecked<T> {
   readonly processed: T;
 }
 
-/** The lines of a trace with wall clocks, between the file and their checks. */
+/** Buffers the lines of a trace with wall clocks until they can be processed and checked. */
 export class Schedule<T> {
-  /** The lines that an earlier one may still arrive after, by time. */
+  /** The lines that are held back because an earlier line may still arrive, sorted by time. */
   readonly #buffered: Timed[] = [];
-  /** For some nodes: a line that waits for its cause, and the later lines of that node. */
+  /**
+   * One queue for each blocked node: a line that waits for its cause, then the node's later lines.
+   */
   readonly #waiting: Timed[][] = [];
   readonly #unchecked: Unchecked<T>[] = [];
-  /** How many of those have been checked since. */
+  /** The number of lines at the front of `#unchecked` that have already been checked. */
   #checked = 0;
   /** The last line of each node: a clock that steps back does not reorder the lines of its node. */
   readonly #lastOf = new Map<string, Timed>();
@@ -61,7 +63,7 @@ export class Schedule<T> {
   /**
    * Takes the next line of the file.
    *
-   * @throws {TraceError} If its time lies before lines that were already processed.
+   * @throws {TraceError} If the line's time precedes lines that were already processed.
    */
   take(located: Located): void {
     const { event } = located;
@@ -90,7 +92,7 @@ export class Schedule<T> {
     while (this.#checked < this.#unchecked.length) this.#checkNext();
   }
 
-  /** Passes on the earliest lines, all but `kept`. */
+  /** Releases the earliest buffered lines, keeping the last `kept`. */
   #release(kept: number): void {
     for (const line of this.#buffered.splice(0, this.#buffered.length - kept)) {
       this.#advanceTo(this.#released = line.t);
@@ -106,7 +108,10 @@ export class Schedule<T> {
     for (const [node, { t }] of this.#lastOf) if (t < oldest) this.#lastOf.delete(node);
   }
 
-  /** Processes the lines whose cause cannot come at time `t` or later, and runs the checks that are due. */
+  /**
+   * Processes the lines whose cause cannot arrive at `t` or later, and runs the checks that are
+   * due.
+   */
   #advanceTo(t: number): void {
     const { error } = this.clock;
     let unprocessed = t;

@@ -1,7 +1,7 @@
 /**
- * The facts of a state of the model. A state is described by the few events that would lead to it.
- * Each part asks for its events only when an invariant first uses it, so that the model checker
- * can memoise a check on the little that it reads.
+ * The facts of a model state. A state is described by the few events that would lead to it. Each
+ * part requests its events only when an invariant first uses the part, so the model checker can
+ * memoize a check on the little state that the check reads.
  *
  * @module
  */
@@ -25,7 +25,10 @@ export type Summary =
   }
   & {
     readonly [
-      /** The events for one part, instead of those in `history`. `key` is its segment or instance. */
+      /**
+       * The events for one part, replacing those in `history`. `key` is the part's segment or
+       * instance.
+       */
       N in PartName
     ]?: (key: string, volume: string, checked: Line) => readonly TraceEvent[];
   };
@@ -75,7 +78,7 @@ class StateStore extends FactStore {
   }
 }
 
-/** Gives the facts of the states of one system. Only the facts that it gave last are valid. */
+/** Provides the facts for the states of one system. Each call invalidates earlier results. */
 export class StateFacts {
   readonly #recording = new Recording();
   readonly #clock = new Clock();
@@ -88,7 +91,7 @@ export class StateFacts {
     this.#initial = header.filter(({ kind }) => kind !== "trace" && kind !== "declares");
   }
 
-  /** The facts for the last of `events`, which happen in the state: one for each volume that it concerns. */
+  /** The facts before the last of `events`, which occur in the state, for each affected volume. */
   at(summary: Summary, events: readonly TraceEvent[]): Facts[] {
     const history = summary.history();
     const isReusable = !events.some(({ kind }) => TREE_KINDS.has(kind));

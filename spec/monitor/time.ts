@@ -16,15 +16,15 @@ import { type Known, type Truth, Unknown } from "./truth.ts";
  */
 export class Moment {
   constructor(
-    /** The number of the line, from 1. */
+    /** The line number, counted from 1. */
     readonly line: number,
     /** A number for the node whose clock `t` was read from; 0 in a trace with one clock. */
     readonly node: number,
-    /** In microseconds; with one clock, equal to `index`. */
+    /** The timestamp in microseconds; equal to `index` in a trace with one clock. */
     readonly t: number,
-    /** The place of the line in the order of processing, which is one order that fits the trace. */
+    /** The line's index in processing order, which is one total order consistent with the trace. */
     readonly index: number,
-    /** The highest `t` of this line and of all that were processed before it. */
+    /** The highest `t` of this line and of all lines processed before it. */
     readonly reached: number,
   ) {}
 }
@@ -38,11 +38,11 @@ export function orderedMoment(index: number, line: number): Moment {
 export class Clock {
   /** The largest difference between the clocks of two nodes, in microseconds. */
   error = 0;
-  /** The line that facts are asked for or changed by. */
+  /** The moment of the line that is being applied or checked. */
   now: Moment = orderedMoment(0, 0);
   /** Whether facts include the effect of the current line. */
   includesNow = false;
-  /** No question will be asked about a time below this one. */
+  /** The earliest time that a pending check can still query. */
   horizon = -Infinity;
 
   /** Does `a` precede `b` in every run that fits the trace? */
@@ -71,7 +71,7 @@ export class Clock {
     return this.isPast(at) || !this.isFuture(at) && this.unordered(at, this.now);
   }
 
-  /** The answer to a question that depends on the order of two concurrent lines. */
+  /** An unknown value for a question that depends on the order of two concurrent lines. */
   unordered<T = never>(a: Moment, b: Moment, candidates?: readonly T[]): Unknown<T> {
     const reason = `lines ${a.line} and ${b.line} are closer in time than the clock error: ` +
       "use one clock, or a smaller `error`";
@@ -86,7 +86,9 @@ interface Change<T> {
 
 const NO_CHANGES: never[] = [];
 
-/** A value that lines change. It keeps the changes that a pending check can still ask about. */
+/**
+ * A value that changes over time. Only the changes that a pending check can still query are kept.
+ */
 export class Timeline<T> {
   readonly #clock: Clock;
   /** The value before the first change that is kept. */
@@ -107,7 +109,7 @@ export class Timeline<T> {
     const last = this.#last;
     if (last === undefined) return void (this.#changes = [this.#last = { at, value }]);
     if (this.#changes.length === 1 && last.at.reached < horizon) {
-      // With one clock this is always the case, and reusing the change saves an allocation.
+      // With one clock this branch is always taken, and reusing the change saves an allocation.
       this.#initial = last.value;
       last.at = at;
     }
@@ -140,7 +142,7 @@ export class Timeline<T> {
     return candidates.length === 1 ? candidates[0]! : clock.unordered(...concurrent!, candidates);
   }
 
-  /** For a value that only grows: the least that it can be before the current line. */
+  /** The lowest possible value before the current line. Only for values that never decrease. */
   get least(): T {
     const clock = this.#clock;
     const changes = this.#changes;
@@ -153,14 +155,14 @@ export class Timeline<T> {
     return this.#after(count);
   }
 
-  /** For a value that only grows: the most that it can be before the current line. */
+  /** The highest possible value before the current line. Only for values that never decrease. */
   get most(): T {
     let count = this.#changes.length;
     while (count > 0 && this.#clock.isFuture(this.#changes[count - 1]!.at)) count--;
     return this.#after(count);
   }
 
-  /** As {@link most}, but after the current line. */
+  /** Like {@link most}, but after the current line. */
   get mostAfter(): T {
     const { now } = this.#clock;
     let count = this.#changes.length;
@@ -168,12 +170,12 @@ export class Timeline<T> {
     return this.#after(count);
   }
 
-  /** The value in the order of processing, with the current line. Changes build on this value. */
+  /** The value in processing order, including the current line. Updates start from this value. */
   get latest(): T {
     return this.#upTo(this.#clock.now.index);
   }
 
-  /** The value in the order of processing, without the current line. */
+  /** The value in processing order, excluding the current line. */
   get preceding(): T {
     return this.#upTo(this.#clock.now.index - 1);
   }

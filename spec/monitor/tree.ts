@@ -25,11 +25,11 @@ export interface LogRecord extends Position {
   readonly write: EventOf<"write">;
   /** When the record was written. */
   readonly at: Moment;
-  /** The LSN of its nearest ancestor in the same protection group, or 0. */
+  /** The LSN of the record's nearest ancestor in the same protection group, or 0. */
   readonly groupParent: Lsn;
 }
 
-/** The sequences of records that a branch indexes: of a page, of a group, commits, and by {@link valueKey}. */
+/** The indexes of a branch's records: by page, by group, of commits, and by {@link valueKey}. */
 export type Index = "page" | "pg" | "commit" | "value";
 
 /** The key of the records that give a page one value, or that do not state its value. */
@@ -40,12 +40,12 @@ export function valueKey(page: string, value: string | undefined): string {
 /** Higher than every LSN. */
 export const NO_LIMIT: Lsn = 1n << 64n;
 
-/** The answer to a question about the time before the first line. */
+/** The unknown value for questions about the time before the first line. */
 export const UNKNOWN_START: Unknown<never> = new Unknown(
   "the trace starts in the middle of the log: state the start in `initial` lines",
 );
 
-/** The answer to a question about a record below the checkpoint. */
+/** The unknown value for questions about a pruned record, below the checkpoint. */
 export const PRUNED: Unknown<never> = new Unknown<never>(
   "the record is too old and was pruned: raise `--retain`",
 );
@@ -74,7 +74,7 @@ export function commonLsn(a: Position, b: Position): Lsn {
   return a.lsn < b.lsn ? a.lsn : b.lsn;
 }
 
-/** How many records of a list are at or below an LSN. Most questions are about the last few. */
+/** Counts the records of a list at or below an LSN. Optimized for LSNs near the end of the list. */
 function recordsUpTo(list: readonly LogRecord[], lsn: Lsn): number {
   let low = 0;
   let high = list.length === 0 || lsn < list[0]!.lsn ? 0 : list.length;
@@ -87,28 +87,29 @@ function recordsUpTo(list: readonly LogRecord[], lsn: Lsn): number {
 }
 
 /**
- * A run of records without a fork. Its log is the ancestors of its fork, and then its own records.
+ * A sequence of records without a fork. The log of a branch consists of the ancestors of its fork
+ * point, followed by its own records.
  *
  * @internal
  */
 export class Branch {
   /** The branch that starts the tree. */
   readonly root: Branch;
-  /** The number of branches between this one and the root. */
+  /** The number of branches between this branch and the root. */
   readonly depth: number;
-  /** The term or volume epoch of its writer, if a line states it. */
+  /** The term or volume epoch of the branch's writer, if a line states it. */
   term: number | undefined;
-  /** The node that writes to it, if a line names it. */
+  /** The node that writes to the branch, if a line names the node. */
   writer: string | undefined;
-  /** Higher for a branch that superseded another; 0 if it was outdated from the start. */
+  /** The precedence of the branch: higher than any branch it superseded; 0 if always outdated. */
   rank = 0;
-  /** Without terms: every LSN up to this one belongs to an earlier branch. */
+  /** In a log without terms, every LSN up to this floor belongs to an earlier branch. */
   floor: Lsn;
-  /** Its own records are listed above this LSN only. */
+  /** The branch lists its own records only above this LSN. */
   checkpoint: Lsn;
-  /** Why records up to the checkpoint were never listed; `undefined` if all were. */
+  /** The reason why records up to the checkpoint were never listed; `undefined` if all were. */
   unlisted: Unknown<never> | undefined;
-  /** Its own LSNs are above this one. */
+  /** The exclusive lower bound of the branch's own LSNs. */
   readonly #base: Lsn;
   /** An ancestor that makes searches logarithmic (Myers, "An applicative random-access stack", 1983). */
   readonly #jump: Branch;
@@ -117,12 +118,12 @@ export class Branch {
   #inherited: Map<string, Known<LogRecord | undefined>> | undefined;
   #pins: Set<Lsn> | undefined;
 
-  /** A branch after `fork`, or a root. */
+  /** Creates a branch that starts after `fork`, or a root if there is no fork. */
   constructor(
     readonly fork: Position | undefined,
     /** Whether a record is named by its term, too. */
     readonly hasTerms: boolean,
-    /** Why its records are not listed, if they are not. */
+    /** The reason why the branch's records are not listed, if they are not. */
     unlisted?: Unknown<never>,
   ) {
     const parent = fork?.branch;
@@ -141,18 +142,18 @@ export class Branch {
     return this.depth - jump.depth === jump.depth - jump.#jump.depth ? jump.#jump : this;
   }
 
-  /** Has no record been written to it? */
+  /** Whether no record has been written to the branch. */
   get isEmpty(): boolean {
     return this.#records.length === 0 &&
       (this.checkpoint <= (this.fork?.lsn ?? 0n) || this.unlisted !== undefined);
   }
 
-  /** The last position of its log. */
+  /** The last position in the branch's log. */
   get end(): Position {
     return this.at(NO_LIMIT);
   }
 
-  /** The branch of its log that an LSN lies on. */
+  /** The branch that an LSN of this branch's log was written on. */
   ownerOf(lsn: Lsn): Branch {
     let branch = this as Branch;
     while (branch.#base >= lsn) {
@@ -161,7 +162,7 @@ export class Branch {
     return branch;
   }
 
-  /** The last position of its log at or below an LSN. Nothing lies before LSN 0. */
+  /** The last position in the branch's log at or below an LSN, but never below LSN 0. */
   at(lsn: Lsn): Position {
     if (lsn < 0n) return this.at(0n);
     const branch = this.ownerOf(lsn);
@@ -185,7 +186,7 @@ export class Branch {
     if (page !== undefined) this.#addTo("value", valueKey(page, value), record);
   }
 
-  /** The first record of its log above an LSN that has a key in an index and is not pruned. */
+  /** The first unpruned record above an LSN in the branch's log that has this key in an index. */
   first(index: Index, key: string, after: Lsn): LogRecord | undefined {
     for (const { branch, lsn } of this.#pieces(after, NO_LIMIT)) {
       // Few traces have reads without an LSN, so the index of values is built on first use.
@@ -205,7 +206,7 @@ export class Branch {
     if (lists.get(key)?.push(record) === undefined) lists.set(key, [record]);
   }
 
-  /** The last record of a page or a group, or the last commit record, in its log up to an LSN. */
+  /** The last record with this key in an index, in the branch's log up to an LSN. */
   last(index: Index, key: string, upto: Lsn): Known<LogRecord | undefined> {
     const branch = this.ownerOf(upto);
     const own = branch.#lastOwn(index, key, upto);
@@ -231,9 +232,10 @@ export class Branch {
   }
 
   /**
-   * The first listed record of its log above `after` and up to `upto` that passes a test.
+   * The first listed record in the branch's log, above `after` and up to `upto`, that passes a
+   * test.
    *
-   * @param pg Only the records of this group.
+   * @param pg Searches only the records of this group.
    */
   find(
     after: Lsn,
@@ -251,7 +253,7 @@ export class Branch {
     return undefined;
   }
 
-  /** Why some records of its log above `after` and up to `upto` are not listed, if that is so. */
+  /** Unknown, with the reason, if the log has unlisted records above `after` and up to `upto`. */
   gap(after: Lsn, upto: Lsn): Unknown<never> | undefined {
     for (const { branch } of this.#pieces(after, upto)) {
       const { checkpoint, unlisted } = branch;
@@ -260,7 +262,9 @@ export class Branch {
     return undefined;
   }
 
-  /** The branches of a range of its log, oldest first, each with the LSN at which the range leaves it. */
+  /**
+   * Splits a range of the log by branch, oldest first, and returns the last position of each piece.
+   */
   #pieces(after: Lsn, upto: Lsn): Position[] {
     const pieces: Position[] = [];
     let piece: Position | undefined = { branch: this.ownerOf(upto), lsn: upto };
@@ -269,12 +273,14 @@ export class Branch {
     return pieces.reverse();
   }
 
-  /** Keeps the pages as of one of its own LSNs available when the records around it are pruned. */
+  /** Keeps the page versions as of an LSN of this branch available when records are pruned. */
   pin(lsn: Lsn): void {
     if (lsn >= this.checkpoint) (this.#pins ??= new Set()).add(lsn);
   }
 
-  /** Advances the checkpoint. Of older records it keeps only the page versions at pinned LSNs. */
+  /**
+   * Advances the checkpoint. Of the older records, only the page versions at pinned LSNs are kept.
+   */
   prune(checkpoint: Lsn): void {
     this.pin(checkpoint);
     delete this.#indexes.value;

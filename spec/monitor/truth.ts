@@ -45,14 +45,17 @@ function conjunction<F extends Finding>(a: F, b: F): F {
   return b instanceof Unknown && b.isUndeclared ? b : a;
 }
 
-/** The first finding that is false, or else an unknown one; `undefined` if none was triggered. */
+/**
+ * Conjunction: the first false finding, or else an unknown finding; `undefined` if none was
+ * triggered.
+ */
 export function and<F extends Finding[]>(...findings: F): F[number] {
   let result = findings[0];
   for (let i = 1; i < findings.length; i++) result = conjunction(result, findings[i]);
   return result;
 }
 
-/** True if one of the truths is, and false if all are false. */
+/** Disjunction: true if any argument is true, false if all are false, and otherwise unknown. */
 export function or(...truths: Truth[]): Truth {
   return some(truths, (truth) => truth);
 }
@@ -92,8 +95,8 @@ export function some<T>(items: Iterable<T>, test: (item: T) => Truth): Truth {
 }
 
 /**
- * Checks a value that may be unknown. Where the trace allows several values, the result stands if
- * it is the same for all of them, and is unknown otherwise.
+ * Checks a value that may be unknown. If the trace allows several values, the result is unknown
+ * unless all values give the same result.
  */
 export function given<T, F extends Finding>(value: Known<T>, check: (value: T) => F): F | Unknown {
   return value instanceof Unknown ? givenAny(value, check) : check(value);
@@ -110,7 +113,7 @@ function givenAny<T, F extends Finding>(value: Unknown<T>, check: (value: T) => 
   return result as F;
 }
 
-/** Derives a value from one that may be unknown. */
+/** Computes a value from another value that may be unknown. */
 export function derive<T, U>(value: Known<T>, compute: (value: T) => Known<U>): Known<U> {
   if (!(value instanceof Unknown)) return compute(value);
   const results = new Set<U>();
@@ -136,8 +139,8 @@ export function when(premise: Truth, check: () => Finding): Finding {
 }
 
 /**
- * A finding that does not count if there is an excuse. A violation whose excuse is not declared is
- * unknown rather than not applicable: the trace shows something suspicious.
+ * Discards a violation if the excuse is true. If the excuse depends on undeclared events, the
+ * result is unknown rather than not applicable, because the trace shows something suspicious.
  */
 export function unless(excuse: () => Truth, finding: Finding): Finding {
   if (finding === true || finding === undefined) return finding;

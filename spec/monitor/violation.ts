@@ -1,5 +1,5 @@
 /**
- * How a violation is told: one sentence, the facts that are given, and what follows from them.
+ * The explanation of a violation: one sentence, the given facts, and their consequences.
  *
  * @module
  */
@@ -14,15 +14,15 @@ export class Violation {
     readonly why: string,
     /** The facts of the trace that the argument uses. */
     readonly given: readonly string[] = [],
-    /** What follows from those facts, step by step. */
+    /** The consequences of the given facts, step by step. */
     readonly so: readonly string[] = [],
-    /** The field of the event to blame. */
+    /** The field of the event that the report points at. */
     readonly field?: string,
     /** The argument without its names and numbers: equal for violations of the same kind. */
     readonly reason: string = "",
   ) {}
 
-  /** The same violation with its LSNs written in decimal, or in two hexadecimal halves. */
+  /** Returns the violation with its LSNs formatted in decimal, or as two hexadecimal halves. */
   printed(isHex: boolean): Violation {
     const print = (text: string) => printLsns(text, isHex);
     const { why, given, so, field, reason } = this;
@@ -33,7 +33,7 @@ export class Violation {
 /** Marks an LSN in a text until the notation of the trace is known. */
 const MARK = "\u2063";
 
-/** Writes the LSNs that {@link text} has marked. */
+/** Formats the LSNs that {@link text} has marked. */
 export function printLsns(marked: string, isHex: boolean): string {
   return marked.replace(
     /\u2063(\d+)/g,
@@ -42,7 +42,8 @@ export function printLsns(marked: string, isHex: boolean): string {
 }
 
 /**
- * A value in a sentence: a `bigint` is an LSN, a position reads `LSN 5 of term 2`, `false` is nothing.
+ * A value in a message template: a `bigint` prints as an LSN, a position as `LSN 5 of term 2`, and
+ * `false` as nothing.
  *
  * @internal
  */
@@ -84,14 +85,14 @@ export function violation(
 
 const MAX_LISTED = 16;
 
-/** `a1, a2 and b1`, or `none`. A long list is abbreviated. */
+/** Formats names as `a1, a2 and b1`, or `none`. A long list is abbreviated. */
 export function listNames(names: readonly string[]): string {
   const last = names.length > MAX_LISTED ? `${names.length - MAX_LISTED + 1} more` : names.at(-1);
   const others = names.slice(0, Math.min(names.length, MAX_LISTED) - 1);
   return others.length === 0 ? last ?? "none" : `${others.join(", ")} and ${last}`;
 }
 
-/** `only a1 and b1`, or `no segment`. */
+/** Formats segment names as `only a1 and b1`, or `no segment`. */
 export function onlySegments(names: readonly string[]): string {
   return names.length === 0 ? "no segment" : `only ${listNames(names)}`;
 }

@@ -21,7 +21,7 @@ export interface Line {
   readonly position: Position | undefined;
   /** The branch of the writer that recorded the event, or the branch that the event starts. */
   readonly writer: Branch;
-  /** For a `write`: what it did to the tree. */
+  /** For a `write` line, its effect on the tree. */
   readonly written?: Written;
   /** For a `clone` or a `restore`: the new volume. */
   readonly created?: Naming;
@@ -56,13 +56,13 @@ export const TREE_KINDS: ReadonlySet<string> = new Set([
   ...["open", "group", "initial"],
 ]);
 
-/** The kinds that a writer records about its own log, so that `by` tells their term. */
+/** The kinds that a writer records about its own log, so that `by` identifies their term. */
 const WRITER_KINDS: ReadonlySet<string> = new Set(["ack", "pgcl", "vcl", "vdl", "commit-acked"]);
 
 /** The volumes of a trace, by name. Events without `volume` belong to the one named `""`. */
 export class Volumes implements NamingContext {
   rank = 0;
-  /** Whether some volume is recorded from a known state on. */
+  /** Whether the initial state of at least one volume is known. */
   hasKnownStart = false;
   readonly #byName = new Map<string, Naming>();
   /** The last `snapshot` line of each name. */
@@ -80,7 +80,9 @@ export class Volumes implements NamingContext {
     return this.#byName.get(name);
   }
 
-  /** The volume with this name; one that no line has named yet has an unknown past. */
+  /**
+   * The volume with this name. A volume that no line has named yet is created with an unknown past.
+   */
   named(name: string): Naming {
     return this.#byName.get(name) ?? this.#byName.set(name, new Naming(name, this)).get(name)!;
   }
@@ -90,7 +92,7 @@ export class Volumes implements NamingContext {
     if (kind === "clone" || kind === "restore") {
       const snapshot = this.#snapshotOf(event);
       if (snapshot !== undefined && snapshot.volume.name !== "") return snapshot.volume;
-      // The lines of the source need not name it while it is the only volume.
+      // While the source is the only volume, its lines may omit the volume name.
       const unnamed = this.find("");
       const isUnnamed = !this.#byName.has(event.of) && unnamed !== undefined &&
         (unnamed.highest > 0n || unnamed.start !== undefined);
@@ -126,9 +128,9 @@ export class Volumes implements NamingContext {
   }
 
   /**
-   * Places the event of the current moment, and applies it to the tree.
+   * Assigns the current event a volume and a position, and applies the event to the tree.
    *
-   * @throws {Ambiguity} If it does not say which record it means.
+   * @throws {Ambiguity} If the event does not identify its record unambiguously.
    */
   place(event: TraceEvent): Line {
     const { kind } = event;

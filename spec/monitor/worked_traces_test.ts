@@ -14,7 +14,7 @@ import { type EventOf, parse } from "../../traces/mod.ts";
 import { Unknown } from "./mod.ts";
 import { monitorAfter } from "../testing/verdicts.ts";
 
-/** The small worked traces that the rules are taught with: the points they reach, and near misses. */
+/** Tests of the small worked example traces: the points that they reach, and near misses. */
 
 /** The first record that is not durable, at the end or before the line that starts with `upto`. */
 function firstNotDurable(text: string, upto?: string, pg?: string): bigint | undefined {
@@ -28,12 +28,12 @@ function firstNotDurable(text: string, upto?: string, pg?: string): bigint | und
   });
 }
 
-/** The invariants that a trace violates, the first one first. */
+/** The invariants that a trace violates, in order of their first violation. */
 function broken(text: string): string[] {
   return monitorAfter(text).violations.map(({ invariant }) => invariant.code);
 }
 
-/** The trace with one text in it replaced by another. */
+/** The trace with `from` replaced by `to`. */
 function changed(text: string, from: string, to: string): string {
   assertEquals(text.split(from).length > 1, true, `no ${from}`);
   return text.replace(from, to);

@@ -1,5 +1,5 @@
 /**
- * What the invariants of the neighbouring designs are written with.
+ * Helpers for writing the invariants of the neighbouring designs.
  *
  * @module
  */
@@ -11,7 +11,7 @@ type StateChecks = {
   readonly [K in EventKind]?: (neighbours: Neighbours, event: EventOf<K>) => Finding;
 };
 
-/** Checks of the state, as far as it is determined by the events of these kinds. */
+/** Builds checks that read the neighbours' state, which depends on the events of these kinds. */
 export function onState(kinds: readonly EventKind[], checks: StateChecks): EventChecks {
   return Object.fromEntries(
     Object.entries(checks).map(([kind, check]) => [
@@ -22,7 +22,7 @@ export function onState(kinds: readonly EventKind[], checks: StateChecks): Event
   );
 }
 
-/** Unknown if a second node commits: followers and readers may then have seen either log. */
+/** Returns unknown if a second node has committed, since a reader may have seen either log. */
 export function secondLog({ rival }: Pick<Neighbours, "rival">): Unknown | undefined {
   if (rival === undefined) return undefined;
   return new Unknown(`${rival} commits in a log of its own: record its \`takeover\``);

@@ -28,9 +28,9 @@ export function startingFrom(state: Neighbours): TraceEvent {
 export class NeighbourFacts extends Part {
   static readonly isShared = true;
   static readonly kinds: readonly EventKind[] = ["initial", ...CHANGING_KINDS];
-  /** Absent until the first line of a neighbour's kind, so a storage trace keeps nothing here. */
+  /** Created at the first event of a neighbouring design, so that storage traces pay nothing. */
   #state: Neighbours | undefined;
-  /** The last line, held back because its own checks ask about the moment before it. */
+  /** The last line, not yet applied because its own checks need the state before the line. */
   #pending: Line | undefined;
 
   apply(event: TraceEvent & { readonly [STATE]?: Neighbours }, line: Line): void {

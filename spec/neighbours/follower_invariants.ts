@@ -1,5 +1,5 @@
 /**
- * The followers of a log: a binlog replica, a subscriber, or a secondary Region.
+ * Invariants about the followers of a log: a binlog replica, a subscriber, or a secondary Region.
  *
  * @module
  */
@@ -31,7 +31,7 @@ export const followersKeepTheCommitOrder = defineInvariant(
       if (neighbours.rival !== undefined) return secondLog(neighbours);
       if (node in neighbours.diverged) return diverged(node, `applies ${txn}`);
       const place = nextPlace(neighbours, node, txn);
-      // It is still catching up with what was committed before the trace.
+      // The follower may still be replaying commits from before the trace.
       if (place === undefined && !(txn in open) && !isWhole(neighbours)) return undefined;
       const next = commits[place ?? 0];
       if (next?.txn !== txn) {
@@ -41,7 +41,7 @@ export const followersKeepTheCommitOrder = defineInvariant(
           so: its readers see a state that the primary never had`;
       }
       const made = next.changes;
-      // Some of its changes may be older than the trace.
+      // Some of the transaction's changes may precede the trace.
       if (changes === undefined || (isWhole(neighbours) ? changes === made : changes >= made)) {
         return true;
       }
@@ -120,7 +120,7 @@ export const lagLimitHoldsCommitsBack = defineInvariant(
       if (nodes === undefined) return undefined;
       const within = nodes.filter((node) => lagOf(neighbours, node) < limit!);
       if (within.length === 0) return true;
-      // Until it applies a commit of the trace, a follower may lack older ones, too.
+      // Until a follower applies a commit of the trace, the follower may also lack older commits.
       const near = within.find((node) => isWhole(neighbours) || node in neighbours.replayed);
       if (near === undefined) return undefined;
       return violation("txn")`

@@ -5,8 +5,9 @@ import { traceOf, verdictsOn } from "../testing/verdicts.ts";
 
 const HEADER = "trace version=2 clock=order profile=neighbours";
 
-// Each case begins with a comment: the invariant, its verdict, the number of checks if it holds or
-// of violations if there are several, and a title. `# says:` gives a part of the explanation.
+// Each case begins with a comment that gives the invariant, the verdict, a count (of checks if the
+// invariant holds, of violations if there are several) and a title. A `# says:` line gives a part
+// of the expected explanation.
 for (const text of cases.split("\n\n")) {
   const [, title, code, expected] = /^# ((\w+) (.+?): .+)/.exec(text)!;
   const [, says = ""] = /^# says: (.+)/m.exec(text) ?? [];

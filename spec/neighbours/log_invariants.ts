@@ -1,5 +1,5 @@
 /**
- * A classic log and its pages, and transactions that run side by side.
+ * Invariants about a classic write-ahead log, its pages, and concurrent transactions.
  *
  * @module
  */
@@ -84,7 +84,7 @@ export const commitWaitsForItsDisks = defineInvariant(
           so: after a crash ${txn} is rolled back`;
       }
       const { scn } = commitOf(neighbours, txn) ?? {};
-      // It has changed nothing, or committed before the trace.
+      // The transaction changed nothing, or committed before the trace.
       if (scn === undefined) return undefined;
       for (const what of disks.binlog ? ["redo", "binlog"] as const : ["redo"] as const) {
         const holders = disksWith(neighbours, what, scn);
@@ -113,7 +113,7 @@ export const pageIsWrittenAfterItsLog = defineInvariant(
   onState(["disk-write", "log-append"], {
     "disk-write"(neighbours, { node, what, lsn, page = "" }) {
       const { changes, disks, written } = neighbours;
-      // The log of a change from before the trace is not recorded.
+      // The log records of changes from before the trace are not recorded.
       if (what !== "page" || !(changes[page]?.[0]! <= lsn)) return undefined;
       const holders = disksWith(neighbours, "redo", lsn);
       if (!(written.redo[node]! >= lsn) && holders.length < (disks?.quorum ?? 1)) {
@@ -157,7 +157,7 @@ export const firstCommitterWins = defineInvariant(
   }),
 );
 
-/** The last of some ascending LSNs that is not above a point. */
+/** The highest LSN at or below `point` in an ascending list. */
 function lastUpTo(lsns: readonly Lsn[] = [], point: Lsn): Lsn {
   let [low, high] = [0, lsns.length];
   while (low < high) {
@@ -184,7 +184,7 @@ export const snapshotSeesTheCommitsBeforeIt = defineInvariant(
       if (neighbours.rival !== undefined) return secondLog(neighbours);
       const [read, due] = [lsn ?? NO_LSN, lastUpTo(versions[page], at)];
       if (read === due) return due > NO_LSN || isWhole(neighbours) || undefined;
-      // It may be the commit of a change from before the trace, unless it is a change itself.
+      // Unless the LSN read is a recorded change, it may commit a change from before the trace.
       const mayBeCommit = !isWhole(neighbours) && lastUpTo(changes[page], read) !== read;
       if (mayBeCommit && due < read && read <= at) return undefined;
       return violation(lsn === undefined ? "page" : "lsn")`
@@ -196,7 +196,7 @@ export const snapshotSeesTheCommitsBeforeIt = defineInvariant(
   }),
 );
 
-/** May a transaction of several shards commit, or abort? `what` is the event in words. */
+/** Checks that a multi-shard transaction may commit or abort. `what` describes the event. */
 function checkDecision(
   { ballots }: Neighbours,
   { txn, now, what }: { txn: TxnId; now: "commits" | "aborts"; what: string },
@@ -211,7 +211,7 @@ function checkDecision(
   if (now === "aborts") return true;
   const names = Object.keys(shards);
   const unprepared = names.filter((shard) => !shards[shard]);
-  // Without any vote there is no check: all may have come before the trace.
+  // Without a recorded vote the check does not apply: all votes may precede the trace.
   if (unprepared.length === 0) return names.length > 0 || undefined;
   return violation("txn")`
     ${txn} ${what} without the vote of ${listNames(unprepared)}

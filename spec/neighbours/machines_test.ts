@@ -7,7 +7,7 @@ import { machineLaws } from "../../model/testing/machines.ts";
 import { parseLine, print } from "../../traces/mod.ts";
 import { neighbourScopes } from "./scopes.ts";
 
-/** What the actors are offered or sent on a random walk, with the id of their machine. */
+/** The events that actors receive on a random walk, each with the id of the actor's machine. */
 function eventsOnWalk(system: System, seed: number) {
   const walk = randomWalk(system, fc.sample(fc.nat(), { seed, numRuns: 40 }));
   const { transitions } = replay(system, walk.map(({ move }) => move.name));
@@ -16,7 +16,7 @@ function eventsOnWalk(system: System, seed: number) {
     .map(({ to, event }) => ({ id: system.actors[to]!.id, event }));
 }
 
-// Faults end most walks early, so some go without.
+// Faults end most walks early, so some walks have no faults.
 const taken = Object.values(neighbourScopes).flatMap((scope) => {
   const system = scope.system();
   const faultless = { ...system, moves: system.moves.filter(({ fault }) => !fault) };
@@ -26,7 +26,7 @@ const taken = Object.values(neighbourScopes).flatMap((scope) => {
 
 const machines = Object.values(neighbourScopes).flatMap((scope) => Object.values(scope.machines()));
 
-// That some scope takes each of their transitions is asked in `spec/exhaustive/scopes.ts`.
+// `spec/exhaustive/scopes.ts` checks that some scope takes every transition of these machines.
 describe("a machine of a neighbour, given the events of those walks in any order,", () => {
   for (const [id, machine] of new Map(machines.map((one) => [one.id, one as AnyStateMachine]))) {
     const events = taken.filter((one) => one.id === id).map(({ event }) => event);

@@ -1,7 +1,7 @@
 /**
  * The neighbouring designs as observable systems. Their charts emit the trace lines of each
- * transition, so a state needs no mapping: an observer actor folds those lines, as a history
- * variable does in TLA+.
+ * transition, so states need no refinement mapping: an observer actor accumulates the lines, like a
+ * history variable in TLA+.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import type { ObservableSystem } from "../search/observable_system.ts";
 import { startingFrom } from "./facts.ts";
 import { applyToNeighbours, copyOf, type Neighbours, noNeighbours } from "./state.ts";
 
-/** The name of the actor that keeps the state for the invariants. It is no part of any design. */
+/** The name of the actor that keeps the state for the invariants. No design has this actor. */
 export const OBSERVER = "observer";
 
 function stateAfter(before: Neighbours, events: readonly TraceEvent[]): Neighbours {
@@ -34,7 +34,7 @@ function summaryOf(state: Neighbours): Summary {
   };
 }
 
-/** A line as the trace has it: with the node that shows it, and without what is absent or false. */
+/** Converts an emitted line to a trace event: adds the node, and drops absent or false fields. */
 function eventOf(line: Shown, node: string): TraceEvent {
   const [, fields] = NEIGHBOUR_EVENTS[line.kind as keyof typeof NEIGHBOUR_EVENTS] ?? ["", {}];
   const whole = "node" in fields || line.kind === "crash" ? { node, ...line } : line;
@@ -57,8 +57,8 @@ const observer = (header: readonly TraceEvent[]) =>
   });
 
 /**
- * What a delivery shows, and those that it leads to. Each actor is asked as it was before the step,
- * so none may show what depends on another event of the same step.
+ * The events of a delivery and of the deliveries that it causes. Each actor is evaluated in its
+ * state before the step, so no event may depend on another event of the same step.
  */
 function* shownBy(delivery: Delivery, before: GlobalState): Generator<TraceEvent> {
   for (const sent of emittedBy(before.local(delivery.to), delivery.event)) {
@@ -68,12 +68,12 @@ function* shownBy(delivery: Delivery, before: GlobalState): Generator<TraceEvent
   }
 }
 
-/** The machines of a design by their ids, which the rule of a mutant names. */
+/** The machines of a design by id, as named in the `rule` of a mutant. */
 export function machinesOf({ actors }: Design) {
   return Object.fromEntries(Object.values(actors).map((machine) => [machine.id, machine]));
 }
 
-/** A design with its observer: of the correct machines, or of a mutant. */
+/** Builds the system of a design and its observer, with a mutant applied if one is given. */
 export function observed(name: string, design: Design, mutant?: Mutant): ObservableSystem {
   const machines = mutant ? withMutant(machinesOf(design), {}, mutant) : machinesOf(design);
   const actors = Object.entries(design.actors).map(([actor, { id }]) => [actor, machines[id]]);

@@ -1,5 +1,5 @@
 /**
- * The sizes in which the neighbours are explored.
+ * The scopes in which the neighbouring designs are explored.
  *
  * @module
  */
@@ -83,7 +83,7 @@ const DESIGNS = {
 export const neighbourScopes: Readonly<Record<string, Scope>> = Object.fromEntries(
   Object.entries(DESIGNS).map(([name, { summary, design }]): [string, Scope] => [name, {
     summary,
-    // A mutant fits the scopes that have the same machines as its own.
+    // A mutant applies to every scope that has the same machines as the mutant's own scope.
     kind: `neighbour ${Object.keys(machinesOf(design()))}`,
     isLarge: false,
     machines: () => machinesOf(design()),

@@ -1,5 +1,5 @@
 /**
- * Serverless instances and encryption keys.
+ * Invariants about serverless instances and encryption keys.
  *
  * @module
  */
@@ -13,13 +13,13 @@ const acus = (halves: number) => `${halves / 2} ACU`;
 
 type Capacity = EventOf<"capacity">;
 
-/** Is the one a reader of tier 0 or 1 that is smaller than the other, the writer? */
+/** Whether `reader` is in tier 0 or 1 and has less capacity than `writer`. */
 function isBelow(reader?: Capacity, writer?: Capacity): boolean {
   return reader !== undefined && !reader.writer && isTied(reader) && writer?.writer === true &&
     reader.halves < writer.halves;
 }
 
-/** An instance, and those that pause with it. */
+/** An instance, and the instances that pause together with it. */
 function pausingWith({ instances }: Neighbours, one: Capacity): Capacity[] {
   return isTied(one) ? [one, ...Object.values(instances).filter(isTied)] : [one];
 }
@@ -43,7 +43,7 @@ export const capacityStaysInItsRange = defineInvariant(
           given: the range is from ${acus(range.min)} to ${acus(range.max)}
           so: it is outside of what the user has asked for`;
       }
-      // Two instances that change at one moment say so in either order, so one line may part them.
+      // Two instances that scale together report in either order, so they may differ for one line.
       const [before, writer] = [instances[instance], event.writer ? event : instances[name]];
       const small = event.writer
         ? Object.values(instances).find((one) => isBelow(one, before) && isBelow(one, event))
@@ -125,7 +125,7 @@ export const encryptionIsFixedAtCreation = defineInvariant(
   }),
 );
 
-/** Is a key enabled, for what is done with it? */
+/** Checks that a key is enabled. `what` describes the use of the key. */
 function checkEnabled({ keys }: Neighbours, key: string, what: string, field: string): Finding {
   const state = keys[key];
   if (state === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * The state of the neighbouring designs: the log of one primary with its commits,
- * the disks and followers that have it, serverless instances, and keys. It is plain data.
+ * The state of the neighbouring designs, as plain data: the primary's log and commits, the disks
+ * and followers that store the log, serverless instances, and keys.
  *
  * @module
  */
@@ -13,13 +13,13 @@ type Table<Value> = Record<string, Value>;
 interface Transaction {
   readonly pages: Table<true>;
   changes: number;
-  /** Its snapshot. */
+  /** The LSN of the transaction's snapshot. */
   at?: Lsn;
 }
 
 interface Commit extends Readonly<Transaction> {
   readonly txn: TxnId;
-  /** The LSN of its commit record. */
+  /** The LSN of the commit record. */
   readonly scn: Lsn;
   readonly session?: string;
 }
@@ -28,9 +28,9 @@ interface Commit extends Readonly<Transaction> {
 interface Ballot {
   /** Whether each shard has voted. */
   readonly shards: Table<boolean>;
-  /** The first decision that anybody took. */
+  /** The first decision that any node made. */
   decision?: "commits" | "aborts";
-  /** Its client was told that it has failed. */
+  /** True if the client was told that the transaction failed. */
   hasFailed?: true;
 }
 
@@ -44,31 +44,35 @@ export interface Neighbours {
   /** A node other than the primary that has committed a transaction of its own. */
   rival?: string;
   readonly open: Table<Transaction>;
-  /** In the order of their commit records. */
+  /** The commits, in log order. */
   readonly commits: Commit[];
-  /** The places in `commits` of each transaction, whose name may come again, and of each session. */
+  /**
+   * The indexes into `commits` for each transaction name, which may be reused, and each session.
+   */
   readonly placesOf: Record<"txn" | "session", Table<number[]>>;
   /** The page of each change, in the order of the log. */
   readonly changed: PageId[];
-  /** For each page, the LSNs of its changes, and of the commits of those. */
+  /** For each page, the LSNs of its changes. `versions` has the LSNs of their commits. */
   readonly changes: Table<Lsn[]>;
   readonly versions: Table<Lsn[]>;
   /** The last commit record that was acknowledged as durable. */
   acked: Lsn;
-  /** The transactions whose clients were told that they are durable, and that they failed. */
+  /** The transactions that were reported to their clients as committed, and as failed. */
   readonly answered: Record<"commit-acked" | "commit-failed", Table<true>>;
-  /** Where the last redo found the log to end, if it was a redo of the primary. */
+  /** The end of the log according to the last redo, if that redo ran on the primary. */
   redone?: Lsn;
   readonly ballots: Table<Ballot>;
-  /** How many of the commits each follower has; absent until it has applied one. */
+  /** The number of commits that each follower has; absent until the follower applies a commit. */
   readonly replayed: Table<number>;
-  /** The followers that have a commit which the log has lost, with the LSN of the first. */
+  /**
+   * For each follower that has commits which the log has lost, the LSN of the first such commit.
+   */
   readonly diverged: Table<Lsn>;
   lagLimit?: EventOf<"lag-limit">;
   /** How many commits the open query of each session must see. */
   readonly queries: Table<number>;
   range?: EventOf<"capacity-range">;
-  /** The instance that said last that it writes. */
+  /** The instance that most recently reported being the writer. */
   writer?: string;
   readonly instances: Table<EventOf<"capacity">>;
   readonly connections: Table<number>;
@@ -78,10 +82,10 @@ export interface Neighbours {
   readonly resources: Table<{ readonly region: string; readonly key: string | null }>;
 }
 
-/** It inherits nothing, for a trace may name a page `constructor`. */
+/** Creates a table without a prototype, because a trace may name a page `constructor`. */
 const table = () => Object.create(null);
 
-/** Nothing is known yet. */
+/** The initial, empty state. */
 export function noNeighbours(): Neighbours {
   return {
     written: { redo: table(), binlog: table(), "double-write": table() },
@@ -112,12 +116,12 @@ export function copyOf<T>(value: T): T {
   return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, copyOf(part)])) as T;
 }
 
-/** The copy of a page in the double-write buffer of a disk. */
+/** The key for the copy of a page in a disk's double-write buffer. */
 export function copyName(node: string, page?: PageId): string {
   return JSON.stringify([node, page]);
 }
 
-/** The disks that have a log up to an LSN: of those that a `disks` line names, or else of all. */
+/** The disks that have a log up to an LSN. After a `disks` line, only the listed disks count. */
 export function disksWith(
   { disks, written }: Neighbours,
   what: "redo" | "binlog",
@@ -126,17 +130,19 @@ export function disksWith(
   return (disks?.nodes ?? Object.keys(written[what])).filter((node) => written[what][node]! >= lsn);
 }
 
-/** Is this the node whose log is checked? The first to append a record is, until a takeover. */
+/** Whether a node is the primary: the first node to append a record, until a takeover. */
 export function isPrimary({ primary }: Neighbours, node: string): boolean {
   return (primary ?? node) === node;
 }
 
-/** Does the trace have the log from its first record? If not, any transaction may be older. */
+/**
+ * Whether the trace starts at the first log record. If not, a transaction may precede the trace.
+ */
 export function isWhole({ first }: Neighbours): boolean {
   return first === 1n;
 }
 
-/** The last commit with this name. */
+/** The last commit of a transaction with this name. */
 export function commitOf({ commits, placesOf }: Neighbours, txn: TxnId): Commit | undefined {
   return commits[placesOf.txn[txn]?.at(-1) ?? -1];
 }
@@ -149,12 +155,12 @@ export function isRivalCommit(
   return commit === true && !isPrimary(known, node) && commitOf(known, txn) === undefined;
 }
 
-/** The place of the commit that a follower must apply next. Its first one may be any. */
+/** The index of the commit that a follower must apply next. A follower may start at any commit. */
 export function nextPlace(known: Neighbours, node: string, txn: TxnId): number | undefined {
   return known.replayed[node] ?? known.placesOf.txn[txn]?.[0];
 }
 
-/** How many commits a node lacks. */
+/** The number of commits that a node has not applied. */
 export function lagOf({ commits, replayed, primary }: Neighbours, node: string): number {
   return node === primary ? 0 : commits.length - (replayed[node] ?? 0);
 }
@@ -193,7 +199,7 @@ function addCommit({ commits, placesOf, versions }: Neighbours, commit: Commit):
   for (const page in commit.pages) (versions[page] ??= []).push(commit.scn);
 }
 
-/** Takes away the commits from an LSN on. A follower that has one of them has diverged. */
+/** Removes the commits from an LSN on, and marks the followers that applied any as diverged. */
 function dropCommits(known: Neighbours, from: Lsn): Commit[] {
   const { commits, placesOf, versions, replayed, queries } = known;
   const lost = commits.splice(commits.findLastIndex(({ scn }) => scn < from) + 1);
@@ -209,7 +215,7 @@ function dropCommits(known: Neighbours, from: Lsn): Commit[] {
   return lost;
 }
 
-/** The log loses its records above an LSN, on its disks, too: those LSNs may be used again. */
+/** Truncates the log above an LSN, also on the disks. The truncated LSNs may be reused. */
 function cut(known: Neighbours, above: Lsn): void {
   const { changed, changes, written } = known;
   dropCommits(known, above + 1n);
@@ -222,7 +228,7 @@ function cut(known: Neighbours, above: Lsn): void {
   if (known.acked > above) known.acked = above;
 }
 
-/** Open transactions end with their primary, except those that are prepared. */
+/** Ends the open transactions of a failed primary, except for prepared transactions. */
 function abandon({ open, ballots }: Neighbours): void {
   for (const txn in open) if (!(txn in ballots)) delete open[txn];
 }
@@ -257,8 +263,8 @@ const EFFECTS: Effects = {
   "txn-snapshot": (known, { txn, at }) => transaction(known, txn).at = at,
   vote({ ballots }, { node, txn, of }) {
     const ballot = ballots[txn] ??= { shards: table() };
-    // After a failure it is late, or for a retry on any shards. To tell which would multiply the
-    // states of two-phase commit, so the earlier votes count, and the earlier decision does not.
+    // A vote after a failure is either late or part of a retry. Distinguishing the two would
+    // multiply the states, so earlier votes are kept and the earlier decision is dropped.
     if (ballot.hasFailed) {
       delete ballot.decision;
       for (const shard in ballot.shards) if (!of.includes(shard)) delete ballot.shards[shard];
@@ -291,7 +297,7 @@ const EFFECTS: Effects = {
   "capacity-range": (known, event) => known.range = event,
   capacity(known, event) {
     const { instances, writer = "" } = known;
-    // A writer that was replaced has not said yet what it is now.
+    // The replaced writer has not reported its new role yet.
     if (event.writer && writer !== event.instance && instances[writer]?.writer) {
       delete instances[writer];
     }
@@ -309,7 +315,7 @@ const EFFECTS: Effects = {
     if (key !== null) homes[key] ??= region;
   },
 
-  // Kinds that a trace of quorum storage has, too.
+  // The following kinds also occur in traces of quorum storage.
   "commit-acked"(known, { txn, async }) {
     const { scn = NO_LSN } = commitOf(known, txn) ?? {};
     if (async) return;
@@ -343,7 +349,7 @@ const EFFECTS: Effects = {
 /** The kinds of events that change the state. */
 export const CHANGING_KINDS = Object.keys(EFFECTS) as EventKind[];
 
-/** Changes what is known as the event says. */
+/** Applies an event to the state, in place. */
 export function applyToNeighbours(known: Neighbours, event: TraceEvent): void {
   (EFFECTS[event.kind as EventKind] as Effect | undefined)?.(known, event);
 }

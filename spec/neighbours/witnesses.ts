@@ -1,5 +1,5 @@
 /**
- * Witnesses of the neighbours.
+ * Witnesses of the neighbouring designs.
  *
  * @module
  */
@@ -92,7 +92,7 @@ export const neighbourWitnesses: readonly Witness[] = [
   }),
   witness("five-kinds-of-write", "disk-write", ["mysql-mirrored"], {
     summary: "Redo log, binlog, double-write, page and metadata all reach the last of four disks.",
-    // The logs come before a double-write, and its page before any other write.
+    // The logs are written before the double-write buffer, and the page before the metadata.
     seen: (neighbours, { node, what }) =>
       neighbours.disks!.nodes.length === 4 && node === "mirror2" && what === "metadata" &&
       copyName(node, "x") in neighbours.written["double-write"],

@@ -1,5 +1,5 @@
 /**
- * The local half of the refinement mapping: the facts in a message, and in the memory of an actor.
+ * The local half of the proof's refinement mapping: the facts in a message or an actor's state.
  *
  * @module
  */
@@ -18,10 +18,12 @@ import {
 import { FactSet } from "./fact_set.ts";
 import { range, type VolumeHistory } from "./volume_history.ts";
 
-/** The log of a segment, as it keeps it or as it reports it. */
+/** The log of a segment, as stored or as reported to a recovery. */
 type Log = Pick<RecoveryAnswer, "records" | "collected" | "annulled">;
 
-/** The test for `holds`. A garbage-collected record counts: it is in the blocks. */
+/**
+ * The `holds` relation of a log. A garbage-collected record counts, because it is in the blocks.
+ */
 export function heldIn({ records, collected, annulled }: Log): (x: number) => boolean {
   const inLog = new Set(records.map(({ lsn }) => Number(lsn)));
   return (x) => inLog.has(x) || x > 0 && x <= collected && !isAnnulled(annulled, BigInt(x));
@@ -32,13 +34,15 @@ export const logOf = (segment: SegmentContext): Log => ({
   records: durableRecords(segment),
 });
 
-/** The records that an actor has from others. */
+/** The records that an actor has received from other actors. */
 export function recordsIn(machine: string, context: LocalState["context"]): readonly RedoRecord[] {
   if (machine === "segment") return durableRecords(context);
   return machine === "writer" ? (context as WriterContext).start.records : [];
 }
 
-/** The segment of a clone starts with what it inherits: that is its first state, and no step. */
+/**
+ * An actor's state before a step. A clone's inherited data counts as initial state, not as a step.
+ */
 export function stateBefore({ before, event }: ActorStep): LocalState["context"] {
   return event.type === "inherit" ? { ...before.context, ...event["contents"]! } : before.context;
 }
@@ -68,7 +72,7 @@ export class ActorFacts extends FactSet {
     if (type === "answer" && answer) this.#noteAnswer(n, epoch, answer);
   }
 
-  /** Adds the facts that only a step as a whole shows. */
+  /** Adds the facts that follow from a step as a whole, rather than from one state or message. */
   noteStep({ actor: n, machine, event, before, after, sent }: ActorStep): void {
     if (machine === "writer") {
       this.#noteWriterStep(
@@ -99,8 +103,8 @@ export class ActorFacts extends FactSet {
   }
 
   /**
-   * An acknowledgement is a vote for its record, and for each LSN up to its SCL that the writer may
-   * take for a record of the group: one that is not known to be of another group, or to be annulled.
+   * Adds votes for acks. An ack is a vote for its record, and for each LSN up to its SCL that the
+   * writer may count for the group: any LSN not known to be annulled or in another group.
    */
   #noteAcks(n: SegmentId, e: Epoch, acks: readonly Ack[]): void {
     const history = this.#history;
@@ -127,7 +131,10 @@ export class ActorFacts extends FactSet {
     }
   }
 
-  /** A transaction without a commit record of this writer is acknowledged at LSN 0, which is none. */
+  /**
+   * Adds the facts of a writer's step. A transaction without a commit record from this writer is
+   * acknowledged at LSN 0, which is not a record.
+   */
   #noteWriterStep(before: WriterContext, after: WriterContext, isOpening: boolean): void {
     const { start, log, acknowledged } = after;
     const commitOf = (txn: string) =>

@@ -27,16 +27,16 @@ export interface World {
   readonly domains: Readonly<Record<Sort, readonly Value[]>>;
   /** Is a relation true of some values, before the step or after it? */
   isTrue(relation: string, values: readonly Value[], isAfter: boolean): boolean;
-  /** The values of which a relation is true after the step, and not before. */
+  /** The tuples for which a relation is true after the step, but not before. */
   added(relation: string): readonly (readonly Value[])[];
 }
 
-/** A compiled formula. If it searches for values, it leaves those that it finds in the binding. */
+/** A compiled formula. An existential search leaves the values that it finds in the binding. */
 type Test = (world: World, binding: Binding) => boolean;
 
 const DEFINED = new Map(DEFINITIONS.map((word) => [signatureOf(word).name, word]));
 
-/** A definition, before the step or after it. It is evaluated once for each world and values. */
+/** Compiles a definition, before or after the step. Results are cached by world and arguments. */
 function definitionTest(name: string, isAfter: boolean) {
   const word = DEFINED.get(name)!;
   const { parameters } = signatureOf(word);
@@ -76,8 +76,8 @@ function atomTest(atom: Atom): Test {
 }
 
 /**
- * Searches for values of some variables that meet all conditions. Each condition is tested as soon as
- * its variables have values, and a `new` fact gives the values of its own.
+ * Searches for values of some variables that meet all conditions. Each condition is tested as soon
+ * as its variables are bound, and a `new` atom binds its variables directly.
  */
 function search(variables: readonly string[], conditions: readonly Formula[]): Test {
   const isOpen = (name: string) => variables.includes(name);
@@ -105,7 +105,7 @@ function search(variables: readonly string[], conditions: readonly Formula[]): T
     });
 }
 
-/** The premises of a formula, and what must be true where they are. */
+/** Splits a clause into its premises and its conclusion. */
 function splitClause(body: Formula): { premises: readonly Formula[]; conclusion: Formula } {
   if (body.kind !== "implies") return { premises: [], conclusion: body };
   return { premises: conjunctsOf(body.premise), conclusion: body.conclusion };
@@ -147,7 +147,7 @@ function compile(formula: Formula): Test {
   }
 }
 
-/** What a statement says of a world. */
+/** The result of evaluating a statement in a world. */
 export interface Evaluation {
   /** True if the premises of some clause are met. */
   readonly isTriggered: boolean;

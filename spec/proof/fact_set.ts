@@ -34,7 +34,7 @@ export class FactSet {
     return row?.last.has(values.at(-1) as number) ?? false;
   }
 
-  /** The facts that none of some other sets has, by relation. */
+  /** The facts that are in none of the other sets, grouped by relation. */
   without(...others: readonly FactSet[]): Map<string, Value[][]> {
     const facts = new Map<string, Value[][]>();
     for (const [key, { relation, first, last }] of this.#rows) {

@@ -110,11 +110,11 @@ function parser(): (text: string) => Formula[] {
 let parse: ((text: string) => Formula[]) | undefined;
 
 /**
- * Parses clauses that are separated by `;`, and gives their conjunction. In each clause, the free
- * variables other than the parameters are universally quantified. A quantifier reaches as far to the
- * right as it can.
+ * Parses clauses separated by `;`, and returns their conjunction. In each clause, the free
+ * variables other than the parameters are universally quantified. A quantifier extends as far to
+ * the right as possible.
  *
- * @throws {SyntaxError} With the place, if the text is no formula.
+ * @throws {SyntaxError} With the position, if the text is not a formula.
  */
 export function parseFormula(text: string, parameters: readonly string[] = []): Formula {
   const clauses = (parse ??= parser())(text).map((body): Formula => {
@@ -159,9 +159,9 @@ export function conjunctsOf(formula: Formula): readonly Formula[] {
 }
 
 /**
- * A formula about the state before a step, as the same formula about the state after it.
+ * Rewrites a formula about the state before a step to refer to the state after the step.
  *
- * @throws {RangeError} If the formula is about a step already.
+ * @throws {RangeError} If the formula already refers to the state after the step.
  */
 export function after(formula: Formula): Formula {
   if (formula.kind === "atom") {

@@ -35,7 +35,7 @@ function worldOf(before: readonly string[], after: readonly string[]): World {
   };
 }
 
-/** The meaning of a formula by the textbook, without the evaluator's search. */
+/** Evaluates a formula by the textbook semantics, as a reference for the evaluator. */
 function isTrueIn(world: World, formula: Formula, binding: Binding = {}): boolean {
   const is = (part: Formula) => isTrueIn(world, part, binding);
   if (formula.kind === "atom") {

@@ -12,8 +12,8 @@ import type { Statement } from "./rules.ts";
 /** A statement that the solver proves. */
 export interface Proposition extends Omit<Statement, "source"> {
   /**
-   * An invariant holds in the first state, and every step keeps it. A lemma or a theorem follows from
-   * what it uses, without induction.
+   * An invariant holds initially and is preserved by every step. A lemma or a theorem follows from
+   * the statements in `uses`, without induction.
    */
   readonly kind: "invariant" | "lemma" | "theorem";
   /**
@@ -23,7 +23,7 @@ export interface Proposition extends Omit<Statement, "source"> {
   readonly uses: readonly string[];
 }
 
-/** Facts that the rules establish, and that stay true. */
+/** Invariants: facts that the rules establish, and that stay true. */
 const BOOKKEEPING: readonly Proposition[] = [
   {
     kind: "invariant",
@@ -106,7 +106,7 @@ const BOOKKEEPING: readonly Proposition[] = [
   },
 ];
 
-/** What it means to be viable. */
+/** Propositions about viable records: records that are durable or can still become durable. */
 const VIABILITY: readonly Proposition[] = [
   {
     kind: "lemma",
@@ -147,7 +147,7 @@ const VIABILITY: readonly Proposition[] = [
   },
 ];
 
-/** No recovery annuls a viable record. */
+/** Propositions that show that no recovery annuls a viable record. */
 const RECOVERY: readonly Proposition[] = [
   {
     kind: "lemma",
@@ -231,7 +231,10 @@ const RECOVERY: readonly Proposition[] = [
   },
 ];
 
-/** Every recovery reserves the LSNs that an earlier writer can still use. */
+/**
+ * Propositions that show that every recovery reserves the LSNs that an earlier writer can still
+ * use.
+ */
 const ALLOCATION: readonly Proposition[] = [
   {
     kind: "invariant",
@@ -292,7 +295,7 @@ const ALLOCATION: readonly Proposition[] = [
   },
 ];
 
-/** The segments that made a record durable keep it, and pass it on to clones. */
+/** Propositions that show that the segments which made a record durable keep it, also in clones. */
 const HOLDERS: readonly Proposition[] = [
   {
     kind: "invariant",

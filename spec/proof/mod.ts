@@ -1,6 +1,6 @@
 /**
- * The proof for any size: its rules and theorems, the questions for a solver, and the tie to the
- * machines. `docs/proof.md` explains it.
+ * The proof for systems of any size: its rules and theorems, the solver queries, and the check that
+ * the machines obey the rules (the "tie"). See `docs/proof.md`.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * The proof as a list of questions for a solver, each an SMT-LIB script. A script asserts some
- * hypotheses and the negation of a goal, so the answer `unsat` means that the goal follows.
+ * The proof obligations, each an SMT-LIB script. A script asserts some hypotheses and the negation
+ * of a goal, so the answer `unsat` means that the goal follows.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { ARITHMETIC, ASSUMPTIONS, RULES, START, type Statement } from "./rules.t
 import { THEOREMS } from "./theorems.ts";
 import { DECISIONS, DEFINITIONS, FIXED, MESSAGES, signatureOf, STATE } from "./vocabulary.ts";
 
-/** One question for a solver. */
+/** One proof obligation: a query for an SMT solver. */
 export interface Obligation {
   readonly name: string;
   /** An invariant has two obligations: `start` for the first state, and `step` for any step. */
@@ -29,7 +29,7 @@ export const INVARIANTS: readonly Proposition[] = INVARIANT.filter(({ kind }) =>
   kind === "invariant"
 );
 
-/** Messages and decisions are history: no step takes them back. */
+/** The frame axiom for messages and decisions: no step retracts them. */
 export const FACTS_STAY: Pick<Statement, "name" | "formula"> = {
   name: "facts-stay-true",
   formula: [...MESSAGES, ...DECISIONS].map(({ head }) => `${head} -> ${head.replace("(", "'(")}`)
@@ -75,7 +75,10 @@ function smtOf(formula: Formula): string {
   }
 }
 
-/** The sorts and the words. An opaque definition is a mere relation unless it is revealed. */
+/**
+ * The SMT declarations of sorts and relations. Opaque definitions are uninterpreted unless
+ * revealed.
+ */
 function declarations(revealed: readonly string[]): string[] {
   const words = [...FIXED, ...STATE, ...MESSAGES, ...DECISIONS, ...DEFINITIONS].flatMap((word) => {
     const { name, parameters } = signatureOf(word);
@@ -119,7 +122,7 @@ function scriptOf(title: string, uses: readonly string[], goal: Formula): string
   ].join("\n");
 }
 
-/** Some names, and all that the lemmas among them use. */
+/** The given names, plus everything that the lemmas among them use. */
 function withBasis(names: readonly string[], all: readonly Proposition[]): Set<string> {
   const basis = new Set(names);
   for (const name of basis) {
@@ -130,8 +133,9 @@ function withBasis(names: readonly string[], all: readonly Proposition[]): Set<s
 }
 
 /**
- * Induction may assume every invariant before a step. A lemma must be proved before it is used. Only
- * the step of an invariant may assume anything after the step, and only what is proved already.
+ * Rejects circular proofs. Induction may assume every invariant before a step. A lemma must be
+ * proved before it is used. Only the inductive step of an invariant may assume a statement after
+ * the step, and only one that is already proved.
  *
  * @throws {RangeError} If the proof of a proposition is circular.
  */

@@ -7,7 +7,7 @@ import { RULES } from "./rules.ts";
 import { THEOREMS } from "./theorems.ts";
 import { DEFINITIONS, MESSAGES, signatureOf } from "./vocabulary.ts";
 
-/** The relations of which a formula may ask that they are false, other than by `new` in a premise. */
+/** The relations that occur negatively in a formula, other than through `new` in a premise. */
 function negatedIn(formula: Formula, isNegated = false): string[] {
   if (formula.kind === "not") return negatedIn(formula.body, !isNegated);
   if (formula.kind === "implies") {

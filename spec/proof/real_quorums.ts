@@ -1,5 +1,5 @@
 /**
- * The quorum axiom for the rules that the model really uses, as questions for a solver.
+ * Proof obligations that the model's actual quorum rules satisfy the quorum axiom.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import {
 
 const SIX = groupOf(layoutOf("sixCopies", 0));
 
-/** Source: S17 §2.1, S18 §4.2, S18 §4.1. */
+/** The published quorum configurations. Source: S17 §2.1, S18 §4.2, S18 §4.1. */
 const GROUPS: Readonly<Record<string, Group>> = {
   "four-and-three-of-six": SIX,
   "full-and-tail": groupOf(layoutOf("fullAndTail", 0)),
@@ -31,7 +31,9 @@ function termOf(rule: QuorumRule, members: readonly Member[], quorum: string): s
   return `(>= (+ ${ones.join(" ")}) ${rule.count})`;
 }
 
-/** Asks for a write quorum and a read quorum of a group that have no segment in common. */
+/**
+ * A solver query for a write quorum and a read quorum of a group that have no segment in common.
+ */
 export function quorumObligation(name: string, { members, write, read }: Group) {
   const says = "Every write quorum and every read quorum of these rules have a segment in common.";
   const lines = members.flatMap(({ segment }) => [

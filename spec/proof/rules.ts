@@ -16,7 +16,7 @@ export interface Statement {
   readonly formula: string;
 }
 
-/** True of the numbers that epochs and LSNs are. */
+/** The arithmetic axioms, which hold because epochs and LSNs are natural numbers. */
 export const ARITHMETIC: Statement = {
   name: "numbers-are-ordered",
   says: "Epochs and mini-transactions are ordered, and the allocation limit is not negative.",
@@ -30,7 +30,7 @@ export const ARITHMETIC: Statement = {
     withinLal(x, x)`,
 };
 
-/** The quorum axiom. */
+/** The quorum axiom: every write quorum overlaps every read quorum. */
 export const QUORUMS_MEET: Statement = {
   name: "quorums-meet",
   says: "In each group, every write quorum and every read quorum have a segment in common.",

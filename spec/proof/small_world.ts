@@ -1,6 +1,6 @@
 /**
- * The rules in a world of three segments, three epochs and three LSNs. There every formula is
- * propositional, so a solver can find whole runs.
+ * The rules in a world of three segments, three epochs and three LSNs. In this finite world every
+ * formula is propositional, so a solver can find whole runs.
  *
  * @module
  */
@@ -14,7 +14,10 @@ import { range } from "./volume_history.ts";
 
 const PAIRS = ["ab", "ac", "bc"];
 
-/** Two of three segments are a quorum. Without the quorum axiom, a read needs only one. */
+/**
+ * The values of each sort. A quorum is two of three segments; without the quorum axiom, a read
+ * quorum is a single segment.
+ */
 function domainsWithout(dropped: string | undefined): Record<Sort, readonly Value[]> {
   const segments = ["a", "b", "c"];
   const ReadQuorum = dropped === QUORUMS_MEET.name ? segments : PAIRS;
@@ -22,8 +25,8 @@ function domainsWithout(dropped: string | undefined): Record<Sort, readonly Valu
 }
 
 /**
- * One group, mini-transactions of one record, an allocation limit of 1, and a volume that is open in
- * epoch 1. LSN 0 is no record. `undefined` leaves a value to the solver.
+ * The fixed relations: one group, single-record mini-transactions, an allocation limit of 1, and a
+ * volume that is open in epoch 1. LSN 0 is not a record. `undefined` lets the solver choose.
  */
 const GIVEN: Readonly<Record<string, (...values: never[]) => boolean | undefined>> = {
   "<=": (e: number, f: number) => e <= f,
@@ -41,7 +44,7 @@ const GIVEN: Readonly<Record<string, (...values: never[]) => boolean | undefined
   opened: (e: number) => e === 1 || undefined,
 };
 
-/** True of every state of the machines. The proof does without it, but it keeps examples natural. */
+/** Constraints that hold in every state of the machines. They only keep examples realistic. */
 const NATURAL = `
   reserves(e, x) and needs(x, y) -> reserves(e, y);
   rewinds(b, y) and needs(x, y) -> rewinds(b, x);
@@ -50,11 +53,11 @@ const NATURAL = `
   rejects(n, t) or knowsAtMost(n, t);
   lacked(n, f, t, x) -> answered(n, f, t)`;
 
-/** Where a small run starts. */
+/** The initial state of a small run. */
 const NEW_VOLUME = `
   not durable(e, x) and not holds(n, x) and not rejects(n, e) and not lost(n) and not buildsOn(f, t)`;
 
-/** What the machines would do, where the dropped rule allows it. */
+/** Soft constraints that prefer what the machines would do, as far as the dropped rule allows. */
 const PLAUSIBLE = [
   "holds(n, x) or durable(e, x) or acked(e, x) -> exists f: wrote(f, x)",
   "acked(e, x) -> wrote(e, x)",
@@ -66,7 +69,7 @@ const PLAUSIBLE = [
   "not lost(n)",
 ];
 
-/** The name of the Boolean that stands for a relation of some values, after so many steps. */
+/** The name of the Boolean that represents a relation of some values after `step` steps. */
 function constantOf(relation: string, values: readonly Value[], step: number): string {
   return [relation, ...values, ...isChanging(relation) ? [`@${step}`] : []].join("_");
 }
@@ -96,7 +99,7 @@ class GroundScript {
     this.lines.push(`(assert ${term})`);
   }
 
-  /** The conjunction of some formulas, each read after so many steps. */
+  /** The conjunction of some formulas, each evaluated after `step` steps. */
   all(formulas: readonly string[], step: number): string {
     return connected("and", formulas.map((text) => this.#term(parseFormula(text), {}, step)));
   }
@@ -155,7 +158,7 @@ class GroundScript {
 const formulasOf = (statements: readonly Pick<Statement, "name" | "formula">[], dropped?: string) =>
   statements.filter(({ name }) => name !== dropped).map(({ formula }) => formula);
 
-/** A script for so many steps that obey the assumptions and the rules, but for one. */
+/** A script for `steps` steps that obey all assumptions and rules except `dropped`. */
 function stepsWithout(dropped: string | undefined, steps: number): GroundScript {
   const script = new GroundScript(dropped);
   script.assert(script.all(formulasOf(ASSUMPTIONS, dropped), 0));
@@ -174,14 +177,14 @@ function runUntilFalse(formula: string, steps: number, dropped: string | undefin
   return script;
 }
 
-/** Asks for a run of so many steps from a new volume, at the end of which a formula is false. */
+/** A solver query for a run of `steps` steps from a new volume that makes a formula false. */
 export function runScript(formula: string, steps: number, dropped?: string): string {
   return runUntilFalse(formula, steps, dropped).lines.join("\n");
 }
 
 /**
- * Asks for the same run as {@link runScript}. Z3's soft constraints prefer one that is plausible, and then
- * one in which as little as possible happens.
+ * Like {@link runScript}, but with Z3 soft constraints that prefer a plausible run, and then a run
+ * in which as little as possible happens.
  */
 export function simplestRunScript(formula: string, steps: number, dropped: string): string {
   const script = runUntilFalse(formula, steps, dropped);
@@ -240,10 +243,10 @@ function firstBreach(all: readonly Proposition[], steps: readonly World[]): Brea
 }
 
 /**
- * Reads the model that a solver has found for {@link simplestRunScript}.
+ * Decodes the model that a solver found for {@link simplestRunScript}.
  *
  * @param truths The names of the Booleans that are true in the model.
- * @throws {Error} If the evaluator finds the theorem true, so that it contradicts the solver.
+ * @throws {Error} If the evaluator contradicts the solver by finding the theorem true.
  */
 export function runIn(
   truths: ReadonlySet<string>,

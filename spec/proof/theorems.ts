@@ -1,12 +1,12 @@
 /**
- * The theorems, and what they leave out.
+ * The theorems, and the properties that they do not cover.
  *
  * @module
  */
 import type { Proposition } from "./invariant.ts";
 import type { Statement } from "./rules.ts";
 
-/** Each holds in every state of every run that obeys the rules. */
+/** The theorems. Each holds in every state of every run that obeys the rules. */
 export const THEOREMS: readonly (Proposition & Statement)[] = [
   {
     kind: "theorem",
@@ -101,7 +101,7 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
   },
 ];
 
-/** What the theorems do not say. */
+/** The properties that the theorems do not cover. */
 export const NOT_PROVED: readonly { readonly name: string; readonly says: string }[] = [
   {
     name: "membership",

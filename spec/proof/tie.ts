@@ -1,9 +1,10 @@
 /**
  * The tie between the proof and the machines: checks that a step of one actor obeys the rules.
  *
- * A rule is evaluated on what the actor knows: its own state, the message that it takes, the messages
- * that it sends, and the decisions of the volume. A message that it has not heard counts as not sent.
- * That is sound because a rule only ever asks that a message was sent, never that one was not.
+ * A rule is evaluated on what the actor knows: its own state, the message that it receives, the
+ * messages that it sends, and the decisions of the volume. A message that the actor has not
+ * received counts as not sent. This is sound because rules only require that a message was sent,
+ * never that it was not.
  *
  * @module
  */
@@ -16,7 +17,9 @@ import { QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
 import { MESSAGES, signatureOf } from "./vocabulary.ts";
 import { DECISIONS_OF, type VolumeHistory } from "./volume_history.ts";
 
-/** What the vocabulary of the proof presupposes, and so has no formula. The tie checks it as well. */
+/**
+ * Assumptions that are built into the proof's vocabulary and have no formula. They are checked too.
+ */
 export const PRESUPPOSITIONS = {
   record: {
     name: "one-record-per-lsn",
@@ -36,7 +39,7 @@ export const PRESUPPOSITIONS = {
   },
 } as const;
 
-/** All that the tie checks. */
+/** All rules and assumptions that are checked on the steps of the machines. */
 export const CHECKED: readonly Pick<Statement, "name" | "says">[] = [
   START,
   QUORUMS_MEET,
@@ -44,7 +47,7 @@ export const CHECKED: readonly Pick<Statement, "name" | "says">[] = [
   ...RULES,
 ];
 
-/** Beside the names of rules, these two count the steps that the proof covers, and the others. */
+/** The counter names for the steps that the proof covers, and for the steps that it does not. */
 export const [COVERED, UNCOVERED] = ["covered", "uncovered"];
 
 /** The names under which steps are counted. */
@@ -60,7 +63,7 @@ export interface BrokenRule {
   readonly why: string;
 }
 
-/** What the rules say of one step. */
+/** The result of checking the rules on one step. */
 export interface StepResult {
   /** The names of the rules whose premises were met, and {@link COVERED} or {@link UNCOVERED}. */
   readonly triggered: readonly string[];
@@ -69,7 +72,7 @@ export interface StepResult {
 
 type Relations = Readonly<Record<string, (...values: never[]) => boolean>>;
 
-/** The fixed relations. A quorum is its number in the list of quorums. */
+/** The fixed relations. A quorum is represented by its index in the list of quorums. */
 function fixedRelations(history: VolumeHistory): Relations {
   return {
     inWriteQuorum: (n: SegmentId, w: number) => history.layout.write[w]!.has(n),
@@ -90,7 +93,10 @@ interface SegmentState {
   readonly isLost: boolean;
 }
 
-/** The state of some segments. Nothing is true of any other, so no rule can rest on one of those. */
+/**
+ * The state relations of some segments. All relations are false for other segments, so no rule can
+ * depend on them.
+ */
 function stateRelations(segments: Readonly<Record<SegmentId, SegmentState>>): Relations {
   const held = new Map(Object.entries(segments).map(([n, one]) => [n, heldIn(logOf(one.context))]));
   return {
@@ -102,7 +108,7 @@ function stateRelations(segments: Readonly<Record<SegmentId, SegmentState>>): Re
   };
 }
 
-/** One side of a step: the state of segments, and the facts that are known there. */
+/** The state before or after a step: the segments, and the facts that are known then. */
 interface Side {
   readonly segments: Readonly<Record<SegmentId, SegmentState>>;
   readonly facts: FactSet;
@@ -128,7 +134,7 @@ function worldOf(history: VolumeHistory, before: Side, after: Side): World {
   };
 }
 
-/** The values of a counterexample, with each quorum as its segments. */
+/** Formats the values of a counterexample, printing each quorum as its segments. */
 function bindingText(binding: Binding, { layout }: VolumeHistory): string {
   const valueText = (name: string, value: Value) => {
     const quorum = { w: layout.write, r: layout.read }[name]?.[value as number];
@@ -159,7 +165,7 @@ function evaluateAll(
 
 const MESSAGE_FACTS = MESSAGES.map((word) => signatureOf(word).name);
 
-/** Only a segment itself adds a fact about what it has said. */
+/** Detects a step that adds a message fact for a segment other than the acting segment. */
 function inventedMessage(world: World, actor: string): BrokenRule | undefined {
   const [invented] = MESSAGE_FACTS.flatMap((relation) =>
     world.added(relation).filter(([n]) => n !== actor).map((values) =>
@@ -171,7 +177,10 @@ function inventedMessage(world: World, actor: string): BrokenRule | undefined {
     : { property: PRESUPPOSITIONS.message.name, why: `no message has told it ${invented}` };
 }
 
-/** The quorum axiom depends only on the groups, and takes seconds for two groups of six. */
+/**
+ * Caches the quorum axiom, which depends only on the groups and takes seconds for two groups of
+ * six.
+ */
 const quorumResults = new WeakMap<object, StepResult>();
 
 /** Checks the quorum axiom in the step that places the groups. */
@@ -187,7 +196,7 @@ function checkQuorums({ event }: ActorStep, world: World, history: VolumeHistory
 function sidesOf(step: ActorStep, history: VolumeHistory): [before: Side, after: Side] {
   const { actor, machine, event, sent } = step;
   const sides = [stateBefore(step), step.after.context].map((context, i) => {
-    // Only a fault destroys a disk: a segment that does so itself has dropped its records.
+    // Only a fault may destroy a disk. A segment that destroys its own counts as dropping records.
     const isLost = step.before.matches("destroyed") || i === 1 && event.type === "destroy";
     const facts = new ActorFacts(history);
     facts.noteState(machine, actor, context);

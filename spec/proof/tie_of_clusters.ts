@@ -1,5 +1,5 @@
 /**
- * The tie as an observer of the simulated cluster: every step of a run obeys the rules.
+ * An observer of the simulated cluster that checks every step against the rules of the proof.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model
 import { type BrokenRule, checkStart, checkStep, COUNTED, type StepResult } from "./tie.ts";
 import { VolumeHistory } from "./volume_history.ts";
 
-/** Checks each volume on its own. */
+/** Checks the steps of a simulated cluster against the rules, separately for each volume. */
 export class ClusterTie implements ClusterObserver {
   /** For each rule, the number of steps of actors that have triggered it. */
   readonly checks = Object.fromEntries(COUNTED.map((name) => [name, 0]));
@@ -31,7 +31,10 @@ export class ClusterTie implements ClusterObserver {
     if (event.type === "create") this.#start(event.volume);
   }
 
-  /** A clone starts with its fork point. The theorem about clones says that this is a first state. */
+  /**
+   * Starts checking a volume. A clone starts at its fork point, which the theorem about clones
+   * proves to be a valid initial state.
+   */
   #start(volume: SimulatedVolume): void {
     if (volume.origin) {
       const { source, request } = volume.origin;

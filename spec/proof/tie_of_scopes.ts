@@ -1,5 +1,5 @@
 /**
- * The tie as properties for the model checker: every step of a scope obeys the rules.
+ * Model checker properties that check every step of a scope against the rules of the proof.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import { systemOfScope } from "../search/scopes.ts";
 import { checkStart, checkStep, COUNTED, COVERED, type StepResult, UNCOVERED } from "./tie.ts";
 import { DECISIONS_OF, VolumeHistory } from "./volume_history.ts";
 
-/** The results of the steps of actors that make up one step of the scope. */
+/** Combines the results of the actor steps that make up one step of a scope. */
 function resultsOf(steps: readonly StepResult[]): PropertyResults {
   const names = new Set(steps.flatMap(({ triggered }) => triggered));
   if (names.has(UNCOVERED)) names.delete(COVERED);
@@ -29,10 +29,10 @@ function resultsOf(steps: readonly StepResult[]): PropertyResults {
   };
 }
 
-/** One property for each rule, with the number of steps that trigger it as its checks. */
+/** One property for each rule. A property's check count is the number of steps that trigger it. */
 function ruleProperties({ actors, bounds }: StorageSystem): Properties {
   const machines = Object.entries(actors).map(([actor, { id }]) => ({ actor, machine: id }));
-  // The machines of a scope keep all that they have decided, because its messages may still arrive.
+  // A state determines the history: machines keep all decisions, as old messages may still arrive.
   const historyIn = (state: GlobalState) => {
     const history = new VolumeHistory(bounds.lal);
     for (const machine of ["volume", "recovery", "writer"]) {
@@ -56,7 +56,9 @@ function ruleProperties({ actors, bounds }: StorageSystem): Properties {
   };
 }
 
-/** A storage scope as far as the proof covers it: a path ends where a change of members begins. */
+/**
+ * A storage scope restricted to what the proof covers: paths end where a membership change begins.
+ */
 export function tieOfScope(
   scope: string,
   mutant?: Mutant,

@@ -10,9 +10,9 @@
 
 /** A relation or a definition. */
 export interface Word {
-  /** Its name and its parameters: `holds(n, x)`. */
+  /** The name and parameters of the relation, such as `holds(n, x)`. */
   readonly head: string;
-  /** What it means, in one sentence. */
+  /** The meaning of the relation, in one sentence. */
   readonly says: string;
   /** The formula that a definition stands for. */
   readonly formula?: string;
@@ -20,7 +20,7 @@ export interface Word {
   readonly isOpaque?: true;
 }
 
-/** What is the same throughout a run, even if the run decides it only late. */
+/** The relations that are constant throughout a run, even if the run determines them late. */
 export const FIXED: readonly Word[] = [
   { head: "inWriteQuorum(n, w)", says: "Segment n is in w." },
   { head: "inReadQuorum(n, r)", says: "Segment n is in r." },
@@ -33,7 +33,7 @@ export const FIXED: readonly Word[] = [
   { head: "rewinds(b, x)", says: "A backtrack begins epoch b, and its target is below x." },
 ];
 
-/** The state of a segment. */
+/** The relations that describe the state of a segment. */
 export const STATE: readonly Word[] = [
   { head: "rejects(n, e)", says: "Segment n is in a later epoch than e." },
   { head: "knowsAtMost(n, t)", says: "Segment n knows no truncation of a later epoch than t." },
@@ -41,7 +41,9 @@ export const STATE: readonly Word[] = [
   { head: "lost(n)", says: "The disk of segment n is destroyed." },
 ];
 
-/** What segments have said. Such a fact stays true, and its message may arrive at any time. */
+/**
+ * The relations for messages that segments have sent. They stay true, and may arrive at any time.
+ */
 export const MESSAGES: readonly Word[] = [
   { head: "voted(n, e, x)", says: "Segment n has said in epoch e that it holds record x." },
   {
@@ -56,7 +58,7 @@ export const MESSAGES: readonly Word[] = [
   },
 ];
 
-/** What recoveries and writers have done. Such a fact stays true. */
+/** The relations for the decisions of recoveries and writers. Once true, they stay true. */
 export const DECISIONS: readonly Word[] = [
   { head: "decided(f)", says: "The recovery of epoch f has computed its truncation." },
   { head: "buildsOn(f, t)", says: "The latest truncation that recovery f heard of is that of t." },
@@ -67,7 +69,7 @@ export const DECISIONS: readonly Word[] = [
   { head: "acked(e, x)", says: "The writer of epoch e has acknowledged commit record x." },
 ];
 
-/** Short forms. Each uses only those above it. */
+/** Abbreviations. Each definition uses only earlier definitions. */
 export const DEFINITIONS: readonly Word[] = [
   {
     head: "fenced(n, f)",

@@ -1,6 +1,6 @@
 /**
- * The shared half of the refinement mapping: what the writers, the recoveries and the metadata service
- * of a volume have decided. It gives the fixed relations of the proof their meaning.
+ * The shared half of the proof's refinement mapping: the decisions of a volume's writers,
+ * recoveries and metadata service, which define the fixed relations of the proof.
  *
  * @module
  */
@@ -30,13 +30,13 @@ import { FactSet } from "./fact_set.ts";
 
 type Truncation = Pick<FinishedRecovery, "epoch" | "ranges">;
 
-/** What the state of one actor shows of the history of its volume. Plain data. */
+/** The decisions about a volume that the state of one actor reveals, as plain data. */
 export interface Decisions extends Partial<Pick<VolumeContext, "epoch" | "groups" | "rewind">> {
   readonly haveMembersChanged?: boolean;
   /** For each opened epoch, the records that its writer has written, and its VDL. */
   readonly logs?: readonly { epoch: Epoch; records: readonly RedoRecord[]; vdl: Lsn }[];
   readonly truncations?: readonly Truncation[];
-  /** What a recovery has found, from the moment at which it has computed it. */
+  /** The result of a recovery, once the recovery has computed it. */
   readonly recovered?:
     & Pick<RecoveredVolume, "vdl" | "annulled" | "collected" | "rewoundFrom">
     & { readonly epoch: Epoch };
@@ -73,7 +73,7 @@ export const DECISIONS_OF: Readonly<Record<string, (state: LocalState) => Decisi
   },
 };
 
-/** The groups of a volume. Each of its quorums has a least quorum of every group. */
+/** The groups of a volume. Each quorum of the volume contains a minimal quorum of every group. */
 export interface Layout {
   readonly groups: readonly PgId[];
   readonly groupOfSegment: ReadonlyMap<SegmentId, PgId>;
@@ -110,14 +110,14 @@ const layoutOf: (groupsAsJson: string) => Layout = memoizeByName((json) => {
   };
 });
 
-/** The whole numbers from one to another, both included. */
+/** The integers from `from` to `to`, inclusive. */
 export function range(from: number, to: number): number[] {
   const numbers: number[] = [];
   for (let next = from; next <= to; next++) numbers.push(next);
   return numbers;
 }
 
-/** Something that is fixed for the proof has got a second value. */
+/** A conflict: something that the proof treats as constant has received a second value. */
 export interface Conflict {
   readonly of: "record" | "mtr" | "truncation";
   readonly why: string;
@@ -129,7 +129,9 @@ export class VolumeHistory {
   readonly facts = new FactSet();
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
-  /** False once a change of members has begun: the proof does not cover those. */
+  /**
+   * False once a membership change has begun, since the proof does not cover membership changes.
+   */
   isCovered = true;
   conflict: Conflict | undefined;
   layout = layoutOf("{}");
@@ -160,7 +162,7 @@ export class VolumeHistory {
     return clone;
   }
 
-  /** Takes in the decisions of an actor, and adds the facts among them to a set. */
+  /** Adds the decisions of an actor to the history, and the corresponding facts to a set. */
   note(decisions: Decisions, facts: FactSet): void {
     const { epoch = 0, groups, rewind, recovered, truncations = [], logs = [] } = decisions;
     this.#epochs[1] = Math.max(this.#epochs[1], epoch);
@@ -201,7 +203,7 @@ export class VolumeHistory {
     this.#highestLsn = Math.max(this.#highestLsn, lsn);
   }
 
-  /** Notes a conflict if some of these records differ from those that were written. */
+  /** Records a conflict if any of these records differs from the record that was written. */
   compare(records: readonly RedoRecord[]): void {
     for (const record of records) {
       const known = this.#records.get(Number(record.lsn)) ?? record;
@@ -210,12 +212,14 @@ export class VolumeHistory {
     }
   }
 
-  /** The epochs that have begun, and one that stands for all later ones. */
+  /** The epochs that have begun, plus one epoch that represents all later epochs. */
   get epochs(): Epoch[] {
     return range(this.#epochs[0], this.#epochs[1] + 1);
   }
 
-  /** The LSNs that are in use or within the limit of those, and one that stands for all above. */
+  /**
+   * The LSNs in use or within the allocation limit, plus one LSN that represents all higher LSNs.
+   */
   get lsns(): number[] {
     return range(0, this.#highestLsn + Number(this.lal) + 1);
   }
@@ -224,7 +228,9 @@ export class VolumeHistory {
     return this.#records.has(x);
   }
 
-  /** An LSN that is not written may be of any group, so such LSNs take the groups in turn. */
+  /**
+   * The group of an LSN. An unwritten LSN may be in any group, so those are assigned round-robin.
+   */
   groupOf(x: number): PgId {
     const { groups } = this.layout;
     return this.#records.get(x)?.pg ?? groups[x % groups.length]!;
@@ -238,7 +244,7 @@ export class VolumeHistory {
     return y <= x || this.#records.get(x)?.cpl === false && this.needs(x + 1, y);
   }
 
-  /** LSN 0 is no record, so it counts as annulled. */
+  /** Whether an epoch annuls an LSN. LSN 0 is not a record, so it counts as annulled. */
   annuls(e: Epoch, x: number): boolean {
     return x === 0 || isAnnulled(this.#ranges.get(e) ?? [], BigInt(x));
   }

@@ -23,7 +23,7 @@ export function checkOverlap(
   return pair === undefined || explain(`{${pair[0].join(", ")}}`, `{${pair[1].join(", ")}}`);
 }
 
-/** Compare-and-swap on an epoch: of two concurrent changes, one wins and the other retries. */
+/** Checks the next epoch like a compare-and-swap: of two concurrent changes, only one may win. */
 export function checkNextEpoch(field: string, last: number, next: number, byOne: boolean): Finding {
   const fault = next > last ? "skips an epoch" : `overwrites the change made in epoch ${last}`;
   return (byOne ? next === last + 1 : next > last) || violation(field)`

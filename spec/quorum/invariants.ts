@@ -1,6 +1,6 @@
 /**
- * What the members and the quorum rules of a protection group guarantee, and that the points which
- * a writer announces (PGCL, VCL and VDL) rest on such quorums.
+ * Invariants about the members and quorum rules of a protection group, and about the quorums behind
+ * the points that a writer announces (PGCL, VCL and VDL).
  *
  * @module
  */
@@ -22,7 +22,7 @@ import {
 } from "../monitor/mod.ts";
 import { checkOverlap } from "./checks.ts";
 
-/** A recovery that misses a write quorum would lose a durable record. */
+/** If a read quorum could miss a write quorum, a recovery could lose a durable record. */
 export const writeQuorumsMeetReadQuorums = defineInvariant({
   id: "write-quorums-meet-read-quorums",
   code: "Q1",
@@ -37,7 +37,7 @@ export const writeQuorumsMeetReadQuorums = defineInvariant({
         so: a recovery that reads only ${r} loses that record`),
 });
 
-/** Otherwise two writers could both make progress. */
+/** If two write quorums were disjoint, two writers could both make progress. */
 export const writeQuorumsMeet = defineInvariant({
   id: "write-quorums-meet",
   code: "Q2",
@@ -60,7 +60,7 @@ export const writeQuorumsMeet = defineInvariant({
   },
 });
 
-/** A duplicate acknowledgement, or one from a replaced segment, is not another copy of a record. */
+/** A duplicate ack, or an ack from a replaced segment, must not count towards a quorum. */
 export const pgclCountsDistinctCurrentMembers = defineInvariant({
   id: "pgcl-counts-distinct-current-members",
   code: "Q3",
@@ -81,12 +81,12 @@ export const pgclCountsDistinctCurrentMembers = defineInvariant({
       });
     const settled = acks.settledBelow(pg, line.position!);
     const finding = given(settled, (after) => log.each(after, line.position!, isAcked, pg));
-    // A new writer learns of the records before its own from the recovery.
+    // A new writer learns of earlier records from the recovery, not from acks.
     return unless(() => promises.hasUnrecordedTakeover, finding);
   },
 });
 
-/** A quorum counts a segment once, and the reports of a segment are about one group. */
+/** Members must be distinct: a quorum counts each segment once, and a segment serves one group. */
 export const membersAreDistinct = defineInvariant({
   id: "members-are-distinct",
   code: "Q4a",
@@ -125,7 +125,9 @@ function checkPlacement(pg: string, members: GroupConfig["members"]): Finding {
   });
 }
 
-/** The placement that Aurora's quorums were chosen for: an AZ fails as a whole. */
+/**
+ * Aurora's quorum sizes assume that members are spread over AZs, because an AZ fails as a whole.
+ */
 export const membersAreSpreadOverAzs = defineInvariant({
   id: "members-are-spread-over-azs",
   code: "Q4b",
@@ -139,7 +141,10 @@ export const membersAreSpreadOverAzs = defineInvariant({
   },
 });
 
-/** Other stores may change the members before they write, as Kafka shrinks its in-sync replicas. */
+/**
+ * Aurora's quorums survive the loss of an AZ. Other stores may change the members first, as Kafka
+ * shrinks its in-sync replicas.
+ */
 export const azLossLeavesAQuorum = defineInvariant({
   id: "az-loss-leaves-a-quorum",
   code: "Q5",
@@ -162,7 +167,7 @@ export const azLossLeavesAQuorum = defineInvariant({
   },
 });
 
-/** After AZ+1 no data is lost, and the group can be repaired. */
+/** After the loss of an AZ and one more segment, no data is lost and the group can be repaired. */
 export const azPlusOneLeavesAReadQuorum = defineInvariant({
   id: "az-plus-one-leaves-a-read-quorum",
   code: "Q6",
@@ -209,7 +214,7 @@ function checkDurable({ durability, line, log }: Facts, name: string, lsn: Lsn, 
   return and(isWritten, isDurable);
 }
 
-/** Different records may be on different quorums. */
+/** Each record up to PGCL needs a write quorum, but not necessarily the same quorum. */
 export const pgclHasReachedAWriteQuorum = defineInvariant({
   id: "pgcl-has-reached-a-write-quorum",
   code: "L3",
@@ -229,7 +234,7 @@ export const vclLeavesNoRecordBehind = defineInvariant({
   vcl: (facts, { lsn }) => checkDurable(facts, "VCL", lsn),
 });
 
-/** A volume that is cut at VDL has whole mini-transactions only. */
+/** VDL must be a CPL, so that truncating at VDL leaves only whole mini-transactions. */
 export const vdlIsACpl = defineInvariant({
   id: "vdl-is-a-cpl",
   code: "L5a",
@@ -244,7 +249,7 @@ export const vdlIsACpl = defineInvariant({
         so: a recovery that cuts the log at VDL keeps a part of a mini-transaction`),
 });
 
-/** Checked against the disks, so that a store need not announce a VCL. */
+/** VDL is checked against the disks, so a store does not have to announce a VCL. */
 export const vdlLeavesNoRecordBehind = defineInvariant({
   id: "vdl-leaves-no-record-behind",
   code: "L5b",

@@ -1,5 +1,5 @@
 /**
- * Mutants of the volume: where segments are placed, and what a quorum is.
+ * Mutants of the volume: bugs in segment placement and in quorum rules.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { writerMutants } from "../writer/mutants.ts";
 
 type Members = GroupLayout["members"];
 
-/** Lays every group out as published, but for some of its parts. */
+/** Builds a layout rule that uses the published layout, with some fields changed. */
 const layOutWith = (
   change: (group: GroupLayout) => Partial<GroupLayout>,
 ): Replacement<StorageMutant, "volume.placeGroups"> =>

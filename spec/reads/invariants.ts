@@ -1,5 +1,6 @@
 /**
- * As of which points pages are read, which segments may answer, and when a cached page may be dropped.
+ * Invariants about read points, which segments may answer a read, and when a cached page may be
+ * evicted.
  *
  * @module
  */
@@ -28,7 +29,7 @@ function isOutOfService({ instances }: Facts, instance: string): Truth {
     given(instances.roleOf(instance), (role) => role === "replaced" || role === "closed");
 }
 
-/** Checks that VDL has reached the position of the line, which `action` uses. */
+/** Checks that the position of the current line is at or below VDL. `action` describes the line. */
 function checkBelowVdl({ promises, line }: Facts, field: string, action: string): Finding {
   const position = line.position!;
   const finding = must(promises.vdlHasReached(position), () =>
@@ -56,7 +57,7 @@ export const droppedPagesAreDurable = defineInvariant({
   },
 });
 
-/** A read goes to one segment, not to a quorum. */
+/** A read goes to one segment, not to a quorum, so that segment must be complete. */
 export const readNeedsCompleteSegment = defineInvariant({
   id: "read-needs-complete-segment",
   code: "P3a",
@@ -96,7 +97,7 @@ export const readNeedsUncollectedLog = defineInvariant({
   },
 });
 
-/** A view that mixes two points may show a part of a transaction. */
+/** A view must read at a single point, or it could show only part of a transaction. */
 export const oneViewReadsAtOnePoint = defineInvariant({
   id: "one-view-reads-at-one-point",
   code: "P4a",
@@ -119,7 +120,7 @@ export const oneViewReadsAtOnePoint = defineInvariant({
   },
 });
 
-/** Above VDL the log may have gaps, and a recovery may annul it. */
+/** A read point must not exceed VDL: above VDL the log may have gaps, or be annulled later. */
 export const readPointIsDurable = defineInvariant({
   id: "read-point-is-durable",
   code: "P4b",
@@ -134,7 +135,7 @@ export const readPointIsDurable = defineInvariant({
   clone: (facts, { of, as }) => checkBelowVdl(facts, "at", `${as} is cloned from ${of} at`),
 });
 
-/** A read through a view is covered by the point of that view. */
+/** A read through a view is not checked here, because the view's own read point is. */
 export const readPointIsConsistent = defineInvariant({
   id: "read-point-is-consistent",
   code: "P4c",
@@ -156,7 +157,7 @@ function checkCpl({ log, line: { position } }: Facts): Finding {
       so: the reader can see a part of a mini-transaction, such as half of a page split`);
 }
 
-/** Segments collect garbage up to PGMRPL. */
+/** PGMRPL must not pass an open view, because segments collect garbage up to PGMRPL. */
 export const pgmrplKeepsOpenViews = defineInvariant({
   id: "pgmrpl-keeps-open-views",
   code: "P6a",
@@ -186,7 +187,10 @@ export const pgmrplKeepsOpenViews = defineInvariant({
   },
 });
 
-/** Another segment than the one that answers may have collected that point already. */
+/**
+ * A read below PGMRPL is unsafe even if it succeeds: other segments may have collected that
+ * version.
+ */
 export const readsStayAbovePgmrpl = defineInvariant({
   id: "reads-stay-above-pgmrpl",
   code: "P6b",

@@ -1,5 +1,5 @@
 /**
- * Mutants of the buffer cache of a writer: as of which point it reads, and which pages it drops.
+ * Mutants of the writer's buffer cache: bugs in read points and in page eviction.
  *
  * @module
  */

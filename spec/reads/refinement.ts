@@ -1,5 +1,5 @@
 /**
- * Readers of the model as an observer sees them: read views, page reads, and what a cache drops.
+ * The refinement mapping of the model's readers: read views, page reads and cache evictions.
  *
  * @module
  */
@@ -36,12 +36,12 @@ export function viewsSummary(system: StorageSystem, state: GlobalState): TraceEv
   ];
 }
 
-// What a step of a reader shows: its read view, what it reads and from whom, what it drops.
+// The events of a reader's steps: read views, page reads and evictions.
 
-/** The only read view of a reader has always this name. */
+/** The name of a reader's only read view. */
 const READ_VIEW = "v";
 
-/** A read view is opened or closed. */
+/** The events of opening or closing a read view. */
 export function readViewEvents(step: StorageStep): TraceEvent[] {
   const [old, now] = [readerIn(step.before).view, readerIn(step.after).view];
   const instance = readerInstance(step);
@@ -49,36 +49,36 @@ export function readViewEvents(step: StorageStep): TraceEvent[] {
   return [{ kind: "read-view", instance, view: READ_VIEW, at: old!.at, closed: true }];
 }
 
-/** A segment answers with a page. */
+/** The events of a segment answering a page read. */
 export function storageReadEvents(
   step: StorageStep,
   { segment: seg, page }: { readonly segment: SegmentId; readonly page: PageId },
 ): TraceEvent[] {
   const { at, later } = readerIn(step.before).request!;
   const cached = readerIn(step.after).cache[page]!;
-  // What the instance wrote since it asked comes behind the answer.
+  // Strip the records that the instance wrote after its request, to get the segment's answer.
   const block = cached.slice(0, cached.length - later.length);
   const instance = readerInstance(step);
   const read: EventOf<"read"> = { kind: "read", page, at, seg, instance };
   return [{ ...read, ...blockFields(block), ...requestEpochs(step) }];
 }
 
-/** A page is read from the cache, through the read view. */
+/** The events of reading a cached page through the read view. */
 export function cacheReadEvents(step: StorageStep, page: PageId): TraceEvent[] {
   const { at, block } = readerIn(step.after).view!.seen[page]!;
   const instance = readerInstance(step);
   return [{ kind: "read", page, at, instance, view: READ_VIEW, ...blockFields(block) }];
 }
 
-/** A page is dropped from the cache. */
+/** The events of evicting a page from the cache. */
 export function evictionEvents(step: StorageStep, page: PageId): TraceEvent[] {
   const lsn = pageLsn(readerIn(step.before).cache[page]!);
   return [{ kind: "cache", instance: readerInstance(step), page, lsn, result: "dropped" }];
 }
 
 /**
- * After a recovery: the pages that were in the cache, and which of them are there still. Of another
- * instance, only those that it starts with.
+ * The events for the cache after a recovery: which pages were cached, and which remain. If another
+ * instance takes over, only its initial pages are recorded.
  */
 export function cacheAfterRecoveryEvents(
   { system, before, after }: StorageStep,
@@ -96,7 +96,7 @@ export function cacheAfterRecoveryEvents(
   }));
 }
 
-/** Did the engine crash, so that the cache waits for another? */
+/** Whether the engine has crashed, and the cache is waiting for a new engine. */
 function isEngineDown(state: GlobalState): boolean {
   return state.local("reader").matches("closed");
 }

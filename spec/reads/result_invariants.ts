@@ -1,6 +1,6 @@
 /**
- * What a read returns. The tree says what a page is as of any position, so these invariants cover
- * failovers, backtracks, clones and restores alike.
+ * Invariants about what a read returns. The log tree defines each page as of any position, so these
+ * invariants cover failovers, backtracks, clones and restores alike.
  *
  * @module
  */
@@ -34,7 +34,7 @@ import { checkKept, staysInTheLog } from "../recovery/survival.ts";
 
 const SOURCE = "S17 §3.2, §4.2.3; S18 §3.1";
 
-/** `LSN 5 and value "a"`: what a read has found, or what a version is. */
+/** Formats a read result or a page version, such as `LSN 5 and value "a"`. */
 function describe(
   { lsn, value }: { lsn?: bigint | undefined; value?: string | undefined },
 ): string {
@@ -47,7 +47,10 @@ function describeVersion(version: Version | Unknown): string {
   return describe({ lsn: version.lsn, value: valueOf(version) });
 }
 
-/** A cache may hold a newer page than the read point: a view or a transaction undoes the difference. */
+/**
+ * Whether a read fits a cached page that is newer than the read point. A view or a transaction
+ * undoes the newer changes.
+ */
 function fitsNewerPage({ pages }: Facts, read: Read, point: Position, log: Branch): Truth {
   const { page, lsn, seg, txn, view } = read;
   if (seg !== undefined || (view ?? txn) === undefined) return false;
@@ -110,12 +113,14 @@ function checkVersion(facts: Facts, read: Read): Finding {
   return finding instanceof Unknown ? new Unknown(finding.unknown) : finding;
 }
 
-/** The age of a result matters only if it is a version of the page at all. */
+/** Keeps a finding about a result's age only if the result is some version of the page. */
 function ifSomeVersion(facts: Facts, read: Read, finding: Finding): Finding {
   return unless(() => isFalse(checkVersion(facts, read)), finding);
 }
 
-/** Covers every branch: a clone, a restored volume and a rewound volume read their own ancestors. */
+/**
+ * A read returns the page as of its own branch, also in a clone or a restored or rewound volume.
+ */
 export const readReturnsThePage = defineInvariant({
   id: "read-returns-the-page",
   code: "P1a",
@@ -124,7 +129,7 @@ export const readReturnsThePage = defineInvariant({
   source: SOURCE,
 }, { read: checkVersion });
 
-/** Compares reads with each other, so it also works where `write` lines have no values. */
+/** Compares reads of one version with each other, so `write` lines do not need values. */
 export const versionHasOneValue = defineInvariant({
   id: "version-has-one-value",
   code: "P1b",
@@ -163,7 +168,10 @@ function isFresh(facts: Facts, read: Read, { position }: Promised): Truth {
     or(isShown, version instanceof Unknown && version, promises.isTakenBack(position));
 }
 
-/** A read with `at` or a view, and no transaction, asks for an old state on purpose. */
+/**
+ * Reads on the writer must be fresh, unless they ask for an old state with `at` or a view and
+ * belong to no transaction.
+ */
 export const writerReadsAreFresh = defineInvariant({
   id: "writer-reads-are-fresh",
   code: "P1c",
@@ -226,7 +234,7 @@ function onceSeen(checks: EventChecks): EventChecks {
   );
 }
 
-/** A client may act on what it has read, even if the commit was never acknowledged. */
+/** A commit that a client has read must survive, even if it was never acknowledged. */
 export const whatWasReadSurvives = defineInvariant({
   id: "what-was-read-survives",
   code: "P7",

@@ -16,7 +16,7 @@ const targetOf = ({ context }: LocalState): Lsn | undefined => context.rewind?.t
 
 const keepFromOf = ({ context }: LocalState): Lsn | undefined => context.keepFrom;
 
-/** The start of the backtrack window, if the volume has one. No scope moves it. */
+/** The event for the start of the backtrack window, if there is a window. No scope moves it. */
 export function windowEvents(state: GlobalState): TraceEvent[] {
   const at = state.part("volume", keepFromOf);
   return at === undefined ? [] : [{ kind: "rewindable", at }];
@@ -34,14 +34,15 @@ function backtrackLines(system: StorageSystem, state: GlobalState): TraceEvent[]
   ];
 }
 
-/** The start or the end of the backtrack, if the step brings one about. */
+/** The events for the start or the end of the backtrack, if either happens in the step. */
 export function backtrackEvents({ system, before, after }: StorageStep): TraceEvent[] {
   return backtrackLines(system, after).slice(backtrackLines(system, before).length);
 }
 
 /**
- * The summary of a state of a volume that may be rewound. A `backtrack` line starts a branch each time
- * that it is placed, so it may stand only in the history; the promises that it resets move there, too.
+ * Adds the backtrack to the summary of a state. Each occurrence of a `backtrack` line starts a
+ * branch, so the line may appear only in the history. The promises that the backtrack resets move
+ * to the history too.
  */
 export function withBacktrack(
   summary: Summary,

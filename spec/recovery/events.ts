@@ -1,5 +1,5 @@
 /**
- * What a step of a recovery shows.
+ * The trace events of the steps of a recovery.
  *
  * @module
  */
@@ -15,14 +15,17 @@ import { backtrackEvents } from "./backtracks.ts";
 
 type RecoveryStep = Extract<ActionLabel, { readonly action: "recover" }>["step"];
 
-/** The transactions of which the last change was taken back. */
+/** The events for the transactions whose last remaining change the step undid. */
 export function rollbackEvents({ before, after }: StorageStep): TraceEvent[] {
   const left = recoveryIn(after).inFlight.map(({ txn }) => txn);
   return recoveryIn(before).inFlight.filter(({ txn }) => !left.includes(txn))
     .map(({ txn }) => ({ kind: "rolled-back", txn }) as const);
 }
 
-/** The epoch it raises as it starts; what it found and annulled once it is open. */
+/**
+ * The events of a recovery step: the new epoch at the start, and the recovered points and annulled
+ * range when the volume opens.
+ */
 export function recoveryEvents(step: StorageStep, did: RecoveryStep): TraceEvent[] {
   const { system: { bounds }, before, after } = step;
   const { epoch: vepoch, recovered, sentTruncations } = recoveryIn(after);

@@ -1,5 +1,5 @@
 /**
- * How a newer volume epoch shuts out older writers and their records.
+ * Invariants about fencing: a newer volume epoch shuts out older writers and their records.
  *
  * @module
  */
@@ -45,7 +45,10 @@ function checkNotAnnulled(facts: Facts, field: string, lsn: Lsn = 0n, knows: Kno
         so: a record that is no longer part of the volume is treated as one`));
 }
 
-/** A segment that was down during a recovery may still hold annulled records, and receive more. */
+/**
+ * Whether a segment knows of a recovery. A segment that was down during the recovery may still hold
+ * annulled records, and receive more.
+ */
 const segmentKnows: Knows = (facts, { vepoch }) => {
   const { seg, vepoch: stated = 0 } = facts.line.event as EventOf<"store">;
   return stated >= vepoch || given(facts.epochs(seg).current(), (installed) => installed >= vepoch);
@@ -55,14 +58,20 @@ const WHICH_WRITER = new Unknown(
   "a replaced writer may have recorded this line: name the writer with `by=` or `vepoch=`",
 );
 
-/** A replaced writer may still get acknowledgements, and advance its own PGCL and VCL. */
+/**
+ * Whether a writer knows of a recovery. A replaced writer may still receive acks, and advance its
+ * own PGCL and VCL.
+ */
 const writerKnows: Knows = ({ line: { writer, event } }, { vepoch, branch }) => {
   const { by, vepoch: stated } = event as EventOf<"ack">;
   if (stated !== undefined) return stated >= vepoch;
   return writer.rank >= branch.rank && (by !== undefined && by === writer.writer || WHICH_WRITER);
 };
 
-/** Collecting makes a record permanent, so even a segment that missed the recovery must not do it. */
+/**
+ * Garbage collection makes a record permanent, so even a segment that missed the recovery must not
+ * collect an annulled record.
+ */
 export const annulledRecordsAreNotUsed = defineInvariant({
   id: "annulled-records-are-not-used",
   code: "R1",
@@ -97,7 +106,7 @@ const WHICH_TERM = new Unknown(
   "`vepoch` may be the term of the record or of its sender: give the record's term as `term=`",
 );
 
-/** Nobody waits for a lease of the old writer to expire: the segments reject its requests. */
+/** Fencing needs no lease: the segments reject the requests of the old writer. */
 export const newerEpochsFenceOlderOnes = defineInvariant({
   id: "newer-epochs-fence-older-ones",
   code: "R3",
@@ -124,7 +133,10 @@ export const newerEpochsFenceOlderOnes = defineInvariant({
     given(facts.epochs(seg).current(), (installed) => installed > vepoch || undefined),
 });
 
-/** With terms, `vepoch` alone may name an old record that the current leader passes on. */
+/**
+ * Whether a request may be forwarded: with terms, `vepoch` alone may name an old record that the
+ * current leader passes on.
+ */
 function isForwarded({ log, line }: Facts, vepoch: number, installed: number): Truth {
   const record = line.position!;
   if (!log.hasTerms || line.event.term !== undefined || record.branch.term !== vepoch) return false;
@@ -134,7 +146,9 @@ function isForwarded({ log, line }: Facts, vepoch: number, installed: number): T
   });
 }
 
-/** Aurora installs the epoch on a write quorum. If writes wait for every member, one is enough. */
+/**
+ * Aurora installs a new epoch on a write quorum. If writes need every member, one member suffices.
+ */
 export const writerTakesOverInANewEpoch = defineInvariant({
   id: "writer-takes-over-in-a-new-epoch",
   code: "R4",
@@ -153,7 +167,10 @@ function checkTakeover(facts: Facts, event: EpochUse): Finding {
   );
 }
 
-/** A writer that restarts may keep its epoch, as in PostgreSQL, unless ranges are annulled by epoch. */
+/**
+ * Checks that an epoch is unused. A restarted writer may keep its epoch, as in PostgreSQL, unless
+ * ranges are annulled by epoch.
+ */
 function checkEpochIsFree({ recoveries }: Facts, event: EpochUse, vepoch: number): Finding {
   const { areRangesStored: isSingleUse } = recoveries;
   const earlier = recoveries.earlierUse(event.kind, vepoch) ??

@@ -1,6 +1,7 @@
 /**
- * What a recovery keeps and annuls, and when the volume may be opened. The rules about annulled
- * ranges apply to a recovery that states one (`to`) in a log without terms; an election has none.
+ * Invariants about what a recovery keeps and annuls, and when the volume may be opened. The rules
+ * about annulled ranges apply to a recovery that states a range (`to`) in a log without terms; an
+ * election has no range.
  *
  * @module
  */
@@ -28,8 +29,8 @@ import {
 import { staysInTheLog } from "./survival.ts";
 
 /**
- * S18 cuts above VCL, S17 above VDL. With mini-transactions of several records only VDL is safe.
- * An elected leader may keep records above VDL, and commit them later.
+ * S18 truncates above VCL, and S17 above VDL. With multi-record mini-transactions, only VDL is
+ * safe. An elected leader may keep records above VDL and commit them later.
  */
 export const recoveryCutsAtVdl = defineInvariant({
   id: "recovery-cuts-at-vdl",
@@ -61,7 +62,10 @@ export const recoveryCutsAtVdl = defineInvariant({
   },
 });
 
-/** A record of the old writer may still arrive, and only its LSN shows that it is annulled. */
+/**
+ * The annulled range must cover every LSN that the old writer could use, because a late record is
+ * recognized as annulled only by its LSN.
+ */
 export const annulledRangeCoversOldWriters = defineInvariant({
   id: "annulled-range-covers-old-writers",
   code: "R5",
@@ -96,7 +100,10 @@ function checkReaches({ to }: Annulment, lsn: Lsn, reason: () => string, field =
     so: no segment can distinguish it from a record of the next writer`;
 }
 
-/** Every read quorum meets every write quorum, so it has every durable record. */
+/**
+ * A recovery needs a read quorum, which overlaps every write quorum and so has every durable
+ * record.
+ */
 export const recoveryHearsAReadQuorum = defineInvariant({
   id: "recovery-hears-a-read-quorum",
   code: "R7a",
@@ -114,7 +121,7 @@ export const recoveryHearsAReadQuorum = defineInvariant({
     }),
 });
 
-/** Replicas and clients may have acted on anything that was announced as durable. */
+/** An announced VDL must survive, because replicas and clients may have acted on it. */
 export const announcedVdlSurvives = defineInvariant({
   id: "announced-vdl-survives",
   code: "R7b",
@@ -137,7 +144,10 @@ function onOpening(check: Opening): EventChecks {
   };
 }
 
-/** A recovery may find a record on one segment only, and the next recovery need not hear that one. */
+/**
+ * Recovered records must be made durable: a recovery may find a record on one segment only, and the
+ * next recovery may not reach that segment.
+ */
 export const openedVolumeIsDurable = defineInvariant({
   id: "opened-volume-is-durable",
   code: "D2",
@@ -171,7 +181,10 @@ function checkRangeIsStored(facts: Facts, recovery: Annulment, instance: string)
   });
 }
 
-/** Otherwise annulled records may come back after the next crash. Applies with `lal` or Aurora's profile. */
+/**
+ * Unless segments store the annulled range, annulled records may return after the next crash.
+ * Applies to traces with `lal` or the Aurora profile.
+ */
 export const annulledRangeIsKnown = defineInvariant({
   id: "annulled-range-is-known",
   code: "R9",
@@ -192,7 +205,7 @@ export const annulledRangeIsKnown = defineInvariant({
 
 function checkRangeStaysKnown(facts: Facts, recovery: Annulment, old: GroupConfig): Finding {
   const knows = (segment: string) => facts.epochs(segment).knows(recovery);
-  // A segment gets the ranges with the records that it fetches, and no line need show that.
+  // A segment learns the annulled ranges when it fetches records, which no line has to record.
   const isUnaware = (segment: string) => not(or(knows(segment), facts.disk(segment).hasRecords));
   return given(facts.after(() => facts.groups.get(old.pg)), (next) => {
     const unaware = listNames(next.segments.filter((one) => isUnaware(one) === true));
@@ -202,7 +215,7 @@ function checkRangeStaysKnown(facts: Facts, recovery: Annulment, old: GroupConfi
           volume epoch ${recovery.vepoch} annulled
         given: ${unaware} have stored neither the range nor a record
         so: the next recovery may hear no segment that knows the range, and keep annulled records`);
-    // A group that was added after the recovery has nothing to know.
+    // A group that was added after the recovery has no annulled records.
     return when(next.memberships.length === 1 && some(old.segments, knows), () => finding);
   });
 }

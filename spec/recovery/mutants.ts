@@ -1,5 +1,6 @@
 /**
- * Mutants of a recovery: whom it waits for, up to where it recovers the log, and what it annuls.
+ * Mutants of a recovery: bugs in the quorum that it waits for, the point that it recovers to, and
+ * the range that it annuls.
  *
  * @module
  */
@@ -43,7 +44,7 @@ const answersWith = (answers: RecoveryContext["answers"], change: Partial<Recove
 const recoveredFrom = (context: RecoveryContext, answers: RecoveryContext["answers"]) =>
   hasSentTruncation(context) ? recoveredBefore(context) : recoverFrom(answers);
 
-/** Every range that some answer annuls, once, in the order of their ends. */
+/** The distinct annulled ranges in all answers, sorted by their ends. */
 function unitedRanges(answers: readonly RecoveryAnswer[]): Annulment[] {
   const ranges = answers.flatMap(({ annulled }) => annulled);
   return [...new Map(ranges.map((range) => [`${range.from} ${range.to}`, range])).values()]
@@ -65,7 +66,7 @@ const isReadQuorum = (segments: object, groups: readonly Group[]) =>
 
 const NEXT_EPOCH = FIRST_EPOCH + 1;
 
-/** The highest SCL of the answers of each group. */
+/** The highest SCL that each group reported. */
 function highestSclByGroup(answers: readonly RecoveryAnswer[]): Record<string, Lsn> {
   return answers.reduce<Record<string, Lsn>>((scls, { pg, scl }) => {
     const known = scls[pg] ?? NO_LSN;

@@ -1,5 +1,5 @@
 /**
- * What recoveries have changed in a state of the model, from the moment when the volume is open again.
+ * Helpers that describe the effect of finished recoveries on a state of the model.
  *
  * @module
  */
@@ -21,7 +21,7 @@ const finishedRecoveriesPart = ({ context }: LocalState): readonly FinishedRecov
 
 const NO_RECOVERIES: readonly FinishedRecovery[] = [];
 
-/** The recoveries that came to their end. */
+/** The recoveries that have finished. */
 export function finishedRecoveries(
   { bounds }: StorageSystem,
   state: GlobalState,
@@ -29,7 +29,7 @@ export function finishedRecoveries(
   return bounds.recovery ? state.part("recovery", finishedRecoveriesPart) : NO_RECOVERIES;
 }
 
-/** The last of them. */
+/** The last finished recovery. */
 export function lastRecovery(
   { bounds }: StorageSystem,
   state: GlobalState,
@@ -37,7 +37,7 @@ export function lastRecovery(
   return bounds.recovery && state.part("recovery", finishedRecoveriesPart).at(-1);
 }
 
-/** Is the recovering instance down after a crash? A cluster has its own events for that. */
+/** Whether the recovering instance is down after a crash. Clusters report crashes separately. */
 export function isNewWriterDown({ bounds }: StorageSystem, state: GlobalState): boolean {
   return !bounds.cluster && bounds.recovery !== undefined &&
     state.part("recovery", hasNewWriterCrashed);
@@ -46,12 +46,14 @@ export function isNewWriterDown({ bounds }: StorageSystem, state: GlobalState): 
 const hasNewWriterCrashed = (recovery: LocalState): boolean =>
   recovery.matches("closed") && recovery.context.lastEpochAsked > FIRST_EPOCH;
 
-/** The current writer: points that others announce are ignored. */
+/** The current writer. Points that other writers announce are ignored. */
 export function currentWriter(system: StorageSystem, state: GlobalState): WriterRole {
   return lastRecovery(system, state) === undefined ? "writer" : "newWriter";
 }
 
-/** A segment without its annulled records, whether it knows of them or not. */
+/**
+ * A segment's state without annulled records, even if the segment has not learned the range yet.
+ */
 export function withoutAnnulledRecords(
   copy: SegmentContext,
   after: FinishedRecovery | undefined,
@@ -80,9 +82,9 @@ export function withoutAnnulledRecords(
     applied: applied.filter((lsn) => survives({ lsn })),
     staged: end(staged),
     annulledRecords: annulledRecords.filter((lsn) => survives({ lsn })),
-    // An unbroken chain that goes beyond the end of the log goes through it.
+    // A gap-free chain that extends past the end of the log also reaches that end.
     scl: end(scl),
-    // What it had then does not follow from the log of now.
+    // The segment's state in earlier epochs cannot be derived from the current log.
     lastStateByEpoch: Object.fromEntries(
       Object.entries(lastStateByEpoch).map(([epoch, had]) => [epoch, {
         ...had,

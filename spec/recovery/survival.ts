@@ -31,7 +31,7 @@ import {
 } from "../monitor/mod.ts";
 
 /**
- * Checks that every branch which takes over contains the highest promise of one kind.
+ * Checks that every branch that takes over contains the highest promise of one kind.
  *
  * @param kind The kind of event that makes such a promise.
  */
@@ -88,7 +88,7 @@ const WHICH_BRANCH = new Unknown(
   "a replaced writer promises an LSN that may lie on its own branch: record `write`",
 );
 
-/** Besides the leader, the writers that may be in charge must have a new promise, too. */
+/** Checks that every other writer that may be in charge, besides the leader, has a new promise. */
 function checkOthers(facts: Facts, leader: Branch, promised: Promised): Finding {
   const { promises, instances, log } = facts;
   const lacksIt = (other: Branch) => other !== leader && isFalse(checkKept(facts, other, promised));

@@ -249,7 +249,7 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
   },
 ];
 
-/** The records that a recovery keeps, and that one of its responders has collected. */
+/** The records that a recovery keeps and that one of its responders has garbage-collected. */
 function collectedByAResponder(
   facts: Facts,
   { from, responders }: EventOf<"recovery">,
@@ -298,7 +298,7 @@ export const refutedAboutRecoveries: readonly RefutedClaim[] = [
   },
 ];
 
-/** The records of one group, or of all, up to the first that is not durable. */
+/** The records of one group, or of all groups, before the first record that is not durable. */
 function durableRecords(facts: Facts, pg?: string): LogRecord[] {
   const missing = known(facts.durability.firstNotDurable(known(facts.log.tip()), pg));
   return recordsOf(facts).filter(({ lsn, write }) =>

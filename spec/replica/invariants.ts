@@ -1,5 +1,5 @@
 /**
- * What a replica applies, caches and shows.
+ * Invariants about what a replica applies, caches and returns.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const SOURCE = "S17 §4.2.4, S18 §3.2-3.4";
 const isReplica = ({ instances }: Facts, instance: string | undefined) =>
   instance !== undefined && given(instances.roleOf(instance), (role) => role === "replica");
 
-/** A replica receives no acks: it learns what is durable from the writer alone. */
+/** A replica receives no acks, so only the writer can tell the replica what is durable. */
 export const replicaVdlFollowsTheWriter = defineInvariant({
   id: "replica-vdl-follows-the-writer",
   code: "V1a",
@@ -37,7 +37,7 @@ export const replicaVdlFollowsTheWriter = defineInvariant({
   "replica-vdl"({ promises, durability, line }, { instance }) {
     const vdl = line.position!;
     const isAnnounced = promises.vdlHasReached(vdl);
-    // Without the VDL of the writer, a record that is not durable still shows the fault.
+    // If the writer's VDL is unknown, a record that is not durable still proves the violation.
     const isDurable = () => given(durability.firstNotDurable(vdl), (missing) => !missing);
     const isRefuted = isAnnounced instanceof Unknown && isDurable() === false;
     const finding = must(!isRefuted && isAnnounced, () =>
@@ -76,7 +76,7 @@ function checkBehindVdl(facts: Facts, instance: string, verb: string): Finding {
   return unless(() => promises.isTakenBack(position), finding);
 }
 
-/** A reader must not see half of a page split. */
+/** A replica applies mini-transactions atomically, so that no reader sees half of a page split. */
 export const replicaAppliesWholeMtrs = defineInvariant({
   id: "replica-applies-whole-mtrs",
   code: "V2",
@@ -149,7 +149,7 @@ function checkApplied(facts: Facts, instance: string, record: LogRecord): Findin
   });
 }
 
-/** A page gets into a cache from storage, and is kept up to date by records alone. */
+/** A cached page is fetched from storage once, and then updated only by applying log records. */
 export const cachedPageFollowsTheLog = defineInvariant({
   id: "cached-page-follows-the-log",
   code: "V3",
@@ -213,7 +213,7 @@ function checkIsNoReplica(facts: Facts, { kind, by, lsn }: EventOf<"write" | "sh
       so: more than one instance writes to the volume`);
 }
 
-/** Aurora's own limit: it applies only under `profile=aurora`. */
+/** The limit on replicas is specific to Aurora, and applies only with `profile=aurora`. */
 export const replicasStayWithinTheLimit = defineInvariant({
   id: "replicas-stay-within-the-limit",
   code: "V5b",

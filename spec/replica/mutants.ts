@@ -1,5 +1,5 @@
 /**
- * Mutants of a replica: what it applies to its cache, and what it shows.
+ * Mutants of a replica: bugs in applying records to the cache, and in what reads return.
  *
  * @module
  */

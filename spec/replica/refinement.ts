@@ -1,5 +1,5 @@
 /**
- * The replicas of the model as an observer sees them, and the events that their steps show.
+ * The refinement mapping of the model's replicas: the events of their states and steps.
  *
  * @module
  */
@@ -36,7 +36,7 @@ export function crashedReplicas({ bounds }: StorageSystem, state: GlobalState): 
   return replicasOf(bounds).filter((id) => state.part(id, isCrashed));
 }
 
-/** The events that give a replica its VDL, its cache and the commits that it shows. */
+/** The events that describe a replica's VDL, its cache and its visible commits. */
 export function replicaSummary(
   { bounds }: StorageSystem,
   state: GlobalState,
@@ -65,7 +65,7 @@ export function replicaSummary(
   ];
 }
 
-/** The lowest record of a group that each replica may still read: its PGMRPL. */
+/** The PGMRPL of each replica: the lowest record of a group that the replica may still read. */
 export function replicaReadPoints(
   system: StorageSystem,
   state: GlobalState,
@@ -83,7 +83,7 @@ function pgmrplOfReplica(state: GlobalState, id: InstanceId, pg: PgId): Lsn {
 
 const isCrashed = (replica: LocalState): boolean => replica.matches("crashed");
 
-/** What a replica does, or what is done to it. */
+/** The events of a step that involves a replica. */
 export function replicaEvents(step: StorageStep, label: ReplicaActionLabel): TraceEvent[] {
   const { replica } = label;
   switch (label.step) {
@@ -105,7 +105,7 @@ export function replicaEvents(step: StorageStep, label: ReplicaActionLabel): Tra
   }
 }
 
-/** A replica opens the volume, and learns VDL. */
+/** The events of a replica opening the volume and learning VDL. */
 export function replicaAttachEvents(step: StorageStep, instance: InstanceId): TraceEvent[] {
   return [
     { kind: "open", instance, role: "replica" },
@@ -114,7 +114,7 @@ export function replicaAttachEvents(step: StorageStep, instance: InstanceId): Tr
   ];
 }
 
-/** What becomes of the cache of a replica that takes the volume over. */
+/** The events for the cache of a replica that is promoted to writer. */
 export function cacheAfterPromotionEvents(step: StorageStep, instance: InstanceId): TraceEvent[] {
   if (!replicasOf(step.system.bounds).includes(instance)) return [];
   const [old, now] = [
@@ -168,7 +168,7 @@ function replicaStateEvents(step: StorageStep, label: ReplicaActionLabel): Trace
   }
 }
 
-/** The records that a step put into pages of the cache, in the order of the log. */
+/** The events for the records that a step applied to cached pages, in log order. */
 function applyEvents({ before, after }: StorageStep, instance: InstanceId): TraceEvent[] {
   const [old, now] = [replicaIn(before, instance), replicaIn(after, instance)];
   const hadUpto = (page: PageId) => old.pages[page] ?? old.vdl;
@@ -187,7 +187,7 @@ function commitNotedEvent({ after }: StorageStep, instance: InstanceId): TraceEv
 
 type ReplicaReadAction = Extract<ReplicaActionLabel, { readonly step: "read" }>;
 
-/** A page in the cache may be newer than the view: what came later is undone. */
+/** The event of a read on a replica. Changes newer than the view are undone in the result. */
 function replicaReadEvent(
   step: StorageStep,
   { replica: instance, view, page }: ReplicaReadAction,
@@ -204,7 +204,7 @@ function lastRecordOfPage({ before }: StorageStep, page: PageId, upto: Lsn): Lsn
     .findLast((record) => pageOfRecord(record) === page && record.lsn <= upto)?.lsn ?? NO_LSN;
 }
 
-/** The PGMRPL of a replica, where the step moved it. */
+/** The events for a replica's PGMRPL, if the step moved it. */
 function replicaReadPointEvents(
   { before, after }: StorageStep,
   instance: InstanceId,

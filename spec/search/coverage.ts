@@ -1,6 +1,6 @@
 /**
- * Which rules make a difference in a scope, and which features it has. Both are measured: the rules
- * are watched while a search runs them.
+ * Measures the coverage of a scope: which rules have an effect, and which features occur. The
+ * guards and actions are instrumented while a search runs them.
  *
  * @module
  */
@@ -11,23 +11,26 @@ import { features } from "./features.ts";
 import { scopes } from "./scopes.ts";
 import { type Verification, verify, type VerifyOptions } from "./verify.ts";
 
-/** What the search of one scope saw, each list sorted. */
+/** The coverage of one scope. Each list is sorted. */
 export interface ScopeCoverage {
   /**
-   * Guards that were false, and actions that changed a context or sent a message, such as
-   * `writer.isWithinLal`. A rule counts even where another actor then refuses the move.
+   * Guards that returned false, and actions that changed a context or sent a message, such as
+   * `writer.isWithinLal`. A rule counts even if another actor then rejects the move.
    */
   readonly rules: readonly string[];
   readonly features: readonly string[];
 }
 
-/** The coverage of several scopes, by their names. */
+/** The coverage of several scopes, by scope name. */
 export type Coverage = Readonly<Record<string, ScopeCoverage>>;
 
 const SEPARATOR = ", ";
 const namesIn = (text: string) => text === "" ? [] : text.split(SEPARATOR);
 
-/** What `deno task coverage --ledger spec/search/coverage.json` recorded. Tests measure it again. */
+/**
+ * The coverage recorded by `deno task coverage --ledger spec/search/coverage.json`. Tests measure
+ * the coverage again and compare.
+ */
 export const recordedCoverage: Coverage = Object.fromEntries(
   Object.entries<Record<keyof ScopeCoverage, string>>(recorded).map(([scope, seen]) => [
     scope,
@@ -35,7 +38,7 @@ export const recordedCoverage: Coverage = Object.fromEntries(
   ]),
 );
 
-/** Coverage as it is recorded: in the order of the scopes, each list on one line. */
+/** Formats coverage for `coverage.json`: scopes in their usual order, each list on one line. */
 export function coverageLedgerText(coverage: Coverage): string {
   const entries = Object.keys(scopes).map((scope) => [scope, coverage[scope]]);
   const joined = (_: string, value: unknown) =>
@@ -52,7 +55,8 @@ export function verifyWithCoverage(
   const run = verify(scope, {
     ...options,
     instrument(system) {
-      // Actors that share a machine must go on sharing it: symmetry relies on that.
+      // Actors that share a machine must share its instrumented version, or symmetry reduction
+      // fails.
       const machines = new Map(
         Object.values(system.actors).map((one) => [one, watched(one, seen)]),
       );
@@ -69,14 +73,14 @@ export function verifyWithCoverage(
 type Seen = Record<keyof ScopeCoverage, Set<string>>;
 type Context = Record<string, unknown>;
 
-/** A guard, or what `assign` or `emit` was given. */
+/** A guard, or the argument of `assign` or `emit`. */
 type Expression<Value> = Value | ((args: { context: Context }, params: unknown) => Value);
 
 function evaluate<Value>(expression: Expression<Value>, args: object, params: unknown): Value {
   return expression instanceof Function ? expression(args as never, params) : expression;
 }
 
-/** The same machine, whose rules note when they make a difference. */
+/** Instruments a machine so that each rule is added to `seen` when it has an effect. */
 function watched(machine: Machine, seen: Seen): Machine {
   const watchAll = (rules: object, watch: (name: string, rule: never, seen: Seen) => unknown) =>
     Object.fromEntries(
@@ -99,7 +103,7 @@ function watchedGuard(name: string, guard: Expression<boolean>, seen: Seen): Exp
   };
 }
 
-/** Every action of the model is an `assign` or an `emit`. */
+/** Instruments an action. Every action of the model is an `assign` or an `emit`. */
 function watchedAction(
   name: string,
   action: { assignment: Expression<Context> } | { event: Expression<{ type: string }> },
@@ -130,17 +134,17 @@ function watchedAction(
 /** For each rule, feature and pair of features, the scopes that have it. */
 export interface CoverageReport {
   readonly scopes: readonly string[];
-  /** All rules of the machines of these scopes. */
+  /** For every rule of the machines, the scopes in which the rule has an effect. */
   readonly rules: Readonly<Record<string, readonly string[]>>;
   readonly features: Readonly<Record<string, readonly string[]>>;
-  /** Both are seen in the scope, though perhaps not on one path. */
+  /** For each pair of features, the scopes in which both occur, not necessarily on one path. */
   readonly pairs: readonly {
     readonly features: readonly [string, string];
     readonly scopes: readonly string[];
   }[];
 }
 
-/** Turns what each scope has into the scopes that have each thing. */
+/** Inverts the coverage of each scope into lists of scopes by rule and by feature. */
 export function coverageReport(coverage: Coverage): CoverageReport {
   const measured = Object.keys(coverage);
   const having = (kind: keyof ScopeCoverage, ...names: string[]) =>

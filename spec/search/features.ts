@@ -1,6 +1,6 @@
 /**
- * Features of the storage: situations that a scope may reach, and whose combinations hide bugs. A
- * scope has a feature if a search saw it, whatever its bounds allow.
+ * Features of the storage model: situations whose combinations can hide bugs. A scope has a feature
+ * only if a search reached that situation, regardless of what its bounds allow.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { keyOf } from "../../checker/mod.ts";
 import type { RecoveryContext, WriterContext } from "../../model/basics.ts";
 import type { ReplicaContext, VolumeContext } from "../../model/mod.ts";
 
-/** A feature is seen when its action changes a context, and the new context passes the test. */
+/** A feature occurs when its action changes a context and the new context passes the test. */
 export type Feature = readonly [action: string, test?: (context: never) => boolean];
 
 const areSeveral = (values: readonly unknown[]) => new Set(values).size > 1;

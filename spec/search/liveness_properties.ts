@@ -27,25 +27,25 @@ export interface EventualGoal {
   readonly goal: (facts: Facts) => Truth;
 }
 
-/** What must eventually happen, in every behaviour that is fair. */
+/** A liveness requirement: something that must eventually happen in every fair behaviour. */
 export interface LivenessRequirement {
-  /** Its name: the requirement in a few words, with hyphens. */
+  /** The name of the requirement: a few words joined by hyphens. */
   readonly id: string;
-  /** Its letter and number in the catalogue, such as `C4`. */
+  /** The code of the requirement in the catalogue, such as `C4`. */
   readonly code: string;
   /** The requirement, in one positive sentence. */
   readonly statement: string;
-  /** Paper and section. */
+  /** The paper and section that the requirement comes from. */
   readonly source: string;
-  /** The scopes in which it must be triggered. */
+  /** The scopes in which the requirement must be triggered. */
   readonly scopes: readonly string[];
-  /** Names of the mutants that it must catch, in their scopes. */
+  /** The names of the mutants that the requirement must catch, each in its own scope. */
   readonly catches: readonly string[];
-  /** Its goals in a system of these bounds. */
+  /** The temporal properties to check in a system with these bounds. */
   goals(bounds: Bounds): readonly EventualGoal[];
-  /** What is assumed of the network and the nodes, in one sentence. */
+  /** The assumptions about the network and the nodes, in one sentence. */
   assumes(bounds: Bounds): string;
-  /** The same for the search. */
+  /** The fairness assumptions, in the form that the model checker takes. */
   fairness(bounds: Bounds): readonly Fairness[];
 }
 
@@ -54,7 +54,7 @@ export interface LivenessRequirement {
 /** The actions that take a record into the hot log of a segment. */
 const STORING_ACTIONS: readonly ActionLabel["action"][] = ["receive", "store", "persist", "sort"];
 
-/** Can copies be down? */
+/** Whether the bounds allow faults that take segments down. */
 function hasFaults({ faults }: Bounds): boolean {
   return faults.azs + faults.copies > 0;
 }
@@ -62,17 +62,17 @@ function hasFaults({ faults }: Bounds): boolean {
 /** Every ack that was sent arrives, even if its segment has crashed since. */
 export const acksArriveFairly: readonly Fairness[] = [weakEach(isAction("ack"))];
 
-/** A transition of members that was begun is written to each copy, and the writer learns of it. */
+/** Fairness: a started membership transition reaches every segment, and then the writer. */
 function membershipChangesArrive({ membership }: Bounds): Fairness[] {
   return membership?.steps === "apart" ? [weakEach(isAction("enter", "learn"))] : [];
 }
 
-/** Each writer allocates when it can. */
+/** Fairness: every writer that can allocate LSNs eventually does so. */
 function writersAllocate({ recovery }: Bounds): Fairness[] {
   return [weak("writer.allocates"), ...recovery ? [weak("newWriter.allocates")] : []];
 }
 
-/** A recovery starts, and takes each step that it can but for a crash. */
+/** Fairness: a recovery starts, and eventually takes every enabled step other than a crash. */
 function recoveryProgresses(bounds: Bounds): Fairness[] {
   if (bounds.recovery === undefined) return [];
   return [
@@ -82,22 +82,25 @@ function recoveryProgresses(bounds: Bounds): Fairness[] {
   ];
 }
 
-/** Records reach the segments and are sorted into their hot logs. */
+/** Fairness: records reach the segments and are sorted into their hot logs. */
 function recordsArrive(bounds: Bounds): Fairness[] {
   return [...arriveFairly(bounds, ...STORING_ACTIONS), ...outagesEnd(bounds)];
 }
 
-/** Segments fetch missing records from their peers. */
+/** Fairness: segments fetch missing records from their peers. */
 function gossipArrives(bounds: Bounds): Fairness[] {
   return [...arriveFairly(bounds, "gossip"), ...outagesEnd(bounds)];
 }
 
-/** A segment that crashes repeatedly is enabled only now and then, which takes strong fairness. */
+/**
+ * Fairness for deliveries to segments. A segment that crashes repeatedly can receive only
+ * intermittently, which requires strong fairness.
+ */
 function arriveFairly(bounds: Bounds, ...labels: readonly ActionLabel["action"][]): Fairness[] {
   return [(hasFaults(bounds) ? strongEach : weakEach)(isAction(...labels))];
 }
 
-/** Crashed segments restart, and lost AZs return. */
+/** Fairness: crashed segments restart, and lost AZs return. */
 function outagesEnd(bounds: Bounds): Fairness[] {
   return hasFaults(bounds) ? [weakEach(isAction("restart", "regainAz"))] : [];
 }
@@ -106,14 +109,14 @@ function isAction(...labels: readonly ActionLabel["action"][]): (move: Move) => 
   return (move) => labels.includes((move as StorageMove).label.action);
 }
 
-// The requirements.
+// Liveness requirements.
 
-/** The transactions that a workload commits, in its order. */
+/** The transactions that a workload commits, in workload order. */
 function committedTransactions(workload: Bounds["workload"]): TxnId[] {
   return workload.flat().flatMap(({ commits }) => commits ?? []);
 }
 
-/** Each record of the workload, on each copy of its group. */
+/** Pairs each record of the workload with each segment of the record's group. */
 function recordsBySegment(
   bounds: Bounds,
 ): { readonly segment: SegmentId; readonly pg: PgId; readonly lsn: Lsn }[] {
@@ -123,7 +126,7 @@ function recordsBySegment(
   );
 }
 
-/** A trace is held to the same promise at its `end`. */
+/** A durable commit is eventually acknowledged. On a trace, an invariant checks this at `end`. */
 const durableCommitIsAcknowledgedEventually: LivenessRequirement = {
   id: "durable-commit-is-acknowledged-at-last",
   code: "C4",
@@ -144,14 +147,14 @@ const durableCommitIsAcknowledgedEventually: LivenessRequirement = {
   fairness: () => acksArriveFairly,
 };
 
-/** Is the mini-transaction of a commit durable, with every lower record? */
+/** Whether the mini-transaction of a commit, and every record below it, is durable. */
 function isCommitDurable({ log, durability }: Facts, txn: TxnId): boolean {
   const commit = log.commitRecordOf(txn);
   const cpl = commit?.branch.find(commit.lsn - 1n, NO_LIMIT, ({ write }) => write.cpl === true);
   return cpl !== undefined && durability.firstNotDurable(cpl) === undefined;
 }
 
-/** The purpose of the write path. Any deadlock on that path violates it. */
+/** Every client eventually gets an answer. Any deadlock on the write path violates this. */
 const noClientWaitsForEver: LivenessRequirement = {
   id: "no-client-waits-for-ever",
   code: "C5",
@@ -176,7 +179,7 @@ const noClientWaitsForEver: LivenessRequirement = {
   fairness: (bounds) => [...writersAllocate(bounds), ...recordsArrive(bounds), ...acksArriveFairly],
 };
 
-/** A trace is held to the same promise at its `end`. */
+/** Endpoints eventually route correctly. On a trace, an invariant checks this at `end`. */
 const endpointsFindTheirInstances: LivenessRequirement = {
   id: "endpoints-find-their-instances",
   code: "E1",
@@ -198,7 +201,7 @@ const endpointsFindTheirInstances: LivenessRequirement = {
   fairness: () => [weak("cluster.points.writer.endpoint"), weak("cluster.points.reader.endpoint")],
 };
 
-/** Do all endpoints of a role lead where they should? */
+/** Whether all endpoints of a role route to the right instances. */
 function doEndpointsLeadTo({ endpoints, instances }: Facts, wanted: "writer" | "reader"): Truth {
   const hasReplicas = [...instances.names()].some((name) => instances.roleOf(name) === "replica");
   const isRight = (name: string) =>
@@ -213,7 +216,7 @@ function doEndpointsLeadTo({ endpoints, instances }: Facts, wanted: "writer" | "
   );
 }
 
-/** What the network loses costs nothing as long as one peer has it, and all below it. */
+/** Gossip replaces a lost record, provided that one peer has the record and all earlier records. */
 const holeIsClosedByGossip: LivenessRequirement = {
   id: "hole-is-closed-by-gossip",
   code: "L12",
@@ -252,7 +255,7 @@ function isComplete(facts: Facts, segment: SegmentId, pg: PgId): Truth {
   );
 }
 
-/** A segment that lags for ever can serve no read, and its SCL is of no use to a recovery. */
+/** Every segment must catch up: a lagging segment cannot serve reads or help a recovery. */
 const copyIsCompleteEventually: LivenessRequirement = {
   id: "copy-is-complete-at-last",
   code: "L2",
@@ -282,8 +285,9 @@ const copyIsCompleteEventually: LivenessRequirement = {
 };
 
 /**
- * A change may pause between two transitions for ever, since joint quorums keep working. A
- * transition must finish: segments in the new epoch reject a writer that cannot know it yet.
+ * A membership change may pause between two transitions indefinitely, because joint quorums keep
+ * working. Each transition must finish, because segments in the new epoch reject a writer that has
+ * not learned that epoch yet.
  */
 export const writesGoOnWhileMembersChange: LivenessRequirement = {
   id: "writes-go-on-while-members-change",
@@ -308,7 +312,7 @@ export const writesGoOnWhileMembersChange: LivenessRequirement = {
   ) => [...recordsArrive(bounds), ...acksArriveFairly, ...membershipChangesArrive(bounds)],
 };
 
-/** A reader blocks on its page, so a segment that never answers would stop it for good. */
+/** Every page read must be answered, because the reader blocks until the page arrives. */
 const pageIsReadEventually: LivenessRequirement = {
   id: "page-is-read-at-last",
   code: "P5",
@@ -342,7 +346,7 @@ function hasOpenReadView({ views }: Facts): boolean {
     .some((instance) => views.eachBelow(instance, NO_LIMIT, () => false) === false);
 }
 
-/** The copies that are down need not come back: enough of them are up at any time. */
+/** A recovery must finish even if failed segments never return, because enough segments are up. */
 const recoveryEnds: LivenessRequirement = {
   id: "recovery-ends",
   code: "R8",
@@ -368,7 +372,7 @@ const recoveryEnds: LivenessRequirement = {
   fairness: recoveryProgresses,
 };
 
-/** A trace is held to the same promise at its `end`. */
+/** Uncommitted changes are eventually undone. On a trace, an invariant checks this at `end`. */
 const uncommittedChangesAreUndoneEventually: LivenessRequirement = {
   id: "uncommitted-changes-are-undone-at-last",
   code: "U1c",
@@ -386,7 +390,7 @@ const uncommittedChangesAreUndoneEventually: LivenessRequirement = {
   fairness: () => [weak("newWriter.undoes")],
 };
 
-/** A recovery that has crashed leaves the rollback to the next one. */
+/** Whether a rollback is pending. A crashed recovery leaves its rollback to the next recovery. */
 function hasRollbackToDo({ changes, availability }: Facts): boolean {
   const hasOrphans = given(changes.orphans(), ({ length }) => length > 0);
   return and(hasOrphans, availability.isWriterUp()) === true;

@@ -1,5 +1,5 @@
 /**
- * A system of the model that can be observed: its steps show trace events, and its states have views.
+ * Observable systems: models whose steps and states can be described as trace events.
  *
  * @module
  */
@@ -32,23 +32,23 @@ import { type Mutant, withMutant } from "../catalogue/mutant.ts";
 import type { Facts } from "../monitor/mod.ts";
 import { StateFacts, type Summary } from "../monitor/state_facts.ts";
 
-/** A system that shows its steps as events, and its states as views. */
+/** A system whose steps and states can be described as trace events. */
 export interface ObservableSystem extends System {
-  /** Its bounds, in one line. */
+  /** The bounds of the system, in one line. */
   readonly size: string;
-  /** The kinds of events that its steps can show. */
+  /** The event kinds that the system's steps can produce. */
   readonly eventKinds: readonly EventKind[];
-  /** The profile of its traces. Default: `aurora`. */
+  /** The profile of the system's traces. Default: `aurora`. */
   readonly profile?: "aurora" | "neighbours";
-  /** The lines that follow `declares` in its traces. Default: one empty volume. */
+  /** The lines that follow `declares` in the system's traces. Default: one empty volume. */
   readonly header?: readonly TraceEvent[];
   /** The events of a step, in the order in which they become true. */
   eventsOf(step: Transition): TraceEvent[];
-  /** The events that describe a state. Each part reads the state only when it is asked for. */
+  /** The events that describe a state. Each part is computed lazily. */
   summary(state: GlobalState): Summary;
 }
 
-/** The lines that a trace of a system begins with. */
+/** The header lines of a system's traces. */
 export function headerOf(system: ObservableSystem): TraceEvent[] {
   const { name, eventKinds, profile = "aurora", header = [{ kind: "initial", lsn: NO_LSN }] } =
     system;
@@ -65,7 +65,10 @@ export function headerOf(system: ObservableSystem): TraceEvent[] {
   ];
 }
 
-/** Gives the facts about a volume in a state of a system. Only the facts given last are valid. */
+/**
+ * Returns a function from a state to the facts about a volume. Each call invalidates the facts that
+ * the previous call returned.
+ */
 export function stateFactsOf(
   system: ObservableSystem,
 ): (state: GlobalState, volume?: VolumeId) => Facts {
@@ -86,28 +89,28 @@ export type SystemKindName =
 export interface Scope {
   readonly summary: string;
   readonly kind: SystemKindName;
-  /** True if it is explored only on request, because that takes minutes or hours. */
+  /** True if the scope is explored only on request, because a search takes minutes or hours. */
   readonly isLarge: boolean;
-  /** Its correct machines, by name. */
+  /** The unmutated machines of the scope, by name. */
   machines(): Readonly<Record<string, Machine>>;
-  /** The system of the correct machines, or of a mutant. */
+  /** Builds the system of the scope, with a mutant applied if one is given. */
   system(mutant?: Mutant): ObservableSystem;
 }
 
-/** How the scopes of one kind of system are made into systems. */
+/** How to build the systems of one kind from their bounds. */
 export interface SystemKind<
   Bounds,
   Machines extends object,
   Made extends ObservableSystem = ObservableSystem,
 > {
   readonly kind: SystemKindName;
-  /** The correct machines. */
+  /** The unmutated machines for these bounds. */
   machinesFor(bounds: Bounds): Machines;
-  /** The system of these machines, as it is seen. */
+  /** Composes machines into an observable system. */
   system(name: string, bounds: Bounds, machines: Machines): Made;
 }
 
-/** The system of a scope of one kind, of the correct machines or of a mutant. */
+/** Builds the system of a scope, with a mutant applied if one is given. */
 export function buildSystem<Bounds, Machines extends object, Made extends ObservableSystem>(
   { machinesFor, system }: SystemKind<Bounds, Machines, Made>,
   name: string,
@@ -118,7 +121,7 @@ export function buildSystem<Bounds, Machines extends object, Made extends Observ
   return system(name, bounds, mutant ? withMutant(machines, bounds, mutant) : machines);
 }
 
-/** The scopes of one kind of system among those of others. */
+/** Wraps the scopes of one kind of system in the common {@link Scope} interface. */
 export function scopesOf<Bounds, Machines extends object, Made extends ObservableSystem>(
   scopes: Scopes<Bounds>,
   kind: SystemKind<Bounds, Machines, Made>,
@@ -136,9 +139,12 @@ export function scopesOf<Bounds, Machines extends object, Made extends Observabl
   return Object.fromEntries(named);
 }
 
-// What several refinement mappings share.
+// Helpers shared by several refinement mappings.
 
-/** What the machines send in a step, in order, each from the state that it had before the step. */
+/**
+ * The messages that the machines send in a step, in order. Each message is computed from the
+ * sender's state before the step.
+ */
 export function* messagesOf(
   { move, before }: Pick<Transition, "move" | "before">,
 ): Generator<Event> {
@@ -154,12 +160,16 @@ export function* messagesOf(
   }
 }
 
-/** The page with which a step answers a read: what a client gets is what the trace shows. */
+/**
+ * The page with which a step answers a read. The trace records exactly what the client receives.
+ */
 export function pageAnswerOf<Answer = PageAnswer>(step: Transition): Answer {
   return messagesOf(step).find(({ type }) => type === "page") as Answer;
 }
 
-/** Parts of states are cached by the identity of their function: one for each event. */
+/**
+ * One function for each event, because derived parts of a state are cached by function identity.
+ */
 const emitters = new Map<string, (state: LocalState) => Event[]>();
 
 /** Protection groups of three segments each, one in every AZ. */
@@ -177,7 +187,7 @@ export function groupEvents(groups: Readonly<Record<PgId, Group>>): TraceEvent[]
   return Object.entries(groups).map(([pg, group]) => ({ kind: "group", pg, ...group }));
 }
 
-// A step of the storage, as its refinement mappings read it.
+// Steps of the storage model, as input to its refinement mappings.
 
 /** A step between two states of the model. */
 export interface StorageTransition {
@@ -186,7 +196,7 @@ export interface StorageTransition {
   readonly after: GlobalState;
 }
 
-/** The same, with the system that took it. */
+/** A step of the storage model, together with its system. */
 export interface StorageStep extends StorageTransition {
   readonly system: StorageSystem;
 }
@@ -194,7 +204,7 @@ export interface StorageStep extends StorageTransition {
 /** An action that concerns one record on one segment. */
 export type RecordAction = Extract<ActionLabel, { readonly lsn: Lsn; readonly segment: SegmentId }>;
 
-/** The epochs that the message of a step carries, in scopes that have more than one. */
+/** The epochs carried by the message of a step, in scopes that have more than one epoch. */
 export function requestEpochs({ system, move, before }: StorageStep): Epochs {
   const { recovery, membership } = system.bounds;
   if (recovery === undefined && membership === undefined) return {};

@@ -23,20 +23,23 @@ import type { Witness } from "../catalogue/witness.ts";
 /** The part of an invariant that a search needs. */
 export type CheckedInvariant = Pick<Invariant, "code" | "statement" | "checks">;
 
-/** One invariant about one event of a step, by its index. Asked of the state before the step. */
+/**
+ * A check of one invariant, given by its index, on one event of a step. The check reads the state
+ * before the step.
+ */
 interface InvariantCheck {
   readonly invariant: number;
-  /** Whether the event triggers the invariant, or why it violates it. */
+  /** Returns whether the event triggers the invariant, or the explanation of a violation. */
   readonly ask: (before: GlobalState) => boolean | string;
 }
 
-/** One witness, likewise. */
+/** A check of one witness, given by its index, on one event of a step. */
 interface WitnessCheck {
   readonly witness: number;
   readonly ask: (before: GlobalState) => boolean;
 }
 
-/** The checks for the events of one transition, in their order. */
+/** The checks for the events of one transition, in event order. */
 interface StepChecks {
   readonly checked: readonly InvariantCheck[];
   readonly witnesses: readonly WitnessCheck[];
@@ -77,7 +80,7 @@ export function modelProperties(
   };
 }
 
-/** The results of some checks, and those that follow when one more invariant is triggered. */
+/** A node in a cache of check results, with a successor for each further triggered invariant. */
 interface Tally {
   readonly results: InvariantResults;
   readonly next: Map<number, Tally>;
@@ -85,7 +88,7 @@ interface Tally {
 
 const tallyOf = (checks: readonly number[]): Tally => ({ results: { checks }, next: new Map() });
 
-/** Runs checks up to the first violation. Equal results are one object, because each is memoized. */
+/** Runs checks up to the first violation. Equal results share one object, to save memory. */
 function runInvariantChecks(
   questions: readonly InvariantCheck[],
   isAsked: IsPropertyChecked,
@@ -107,8 +110,8 @@ function runInvariantChecks(
 }
 
 /**
- * The checks for the events of a step. Each is memoized by what it reads, so that an invariant
- * about one segment is not evaluated again when another segment has changed.
+ * Builds the checks for the events of a step. Each check is memoized on the state that it reads, so
+ * an invariant about one segment is not evaluated again when another segment changes.
  */
 function stepChecksFor(
   system: ObservableSystem,
@@ -145,7 +148,10 @@ function stepChecksFor(
   };
 }
 
-/** A state of the model determines every fact whose events the system declares. */
+/**
+ * Converts a finding to a check result. An unknown finding is an error, because a model state
+ * determines every fact whose events the system declares.
+ */
 function outcomeOf({ code, statement }: CheckedInvariant, finding: Finding): boolean | string {
   if (isFalse(finding)) return finding ? finding.printed(false).why : statement;
   if (finding instanceof Unknown && !finding.isUndeclared) {

@@ -1,6 +1,5 @@
 /**
- * The storage of the model as an observer sees it: the events of a step, as a recorder
- * would write them.
+ * The refinement mapping of the storage model: the trace events that each step produces.
  *
  * @module
  */
@@ -46,10 +45,10 @@ import {
 import { storageSummary } from "./storage_summary.ts";
 import { ackEvent, pointEvents, withPoints, writeEvents } from "../writer/refinement.ts";
 
-/** A storage system, seen from outside. */
+/** A storage system with its refinement mapping. */
 export type ObservableStorage = StorageSystem & ObservableSystem;
 
-/** How a storage system is seen. */
+/** Adds the refinement mapping to a storage system. */
 export function observableStorage(system: StorageSystem): ObservableStorage {
   const { name, bounds, locations, actors, moves } = system;
   const eventKinds = storageEventKinds(bounds);
@@ -72,7 +71,7 @@ export function observableStorage(system: StorageSystem): ObservableStorage {
   };
 }
 
-/** The kinds of events that a step can show in a system of these bounds. */
+/** The event kinds that a storage system with these bounds can produce. */
 function storageEventKinds(bounds: Bounds): EventKind[] {
   const { steps, background, recovery, cluster, replicas, reads, damage } = bounds;
   const { membership } = bounds;
@@ -130,7 +129,7 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
   return Object.entries(isShown).flatMap(([kind, shown]) => shown ? [kind as EventKind] : []);
 }
 
-// What a step of the model shows to the outside: the same events that a recorder would write.
+// The events of a step: the same events that a recorder of a real store would write.
 
 /** The events of a step of a system, in the order in which they become true. */
 // deno-lint-ignore redoubt/short-functions -- a table: one line or two for each action
@@ -206,7 +205,7 @@ function storageEvents(
     case "replica":
       return [
         ...replicaEvents(step, label),
-        // PGMRPL moves when a replica comes, reports its read point, or is gone.
+        // PGMRPL moves when a replica attaches, reports its read point, or crashes.
         ...["attach", "hear", "crash"].includes(label.step) ? pointEvents(step) : [],
       ];
     default:
@@ -214,7 +213,7 @@ function storageEvents(
   }
 }
 
-/** The groups of a volume that was just created, its LAL, and who opens it where that is seen. */
+/** The events of a new volume: its groups, its LAL and, if recorded, the instances that open it. */
 function volumeCreationEvents(step: StorageStep, lal: Lsn): TraceEvent[] {
   const { system, after } = step;
   const { groups }: VolumeContext = after.local("volume").context;
@@ -226,7 +225,8 @@ function volumeCreationEvents(step: StorageStep, lal: Lsn): TraceEvent[] {
   for (const [pg, placement] of Object.entries(groups)) {
     const group = pg === changing ? currentGroup(system, after) : groupOf(placement);
     events.push({ kind: "group", pg, ...group });
-    // Otherwise a trace would know of no reader but the replicas, until the writer announces a point.
+    // Record the writer as a reader too. Otherwise a trace would know only the replicas until the
+    // writer announces a read point.
     if (system.bounds.reads && system.bounds.replicas) {
       events.push({ kind: "pgmrpl", pg, lsn: NO_LSN });
     }

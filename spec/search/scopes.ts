@@ -1,5 +1,5 @@
 /**
- * The scopes of every kind of system, by one set of names.
+ * The scopes of all kinds of systems, in one namespace.
  *
  * @module
  */
@@ -39,7 +39,7 @@ const storageKind: SystemKind<Bounds, StorageMachines, ObservableStorage> = {
   system: (name, bounds, machines) => observableStorage(storageSystem(name, bounds, machines)),
 };
 
-/** The page accounting of clones. */
+/** Builds the systems that model the page accounting of clones. */
 export const cloneKind: SystemKind<CloneBounds, CloneMachines, ObservableSystem> = {
   kind: "clones",
   machinesFor: cloneMachines,
@@ -61,7 +61,7 @@ export const [smallScopes, largeScopes] = [false, true].map((large) =>
   Object.keys(scopes).filter((name) => scopes[name]!.isLarge === large)
 ) as [string[], string[]];
 
-/** The storage system of a scope of the storage, of the correct machines or of a mutant. */
+/** Builds the system of a storage scope, with a mutant applied if one is given. */
 export function storageSystemOfScope(scope: string, mutant?: Mutant): ObservableStorage {
   return buildSystem(storageKind, scope, storageScopes[scope]!.bounds, mutant);
 }
@@ -69,52 +69,43 @@ export function storageSystemOfScope(scope: string, mutant?: Mutant): Observable
 // The system of a scope.
 
 /**
- * The system of a scope, of the correct machines or of a mutant.
+ * Builds the system of a scope, with a mutant applied if one is given.
  *
- * @param symmetry False: segments that differ only by name count as different.
+ * @param symmetry If false, states that differ only in segment names count as different.
  */
 export function systemOfScope(scope: string, mutant?: Mutant, symmetry = true): ObservableSystem {
   const system = scopes[scope]!.system(mutant);
   return mutant?.namesCopies || !symmetry ? { ...system, symmetry: [] } : system;
 }
 
-// The recorded size of every scope: how far the invariants are proved. A test explores each scope again
-// and finds the same counts, but for the large ones: what is recorded of them was found by hand, at the
-// revision that stands beside it. `deno task verify [SCOPE] --ledger spec/search/ledger.json` records again.
+// The recorded size of every scope. Tests search the small scopes again and compare the counts;
+// large scopes are searched manually, at the recorded revision. To update, run `deno task verify
+// [SCOPE] --ledger spec/search/ledger.json`.
 
 /** The exploration of one scope. */
 export interface RecordedRun {
   readonly scope: string;
-  /** Its bounds, in one line. */
+  /** The bounds of the scope, in one line. */
   readonly bounds: string;
   /** Distinct states, with symmetry reduction. */
   readonly states: number;
-  /** The same without symmetry reduction. */
+  /** Distinct states, without symmetry reduction. */
   readonly statesWithoutSymmetry: number;
-  /** Steps between them. */
+  /** The number of transitions between the states. */
   readonly steps: number;
-  /** Longest shortest path. */
+  /** The length of the longest shortest path from the initial state. */
   readonly depth: number;
-  /** How many renamings there are, the one that changes nothing included. */
+  /** The number of symmetry permutations, including the identity. */
   readonly symmetry: number;
-  /** Checks that arose and were met, by the code of the invariant. */
-  readonly checks: Readonly<Record<string, number>>;
-  /** How long it took when it was recorded, whatever else the machine did. Unit: seconds. */
+  /** The wall-clock time of the recorded search. Unit: seconds. */
   readonly seconds: number;
-  /** The first digits of a SHA-256 of all sources that decide a search. */
+  /** The first digits of a SHA-256 hash of all source files that affect a search. */
   readonly revision: string;
 }
 
-/** The checks without those that did not arise: a new invariant changes no entry that it is not asked in. */
-export function withoutZeros(
-  checks: Readonly<Record<string, number>>,
-): Readonly<Record<string, number>> {
-  return Object.fromEntries(Object.entries(checks).filter(([, met]) => met > 0));
-}
-
-/** One entry for each scope. */
+/** The recorded search of each scope. */
 export const recordedRuns: readonly RecordedRun[] = recorded;
 
-/** The entries of the scopes that are explored by default. */
+/** The recorded searches of the scopes that are explored by default. */
 export const recordedSmallRuns: readonly RecordedRun[] = recordedRuns
   .filter(({ scope }) => smallScopes.includes(scope));

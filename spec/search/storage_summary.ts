@@ -51,10 +51,13 @@ import {
 
 type WriterState = { readonly context: WriterContext };
 
-/** Later records do not bear on these events. Leaving them out lets more states share a check. */
+/**
+ * Event kinds whose checks do not depend on later records. Omitting those records from the summary
+ * lets more states share a memoized check.
+ */
 const ABOUT_A_PREFIX: ReadonlySet<string> = new Set(["pgcl", "vcl", "vdl", "commit-acked"]);
 
-/** The summary of a state. */
+/** The events that describe a state of the storage model. */
 export function storageSummary(system: StorageSystem, state: GlobalState): Summary {
   return {
     history: () => historyOf(system, state),
@@ -83,13 +86,14 @@ export function storageSummary(system: StorageSystem, state: GlobalState): Summa
     readPoints: () => readPointsSummary(system, state),
     transactions: () => transactionsSummary(system, state),
     failures: () => [],
-    // The model's traces have no `start` lines, so one must not excuse an SCL that falls.
+    // The model's traces have no `start` lines, so the summary must not use a `start` line to
+    // excuse a falling SCL.
     availability: (_key, _volume, { event }) =>
       event.kind === "scl" ? [] : availabilitySummary(system, state),
   };
 }
 
-/** Caches a function of values that never change, by their identity. */
+/** Memoizes a function of immutable values by object identity. */
 function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const known = new WeakMap<K, V>();
   return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
@@ -108,7 +112,10 @@ function historyOf(system: StorageSystem, state: GlobalState): readonly TraceEve
   return history(recoveries)(state.part("writer", recordsOf))(later);
 }
 
-/** The records of all writers, each before the first recovery whose annulled range ends above it. */
+/**
+ * The records of all writers and the recoveries, in order. Each record precedes the first recovery
+ * whose annulled range ends above that record.
+ */
 const history = memoizeByIdentity((recoveries: readonly FinishedRecovery[]) =>
   memoizeByIdentity((first: readonly RedoRecord[]) =>
     memoizeByIdentity((later: readonly RedoRecord[]) => {
@@ -145,7 +152,7 @@ function recoveryEvent({ epoch: vepoch, vdl, ranges }: FinishedRecovery): EventO
   return { kind: "recovery", vepoch, vdl, ...ranges.at(-1)! };
 }
 
-/** A recovery that has finished has also opened the volume. */
+/** The events of the finished recoveries, each of which has also opened the volume. */
 function recoveriesSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
   const { recovery, lal } = system.bounds;
   if (recovery === undefined || state.part("writer", isClosed)) {
@@ -231,7 +238,10 @@ function instanceEvents(system: StorageSystem, state: GlobalState): TraceEvent[]
   ];
 }
 
-/** What a segment has dropped since, and then what it holds. The name is `SEGMENT [LAST_LSN]`. */
+/**
+ * The events for the records that a segment has dropped, then for the records that it holds. The
+ * memoization key is `SEGMENT [LAST_LSN]`.
+ */
 const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent[] => {
   const [seg, upto] = name.split(" ") as [string, string];
   const { annulledRecords: dropped, collected } = context as SegmentContext;

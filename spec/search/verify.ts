@@ -39,9 +39,9 @@ import { witnessesOf } from "../catalogue/witnesses.ts";
 /** What the results of all kinds of searches have in common. */
 export interface ScopeRun {
   readonly scope: string;
-  /** Its bounds, in one line. */
+  /** The bounds of the scope, in one line. */
   readonly size: string;
-  /** The mutant that ran in place of the correct machines, if one did. */
+  /** The mutant that was applied, if any. */
   readonly mutant?: Mutant;
 }
 
@@ -50,17 +50,17 @@ export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   readonly mutant?: Mutant | undefined;
   /** The invariants that are checked. Default: those of the scope's profile. */
   readonly invariants?: readonly Invariant[] | undefined;
-  /** False: no symmetry reduction. Default: true. */
+  /** Whether to use symmetry reduction. Default: true. */
   readonly symmetry?: boolean;
-  /** Replaces the system by one that behaves the same, and measures the search. */
+  /** Wraps the system in an equivalent system that takes measurements during the search. */
   readonly instrument?: (system: ObservableSystem) => ObservableSystem;
 }
 
-/** What was found, with its size. */
+/** The result of an exhaustive search of one scope. */
 export interface Verification extends ScopeRun {
   /** Counts, checks, witnesses, and the violation if there is one. */
   readonly exploration: Exploration;
-  /** Witnesses that the scope promises and that were not seen. */
+  /** The witnesses that the scope must reach, but that the search did not find. */
   readonly missing: readonly string[];
   /** The counterexample as a trace. */
   readonly counterexample?: readonly TraceEvent[];
@@ -93,14 +93,14 @@ function missingWitnesses(scope: string, { witnesses: seen }: Exploration): stri
   return witnessesOf(scope).map(({ id }) => id).filter((id) => seen[id] === undefined);
 }
 
-// A path through the model, told as a trace.
+// Converting a path through the model to a trace.
 
 /**
- * The trace of a path, header included.
+ * Converts a path to a trace, including the header.
  *
- * @param path Names of moves, from the first state.
- * @param inTerminalState True if the path ends in a state in which nothing but faults can happen.
- * @throws {ModelError} for a name that is no move, or a move that cannot happen there.
+ * @param path The names of the moves, from the initial state.
+ * @param inTerminalState True if the path ends in a state in which only faults can happen.
+ * @throws {ModelError} if a move is unknown, or is not enabled at its place in the path.
  */
 export function traceOfPath(
   system: ObservableSystem,
@@ -117,21 +117,23 @@ export function traceOfPath(
 // Random walks through one scope, with every invariant and every witness.
 
 export interface SimulateScopeOptions extends Omit<SimulateOptions, "properties"> {
-  /** A mutant to walk through instead of the correct machines. */
+  /** A mutant to simulate instead of the correct machines. */
   readonly mutant?: Mutant;
   /** The invariants that are checked. Default: those of the scope's profile. */
   readonly invariants?: readonly Invariant[];
-  /** False: states that differ only by names count as different. The walks stay the same. */
+  /**
+   * If false, states that differ only in names are counted separately. The walks are unaffected.
+   */
   readonly symmetry?: boolean;
 }
 
-/** What was found, with its size. */
+/** The result of random walks through one scope. */
 export interface SimulationResult extends ScopeRun {
   /** Counts, checks, and the violation if there is one. */
   readonly simulation: Simulation;
 }
 
-/** Walks through a scope, up to the first violation or to a limit. */
+/** Takes random walks through a scope, until the first violation or a limit. */
 export function simulateScope(scope: string, options: SimulateScopeOptions = {}): SimulationResult {
   const { mutant, invariants, symmetry, ...walked } = options;
   const system = systemOfScope(scope, mutant, symmetry);
@@ -148,31 +150,31 @@ export function simulateScope(scope: string, options: SimulateScopeOptions = {})
   };
 }
 
-// One path through the model, played by XState alone and judged as any other trace.
+// Replaying one path with plain XState, and checking its trace with the monitor.
 
-/** What one step shows. */
+/** One step of a replayed path. */
 export interface PathStep {
-  /** Name of the move; `end` where nothing but faults can happen any more. */
+  /** The name of the move, or `end` for a final state in which only faults can happen. */
   readonly name: string;
-  /** What can be seen of it. */
+  /** The trace events of the step. */
   readonly events: readonly TraceEvent[];
-  /** The invariants that it violates, for the first time on the path. */
+  /** The invariants that this step is the first on the path to violate. */
   readonly broken: readonly FirstViolation[];
 }
 
-/** What a path shows. */
+/** The result of replaying and checking a path. */
 export interface PathVerdict {
-  /** The path as it was played. */
+  /** The replay of the path. */
   readonly replay: Replay;
-  /** Its steps, and the end if nothing but faults can change anything there. */
+  /** The steps of the path, followed by `end` if only faults can happen in the last state. */
   readonly steps: readonly PathStep[];
   /** The first violation of each invariant, in the order of the path. */
   readonly violations: readonly FirstViolation[];
-  /** How many checks the invariants passed. */
+  /** The number of invariant checks that passed. */
   readonly checks: number;
 }
 
-/** Plays a path and judges the trace that it leaves. */
+/** Replays a path and checks the resulting trace. */
 export function verifyPath(
   system: ObservableSystem,
   path: readonly string[],
@@ -196,32 +198,32 @@ export function verifyPath(
   return { replay: played, steps, violations: monitor.violations, checks };
 }
 
-// Liveness of one scope: what must eventually happen, judged over all fair behaviours.
+// Liveness of one scope, checked over all fair behaviours.
 
 export interface VerifyLivenessOptions extends LivenessBounds {
   /** A mutant to verify instead of the correct machines. */
   readonly mutant?: Mutant;
-  /** Default: the requirements that name the scope, or else all. */
+  /** The requirements to check. Default: the requirements that name the scope, or else all. */
   readonly requirements?: readonly LivenessRequirement[];
 }
 
 /** The result for one requirement in one scope. */
 export interface LivenessFinding {
   readonly requirement: LivenessRequirement;
-  /** What is assumed in this scope, in one sentence. */
+  /** The fairness assumptions in this scope, in one sentence. */
   readonly assumes: string;
-  /** The sizes of the search, the assumptions one by one, and the verdict on each goal. */
+  /** The size of the search, each fairness assumption, and the verdict on each goal. */
   readonly liveness: LivenessResult;
 }
 
-/** What was found in one scope. */
+/** The liveness results of one scope. */
 export interface LivenessVerification extends ScopeRun {
   readonly findings: readonly LivenessFinding[];
 }
 
 /**
- * The requirements that name a scope, or else all. A scope with a recovery gets no such default:
- * its first writer is replaced, and need not answer any more.
+ * The requirements that name a scope or, if none does, all requirements. The fallback does not
+ * apply to a scope with a recovery, whose first writer is replaced and need not answer.
  */
 function livenessRequirementsFor(
   { name, bounds }: ObservableStorage,

@@ -14,7 +14,6 @@ import {
   quicklyRefuted,
   quickMutants,
   quickScopes,
-  RECORD_COUNTS,
 } from "../testing/searches.ts";
 import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
 import { simulateScope, verify } from "./verify.ts";
@@ -28,35 +27,25 @@ describe("every invariant holds in every state of", () => {
 
 describe("the ledger", () => {
   it("has each scope with the bounds that it has now, but for large ones not yet counted", () => {
-    const codes = allInvariants.map(({ code }) => code);
     const recorded = recordedRuns.map(({ scope }) => scope);
     const due = Object.keys(scopes)
       .filter((scope) => recorded.includes(scope) || !largeScopes.includes(scope));
     assertEquals(recorded, due);
-    for (const { scope, bounds, checks, revision } of recordedRuns) {
+    for (const { scope, bounds, revision } of recordedRuns) {
       assertEquals(bounds, systemOfScope(scope).size);
-      assertEquals(Object.keys(checks).filter((code) => !codes.includes(code)), []);
       assertMatch(revision, /^[0-9a-f]{12}$/);
     }
   });
 
-  // Of one record a copy is in one of 3 conditions (absent, stored, known to the writer), of n in 3^n.
+  // A segment has 3 states for each record (absent, stored, acknowledged), so 3^n for n records.
   const choose3 = (n: number) => n * (n - 1) * (n - 2) / 6;
 
   it("tiny is counted by hand", () => {
-    // Absent; created and empty. Then each of three copies, interchangeable, is in one of k conditions, which
-    // gives C(k + 2, 3) states.
+    // The states are: no volume; an empty volume; and C(k + 2, 3) states in which each of three
+    // interchangeable segments is in one of k states.
     const tiny = recordedSmallRuns.find(({ scope }) => scope === "tiny")!;
     assertEquals(tiny.states, 2 + choose3(3 + 2) + choose3(9 + 2));
     assertEquals(tiny.statesWithoutSymmetry, 2 + 3 ** 3 + 9 ** 3);
-  });
-
-  it("has a scope for each invariant that the model can put to the test", () => {
-    const asked = new Set(recordedSmallRuns.flatMap(({ checks }) => Object.keys(checks)));
-    const never = allInvariants.flatMap(({ code }) => asked.has(code) ? [] : [code]);
-    // The model has no failed commits, no values, no reads without a read point, no times, and no
-    // transaction that is recorded to begin before a backtrack.
-    assertEquals(never, ["C6", "P1b", "P1c", "P1d", "V5a", "B2b", "B3"], RECORD_COUNTS);
   });
 });
 
@@ -181,8 +170,9 @@ describe("mutants", () => {
   it("are those of the catalogue of which there are machines, but for some", () => {
     const numbers = new Set(all.map(({ number }) => number));
     const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
-    // 26: no change of one rule makes it. 87: no scope moves the backtrack window. 88, 90 to 92: the
-    // backtrack of the model has no sessions or caches, never goes forward, and annuls as a recovery.
+    // Catalogue numbers without a mutant. 26 needs more than one changed rule. 87 needs a moving
+    // backtrack window. 88 and 90 to 92 do not apply: the model's backtrack has no sessions or
+    // caches, never goes forward, and annuls records as a recovery does.
     assertEquals(missing, [26, 87, 88, 90, 91, 92]);
   });
 

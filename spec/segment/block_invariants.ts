@@ -1,5 +1,5 @@
 /**
- * How a segment builds, collects, copies and repairs its blocks.
+ * Invariants about how a segment builds, garbage-collects, copies and repairs its blocks.
  *
  * @module
  */
@@ -23,7 +23,7 @@ import {
   when,
 } from "../monitor/mod.ts";
 
-/** Is a segment a member that keeps log and no blocks? */
+/** Whether a segment is a tail segment, which stores log records but no blocks. */
 function isTail({ groups }: Facts, seg: SegmentId): Truth {
   const isTailOf = (group: GroupConfig) => group.has(seg) && !group.fullSegments.includes(seg);
   return groups.hasTails &&
@@ -90,7 +90,7 @@ function checkAllApplied(facts: Facts, seg: SegmentId, last: LogRecord): Finding
       so: the log is the only place where ${seg} has that change, and the change is lost`);
 }
 
-/** Tail segments keep only log, which halves the cost of six copies. */
+/** Tail segments store only log records, which halves the cost of keeping six segments. */
 export const onlyFullSegmentsHaveBlocks = defineInvariant({
   id: "only-full-segments-have-blocks",
   code: "G3",
@@ -130,7 +130,10 @@ function checkFullPeer(facts: Facts, seg: SegmentId, from: SegmentId): Finding {
       so: ${from} has no blocks to give to ${seg}`);
 }
 
-/** A repair replaces one block. A baseline is all blocks as of a point, and hides which records they lack. */
+/**
+ * Blocks must come from a full segment. A repair copies one block; a baseline copies all blocks as
+ * of a point, and hides any records that the blocks lack.
+ */
 export const blocksComeFromAFullPeer = defineInvariant({
   id: "blocks-come-from-a-full-peer",
   code: "G4a",
@@ -150,7 +153,10 @@ export const blocksComeFromAFullPeer = defineInvariant({
   },
 });
 
-/** Aurora cannot roll blocks back. Other stores copy a member whole, with its uncommitted records. */
+/**
+ * A baseline must not exceed VDL, because Aurora cannot roll blocks back. Other stores copy a whole
+ * member, including its uncommitted records.
+ */
 export const baselineStaysBelowVdl = defineInvariant({
   id: "baseline-stays-below-vdl",
   code: "G4b",
@@ -172,7 +178,9 @@ export const baselineStaysBelowVdl = defineInvariant({
   },
 });
 
-/** Coalescing turns log into blocks. A redo record is a difference to the previous version of its block. */
+/**
+ * Records must be applied in order: each is a difference from the previous version of its block.
+ */
 export const recordsAreAppliedInOrder = defineInvariant({
   id: "records-are-applied-in-order",
   code: "G5",
@@ -211,7 +219,7 @@ function checkFollowsPrevious(facts: Facts, seg: SegmentId, record: LogRecord): 
       so: ${record} is applied to the wrong version of the page`);
 }
 
-/** A repair from a damaged block spreads the damage. */
+/** A damaged block must not be used: a repair from such a block would spread the damage. */
 export const damagedBlocksAreNotUsed = defineInvariant({
   id: "damaged-blocks-are-not-used",
   code: "S1",

@@ -1,5 +1,5 @@
 /**
- * What a segment stores, acknowledges and reports.
+ * Invariants about what a segment stores, acknowledges and reports.
  *
  * @module
  */
@@ -45,7 +45,9 @@ function checkScl(facts: Facts, seg: string, scl: Lsn, sense: "holds" | "stored"
       so: ${seg} counts towards a write quorum for a record that it lacks`);
 }
 
-/** Before the end, a segment may have durable records that it has not sorted into its chain yet. */
+/**
+ * Checked only at `end`: earlier, a segment may have durable records that are not yet in its chain.
+ */
 export const finalSclIsComplete = defineInvariant({
   id: "final-scl-is-complete",
   code: "L2b",
@@ -77,7 +79,7 @@ function checkFinalScl(facts: Facts, seg: string, pg: string, scl: Position): Fi
   });
 }
 
-/** The disk write comes before the answer: step 2 of the storage node. */
+/** A segment must write a record to disk before acknowledging it: step 2 of the storage node. */
 export const acknowledgedRecordIsDurable = defineInvariant({
   id: "acknowledged-record-is-durable",
   code: "L9",
@@ -96,7 +98,9 @@ export const acknowledgedRecordIsDurable = defineInvariant({
   },
 });
 
-/** A record of unknown origin would count towards a write quorum like any other. */
+/**
+ * A segment may store only real records of its group, since any stored record counts in a quorum.
+ */
 export const segmentStoresItsOwnRecords = defineInvariant({
   id: "segment-stores-its-own-records",
   code: "L11",

@@ -1,6 +1,6 @@
 /**
- * Mutants of a segment: what it stores and acknowledges, what a newer epoch forbids, and what
- * becomes of its blocks.
+ * Mutants of a segment: bugs in storing and acknowledging records, in fencing, and in block
+ * handling.
  *
  * @module
  */
@@ -34,7 +34,7 @@ const keepsQueuedWrites: StorageMutant = {
   replacement: () => {},
 };
 
-/** Mutants of a recovery that keep older members need this one, too: otherwise they only stall. */
+/** Recovery mutants that use outdated members also need this mutant; without it they only stall. */
 export const servesOutdatedRecovery: StorageMutant = {
   name: "recovery-ignores-membership",
   summary: "A segment serves a recovery that counts the quorums of an older membership.",
@@ -138,7 +138,7 @@ export const segmentMutants: readonly StorageMutant[] = [
       event.type === "gossip" && event.from === "a1" && !holds(context, event.record.lsn),
   },
 
-  // Epochs: whose requests a segment refuses, and what was annulled.
+  // Epochs: rejecting old requests, and dropping annulled records.
   {
     name: "old-writer-not-fenced",
     number: 23,
@@ -275,7 +275,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     replacement: () => true,
   },
 
-  // Blocks, and the log that is collected once they have it.
+  // Blocks, and garbage collection of the applied log.
   {
     name: "redo-applied-twice",
     number: 36,

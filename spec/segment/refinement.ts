@@ -1,5 +1,5 @@
 /**
- * The events that describe a segment of the model, and those of its steps.
+ * The refinement mapping of the model's segments: the events of their states and steps.
  *
  * @module
  */
@@ -52,7 +52,9 @@ const blockEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceE
   ];
 });
 
-/** The events that describe the volume epoch of a segment, or with an empty name of the metadata service. */
+/**
+ * The events that describe the volume epoch of a segment. An empty name means the metadata service.
+ */
 export function epochsSummary(
   system: StorageSystem,
   state: GlobalState,
@@ -77,7 +79,7 @@ const epochEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceE
 
 type GossipAction = Extract<ActionLabel, { readonly action: "gossip" }>;
 
-/** A record that a peer had, if the segment has kept it. */
+/** The event for a record that a segment fetched from a peer, if the segment kept the record. */
 export function gossipEvents(
   step: StorageStep,
   { segment: seg, from, lsn }: GossipAction,
@@ -86,13 +88,13 @@ export function gossipEvents(
   return [{ kind: "gossip", seg, from, lsn, ...peerEpoch(step, from) }];
 }
 
-/** Blocks that a peer had, in place of a log. */
+/** The events for a baseline: blocks that a segment copied from a peer instead of log records. */
 export function baselineEvents(step: StorageStep, seg: SegmentId, from: SegmentId): TraceEvent[] {
   const { collected: upto } = segmentIn(step.after, seg);
   return [{ kind: "baseline", seg, from, upto, ...peerEpoch(step, from) }, ...sclEvents(step, seg)];
 }
 
-/** The membership epoch that a peer stamps on what it sends, where members change. */
+/** The membership epoch that a peer puts on its messages, in scopes with membership changes. */
 function peerEpoch({ system, before }: StorageStep, from: SegmentId): { readonly mepoch?: Epoch } {
   return system.bounds.membership ? { mepoch: segmentIn(before, from).membership } : {};
 }
@@ -117,17 +119,19 @@ export function pipelineEvents(step: StorageStep, seg: SegmentId): TraceEvent[] 
   return events;
 }
 
-/** The LSNs of records that were not there before. */
+/** The LSNs of the records that are in `now` but not in `old`. */
 function newLsns(old: readonly RedoRecord[], now: readonly RedoRecord[]): Lsn[] {
   return now.flatMap(({ lsn }) => old.some((record) => record.lsn === lsn) ? [] : [lsn]);
 }
 
-/** A segment enters an epoch. */
+/** The event of a segment installing a volume epoch. */
 export function volumeEpochEvent({ after }: StorageStep, seg: SegmentId): TraceEvent {
   return { kind: "volume-epoch", vepoch: segmentIn(after, seg).epoch, seg };
 }
 
-/** The epochs that a crash changes on segments: none, unless they are kept in memory only. */
+/**
+ * The events for epochs that segments lose in a crash. Empty unless epochs are kept only in memory.
+ */
 export function epochsLostInCrash(step: StorageStep): TraceEvent[] {
   const { system: { bounds, locations }, before, after } = step;
   return locations.flatMap(({ segment }) => [
@@ -141,8 +145,8 @@ export function epochsLostInCrash(step: StorageStep): TraceEvent[] {
 const epochOf = ({ context }: SegmentState) => context.epoch;
 
 /**
- * A segment that was down during a recovery enters its epoch and learns what is annulled. Its SCL is
- * an event only if it falls below that.
+ * The events of a segment that missed a recovery, and now installs the epoch and learns the
+ * annulled range. An `scl` event is included only if dropping annulled records does not explain the new SCL.
  */
 export function truncationEvents(step: StorageStep, seg: SegmentId): TraceEvent[] {
   const [old, now] = [segmentIn(step.before, seg), segmentIn(step.after, seg)];
@@ -157,8 +161,8 @@ export function truncationEvents(step: StorageStep, seg: SegmentId): TraceEvent[
 }
 
 /**
- * The SCL of a segment, if the step changed it. One that knows what the last recovery annulled is
- * taken at its word: it must have dropped those records.
+ * The `scl` event of a segment, if the step changed the SCL. A segment that knows the last annulled
+ * range must have dropped those records, so its SCL is reported unadjusted.
  */
 export function sclEvents({ system, before, after }: StorageStep, seg: SegmentId): TraceEvent[] {
   const sclIn = (state: GlobalState) => {
@@ -170,9 +174,9 @@ export function sclEvents({ system, before, after }: StorageStep, seg: SegmentId
   return lsn === sclIn(before) ? [] : [{ kind: "scl", seg, lsn }];
 }
 
-// What becomes of a block on disk, as it is seen.
+// The events of blocks on disk.
 
-/** A block is damaged, checked or repaired. */
+/** The event of a block being damaged, checked or repaired. */
 export function blockEvent({ after }: StorageStep, label: BlockActionLabel): TraceEvent {
   const { segment: seg, page } = label;
   if (label.action === "damage") return { kind: "damage", seg, page };

@@ -1,12 +1,12 @@
 /**
- * Short questions for the witnesses of segments and recoveries. The facts of a model are never unknown.
+ * Helpers for the witnesses of segments and recoveries. In the model, no fact is unknown.
  *
  * @module
  */
 import type { Lsn, SegmentId } from "../../model/basics.ts";
 import { type Facts, type Known, type LogRecord, Unknown } from "../monitor/mod.ts";
 
-/** A value that must be known. */
+/** Unwraps a fact that must be known. */
 export function known<T>(value: Known<T>): T {
   if (value instanceof Unknown) throw new Error(`a fact of the model is unknown: ${value.unknown}`);
   return value;

@@ -1,7 +1,8 @@
 /**
- * What a swarm draws from a seed. Each run leaves out about half of the features and faults, and has
- * its own rates for the others: a bug that needs four recoveries in a row stays hidden in a run where
- * everything happens a little. Source: Groce et al., "Swarm Testing", ISSTA 2012.
+ * The random systems that swarm testing generates from seeds. Each run omits about half of the
+ * features and faults, and has its own rates for the rest, because a bug that needs four recoveries
+ * in a row stays hidden when everything happens a little. Source: Groce et al., "Swarm Testing",
+ * ISSTA 2012.
  *
  * @module
  */
@@ -15,7 +16,7 @@ export type Draw = { readonly plan: Plan } | { readonly family: CloneBounds };
 /** Each list begins with the value that a failing run is shrunk towards. */
 const oneOf = fc.constantFrom;
 
-/** The rates of each fault. Recoveries and changes of members are what the protocol is about. */
+/** The possible rates of a fault. Recoveries and membership changes matter most to the protocol. */
 function ratesOf(fault: Fault): number[] {
   if (fault === "loss" || fault === "duplicate") return [0, 0, 100, 600];
   const isCentral = fault === "failover" || fault === "kill" || fault === "replacement";
@@ -28,7 +29,7 @@ const rates = fc
 
 const MESSAGES = ["store", "ack", "gossip", "fence", "report", "truncate", "enter", "reported"];
 
-/** Records are lost most often: most bugs need one that only some segments have. */
+/** Records are dropped most often, because most bugs need a record that only some segments have. */
 const lossy = fc.tuple(
   ...MESSAGES.map((type) =>
     (type === "store" ? oneOf(0, 30, 50, 60) : oneOf(0, 0, 0, 50, 80)).map((percent) =>
@@ -37,7 +38,7 @@ const lossy = fc.tuple(
   ),
 ).map((all) => Object.fromEntries(all.filter(([, percent]) => percent > 0)));
 
-/** The steps that end an unusual state. Where they are slow, faults meet such states more often. */
+/** The steps that repair an unusual state. Slowing them makes faults hit such states more often. */
 const REPAIRS = ["resend", "gossip", "reconfigure", "kill"];
 
 const plans: fc.Arbitrary<Plan> = fc.record({
@@ -56,7 +57,7 @@ const plans: fc.Arbitrary<Plan> = fc.record({
   trigger: oneOf(undefined, "store", "ack", "fence", "truncate", "truncate", "enter", "learn"),
 }, { noNullPrototype: true });
 
-/** The same plan on one group, with only the faults that recoveries and changes of members need. */
+/** Reduces a plan to one group, and to the faults that recoveries and membership changes need. */
 function lean(plan: Plan): Plan {
   const { failover = 100, kill, replacement = 300 } = plan.rates;
   const rates = { failover, replacement, ...plan.trigger === "truncate" && { kill: kill ?? 100 } };
@@ -65,7 +66,7 @@ function lean(plan: Plan): Plan {
   return { ...plan, ...small, rates, lossy, slow: REPAIRS, storm: plan.storm ?? 120 };
 }
 
-/** `back` says how many volumes before a clone its source stands: chains are deeper than stars. */
+/** Random clones. `back` is the distance to a clone's source; short distances give deep chains. */
 const members = fc.record({
   back: oneOf(1, 1, 2),
   workload: fc.array(fc.subarray(["p1", "p2"], { minLength: 1 }), { maxLength: 2 }),
@@ -86,19 +87,21 @@ const families: fc.Arbitrary<CloneBounds> = fc
     return { volumes: Object.fromEntries(volumes), sharing };
   });
 
-/** The systems of a swarm. */
+/** The generator of the systems of a swarm. */
 export const draws: fc.Arbitrary<Draw> = fc.noBias(fc.oneof(
   { weight: 5, arbitrary: plans.map((plan): Draw => ({ plan: lean(plan) })) },
   { weight: 6, arbitrary: plans.map((plan): Draw => ({ plan })) },
   { weight: 1, arbitrary: families.map((family): Draw => ({ family })) },
 ));
 
-/** The system of a seed. */
+/** The system that a seed generates. */
 export function drawOf(seed: number): Draw {
   return fc.sample(draws, { seed, numRuns: 1 })[0]!;
 }
 
-/** The smallest variant of the system of a seed that still fails, of at most so many that are tried. */
+/**
+ * Shrinks the system of a seed to the smallest variant that still fails, in at most `most` tries.
+ */
 export function shrunkDraw(seed: number, fails: (draw: Draw) => boolean, most: number): Draw {
   let tried = 0;
   const holds = fc.property(draws, (draw) => tried++ > most || !fails(draw));

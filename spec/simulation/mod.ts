@@ -1,5 +1,5 @@
 /**
- * The simulated cluster under the monitor: single runs, swarms, and what a run covers.
+ * The simulated cluster, checked by the monitor: single runs, swarms, and their coverage.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Which mechanisms are at work on one volume at the same moment, in a run of the full system.
+ * Measures which mechanisms are active on one volume at the same time, in runs of the full system.
  *
  * @module
  */
@@ -16,7 +16,10 @@ import { runPlan } from "./swarm.ts";
 
 type IsAtWork = (volume: SimulatedVolume, cluster: SimulatedCluster) => boolean;
 
-/** Is a recovery under way: that of the last backtrack, or any other? */
+/**
+ * Whether a recovery is in progress: the last backtrack's if `isBacktrack`, and otherwise any
+ * other.
+ */
 function isRecovering(volume: SimulatedVolume, isBacktrack: boolean): boolean {
   const { rewind } = volume.context<VolumeContext>("volume");
   return volume.instances.some((epoch) =>
@@ -24,11 +27,13 @@ function isRecovering(volume: SimulatedVolume, isBacktrack: boolean): boolean {
   );
 }
 
-/** The latest writer, if one is open. The records of a replaced one would wait for ever. */
+/**
+ * The latest writer, if it is open. Replaced writers are ignored, as their records wait forever.
+ */
 const writersOf = (volume: SimulatedVolume) =>
   volume.writers.slice(-1).map((name) => volume.writer(name)!);
 
-/** Each mechanism, and when it is at work. */
+/** For each mechanism, the test for whether the mechanism is active. */
 const MECHANISMS: Readonly<Record<string, IsAtWork>> = {
   // A record waits for its write quorum.
   "quorum writes": (volume) =>
@@ -52,24 +57,28 @@ const MECHANISMS: Readonly<Record<string, IsAtWork>> = {
     volume.groups.some((pg) => volume.membersOf(pg).some((member) => destroyed.has(member))),
 };
 
-/** How often two mechanisms were at work together. */
+/** How often each pair of mechanisms was active at the same time. */
 export interface Overlaps {
   readonly plan: Plan;
   readonly steps: number;
   readonly mechanisms: readonly string[];
-  /** Each pair once, with the number of steps after which both were at work on one volume. */
+  /**
+   * Each pair of mechanisms, with the number of steps after which both were active on one volume.
+   */
   readonly pairs: readonly { readonly mechanisms: readonly [string, string]; steps: number }[];
   /** The code of an invariant that a run violated. */
   readonly violated?: string;
 }
 
-/** The full system, with operators who act more often, so that a short run has every pair. */
+/** The full system with more frequent operator actions, so that short runs cover every pair. */
 const BUSY: Plan = {
   ...FULL,
   rates: { ...FULL.rates, disk: 40, failover: 10, replacement: 10, backtrack: 20, clone: 20 },
 };
 
-/** Several short runs: disks are destroyed only in a healthy cluster, and a busy one is seldom so. */
+/**
+ * Several short runs, because disks are destroyed only in a healthy cluster, which rarely lasts.
+ */
 const [RUNS, STEPS] = [8, 1500];
 
 /** Runs the full system under all invariants, and counts the overlaps. */

@@ -45,7 +45,7 @@ export const HEADER: readonly TraceEvent[] = [
   { kind: "declares", kinds: KINDS.split(/\s+/) as EventKind[] },
 ];
 
-/** The fields of the messages between actors that lines repeat. */
+/** The fields of inter-actor messages that are copied into trace lines. */
 interface Message {
   readonly type: string;
   readonly from: string;
@@ -73,9 +73,12 @@ interface Step<Context> {
 /** Turns what happens in a cluster into trace events. */
 export class Recorder implements ClusterObserver {
   readonly #write: (event: TraceEvent) => void;
-  /** For each volume: the epoch of the last backtrack that has its line. */
+  /** For each volume, the epoch of the last backtrack that was recorded. */
   readonly #rewound = new WeakMap<SimulatedVolume, number>();
-  /** A replica notes the read point of a page that it fetches. These are the page LSNs at those points. */
+  /**
+   * The read point and page LSN of each page that a replica fetched. The replica keeps only the
+   * point.
+   */
   readonly #fetched = new Map<string, Map<string, { at: Lsn; lsn: Lsn }>>();
 
   constructor(write: (event: TraceEvent) => void) {
@@ -191,7 +194,10 @@ function* metadataLines({ event: { type }, now }: Step<VolumeContext>): Iterable
   yield { kind: "volume-epoch", vepoch: now.epoch, instance: `w${now.epoch}` };
 }
 
-/** A trace names a segment only after a `group` line has, so a newcomer's epoch follows that line. */
+/**
+ * The lines of a membership step. A new segment's epoch is recorded after the `group` line, because
+ * a trace may not name a segment earlier.
+ */
 function* membershipLines(
   { actor: pg, old, now }: Step<MembershipContext>,
   volume: SimulatedVolume,
@@ -262,7 +268,7 @@ function* segmentLines(step: Step<SegmentContext>, volume: SimulatedVolume): Ite
   }
   if (type === "truncate") yield* truncationLines(step);
   else if (now.hotLog !== old.hotLog || now.collected !== old.collected) yield* logLines(step);
-  // A segment tells nobody its SCL until it knows what its epoch has annulled.
+  // A segment does not report its SCL until it knows the annulled ranges of its epoch.
   if (now.scl !== old.scl && now.epoch === now.truncationEpoch) {
     yield { kind: "scl", seg, lsn: now.scl };
   }
@@ -276,7 +282,7 @@ function hasBeenMember(segment: string, { past, configuration }: MembershipConte
   );
 }
 
-/** A segment has a new record or a baseline, or has collected. */
+/** The lines for a segment storing a record, fetching a baseline, or collecting garbage. */
 function* logLines({ actor: seg, event, old, now }: Step<SegmentContext>): Iterable<TraceEvent> {
   const { type, from, record, epoch: vepoch, membership: mepoch = FIRST_EPOCH } = event;
   if (type === "hydrate") yield { kind: "baseline", seg, from, upto: now.collected, mepoch };
@@ -288,7 +294,7 @@ function* logLines({ actor: seg, event, old, now }: Step<SegmentContext>): Itera
     : { kind: "store", seg, lsn, vepoch: vepoch!, mepoch };
 }
 
-/** The ranges that are new to a segment. */
+/** The `truncate` lines for the annulled ranges that a segment has just learned. */
 function* truncationLines({ actor: seg, old, now }: Step<SegmentContext>): Iterable<TraceEvent> {
   const known = new Set(old.annulled.map(({ from, to }) => `${from} ${to}`));
   for (const range of now.annulled) {

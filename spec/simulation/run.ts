@@ -30,15 +30,15 @@ import { Recorder } from "./recorder.ts";
 
 /** How a run is checked. */
 export interface RunOptions {
-  /** Default: the correct machines. */
+  /** A mutant to run. Default: the correct machines. */
   readonly mutant?: Mutant | undefined;
-  /** Default: all invariants of a store. */
+  /** The invariants to check. Default: all invariants of a store. */
   readonly invariants?: readonly Invariant[] | undefined;
-  /** True: the steps are checked against the rules of the proof, and not against invariants. */
+  /** If true, steps are checked against the rules of the proof instead of the invariants. */
   readonly rules?: boolean | undefined;
-  /** Hears of every step, too. */
+  /** An additional observer that is notified of every step. */
   readonly observer?: ClusterObserver;
-  /** Gets each line of the trace. */
+  /** Called with each line of the trace. */
   readonly onLine?: (event: TraceEvent) => void;
 }
 
@@ -56,11 +56,13 @@ export const STALLED = "progress";
 /** How many steps a cluster gets to commit again once the faults have ended. */
 const SETTLING_STEPS = 20_000;
 
-/** The machines that the simulated cluster runs. A mutant of another one changes nothing. */
+/** The machines that the simulated cluster runs. Mutants of other machines have no effect. */
 export const SIMULATED_MACHINES =
   /^(volume|writer|newWriter|recovery|segment|membership|replica)\./;
 
-/** The machine to run for a mutant. Every writer is the same machine here, the first and the later. */
+/**
+ * Selects the machine to run for a mutant. All writers of the simulated cluster share one machine.
+ */
 export function mutating(
   mutant: Mutant,
   { volume, lal }: Pick<Bounds, "volume" | "lal">,
@@ -77,8 +79,8 @@ export function mutating(
 }
 
 /**
- * A mutant of `cutBatch` numbers the next mini-transaction of a fixed workload. Here clients submit
- * them, so it gets a workload that is done up to the submitted one.
+ * Adapts a mutant of `cutBatch`, which expects a fixed workload, to mini-transactions that clients
+ * submit: the mutant gets a workload whose next mini-transaction is the submitted one.
  */
 function onSubmission({ replacementFor, ...mutant }: Mutant, bounds: Bounds): Mutant {
   const replacement = enqueueActions(({ context, event, enqueue }) => {
@@ -92,9 +94,9 @@ function onSubmission({ replacementFor, ...mutant }: Mutant, bounds: Bounds): Mu
   return { ...mutant, rule: "writer.takeBatch", replacement };
 }
 
-/** A cluster under a monitor. It can be stepped by name, by its own methods, or by a scheduler. */
+/** A simulated cluster with a monitor. Steps are taken by name, by method call, or at random. */
 export class CheckedRun {
-  /** The cluster. Its methods commit, read, crash, backtrack and clone. */
+  /** The simulated cluster, with methods to commit, read, crash, backtrack and clone. */
   readonly cluster: SimulatedCluster;
   /** The steps that {@link take} and {@link walk} have taken. */
   readonly path: string[] = [];
@@ -145,7 +147,7 @@ export class CheckedRun {
   }
 
   /**
-   * Takes a step by its name. False if it cannot happen now.
+   * Takes a step by its name. Returns false if the step is not enabled.
    *
    * @throws {RangeError} If the step is malformed, or names a node or a group that does not exist.
    */
@@ -164,7 +166,9 @@ export class CheckedRun {
     }
   }
 
-  /** Ends all faults, and goes on until every volume has its segments and has acknowledged a commit. */
+  /**
+   * Ends all faults, and runs until every volume has its segments and has acknowledged a commit.
+   */
   settle(): void {
     const limit = this.path.length + SETTLING_STEPS;
     const stalled = () =>
@@ -179,7 +183,7 @@ export class CheckedRun {
   }
 }
 
-/** A line of the trace. Only the text of a line that violates an invariant is ever read. */
+/** A trace line whose text is formatted lazily, since only violating lines are ever printed. */
 class PrintedOnDemand {
   constructor(readonly event: TraceEvent, readonly line: number) {}
 

@@ -1,6 +1,6 @@
 /**
- * Swarm testing: many short runs, each of a system that is drawn from its seed. A run that fails is
- * shrunk, first its system and then its path, and can be replayed.
+ * Swarm testing: many short runs, each of a system that is generated from a seed. For a failing
+ * run, first the system and then the path is shrunk, and the result can be replayed.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { cloneKind } from "../search/scopes.ts";
 import { type Draw, drawOf, shrunkDraw } from "./draws.ts";
 import { CheckedRun, type Failure, type RunOptions, SIMULATED_MACHINES, STALLED } from "./run.ts";
 
-/** What one run did. */
+/** The result of one run. */
 export interface Outcome {
   readonly draw: Draw;
   readonly steps: number;
@@ -25,13 +25,13 @@ export interface Outcome {
   readonly failure?: Failure & { readonly path: readonly string[] };
 }
 
-/** The steps of a run of the swarm, before its faults end. */
+/** The number of steps in a swarm run before its faults end. */
 const STEPS = 1500;
 
 /** Limits on shrinking: systems that are tried, seeds for each of them, and steps that are replayed. */
 const [MAX_DRAWS, SEEDS_PER_DRAW, MAX_REPLAYED] = [16, 4, 150_000];
 
-/** A system in one line. */
+/** Describes a generated system in one line. */
 export function describeDraw(draw: Draw): string {
   return "plan" in draw
     ? describePlan(draw.plan)
@@ -44,7 +44,7 @@ export function hasMachineOf(draw: Draw, { rule }: Mutant): boolean {
   return rule.split(".")[0]! in cloneMachines(draw.family);
 }
 
-/** The proof ends where members change, so a run that checks its rules replaces no segment. */
+/** Disables membership changes in a plan, because the proof does not cover them. */
 function withFixedMembers(plan: Plan): Plan {
   return { ...plan, rates: omit(omit(plan.rates, "replacement"), "disk") };
 }
@@ -82,7 +82,7 @@ function runFamily(
     seed,
     steps: STEPS,
     depth: 60,
-    // A deletion or a rewind ends the writes and clones of a volume, so both should come late.
+    // A deletion or a backtrack ends a volume's writes and clones, so make both less likely.
     weight: ({ name }) => /deleted|goes\.back/.test(name) ? 0.2 : 1,
     properties,
   });
@@ -101,13 +101,15 @@ function canRun(draw: Draw, { mutant, rules }: RunOptions): boolean {
   return (!mutant || hasMachineOf(draw, mutant)) && (!rules || "plan" in draw);
 }
 
-/** Runs the system of a seed; `undefined` if that lacks the machines that are asked about. */
+/**
+ * Runs the system of a seed; `undefined` if the system lacks the machines that the options need.
+ */
 export function runSeed(seed: number, options: RunOptions = {}): Outcome | undefined {
   const draw = drawOf(seed);
   return canRun(draw, options) ? runDraw(draw, seed, options) : undefined;
 }
 
-/** The failure of a seed again, in a system with fewer features and faults, and by a shorter path. */
+/** Shrinks the failure of a seed to a system with fewer features and faults, and a shorter path. */
 export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions = {}): Outcome {
   let smallest = outcome;
   shrunkDraw(seed, (draw) => {
@@ -121,7 +123,7 @@ export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions =
   return shrinkPath(smallest, options);
 }
 
-/** The same failure by a shorter path. The model checker has already shortened the path of a family. */
+/** Shortens the path of a failure. For a clone family, the model checker has already done so. */
 export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome {
   const { draw } = outcome;
   let failure = outcome.failure!;
@@ -139,10 +141,10 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
 }
 
 /**
- * Takes the steps of a path, and gives the lines of its trace. `failure` is set only if a rule of the
- * proof is broken, or if the cluster then stalls: violations are for a monitor to find in the lines.
+ * Replays a path and returns the lines of its trace. `failure` is set only if a rule of the proof
+ * is broken, or if the cluster then stalls; a monitor must find other violations in the lines.
  *
- * @throws {Error} If a step is malformed or cannot happen.
+ * @throws {Error} If a step is malformed or not enabled.
  */
 export function replayDraw(
   draw: Draw,

@@ -1,18 +1,19 @@
 /**
- * Who takes part in a {@link History}: copies, and instances that recover a volume and write to it.
+ * Random histories of crashes and recoveries, for tests: the segments, and the instances that
+ * recover a volume and write to it.
  *
  * @module
  */
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 
-/** The copies of each group, and the rules that all groups have. */
+/** The segments of each group, and the quorum sizes that all groups share. */
 export interface QuorumShape {
   readonly groups: Readonly<Record<string, readonly string[]>>;
   readonly write: number;
   readonly read: number;
 }
 
-/** What may be done wrong. */
+/** The protocol bugs that can be planted in a history. */
 export type ProtocolBug =
   | "cut at VCL"
   | "cut one CPL too low"
@@ -31,31 +32,30 @@ export type ProtocolBug =
   | "link into the range"
   | "no write-back";
 
-/** Are there so many of each group among these copies? */
+/** Whether `names` includes at least `size` segments of every group. */
 function isQuorum({ groups }: QuorumShape, names: ReadonlySet<string>, size: number): boolean {
   return Object.values(groups)
     .every((members) => members.filter((name) => names.has(name)).length >= size);
 }
 
-/** A record. */
 export interface HistoryRecord {
   readonly lsn: number;
   readonly pg: string;
-  /** The record before it of its group. */
+  /** The LSN of the previous record in the same group. */
   readonly prev: number;
-  /** The record before it of the volume. */
+  /** The LSN of the previous record in the volume. */
   readonly vprev: number;
   readonly cpl: boolean;
 }
 
-/** LSNs that were annulled. */
+/** A range of annulled LSNs. */
 export interface AnnulledRange {
   readonly from: number;
   readonly to: number;
   readonly epoch: number;
 }
 
-/** What a copy answers. */
+/** A segment's acknowledgement of a record. */
 interface SegmentAnswer {
   readonly seg: string;
   readonly lsn: bigint;
@@ -66,7 +66,7 @@ function isAnnulledIn(ranges: readonly AnnulledRange[], lsn: number): boolean {
   return ranges.some(({ from, to }) => lsn > from && lsn <= to);
 }
 
-/** The records that follow each other from the start without a gap. */
+/** The longest gap-free chain of records from the start of the log. */
 function unbrokenChain(records: Iterable<HistoryRecord>, link: "prev" | "vprev"): HistoryRecord[] {
   const after = new Map([...records].map((record) => [record[link], record]));
   const links: HistoryRecord[] = [];
@@ -74,16 +74,18 @@ function unbrokenChain(records: Iterable<HistoryRecord>, link: "prev" | "vprev")
   return links;
 }
 
-/** One copy. */
+/** A simulated segment. */
 class HistorySegment {
   readonly name: string;
   readonly pg: string;
   epoch = 1;
-  /** It knows what its epoch annulled. A copy that is only fenced does nothing but answer. */
+  /** Whether the segment knows the annulled ranges of its epoch. Until then it only answers. */
   isReady = true;
   readonly held = new Map<number, HistoryRecord>();
   ranges: readonly AnnulledRange[] = [];
-  /** The epoch of which the ranges are: a later recovery may have kept what an unfinished one cut. */
+  /**
+   * The epoch of the known ranges. A later recovery may keep what an unfinished recovery annulled.
+   */
   learned = 1;
 
   constructor(name: string, pg: string) {
@@ -99,7 +101,7 @@ class HistorySegment {
     return isAnnulledIn(this.ranges, lsn);
   }
 
-  /** False: it has the record, or it is annulled. */
+  /** Stores a record. Returns false if the record is already stored, or is annulled. */
   store(record: HistoryRecord): boolean {
     if (this.held.has(record.lsn) || this.isAnnulled(record.lsn)) return false;
     this.held.set(record.lsn, record);
@@ -120,13 +122,13 @@ class HistorySegment {
   }
 }
 
-/** One instance: it recovers the volume, opens it, and writes. */
+/** A simulated instance, which recovers the volume, opens it, and writes. */
 class HistoryWriter {
   readonly name: string;
   readonly epoch: number;
   isOpen = false;
   isGone = false;
-  /** The range is on a write quorum. */
+  /** Whether the annulled range is stored on a write quorum. */
   isCut = false;
   readonly fenced = new Set<string>();
   readonly heard = new Set<string>();
@@ -140,7 +142,7 @@ class HistoryWriter {
   next = 1;
   #points = { vcl: 0, vdl: 0 };
   #announced = 0;
-  /** The epoch of which the ranges are. */
+  /** The epoch that the known annulled ranges come from. */
   #version = 0;
   #acked = 0;
   readonly #acks = new Map<number, Set<string>>();
@@ -151,12 +153,12 @@ class HistoryWriter {
     this.epoch = epoch;
   }
 
-  /** From here LAL is counted. */
+  /** The LSN from which the LSN allocation limit (LAL) is counted. */
   get base(): number {
     return Math.max(this.#points.vdl, this.range?.to ?? 0);
   }
 
-  /** A copy answers a recovery: what it has, and what it knows to be annulled. */
+  /** Asks a segment for its records and its annulled ranges, during a recovery. */
   ask(copy: HistorySegment, hasNoVersions: boolean): void {
     this.heard.add(copy.name);
     for (const [lsn, record] of copy.held) this.seen.set(lsn, record);
@@ -165,7 +167,7 @@ class HistoryWriter {
     this.#version = Math.max(this.#version, copy.learned);
   }
 
-  /** The points, from all that was heard. */
+  /** Computes VCL and VDL from the answers of the segments. */
   compute(isTooLow: boolean): { vcl: number; vdl: number } {
     const left = [...this.seen.values()].filter(({ lsn }) => !isAnnulledIn(this.ranges, lsn));
     const links = unbrokenChain(left, "vprev");
@@ -174,7 +176,7 @@ class HistoryWriter {
     return { vcl: links.at(-1)?.lsn ?? 0, vdl: cpls.at(-1) ?? 0 };
   }
 
-  /** The range is decided. */
+  /** Fixes the range to annul, and the points that the writer starts from. */
   cut(range: AnnulledRange, points: { vcl: number; vdl: number }): void {
     const left = [...this.seen.values()].filter(({ lsn }) => !isAnnulledIn(this.ranges, lsn));
     this.log = unbrokenChain(left, "vprev").filter(({ lsn }) => lsn <= range.from);
@@ -202,7 +204,7 @@ class HistoryWriter {
     this.#kept = this.log.length;
   }
 
-  /** Counts an answer, and tells what follows from it. */
+  /** Counts an acknowledgement, and yields the resulting events. */
   *hear({ seg, lsn }: SegmentAnswer, copyOf: string, write: number): Generator<TraceEvent> {
     const ackers = this.#acks.get(Number(lsn)) ?? new Set();
     this.#acks.set(Number(lsn), ackers.add(seg));
@@ -230,16 +232,16 @@ class HistoryWriter {
   }
 }
 
-// Histories of crashes and recoveries, made step by step: a plain second model of the protocol, for
-// tests. It may have one bug of the catalogue.
+// Step-by-step histories of crashes and recoveries: a second, simple model of the protocol for
+// tests. One bug from the catalogue may be planted in a history.
 
 /** LSN Allocation Limit of every history. */
 export const LAL = 6;
 const MAX_INSTANCES = 6;
-/** One choice in so many. */
+/** An instance starts or crashes in one of this many steps. */
 const ONE_IN = 24;
 
-/** One history, as far as it has got. */
+/** A history under construction. */
 export class CrashHistory {
   readonly events: TraceEvent[] = [];
   readonly #shape: QuorumShape;
@@ -248,7 +250,7 @@ export class CrashHistory {
   readonly #instances: HistoryWriter[] = [];
   #epoch = 1;
 
-  /** A volume that is opened for the first time. */
+  /** Starts with a volume that is opened for the first time. */
   constructor(shape: QuorumShape, bug?: ProtocolBug) {
     this.#shape = shape;
     this.#bug = bug;
@@ -259,7 +261,7 @@ export class CrashHistory {
     this.#open(first);
   }
 
-  /** Takes one of the steps that are possible now. One of many is that an instance goes or comes. */
+  /** Takes one of the enabled steps. Occasionally the step starts or crashes an instance. */
   step(choice: number): void {
     const isRare = choice % ONE_IN === 0;
     const steps = [...isRare ? this.#changes() : this.#steps()];
@@ -354,7 +356,7 @@ export class CrashHistory {
     writer.answers.push({ seg: copy.name, lsn, scl: BigInt(copy.scl) });
   }
 
-  /** A copy learns of an epoch, and with it of all that is annulled. */
+  /** Tells a segment the writer's epoch and all annulled ranges. */
   #teach(writer: HistoryWriter, copy: HistorySegment): void {
     const isNews = copy.epoch < writer.epoch;
     if (copy.epoch > writer.epoch) return;
@@ -414,7 +416,7 @@ export class CrashHistory {
     yield* instance.isCut ? this.#writingBack(instance, mine) : this.#truncating(instance, mine);
   }
 
-  /** The groups of which a recovery waits for answers. */
+  /** The groups from which a recovery waits for answers. */
   get #heardOf(): QuorumShape {
     const [first] = Object.entries(this.#shape.groups);
     const isPart = this.#has("one group is not heard");

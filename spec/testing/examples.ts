@@ -5,7 +5,7 @@
  */
 import type { InvariantStatement } from "../monitor/mod.ts";
 
-/** The traces of a folder, by file name. They are read now, before the tests give up that permission. */
+/** The traces in a folder, by file name. Called at load time, before tests drop read permission. */
 function tracesIn(folder: string): ReadonlyMap<string, string> {
   const url = new URL(`../../traces/${folder}/`, import.meta.url);
   const names = [...Deno.readDirSync(url)].map(({ name }) => name).sort();

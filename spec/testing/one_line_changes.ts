@@ -1,6 +1,6 @@
 /**
- * Changes of one line of a trace. An invariant that is said to hold there, and that no such change can
- * break, was checked in vain.
+ * Mutates single lines of a trace. If an invariant holds and no such mutation can violate it, the
+ * invariant holds vacuously.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Fields that name the same kind of thing, so that one may stand for another by mistake. */
+/** Groups of fields that hold the same kind of name, so their values can be swapped. */
 const NAMES_OF_ONE_KIND = [["seg", "node", "from", "instance", "by"], ["of", "as", "volume"]];
 
 /** The invariants that hold on a trace and would hold after any change of one line. */
@@ -43,7 +43,7 @@ export function unbreakable(
       .filter(({ kind }) => kind !== "trace" && kind !== "declares").reverse(),
   );
   while (left.length > 0 && lines.size > 0) {
-    // Lines take turns, first those that an invariant is checked on: they break it soonest.
+    // Alternate between lines, starting with checked lines, which give a violation soonest.
     const likely = [...lines].filter(({ kind }) => left.some(({ checks }) => kind in checks));
     for (const line of likely.length > 0 ? likely : lines) {
       const { done, value: changed } = line.changes.next();
@@ -56,7 +56,9 @@ export function unbreakable(
   return left;
 }
 
-/** The trace without a line, with it twice, exchanged with the next, and with another value in it. */
+/**
+ * Variants of a trace in which line `i` is deleted, duplicated, swapped with the next, or edited.
+ */
 function* changesOfLine(events: readonly TraceEvent[], i: number): Generator<TraceEvent[], void> {
   const event = events[i]!;
   yield events.toSpliced(i, 1);
@@ -69,7 +71,7 @@ function* changesOfLine(events: readonly TraceEvent[], i: number): Generator<Tra
   }
 }
 
-/** The event with one field that is another. */
+/** Variants of an event with one field changed. */
 function* likeEvents(event: TraceEvent, events: readonly TraceEvent[]): Generator<TraceEvent> {
   for (const field of allFieldsOf(event.kind)) {
     const { [field.name]: value, ...others } = { ...event } as Fields;
@@ -80,7 +82,7 @@ function* likeEvents(event: TraceEvent, events: readonly TraceEvent[]): Generato
   }
 }
 
-/** What other lines say in such a field, and what is close to the value. */
+/** Alternative values for a field: values from other lines, and values close to the original. */
 function otherValues(field: Field, value: unknown, events: readonly TraceEvent[]): unknown[] {
   const { type, name, words } = field;
   const valuesInTrace = (names: readonly string[]) =>
@@ -131,7 +133,9 @@ function withoutOne<T>(list: readonly T[]): T[][] {
   return list.length < 2 ? [] : list.map((_, i) => list.toSpliced(i, 1));
 }
 
-/** One member less, one named twice, or one in the AZ of the first. */
+/**
+ * Variants of a member list: a member is dropped, duplicated, or moved to the first member's AZ.
+ */
 function likeMembers(members: readonly Member[]): Member[][] {
   const [first] = members as [Member];
   return [
@@ -143,7 +147,9 @@ function likeMembers(members: readonly Member[]): Member[][] {
   ];
 }
 
-/** One copy alone, or one more or less, in one part of the rule, or AND for OR. */
+/**
+ * Variants of a quorum rule: a changed threshold, one operand alone, or AND and OR swapped.
+ */
 function likeRules(rule: QuorumRule): QuorumRule[] {
   if ("count" in rule) {
     return [1, rule.count + 1, Math.max(0, rule.count - 1)].map((count) => ({ ...rule, count }));

@@ -1,6 +1,6 @@
 /**
- * The two sources of facts must agree: what the invariants find in a state of the model is what they
- * find in the trace that leads to that state.
+ * Asserts that the invariants give the same findings in a model state as on the trace that leads to
+ * that state.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { type Finding, isFalse, Monitor, Unknown } from "../monitor/mod.ts";
 import { StateFacts } from "../monitor/state_facts.ts";
 import { headerOf, type ObservableSystem } from "../search/observable_system.ts";
 
-/** The code of an invariant and its finding, if that is a violation or unknown. */
+/** The invariant's code and finding, if the finding is a violation or unknown. */
 function alarmOf(code: string, finding: Finding): string[] {
   if (isFalse(finding)) return [`${code} violated`];
   return finding instanceof Unknown && !finding.isUndeclared ? [`${code}: ${finding.unknown}`] : [];
@@ -57,7 +57,7 @@ export function agreedAlarms(system: ObservableSystem, path: Iterable<Transition
   return [];
 }
 
-/** The same on random walks, which are the same in every run. */
+/** Runs {@link agreedAlarms} on random walks with fixed seeds. */
 export function agreedAlarmsOnWalks(system: ObservableSystem, walks: number): string[] {
   const choices = fc.array(fc.nat(), { minLength: 60, maxLength: 60 });
   return fc.sample(choices, { seed: 20171, numRuns: walks })

@@ -1,17 +1,17 @@
 /**
- * How many random examples a law is tried on.
+ * Chooses how many random examples a property-based test runs.
  *
  * @module
  */
 
 let isExhaustive = false;
 
-/** From here on, laws are tried on all examples: for the tests that may take long. */
+/** Makes all later property-based tests use their full number of examples. */
 export function tryAllExamples(): void {
   isExhaustive = true;
 }
 
-/** All of so many examples, or a few of them in every run of the tests. */
+/** The number of examples to run: `all` after {@link tryAllExamples}, and otherwise `few`. */
 export function examples(all: number, few = Math.ceil(all / 5)): number {
   return isExhaustive ? all : few;
 }

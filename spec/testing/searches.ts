@@ -1,6 +1,6 @@
 /**
- * Which scopes and mutants every run of the tests searches, and what is asked of each. The others
- * take minutes: the files in `spec/exhaustive/` search them.
+ * The scopes and mutants that the quick tests search, and the assertions on each. The others take
+ * minutes, and are searched by the files in `spec/exhaustive/`.
  *
  * @module
  */
@@ -14,33 +14,29 @@ import { counterexampleLengths, mutants } from "../catalogue/mutants.ts";
 import type { Mutant } from "../catalogue/mutant.ts";
 import { stateFactsOf } from "../search/observable_system.ts";
 import { refutedClaims } from "../catalogue/witnesses.ts";
-import { recordedSmallRuns, systemOfScope, withoutZeros } from "../search/scopes.ts";
+import { recordedSmallRuns, systemOfScope } from "../search/scopes.ts";
 import { type Verification, verify, verifyLiveness, verifyPath } from "../search/verify.ts";
 import type { RefutedClaim } from "../catalogue/witness.ts";
 import { verdictsOn } from "./verdicts.ts";
 
-/** The scopes that are not explored by hand, those with the fewest steps first. */
+/** The scopes that are explored by default, sorted by their number of steps. */
 const bySize = recordedSmallRuns.toSorted((one, other) => one.steps - other.steps);
 
-/**
- * For each invariant the smallest scope that triggers it, if a search takes at most 50,000
- * steps there, and the one counted by hand.
- */
-export const quickScopes: ReadonlySet<string> = new Set([
-  "tiny",
-  ...allInvariants.flatMap(({ code }) => {
-    const smallest = bySize.find(({ checks }) => checks[code]);
-    return smallest !== undefined && smallest.steps <= 50_000 ? [smallest.scope] : [];
-  }),
-]);
+/** The scopes that `deno task test` searches: those of at most 1,500 steps. */
+export const quickScopes: ReadonlySet<string> = new Set(
+  bySize.filter(({ steps }) => steps <= 1_500).map(({ scope }) => scope),
+);
 
-/** For each invariant the mutant that breaks it in the fewest steps, if those are at most twelve. */
+/**
+ * For each invariant, the mutant with the shortest counterexample, if that has at most eight
+ * steps.
+ */
 export const quickMutants: ReadonlySet<Mutant> = new Set(
   allInvariants.flatMap(({ code }) =>
     mutants.filter(({ caughtBy }) => caughtBy === code)
       .sort((one, other) => lengthOf(one) - lengthOf(other))
       .slice(0, 1)
-      .filter((mutant) => lengthOf(mutant) <= 12)
+      .filter((mutant) => lengthOf(mutant) <= 8)
   ),
 );
 
@@ -48,12 +44,12 @@ export const quickMutants: ReadonlySet<Mutant> = new Set(
 export const quicklyRefuted: readonly RefutedClaim[] = refutedClaims
   .filter(({ path }) => path.length <= 6);
 
-/** For each requirement of liveness the smallest of the scopes that it is made for. */
+/** For each liveness requirement, the smallest scope that the requirement names. */
 export const quickLivenessScopes: ReadonlySet<string> = new Set(
   livenessRequirements.map(({ scopes }) => smallestOf(scopes)),
 );
 
-/** The one of these scopes with the fewest steps. */
+/** The scope with the fewest steps. */
 export function smallestOf(scopes: readonly string[]): string {
   return bySize.find(({ scope }) => scopes.includes(scope))!.scope;
 }
@@ -62,19 +58,21 @@ function lengthOf({ name }: Mutant): number {
   return counterexampleLengths[name] ?? Infinity;
 }
 
-/** What to do where counts differ from the ledger for a good reason, such as a new invariant. */
-export const RECORD_COUNTS =
+/** The hint for a search whose size differs from the ledger, as after a change of the model. */
+const RECORD_COUNTS =
   "new counts are recorded by deno task verify --ledger spec/search/ledger.json";
 
-/** Searches a whole scope: no invariant breaks, and counts and coverage are those on record. */
+/**
+ * Asserts that no invariant is violated in a scope, and that counts and coverage are as recorded.
+ */
 export function assertScopeHolds(scope: string): Verification {
   const run = verifyWithCoverage(scope);
-  const { violation, complete, checks, states, depth } = run.exploration;
+  const { violation, complete, states, depth } = run.exploration;
   const { statesWithoutSymmetry, transitions: steps } = run.exploration;
   assertEquals([violation, complete, run.missing], [undefined, true, []]);
   const recorded = recordedSmallRuns.find((entry) => entry.scope === scope)!;
   assertEquals(
-    { ...recorded, states, statesWithoutSymmetry, steps, depth, checks: withoutZeros(checks) },
+    { ...recorded, states, statesWithoutSymmetry, steps, depth },
     recorded,
     RECORD_COUNTS,
   );
@@ -84,8 +82,8 @@ export function assertScopeHolds(scope: string): Verification {
 }
 
 /**
- * Searches a mutant with the one invariant that must catch it, which then breaks in the printed
- * trace of the counterexample, too, and in the last step where XState alone plays it again.
+ * Asserts that a mutant violates its invariant in three ways: in the search, in the printed
+ * counterexample trace, and in the last step of a replay with plain XState.
  */
 export function assertMutantIsCaught(mutant: Mutant): void {
   const asked = allInvariants.filter(({ code }) => code === mutant.caughtBy);
@@ -106,7 +104,7 @@ export function assertMutantIsCaught(mutant: Mutant): void {
   assertEquals(broken, [{ why: violation.why, at: last }]);
 }
 
-/** Searches the scope of a claim: a state refutes it after as many steps as its path has. */
+/** Asserts that the shortest path that refutes a claim is as long as the claim's recorded path. */
 export function assertRefutedByNoShorterPath(
   { id, scope, holds, summary, path }: RefutedClaim,
 ): void {
@@ -126,11 +124,11 @@ export function assertRefutedByNoShorterPath(
       },
     },
   });
-  // Which of the shortest paths is found depends on the order of the search.
+  // Compare only lengths: the search order determines which shortest path is found.
   assertEquals(violation?.path.length, path.length);
 }
 
-/** Checks the requirements of liveness that are made for a scope over all its fair behaviours. */
+/** Asserts that the liveness requirements of a scope hold in all fair behaviours. */
 export function assertHappensEventually(scope: string): void {
   const requirements = livenessRequirements.filter(({ scopes }) => scopes.includes(scope));
   for (const { requirement, liveness } of verifyLiveness(scope, { requirements }).findings) {

@@ -16,7 +16,7 @@ export function traceOf(kinds: string, ...lines: readonly string[]): string {
   );
 }
 
-/** A monitor that has taken a whole trace. Throws a `TraceError` for input that is rejected. */
+/** Runs a monitor over a whole trace. Throws a `TraceError` if the input is rejected. */
 export function monitorAfter(
   trace: string,
   asked: readonly Invariant[] = invariants,

@@ -20,12 +20,15 @@ import { and, type Finding, isFalse, Monitor, Violation } from "../monitor/mod.t
 /** A way to record less. Each remaining line keeps its number. */
 export interface Weakening {
   readonly name: string;
-  /** Does it drop the start of the trace, and with it the lines that a violation may contradict? */
+  /** True if the weakening drops the start of the trace, which a violation may depend on. */
   readonly isCut?: true;
   apply(lines: readonly Located[]): Located[];
 }
 
-/** The steps that a store takes by itself. An operator's action that is not declared did not happen. */
+/**
+ * The event kinds of a store's internal steps. Operator actions are excluded, because an undeclared
+ * operator action is assumed not to have happened.
+ */
 const INTERNAL_KINDS: ReadonlySet<EventKind> = new Set<EventKind>([
   ...[
     "write",
@@ -55,8 +58,8 @@ function mapEvents(
 }
 
 /**
- * `gossip` and `baseline` are forms of `store`, and `promote` is a form of `open`. A form that is
- * removed alone is recorded as the general kind.
+ * Stops recording one event kind. `gossip` and `baseline` are special cases of `store`, and
+ * `promote` of `open`; a special case that is removed alone is recorded as the general kind.
  */
 function withoutKind(kind: EventKind, declared: readonly string[]): Weakening {
   const removed: readonly string[] = kind === "store" ? [kind, "gossip", "baseline"] : [kind];
@@ -81,7 +84,7 @@ function withoutKind(kind: EventKind, declared: readonly string[]): Weakening {
   return { name: `without ${kind}`, apply: (lines) => mapEvents(lines, change) };
 }
 
-/** The recording starts at a later line. The header stays, with each group as it was by then. */
+/** Starts the recording at a later line. The header is kept, with the groups as of that line. */
 function startingAt(first: number): Weakening {
   const apply = (lines: readonly Located[]) => {
     const keyOf = (event: TraceEvent, line: number) =>
@@ -95,10 +98,10 @@ function startingAt(first: number): Weakening {
   return { name: `starting at line ${first}`, isCut: true, apply };
 }
 
-/** In microseconds: the time between two lines of a trace that had no wall clocks. */
+/** The time between two lines of a trace that had no wall clocks. Unit: microseconds. */
 const TICK = 100;
 
-/** The clocks may differ by so many more microseconds. One clock becomes a wall clock on each node. */
+/** Increases the clock error by `micros`. A single clock becomes a wall clock on each node. */
 function widenedBy(micros: number): Weakening {
   const change = (event: TraceEvent, line: number): TraceEvent =>
     event.kind === "trace"
@@ -113,7 +116,7 @@ function widenedBy(micros: number): Weakening {
   return { name: `with ${micros} µs more clock error`, apply };
 }
 
-/** Is the first record of some volume from this line on one with `prev=0`? It claims an empty start. */
+/** Whether some volume's first record from this line on has `prev=0`, which claims an empty log. */
 function startsEmpty(lines: readonly Located[], first: number): boolean {
   const writes = lines.flatMap(({ event, line }) =>
     event.kind === "write" && line >= first ? [event] : []
@@ -122,7 +125,7 @@ function startsEmpty(lines: readonly Located[], first: number): boolean {
     .some(([write]) => (write!.vprev ?? write!.prev) === 0n);
 }
 
-/** For each code: the finding on each line. `undefined` if the monitor rejects the lines. */
+/** The findings by invariant code and line; `undefined` if the monitor rejects the lines. */
 function findingsOn(lines: readonly Located[]): Map<string, Map<number, Finding>> | undefined {
   const findings = new Map(invariants.map(({ code }) => [code, new Map<number, Finding>()]));
   const validator = new TraceValidator("trace");
@@ -176,7 +179,7 @@ export class FullRecording {
     const body = lines.filter(({ event }) => !HEADER_KINDS.has(event.kind)).map(({ line }) => line);
     const isWall = events.some((event) => event.kind === "trace" && event.clock === "wall");
     const canWiden = body.length > 0 && (isWall || events.every(({ t }) => t === undefined));
-    // A cut after a violation removes it. With wall clocks, line numbers do not order the events.
+    // Do not cut after a violation, or with wall clocks, where line numbers do not order events.
     const lastCut = isWall ? 0 : this.#firstViolation;
     return {
       kinds: [...INTERNAL_KINDS].filter((kind) => declared.includes(kind) && declared.length > 1)
@@ -194,8 +197,8 @@ export class FullRecording {
   }
 
   /**
-   * The verdicts that a weakening turns into their opposite, each at a line that both recordings
-   * have. A weaker recording that the monitor rejects as ambiguous has none.
+   * The verdicts that a weakening reverses, each at a line that both recordings have. Empty if the
+   * monitor rejects the weaker recording as ambiguous.
    */
   reversalsBy(weakening: Weakening): Reversal[] {
     if (this.#findings === undefined) return [];

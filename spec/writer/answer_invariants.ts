@@ -1,5 +1,6 @@
 /**
- * The answers that clients get: one for each commit, in the order of the log, and a failure is final.
+ * Invariants about the answers to clients: each commit gets one answer, answers follow the order of
+ * the log, and a failure is final.
  *
  * @module
  */
@@ -32,7 +33,7 @@ import {
 const ANSWERS = { "commit-acked": "acknowledged", "commit-failed": "reported as failed" };
 const TWO_RECORDERS = new Unknown("two nodes may have recorded one answer: record it on one only");
 
-/** A client acts on the first answer that it gets. */
+/** A commit must get only one answer, because the client acts on the first answer. */
 export const commitIsAnsweredOnce = defineInvariant({
   id: "commit-is-answered-once",
   code: "C3",
@@ -54,7 +55,7 @@ function checkIsFirstAnswer({ transactions }: Facts, { kind, txn, by }: Answer["
   });
 }
 
-/** No client waits for ever. */
+/** A durable commit must be acknowledged, or its client would wait forever. */
 export const durableCommitIsAcknowledged = defineInvariant({
   id: "durable-commit-is-acknowledged",
   code: "C4",
@@ -113,7 +114,7 @@ export const failedCommitIsNeverSeen = defineInvariant({
         given(promises.acked.get(), (acked) => !!acked && contains(acked.position, position)),
         !log.hasTerms && facts.durability.isSettled(position),
       );
-      // While the record is undecided, the line that decides it is checked instead.
+      // If the record's fate is still open, the later line that decides it is checked instead.
       return isKept === true ? failedButKept({ txn, position }, "is durable") : undefined;
     }),
   vdl: (facts) => checkNoFailure(facts, "is at or below VDL"),
@@ -121,7 +122,7 @@ export const failedCommitIsNeverSeen = defineInvariant({
     async ? undefined : checkNoFailure(facts, `is acknowledged with ${txn}`),
   read: (facts, read) =>
     checkNoFailure(facts, "is visible to a read", facts.line.position ?? facts.seen.commitOf(read)),
-  // With terms, a later leader may still drop a record that is stored on a quorum or kept by a leader.
+  // With terms, a later leader may still drop a record that a quorum stored or a leader kept.
   recovery: (facts) =>
     facts.log.hasTerms ? undefined : checkNoFailure(facts, "is kept by the recovery"),
   ...onEach(["store", "gossip", "scl", "ack"], (facts) => {
@@ -145,7 +146,7 @@ function failedButKept({ txn, position }: { txn: string; position: Position }, h
     so: readers see the changes of ${txn}, and a client that retries it applies them twice`;
 }
 
-/** An SCN that is given out twice shows that the log has lost its end, even without `write` lines. */
+/** An SCN that is assigned twice shows that the log lost its tail, even without `write` lines. */
 export const ackNamesItsCommitRecord = defineInvariant({
   id: "ack-names-its-commit-record",
   code: "C7",
@@ -172,7 +173,7 @@ export const ackNamesItsCommitRecord = defineInvariant({
   },
 });
 
-/** Why an SCN is not that of a transaction, by its records or else by its request. */
+/** Explains why an SCN cannot belong to a transaction, based on its records or else its request. */
 function objectionTo(facts: Facts, txn: string, scn: Lsn): Known<string | undefined> {
   const { line, log, transactions } = facts;
   if (!isRecord(line.position!)) {
@@ -192,7 +193,7 @@ function objectionTo(facts: Facts, txn: string, scn: Lsn): Known<string | undefi
   });
 }
 
-/** The order of the log agrees with the order that clients observe. */
+/** The order of commits in the log must agree with the order that clients observe. */
 export const laterCommitIsLaterInTheLog = defineInvariant({
   id: "later-commit-is-later-in-the-log",
   code: "C8",
@@ -226,7 +227,7 @@ export const laterCommitIsLaterInTheLog = defineInvariant({
   },
 });
 
-/** A retry after a failover must find out whether the first commit record survived. */
+/** A client that retries after a failover must first learn whether its commit record survived. */
 export const transactionCommitsOnce = defineInvariant({
   id: "transaction-commits-once",
   code: "C9",

@@ -1,6 +1,6 @@
 /**
- * When a commit may be acknowledged, and that it survives. An asynchronous commit (`async`)
- * promises nothing, so it triggers none of these invariants.
+ * Invariants about when a commit may be acknowledged, and about its survival. An asynchronous
+ * commit (`async`) promises nothing, so it triggers none of these invariants.
  *
  * @module
  */
@@ -31,7 +31,7 @@ import { staysInTheLog } from "../recovery/survival.ts";
 
 type Ack = EventOf<"commit-acked">;
 
-/** A check of the commit that an acknowledgement promises. */
+/** Builds a check that runs on the commit record of each synchronous acknowledgement. */
 function onPromise(check: (facts: Facts, commit: Position, ack: Ack) => Finding) {
   return (facts: Facts, ack: Ack): Finding => {
     if (ack.async) return undefined;
@@ -43,7 +43,9 @@ function onPromise(check: (facts: Facts, commit: Position, ack: Ack) => Finding)
   };
 }
 
-/** The writer acknowledges a commit from its own state, without a round of consensus. */
+/**
+ * The writer acknowledges a commit once its own VDL covers the commit, without a consensus round.
+ */
 export const ackWaitsForVdl = defineInvariant({
   id: "ack-waits-for-vdl",
   code: "C1",
@@ -63,7 +65,7 @@ export const ackWaitsForVdl = defineInvariant({
   ),
 });
 
-/** A write quorum for its own record is not enough: a recovery stops at the first gap. */
+/** A write quorum for the commit record alone is not enough: a recovery stops at the first gap. */
 export const ackLeavesNoLowerRecordBehind = defineInvariant({
   id: "ack-leaves-no-lower-record-behind",
   code: "C2",
@@ -126,7 +128,7 @@ export const ackedCommitSurvivesAzPlusOne = defineInvariant({
   ),
 });
 
-/** Truncation, a lost disk or a change of members must leave a copy. */
+/** A truncation, a lost disk or a membership change must leave an acknowledged commit stored. */
 export const ackedCommitStaysStored = defineInvariant({
   id: "acked-commit-stays-stored",
   code: "D1c",
@@ -164,7 +166,9 @@ function checkStored(facts: Facts, pg: string): Finding {
   });
 }
 
-/** A disk may be lost by accident, but a truncation is the store's own decision. */
+/**
+ * A disk may be lost by accident, but a store must never choose to truncate an acknowledged commit.
+ */
 export const truncationSparesAckedCommits = defineInvariant({
   id: "truncation-spares-acked-commits",
   code: "D1e",

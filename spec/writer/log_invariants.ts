@@ -1,5 +1,5 @@
 /**
- * How the log is allocated and linked, and that announced points never fall.
+ * Invariants about how LSNs are allocated and linked, and that announced points never decrease.
  *
  * @module
  */
@@ -25,7 +25,7 @@ import {
   violation,
 } from "../monitor/mod.ts";
 
-/** Everything else names records by their LSNs. */
+/** LSNs must increase, because all other events identify records by LSN. */
 export const lsnsIncrease = defineInvariant({
   id: "lsns-increase",
   code: "L1",
@@ -41,7 +41,10 @@ export const lsnsIncrease = defineInvariant({
   },
 });
 
-/** The limit bounds what a recovery has to annul, and slows a writer that storage cannot follow. */
+/**
+ * The LSN allocation limit (LAL) bounds the range that a recovery must annul, and throttles a
+ * writer that is ahead of storage.
+ */
 export const lsnsStayWithinLal = defineInvariant({
   id: "lsns-stay-within-lal",
   code: "L6",
@@ -82,7 +85,7 @@ export const writerContinuesItsLog = defineInvariant({
     return given(previous, (end) => {
       if (end === undefined) return undefined;
       if (end.lsn === parent.lsn && end.branch === parent.branch) return true;
-      // A candidate that has not taken over yet may give up its records for those of a rival.
+      // A candidate that has not taken over yet may replace its records with a rival's records.
       const adoptsRival = () =>
         pterm !== undefined && given(promises.leader(), (leader) => end.branch.rank > leader.rank);
       return unless(
@@ -97,7 +100,7 @@ export const writerContinuesItsLog = defineInvariant({
   },
 });
 
-/** The links alone tell a segment that it lacks a record. */
+/** Back-links must be exact, because a segment relies on them to detect missing records. */
 export const linksNameThePredecessor = defineInvariant({
   id: "links-name-the-predecessor",
   code: "L7b",
@@ -108,7 +111,7 @@ export const linksNameThePredecessor = defineInvariant({
     const { parent, conflict } = written!;
     if (conflict !== undefined) return undefined;
     const check = (field: string, link: Lsn, last: Known<{ lsn: Lsn } | undefined>): Finding => {
-      // A link to an unlisted record is the only statement about that record.
+      // A link to an unlisted record cannot be checked, since nothing else describes that record.
       if (last instanceof Unknown && !isRecord(parent.branch.at(link))) return undefined;
       const expected = last instanceof Unknown ? undefined : last?.lsn ?? 0n;
       if (link === expected) return true;
@@ -128,7 +131,7 @@ export const linksNameThePredecessor = defineInvariant({
   },
 });
 
-/** Checks a number against the last one that was announced, if there is one. */
+/** Checks that a value is not below the last announced value, if there is one. */
 function checkNotBelow<T extends Lsn | number>(last: Known<T | undefined>, now: T, name: string) {
   return given(last, (before) => {
     if (!before) return undefined;
@@ -140,8 +143,8 @@ function checkNotBelow<T extends Lsn | number>(last: Known<T | undefined>, now: 
 }
 
 /**
- * Others rely on a point: recoveries and reads on an SCL, garbage collection on PGMRPL. A lower epoch
- * would let a replaced writer, or an old membership, back in.
+ * Points must not decrease: recoveries and reads rely on SCLs, and garbage collection on PGMRPL. A
+ * lower epoch would readmit a replaced writer or an old membership.
  */
 export const pointsAndEpochsNeverFall = defineInvariant({
   id: "points-and-epochs-never-fall",
@@ -197,7 +200,7 @@ function checkScl(facts: Facts, { seg, lsn }: EventOf<"scl">): Finding {
   });
 }
 
-/** A cut at a CPL leaves whole mini-transactions only if no CPL stands inside one. */
+/** Truncating at a CPL keeps mini-transactions whole only if each has its one CPL at the end. */
 export const mtrEndsWithItsOnlyCpl = defineInvariant({
   id: "mtr-ends-with-its-only-cpl",
   code: "L10",

@@ -1,6 +1,5 @@
 /**
- * Mutants of the writer: which LSNs it allocates, what it takes for durable, and when it tells a
- * client.
+ * Mutants of the writer: bugs in LSN allocation, durability tracking and commit acknowledgement.
  *
  * @module
  */
@@ -24,7 +23,7 @@ import { newWriterConfig, writerConfig } from "../../model/mod.ts";
 import { configOf, type StorageMutant } from "../catalogue/mutant.ts";
 
 export const writerMutants: readonly StorageMutant[] = [
-  // Allocation, and what a writer after a recovery starts from.
+  // LSN allocation, and the starting state of a writer after a recovery.
   {
     name: "lal-ignored",
     number: 40,
@@ -144,7 +143,7 @@ export const writerMutants: readonly StorageMutant[] = [
     replacement: () => false,
   },
 
-  // Acknowledgements: PGCL, VCL and VDL follow from them.
+  // Acks, and the PGCL, VCL and VDL that are derived from them.
   {
     name: "duplicate-ack-counts-twice",
     number: 2,

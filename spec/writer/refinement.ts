@@ -1,6 +1,6 @@
 /**
- * The points and commits of the model's writers as events: those that describe a state, and those
- * that a step shows.
+ * The refinement mapping of the model's writers: the events for their points and commits, in states
+ * and in steps.
  *
  * @module
  */
@@ -34,7 +34,7 @@ import { replicaReadPoints } from "../replica/refinement.ts";
 /** A writer, for functions that read one part of its state. */
 type WriterPart = { readonly context: WriterContext };
 
-/** What a writer announced of its own: what it started from is known already. */
+/** The points that a writer has announced itself, excluding the points that it started from. */
 const announcedPoints = ({ context }: WriterPart) => {
   const { vcl, vdl, start } = context;
   const pgcl: Record<PgId, Lsn> = {};
@@ -59,7 +59,7 @@ const pgmrplPart = memoizeByName((pg) => ({ context }: WriterPart): Lsn => pgmrp
 
 const pgmrplsPart = (writer: WriterPart) => announcedPoints(writer).pgmrpl;
 
-/** The PGMRPL of each group for all instances. It never falls below that of the writer before. */
+/** The PGMRPL of each group across all instances, never below the previous writer's PGMRPL. */
 function currentPgmrpls(system: StorageSystem, state: GlobalState): [PgId, Lsn][] {
   const writer = currentWriter(system, state);
   const before = writer === "writer" ? {} : state.part("writer", pgmrplsPart);
@@ -71,7 +71,7 @@ function currentPgmrpls(system: StorageSystem, state: GlobalState): [PgId, Lsn][
       : background
       ? state.part(writer, pgmrplPart(pg))
       : announced || (before[pg] ?? NO_LSN);
-    // What the writer announces holds for its replicas, too.
+    // The writer's announced PGMRPL also covers its replicas.
     return [pg, reads && replicas ? minLsn(own, state.part(writer, pgmrplPart(pg))) : own];
   });
 }
@@ -106,7 +106,7 @@ export function pointsSummary(system: StorageSystem, state: GlobalState): TraceE
 const sclPart = ({ context }: { readonly context: SegmentContext }): Lsn => context.scl;
 const contextPart = ({ context }: { readonly context: SegmentContext }) => context;
 
-/** The SCL of a segment, without the annulled records that it does not know of yet. */
+/** The SCL of a segment, excluding annulled records that the segment has not yet dropped. */
 export function sclSummary(
   system: StorageSystem,
   state: GlobalState,
@@ -124,7 +124,9 @@ export function sclSummary(
 const ackedPart = ({ context }: WriterPart): readonly TxnId[] => context.acknowledged;
 const queuedPart = ({ context }: WriterPart): TxnId[] => context.commitQueue.map(({ txn }) => txn);
 
-/** The commits that wait at the current writer, and those that any writer has acknowledged. */
+/**
+ * The commits that wait at the current writer, and the commits that any writer has acknowledged.
+ */
 export function transactionsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
   const acked = [
     ...state.part("writer", ackedPart),
@@ -137,7 +139,7 @@ export function transactionsSummary(system: StorageSystem, state: GlobalState): 
   ];
 }
 
-/** A recovery that has started, if the current writer is gone or being replaced. */
+/** The start event of a recovery, if the current writer has failed or is being replaced. */
 export function availabilitySummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
   if (system.bounds.recovery === undefined) return [];
   const writer = currentWriter(system, state);
@@ -151,17 +153,17 @@ export function availabilitySummary(system: StorageSystem, state: GlobalState): 
 const isUnstarted = ({ context }: LocalState): boolean => context.lastEpochAsked <= FIRST_EPOCH;
 const isOpen = (recovery: LocalState): boolean => recovery.matches("open");
 
-/** Has a writer not opened the volume yet? */
+/** Whether a writer has yet to open the volume. */
 export const isClosed = (writer: LocalState): boolean => writer.matches("closed");
 
-/** Has another writer taken the place of this one? */
+/** Whether another writer has replaced this writer. */
 export const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");
 
-// What a step of a writer shows: its records, what it learns, its points.
+// The events of a writer's steps: its records, the acks that it receives, and its points.
 
 /**
- * A writer allocates one mini-transaction at a time; it is named by its first LSN. A client asks
- * for its commit before the commit record is written.
+ * The events of an allocation. A writer allocates one mini-transaction at a time, named by its
+ * first LSN. A client's commit request precedes the commit record.
  */
 export function writeEvents({ system, before, after }: StorageStep): TraceEvent[] {
   const writer = currentWriter(system, before);
@@ -177,13 +179,13 @@ export function writeEvents({ system, before, after }: StorageStep): TraceEvent[
   });
 }
 
-/** The writer receives an ack. */
+/** The event of the writer receiving an ack. */
 export function ackEvent(step: StorageStep, { segment: seg, lsn }: RecordAction): TraceEvent {
   const scl = step.move.plan(step.before)![0]!.event["scl"] as Lsn;
   return { kind: "ack", seg, lsn, scl, ...requestEpochs(step) };
 }
 
-/** The points that a step moves, and the commits that they let be acknowledged. */
+/** The events for the points that a step advances, and for the commits acknowledged as a result. */
 export function pointEvents({ system, before, after }: StorageStep): TraceEvent[] {
   const pointsIn = (state: GlobalState) =>
     state.part(currentWriter(system, state), announcedPoints);
@@ -205,7 +207,7 @@ export function pointEvents({ system, before, after }: StorageStep): TraceEvent[
   return events;
 }
 
-/** The same events, and behind them the points that move once a writer was told of the members. */
+/** Appends to `events` the points that advance when a writer learns the new members. */
 export function withPoints(step: StorageStep, events: readonly TraceEvent[]): TraceEvent[] {
   const hasLearnedMembers = events.some((event) =>
     event.kind === "membership-epoch" && event.instance !== undefined

@@ -1,5 +1,5 @@
 /**
- * Which transactions are rolled back, and in which order their changes are undone.
+ * Invariants about which transactions are rolled back, and the order in which changes are undone.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import {
   when,
 } from "../monitor/mod.ts";
 
-/** Checks each line that takes back a change of a transaction. `what` describes the line. */
+/** Builds checks for each line that undoes a change of a transaction. `what` describes the line. */
 function onRollback(check: (facts: Facts, txn: string, what: string) => Finding): EventChecks {
   return {
     "rolled-back": (facts, { txn }) => check(facts, txn, `${txn} is rolled back`),
@@ -29,7 +29,7 @@ function onRollback(check: (facts: Facts, txn: string, what: string) => Finding)
   };
 }
 
-/** A rollback loses a commit even though every record survives. */
+/** Rolling back an acknowledged transaction loses the commit, even though every record survives. */
 export const ackedCommitIsNeverRolledBack = defineInvariant({
   id: "acked-commit-is-never-rolled-back",
   code: "D1d",
@@ -48,7 +48,7 @@ function checkNotAcked({ transactions, promises }: Facts, txn: string, what: str
   });
 }
 
-/** Readers may have seen the changes, whether or not the client was told. */
+/** Readers may have seen a committed change, even if the commit was never acknowledged. */
 export const committedChangeIsNeverUndone = defineInvariant({
   id: "committed-change-is-never-undone",
   code: "U1a",
@@ -96,7 +96,9 @@ export const undoGoesBackwards = defineInvariant({
         so: readers see that change for ever, although it was never committed`),
 });
 
-/** After a crash the log holds durable changes of transactions that nobody committed. */
+/**
+ * After a crash, the log holds durable changes of uncommitted transactions, which must be undone.
+ */
 export const uncommittedChangesAreUndone = defineInvariant({
   id: "uncommitted-changes-are-undone",
   code: "U1c",

@@ -132,7 +132,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
   },
 ];
 
-/** A state of the model determines every fact. */
+/** Unwraps a fact. In a state of the model, no fact is unknown. */
 function exact<T>(fact: Known<T>): T {
   if (fact instanceof Unknown) throw new Error(`unknown in a state of the model: ${fact.unknown}`);
   return fact;

@@ -113,7 +113,7 @@ export const anyEvent: fc.Arbitrary<TraceEvent> = fc.oneof(
   vendorName.chain(eventOfKind),
 );
 
-/** A line with an accident: characters removed, replaced, doubled or swapped. */
+/** Generates corruptions of a line: characters removed, replaced, doubled or swapped. */
 export function damaged(line: string): fc.Arbitrary<string> {
   const accident = fc.record({
     at: fc.nat(Math.max(0, line.length - 1)),

@@ -1,5 +1,5 @@
 /**
- * Client histories for tests: written in short, drawn at random, and decided by brute force.
+ * Client histories for tests: a short notation, a random generator, and a brute-force checker.
  *
  * @module
  */
@@ -7,9 +7,10 @@ import { Random } from "../../../checker/mod.ts";
 import type { HistoryEvent, Scalar, Step } from "../mod.ts";
 
 /**
- * A history from one operation a line. `x+1` appends, and `x=1,2` reads. Words before them: a volume,
- * `replica`, `failed` or `unknown`. `A<` begins the operation of process A, and `A>` ends it. Other
- * lines are `mark v1 m1`, `backtrack v1 m1`, `clone v1 v2 [m1]` and `delete v1`.
+ * Parses a history with one operation on each line. `x+1` appends, and `x=1,2` reads. They may be
+ * preceded by a volume, `replica`, `failed` or `unknown`. `A<` begins the operation of process A,
+ * and `A>` ends it. Other lines are `mark v1 m1`, `backtrack v1 m1`, `clone v1 v2 [m1]` and `delete
+ * v1`.
  */
 export function historyOf(text: string): HistoryEvent[] {
   const open = new Map<string, HistoryEvent>();
@@ -41,7 +42,7 @@ function fieldsOf(words: readonly string[]): Partial<HistoryEvent> {
 
 type State = Readonly<Record<Scalar, readonly Scalar[]>>;
 
-/** The states that a branch has gone through, those of its ancestors first. */
+/** The states that a branch has gone through, starting with the states of its ancestors. */
 type Lineage = readonly State[];
 
 /** An operation of a random history. A transaction or a fork point belongs to a numbered branch. */
@@ -85,7 +86,9 @@ export function isExplained(
   });
 }
 
-/** A short history of a store that goes wrong at about this share of its operations. */
+/**
+ * A short random history of a store that makes an error in about `errorShare` of its operations.
+ */
 export function randomHistory(seed: number, errorShare: number) {
   const random = new Random(seed);
   const pick = <T>(items: readonly T[]) => items[Math.floor(random.fraction() * items.length)]!;

@@ -13,7 +13,7 @@ import { commonLsn, type LogRecord, type Position } from "../tree.ts";
 import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
-/** A membership epoch that an instance has learned, and the ones that it knew before. */
+/** A membership epoch that an instance has learned, linked to the epochs that it knew before. */
 interface Learned {
   readonly epoch: number;
   readonly earlier?: Learned;
@@ -91,7 +91,9 @@ export class Acks extends Part {
     return given(this.#learned.recorded(this.#writerIn(pg)), hasQuorumIn);
   }
 
-  /** The LSN that the line's writer has announced or started from: it needs no acks below it. */
+  /**
+   * The LSN that the line's writer announced or started from. No acks are needed below this LSN.
+   */
   settledBelow(pg: PgId, position: Position): Known<Lsn> {
     const { volume: { start }, facts: { line: { writer } } } = this.context;
     const inherited = maxLsn(start?.lsn ?? 0n, writer.fork?.lsn ?? 0n);

@@ -17,7 +17,7 @@ export class Availability extends Part {
     ...["crash", "freeze", "partition"] as const,
   ];
   readonly #isChangingWriter = this.timeline(false);
-  /** When the writer took over. */
+  /** The moment at which the current writer took over. */
   #since: Moment | undefined;
   #epoch = 0;
   /** The nodes that any fault has named, with their last crash. */
@@ -42,12 +42,15 @@ export class Availability extends Part {
     }
   }
 
-  /** Has a recovery or a failover started, and no writer opened the volume since? */
+  /** Whether a recovery or a failover has started, and no writer has opened the volume since. */
   isChangingWriter(): Truth {
     return given(this.#isChangingWriter.get(), Boolean);
   }
 
-  /** At the end: is the last writer still in charge and reachable, without a crash since it took over? */
+  /**
+   * Whether, at `end`, the last writer is in charge, is reachable, and has not crashed since taking
+   * over.
+   */
   isWriterUp(): Truth {
     const { facts, recording } = this.context;
     const { term = 1, writer } = facts.line.writer;
@@ -93,7 +96,7 @@ export class Availability extends Part {
     );
   }
 
-  /** At the end: did a request go to the last writer, and is its client still there? */
+  /** Whether, at `end`, a request went to the last writer and its client is still connected. */
   isPending({ event: { by }, at }: ClientRequest): Truth {
     return and(
       this.#since === undefined || this.context.clock.before(this.#since, at),

@@ -1,5 +1,5 @@
 /**
- * Facts about backtracks: where they have gone, and where they can go.
+ * Facts about backtracks: the last target, and the targets that are still possible.
  *
  * @module
  */
@@ -10,7 +10,9 @@ import { contains, type LogRecord, type Position } from "../tree.ts";
 import { derive, type Known, type Truth } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
-/** The last backtrack, and how far the log reached before it or before a later one that started. */
+/**
+ * The last backtrack, and the furthest position that a forward backtrack could return to.
+ */
 type Backtrack = Readonly<{ line?: Line; furthest: Position }>;
 
 /** The backtracks of a volume. Source: User Guide (Backtracking an Aurora DB cluster). */
@@ -20,7 +22,7 @@ export class Backtracks extends Part {
   readonly #last = this.timeline<Backtrack | undefined>(undefined);
   /** The transactions that have written a record and have not ended. */
   readonly #open = new Set<TxnId>();
-  /** The commit records at which another transaction was open. */
+  /** The commit records that were written while another transaction was open. */
   readonly #busy = new WeakSet<LogRecord>();
 
   apply(event: EventOf<typeof Backtracks.kinds[number]>, line: Line): void {
@@ -49,7 +51,7 @@ export class Backtracks extends Part {
     return derive(this.#last.get(), (last) => last?.line);
   }
 
-  /** The end of the log, with the undone records that a backtrack forward would bring back. */
+  /** The end of the log, including undone records that a forward backtrack would bring back. */
   furthest(): Known<Position> {
     const tip = this.context.facts.log.tip();
     return derive(tip, (tip) => derive(this.#last.get(), (last) => this.#furthest(tip, last)));

@@ -1,6 +1,6 @@
 /**
- * Facts about what one segment does with its records: it queues them, applies them to blocks, stages
- * them to the backup store and collects them. Source: S17 §3.3.
+ * Facts about how one segment processes its records: queueing, applying to blocks, staging to the
+ * backup store, and garbage collection. Source: S17 §3.3.
  *
  * @module
  */
@@ -35,11 +35,11 @@ export class Blocks extends Part {
   /** The records that have arrived since the last crash. */
   readonly #received = this.timeline<RecordSet>(undefined);
   readonly #coalesced = this.timeline(this.#inherited);
-  /** A crash, a truncation or a new branch may make a segment build its blocks again. */
+  /** The current build of the blocks, which a crash, a truncation or a new branch may restart. */
   readonly #build = this.timeline<{ branch: Branch; records: RecordSet } | undefined>(undefined);
   readonly #staged = this.timeline(this.#inherited);
   readonly #collected = this.timeline<Position | undefined>(undefined);
-  /** The last GC point before each new branch: what a clone inherits. */
+  /** The last GC point before each new branch, which a clone inherits. */
   readonly #collections: Collection[] = [];
   readonly #hasBaseline = this.timeline(false);
   readonly #damaged = this.table([], false);
@@ -95,7 +95,10 @@ export class Blocks extends Part {
     this.#collections.push({ upto, rank, at: clock.now });
   }
 
-  /** The GC point: the highest recorded `collect` or `baseline`. A clone starts with that of its source. */
+  /**
+   * The GC point: the highest recorded `collect` or `baseline`. A clone inherits its source's
+   * point.
+   */
   collected(): Known<Position | undefined> {
     return this.#collected.get() ?? this.#inheritedGcPoint(this.context.volume);
   }
@@ -112,7 +115,7 @@ export class Blocks extends Part {
     return undefined;
   }
 
-  /** Is the GC point a proper descendant of a position, so that the blocks as of there are gone? */
+  /** Whether the GC point is past a position, so that the blocks as of that position are gone. */
   hasCollectedPast(position: Position): Truth {
     const isPast = (point: Position | undefined) =>
       point !== undefined && point.lsn > position.lsn && contains(point, position);
@@ -134,7 +137,7 @@ export class Blocks extends Part {
     return this.#isIn(this.#coalesced, record, this.#gapBefore("coalesce", record));
   }
 
-  /** How far down from a record the segment has certainly applied all records of its group. */
+  /** The LSN down to which the segment has certainly applied its group's records, from `record`. */
   appliedDownTo(record: Position): bigint | undefined {
     return runWith(this.#coalesced.least, record)?.after;
   }
@@ -162,7 +165,7 @@ export class Blocks extends Part {
     return given(set.get(), (runs) => runWith(runs, record) !== undefined || otherwise);
   }
 
-  /** Why the segment may have done something with a record without a line; false if it cannot have. */
+  /** Unknown if the segment may have staged or coalesced a record unrecorded; otherwise false. */
   #gapBefore(kind: "stage" | "coalesce", record: Position): Truth {
     const { recording, key } = this.context;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);

@@ -21,24 +21,24 @@ const NAMING_KINDS = ["initial", "write", "page", "clone", "restore", "snapshot"
 
 interface Entry {
   readonly name: string;
-  /** `undefined` for a volume that the trace starts with. */
+  /** When the entry was created; `undefined` for a volume that the trace starts with. */
   readonly created: Moment | undefined;
   deleted?: Moment;
 }
 
-/** A volume, and what was made from it. */
+/** A volume, with its clones and snapshots. */
 export interface Volume extends Entry {
   readonly naming: Naming;
-  /** The volume that it was cloned from, unless it is a full copy. */
+  /** The source of this clone, unless the clone is a full copy. */
   readonly parent: Volume | undefined;
   readonly family: Family;
-  /** The clones that share its pages, oldest first. */
+  /** The clones that share this volume's pages, oldest first. */
   clones: Volume[];
-  /** Its snapshots, by LSN. */
+  /** The snapshots of this volume, sorted by LSN. */
   snapshots: Snapshot[];
 }
 
-/** A position of a volume that is kept under a name. */
+/** A snapshot: a named position of a volume. */
 export interface Snapshot extends Entry {
   readonly of: Volume;
   readonly position: Position;
@@ -47,7 +47,7 @@ export interface Snapshot extends Entry {
 /** A volume and all clones that share pages with it, directly or not. */
 export interface Family {
   readonly root: Naming;
-  /** How many of those clones exist. */
+  /** The number of clones in the family that currently exist. */
   readonly clones: Timeline<number>;
 }
 
@@ -59,7 +59,7 @@ export class Catalog extends Part {
   readonly #byName = this.table<readonly (Volume | Snapshot)[]>([], []);
   readonly #volumes = new WeakMap<Naming, Volume>();
   readonly #families = new Map<string, Family>();
-  /** How many clones of a family may share pages, if the trace states it. */
+  /** The maximum number of clones of a family that may share pages, if the trace states a limit. */
   cloneLimit: number | undefined;
 
   apply(event: EventOf<typeof Catalog.kinds[number]>, line: Line): void {
@@ -116,14 +116,16 @@ export class Catalog extends Part {
     }
   }
 
-  /** Can a check still ask about an entry? Others are unlinked, to keep searches short. */
+  /**
+   * Whether a check can still query an entry. Other entries are unlinked, to keep searches short.
+   */
   readonly #matters = (entry: Volume | Snapshot): boolean => {
     const { horizon, error } = this.context.clock;
     const hasHeirs = "clones" in entry && entry.clones.length + entry.snapshots.length > 0;
     return hasHeirs || entry.deleted === undefined || entry.deleted.reached + error >= horizon;
   };
 
-  /** The entry of a volume. For other parts. */
+  /** The catalog entry of a volume. For use by other parts, not by invariants. */
   entryOf(naming: Naming): Volume {
     return this.#volumes.get(naming) ?? this.#add(naming);
   }
@@ -139,17 +141,17 @@ export class Catalog extends Part {
     return and(!created || clock.hasHappened(created), !deleted || not(clock.hasHappened(deleted)));
   }
 
-  /** The volume that has a name, if a line has named it. */
+  /** The volume with this name, if a line has named it. */
   volumeNamed(name: string): Known<Volume | undefined> {
     return derive(this.#byName.recorded(name), (all) => all.find((entry) => "naming" in entry));
   }
 
-  /** The family of the volume that has or last had a name. */
+  /** The family of the volume that has, or last had, this name. */
   familyNamed(name: string): Family {
     return this.#families.get(name) ?? this.current.family;
   }
 
-  /** The snapshot of the current volume that has a name; `undefined` if there is none. */
+  /** The current volume's snapshot with this name; `undefined` if there is none. */
   snapshotNamed(name: string): Known<Snapshot | undefined> {
     const { current } = this;
     const isOwn = (entry: Volume | Snapshot): entry is Snapshot =>
@@ -166,7 +168,7 @@ export class Catalog extends Part {
     return some(atLsn, (one) => one.position.branch === branch && this.exists(one));
   }
 
-  /** Why a volume may have had snapshots, clones and pages before the trace began, if it may. */
+  /** Unknown if a volume may have had snapshots, clones or pages before the trace began. */
   unknownPastOf({ start, origin }: Naming): Unknown<never> | undefined {
     return origin !== undefined || start?.lsn === 0n ? undefined : UNKNOWN_PAST;
   }

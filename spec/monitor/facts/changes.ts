@@ -13,7 +13,7 @@ import { contains, isRecord, type LogRecord, type Position } from "../tree.ts";
 import type { Known } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
-/** The changes of one transaction to one page that are not undone, the last one first. */
+/** The changes of one transaction to one page that are not undone, newest first. */
 interface Stack {
   readonly change: LogRecord;
   readonly below: Stack | undefined;
@@ -28,10 +28,10 @@ interface Step {
 
 const NO_COMPENSATION = undeclared("`undoes` on compensation records");
 
-/** The changes of the transactions of a volume. Questions are about the log of the line's writer. */
+/** The changes of the transactions of a volume, in the log of the current line's writer. */
 export class Changes extends Part {
   static readonly kinds = ["write", "rolled-back"] as const;
-  /** By transaction and page. */
+  /** The steps of each transaction, by transaction and then by page. */
   readonly #steps = new Map<string, Map<PageId | undefined, Step[]>>();
   /** The last commit record of each transaction that has steps. */
   readonly #commits = new Map<string, LogRecord>();
@@ -106,7 +106,10 @@ export class Changes extends Part {
     return this.#remaining(txn, page, this.context.facts.line.writer.end)?.change;
   }
 
-  /** A change of a transaction that is not undone. Where changes name pages, other records are none. */
+  /**
+   * Some change of a transaction that is not undone. If its changes name pages, records without a
+   * page do not count as changes.
+   */
   #anyRemaining(txn: string): LogRecord | undefined {
     for (const page of this.#steps.get(txn)?.keys() ?? []) {
       if (page === undefined && this.#hasPages) continue;
@@ -128,7 +131,9 @@ export class Changes extends Part {
     return commit && contains(line.writer.end, commit) === true ? commit : undefined;
   }
 
-  /** For each transaction that an earlier writer left without a commit: a change that is not undone. */
+  /**
+   * One change that is not undone, for each transaction that an earlier writer left uncommitted.
+   */
   orphans(): Known<LogRecord[]> {
     const { writer } = this.context.facts.line;
     const orphanOf = (txn: string) => {
@@ -136,7 +141,7 @@ export class Changes extends Part {
       if (change === undefined || change.branch === writer) return [];
       const commit = this.#commits.get(txn);
       if (commit === undefined || commit.lsn < change.lsn) return [change];
-      // A transaction that was retried on an abandoned branch has a commit record on each.
+      // A transaction that was retried after its branch was abandoned has a commit record on both.
       const isCommit = ({ write }: LogRecord) => write.commit === true && write.txn === txn;
       const isCommitted = contains(writer.end, commit) === true ||
         writer.find(change.lsn, commit.lsn, isCommit) !== undefined;

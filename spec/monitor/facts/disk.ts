@@ -1,8 +1,8 @@
 /**
  * Facts about the records on the disk of one segment.
  *
- * Where `store` is declared, only `store`, `gossip` and `baseline` lines show what a segment holds.
- * Otherwise its reports do: `scl` and `ack`.
+ * If `store` is declared, only `store`, `gossip` and `baseline` lines show what a segment holds.
+ * Otherwise the segment's `scl` and `ack` reports are used.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const UNORDERED_REPORT = undeclared(
   "`store` and `ack` by one clock; wall clocks cannot order a message and its receipt",
 );
 
-/** The disk of one segment. Its answers are meaningful for the records of its own group. */
+/** The disk of one segment. Queries are meaningful only for records of the segment's own group. */
 export class Disk extends Part {
   static readonly kinds = [
     ...["initial", "store", "gossip", "baseline", "scl", "ack"] as const,
@@ -39,12 +39,15 @@ export class Disk extends Part {
     withPrefix(undefined, this.context.volume.origin);
   readonly #now = this.timeline<RecordSet>(this.#inherited);
   readonly #ever = this.timeline<RecordSet>(this.#inherited);
-  /** What the segment has acknowledged. An ack follows its store, whatever the clocks say. */
+  /**
+   * The records that the segment has acknowledged. An ack follows its store, whatever the clocks
+   * say.
+   */
   readonly #acked = this.timeline<RecordSet>(undefined);
   readonly #drops = new WeakSet<Moment>();
   readonly #hasStores = this.context.recording.isComplete("store");
   #scl: Position | undefined;
-  /** The first line that tells all that the segment holds. */
+  /** The first line from which the segment's complete contents are known. */
   #knownSince: Moment | undefined;
 
   apply(event: TraceEvent, { position, at }: Line): void {
@@ -123,7 +126,9 @@ export class Disk extends Part {
     return this.#absent(record, most);
   }
 
-  /** As {@link held}, but by `store` lines alone: the answer that a report is checked against. */
+  /**
+   * Like {@link held}, but from `store` lines alone. A segment's reports are checked against this.
+   */
   stored(record: Position): Truth {
     if (!this.#hasStores) return this.gap("store")!;
     if (runWith(this.#ever.least, record)) return true;
@@ -132,9 +137,9 @@ export class Disk extends Part {
   }
 
   /**
-   * How far down from a record the segment certainly has the records of its group without a gap.
+   * Finds the gap-free run of group records that the segment certainly has, ending at a record.
    *
-   * @returns The LSN below the lowest such record; `undefined` if it may lack the record itself.
+   * @returns The LSN below the run; `undefined` if the segment may lack the record itself.
    */
   reach(record: Position, sense: Sense): bigint | undefined {
     if (sense === "holds") {
@@ -158,7 +163,9 @@ export class Disk extends Part {
     return this.#drops.has(this.context.clock.now);
   }
 
-  /** Whether the segment has a record, given that no line says so; `set` is what lines do say. */
+  /**
+   * Whether the segment has a record that is missing from `set`, the records that lines recorded.
+   */
   #absent(record: Position, set: RecordSet): Truth {
     const { recording, volume, clock, key } = this.context;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
@@ -184,5 +191,5 @@ export class Disk extends Part {
   }
 }
 
-/** One of the three questions about a record on a {@link Disk}. */
+/** The three ways to ask whether a {@link Disk} has a record: see the methods of these names. */
 export type Sense = "holds" | "held" | "stored";

@@ -1,5 +1,6 @@
 /**
- * Facts about whole prefixes of the log: which records are durable, and which a set of segments has.
+ * Facts about prefixes of the log: which records are durable, and which records given segments
+ * have.
  *
  * @module
  */
@@ -12,7 +13,7 @@ import { given, type Known, some, type Truth, Unknown } from "../truth.ts";
 import { decide, type GroupConfig } from "../group_config.ts";
 import type { Sense } from "./disk.ts";
 
-/** A record that lacks a property, and its group. */
+/** A record that fails a durability test, and the record's group. */
 export interface Shortfall {
   readonly record: Position;
   readonly pg: PgId;
@@ -34,7 +35,7 @@ export class Durability extends Part {
 
   apply(): void {}
 
-  /** Has a record been on a write quorum, of any membership since it was written? */
+  /** Whether a record has been on a write quorum of any membership since it was written. */
   isDurable(record: Position): Truth {
     if (isRecord(record)) return this.#passes(record, onWriteQuorum);
     return given(this.firstNotDurable(record), (first) => first === undefined);
@@ -54,17 +55,24 @@ export class Durability extends Part {
     return facts.groups.someSince(record.write.pg, record.at, (group) => test(group, has));
   }
 
-  /** The first record up to a position, of one group or of all, that has not been on a write quorum. */
+  /**
+   * The first record up to a position, in one group or in all, that has never reached a write
+   * quorum.
+   */
   firstNotDurable(upto: Position, pg?: PgId): Known<Shortfall | undefined> {
     return this.#firstFailing(this.#durable, onWriteQuorum, upto, pg);
   }
 
-  /** The first record up to a position that a loss which its group must tolerate would destroy. */
+  /**
+   * The first record up to a position that would not survive a loss that its group must tolerate.
+   */
   firstAtRisk(upto: Position): Known<Shortfall | undefined> {
     return this.#firstFailing(this.#redundant, beyondLosses, upto);
   }
 
-  /** The first record up to a position, in a group with tail segments, that no full segment has held. */
+  /**
+   * The first record up to a position that no full segment has held, in a group with tail segments.
+   */
   firstOnTailsOnly(upto: Position): Known<Shortfall | undefined> {
     return this.#firstFailing(this.#onFull, onFullSegment, upto);
   }
@@ -87,14 +95,14 @@ export class Durability extends Part {
       facts.groups.someSince(pg, since, (group) => test(group, has));
     const isComplete = (segment: SegmentId) =>
       facts.disk(segment).reach(upto, "held")! <= (volume.start?.lsn ?? 0n);
-    // After a recovery without a line, a higher position may lie on another branch.
+    // After an unrecorded recovery, a higher position may lie on another branch.
     const mayBeForked = !recording.hasTerms && facts.promises.mayHaveRecovered;
     if (passes(isComplete, facts.line.at) === true) return mayBeForked ? record : undefined;
     const own = passes((segment) => facts.disk(segment).held(upto));
     return own === false ? { record: upto, pg } : own === true ? record : own as Unknown<never>;
   }
 
-  /** The members of its group that certainly have held a record. For the text of a violation. */
+  /** The group members that have certainly held a record. Used in the text of a violation. */
   holders({ record, pg }: Shortfall): SegmentId[] {
     const { facts } = this.context;
     const group = facts.groups.get(pg);
@@ -102,7 +110,9 @@ export class Durability extends Part {
     return segments.filter((segment) => facts.disk(segment).held(record) === true);
   }
 
-  /** The last record of its group, up to a position, that a segment does not hold or has never stored. */
+  /**
+   * The last record of a segment's group, up to a position, that the segment lacks in this `sense`.
+   */
   lastLacking(segment: SegmentId, upto: Position, sense: Sense): Known<Position | undefined> {
     const { facts, facts: { groups, log: { startLsn } } } = this.context;
     const disk = facts.disk(segment);

@@ -27,12 +27,12 @@ export class Endpoints extends Part {
     return this.#routes.keys();
   }
 
-  /** The line that routed an endpoint last. */
+  /** The last line that routed an endpoint. */
   routeOf(name: string): Known<EventOf<"endpoint"> | undefined> {
     return this.gap("endpoint") ?? this.#routes.recorded(name);
   }
 
-  /** The line that defined a custom endpoint last. */
+  /** The last line that defined a custom endpoint. */
   definitionOf(name: string): Known<EventOf<"custom-endpoint"> | undefined> {
     return this.gap("custom-endpoint") ?? this.#definitions.recorded(name);
   }

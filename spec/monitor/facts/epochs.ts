@@ -20,7 +20,7 @@ export class Epochs extends Part {
   readonly #highest = this.timeline(0);
   /** The truncations of the highest epoch that has any. */
   readonly #truncations = this.timeline<Truncations>([]);
-  /** The truncations that the last lost disk had. */
+  /** The truncations that were stored on the most recently lost disk. */
   readonly #lost = this.timeline<Truncations>([]);
 
   apply(event: TraceEvent): void {
@@ -40,7 +40,7 @@ export class Epochs extends Part {
     }
   }
 
-  /** The epoch that the last line stated; 0 if none has, or if the disk was lost since. */
+  /** The last recorded epoch; 0 if none is recorded, or if the disk was lost since. */
   current(): Known<number> {
     return this.#current.get();
   }
@@ -53,7 +53,9 @@ export class Epochs extends Part {
     );
   }
 
-  /** The epoch of the latest recovery whose annulled range the segment was told; 0 if there is none. */
+  /**
+   * The epoch of the latest recovery whose annulled range the segment knows; 0 if there is none.
+   */
   get truncationEpoch(): number {
     return this.#truncations.most[0]?.vepoch ?? 0;
   }
@@ -72,7 +74,7 @@ export class Epochs extends Part {
     truncations: Known<Truncations>,
     { vepoch, from, to }: Annulment,
   ): Truth {
-    // An earlier recovery may have told the same. A line may list only what the segment dropped.
+    // An earlier recovery may have annulled the same range, and a line may list only dropped LSNs.
     const covers = (known: EventOf<"truncate">) =>
       known.vepoch > vepoch || known.to >= to && (known.from <= from || known.vepoch === vepoch);
     return given(
@@ -85,7 +87,7 @@ export class Epochs extends Part {
     const { recording, facts, key } = this.context;
     if (this.gap(kind)) return this.gap(kind)!;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
-    // Nothing of an epoch precedes the line that raises it.
+    // No event of an epoch can precede the line that raises the epoch.
     return this.unknownStart !== undefined && facts.epochs().#highest.least < vepoch &&
       this.unknownStart;
   }

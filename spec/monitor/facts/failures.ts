@@ -15,14 +15,14 @@ import type { Line } from "../volumes.ts";
 export interface Failure {
   readonly txn: string;
   readonly position: Position;
-  /** The later of the failure and the record. */
+  /** The moment of the failure or of the commit record, whichever is later. */
   readonly at: Moment;
 }
 
 /** The failed commits of a volume. */
 export class Failures extends Part {
   static readonly kinds = ["commit-failed", "write"] as const;
-  /** For each branch, the failures that were the lowest on it when they came. */
+  /** For each branch, the failures that had the lowest LSN on the branch when they were added. */
   readonly #lowest = new Map<Branch, Failure[]>();
   #hasFailures = false;
 
@@ -51,14 +51,14 @@ export class Failures extends Part {
     return this.#positionOf(txn) ?? this.gap("write");
   }
 
-  /** Has any failed transaction a commit record? */
+  /** Whether any failed transaction has a commit record. */
   get exist(): boolean {
     return this.#lowest.size > 0;
   }
 
   /**
-   * The first commit record of a failed transaction among a position and its ancestors. It skips
-   * the branches below earlier promises, which were searched when those were made.
+   * The first commit record of a failed transaction among a position and its ancestors. Branches
+   * below earlier promises are skipped, because they were searched when those promises were made.
    */
   firstUpTo(position: Position): Failure | undefined {
     const { clock, facts: { promises } } = this.context;

@@ -7,14 +7,14 @@ import type { EventKind, TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { given, or, type Truth } from "../truth.ts";
 
-/** The faults of all nodes. A fault that is not declared was not injected, but a node may crash unseen. */
+/** The faults of all nodes. Undeclared fault kinds are assumed absent, except for crashes. */
 export class Faults extends Part {
   static readonly isShared = true;
   static readonly kinds = [
     ...["crash", "restart", "freeze", "thaw", "az-down", "az-up", "partition", "heal"] as const,
     "open" as const,
   ];
-  /** For each node: the volumes that it is down for. `undefined` stands for all of them. */
+  /** For each node, the volumes for which the node is down. `undefined` means all volumes. */
   readonly #crashed = this.table<readonly (string | undefined)[]>([], []);
   readonly #frozen = this.table([], false);
   readonly #lostAzs = this.table([], false);
@@ -44,7 +44,9 @@ export class Faults extends Part {
     }
   }
 
-  /** A fault that a line started still lasts only if its end would have had a line. */
+  /**
+   * Whether a recorded fault still lasts. Unknown unless the events that end it are recorded too.
+   */
   #lasts(isRecorded: boolean, end: EventKind): Truth {
     return isRecorded && (this.gap(end) ?? true);
   }
@@ -73,7 +75,7 @@ export class Faults extends Part {
     return given(this.#partitioned.get(), (nodes) => this.#lasts(nodes.includes(node), "heal"));
   }
 
-  /** Is a node out of reach for any reason: crashed, paused, partitioned, or in an AZ that is down? */
+  /** Whether a node is unreachable: crashed, paused, partitioned, or in an AZ that is down. */
   isDown(node: string, az?: string): Truth {
     const isAzDown = az !== undefined && this.isAzDown(az);
     return or(this.isCrashed(node), this.isFrozen(node), this.isPartitioned(node), isAzDown);

@@ -1,5 +1,6 @@
 /**
- * Facts about protection groups: their members and quorum rules over time. Source: S17 §2.1, S18 §4.1.
+ * Facts about protection groups: their members and quorum rules over time. Source: S17 §2.1, S18
+ * §4.1.
  *
  * @module
  */
@@ -19,7 +20,9 @@ interface Membership {
   readonly previous: Membership | undefined;
 }
 
-/** The protection groups of a volume. A clone has those of its source until it states its own. */
+/**
+ * The protection groups of a volume. A clone uses its source's groups until it declares its own.
+ */
 export class Groups extends Part {
   static readonly kinds = ["group"] as const;
   readonly #configs = this.table<GroupConfig | undefined>([], undefined);
@@ -54,7 +57,10 @@ export class Groups extends Part {
     return [...new Set([...this.#inherited?.names() ?? [], ...this.#history.keys()])];
   }
 
-  /** Checks every group: as the instance of the line has learned it, or else as it is now. */
+  /**
+   * Checks every group, in the configuration that the line's instance knows, or else the current
+   * one.
+   */
   each(check: (group: GroupConfig) => Finding): Finding {
     const { layout, line: { event } } = this.context.facts;
     const instance = "instance" in event ? event.instance : event.by;
@@ -77,7 +83,7 @@ export class Groups extends Part {
       : this.#configs.latest(pg) ?? NO_GROUP;
   }
 
-  /** The members and rules that this volume stated for a group, if it did: a `group` line changes them. */
+  /** The configuration from this volume's own last `group` line for a group, if there is one. */
   stated(pg: PgId): Known<GroupConfig | undefined> {
     return this.#configs.recorded(pg);
   }

@@ -10,7 +10,7 @@ import type { Moment } from "../time.ts";
 import { and, derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
-/** What an instance does with a volume. A `replaced` writer may not know yet that it is. */
+/** The role of an instance. A `replaced` writer may not know yet that it was replaced. */
 export type Role = "writer" | "replica" | "replaced" | "closed";
 
 const NO_START = new Unknown(
@@ -31,14 +31,16 @@ export class Instances extends Part {
   readonly #attributes = this.table<Partial<EventOf<"instance">>>([], {});
   /** When each instance last changed its rank, or may have come back. */
   readonly #changedAt = this.table<Moment | undefined>([], undefined);
-  /** The `start` line of the next failover, or else the line that took the writer out. */
+  /**
+   * The `start` line of the next failover, or else the line on which the writer became unavailable.
+   */
   readonly #beginning = this.timeline<Line | undefined>(undefined);
   readonly #isFailingOver = this.timeline(false);
   #epoch = 0;
 
   apply(event: TraceEvent, line: Line): void {
     if (event.kind === "promote" || event.kind === "open" && event.role === "writer") {
-      // A replica may open the volume to write before its `promote` line.
+      // A replica may open the volume for writing before its `promote` line.
       const isEarly = event.kind === "open" && this.#roles.latest(event.instance) === "replica";
       if (!isEarly) this.#beginning.set(undefined);
       this.#isFailingOver.set(false);
@@ -94,7 +96,7 @@ export class Instances extends Part {
     return this.#roles.has(instance);
   }
 
-  /** May a replica have crashed without a line? */
+  /** Whether a replica may have crashed without the crash being recorded. */
   get hasUnrecordedExit(): Known<boolean> {
     return this.gap("crash") ?? false;
   }
@@ -104,7 +106,7 @@ export class Instances extends Part {
     return this.#roles.get(instance);
   }
 
-  /** The instance that opened the volume last to write; `undefined` if none has. */
+  /** The last instance that opened the volume for writing; `undefined` if none has. */
   writer(): Known<string | undefined> {
     return this.gap("open") ?? derive(this.#writer.get(), (writer) => writer ?? this.unknownStart);
   }

@@ -16,11 +16,16 @@ export class Layout extends Part {
     ...["membership-epoch", "geometry-epoch", "group", "size-limit"] as const,
     ...["store", "disk-loss", "discard"] as const,
   ];
-  /** By group and instance. No group stands for the geometry, no instance for the metadata service. */
+  /**
+   * The epochs by group and instance. An empty group name means the geometry epoch, and an empty
+   * instance name means the metadata service.
+   */
   readonly #epochs = this.table([], 0);
   readonly #onSegment = this.table([], 0);
   readonly #firstStoredIn = this.table([], 0);
-  /** The epoch in which each group was last described; without a group, in which one was added. */
+  /**
+   * The epoch of each group's last `group` line. The empty key has the epoch of the last addition.
+   */
   readonly #statedIn = this.table([], 0);
   readonly #configs = new Map<string, GroupConfig>();
   readonly #names = new Set(this.context.volume.source?.groups);
@@ -62,12 +67,12 @@ export class Layout extends Part {
     return this.gap("membership-epoch") ?? this.#epochs.recorded(`${pg} ${instance}`);
   }
 
-  /** The membership epoch that a segment has installed, at least. */
+  /** A lower bound on the membership epoch that a segment has installed. */
   membershipEpochOn(segment: SegmentId): Known<number> {
     return this.#onSegment.recorded(segment);
   }
 
-  /** The membership epoch of the first `store` on a segment that states one. */
+  /** The membership epoch of a segment's first `store` line that states an epoch. */
   firstStoredIn(segment: SegmentId): Known<number> {
     return this.#firstStoredIn.recorded(segment);
   }
@@ -82,19 +87,24 @@ export class Layout extends Part {
     return this.#configs.get(`${pg} ${epoch}`);
   }
 
-  /** A group in the membership epoch that an instance has stated last, if it has stated one. */
+  /** The configuration of a group in the last membership epoch that an instance stated, if any. */
   groupKnownTo(pg: PgId, instance?: string): GroupConfig | undefined {
     return instance ? this.groupIn(pg, this.#epochs.latest(`${pg} ${instance}`)) : undefined;
   }
 
-  /** Has the epoch of a group risen since its last `group` line, or the geometry's since it grew? */
+  /**
+   * Whether a group's epoch has risen since its last `group` line. Without `pg`, whether the
+   * geometry epoch has risen since a group was last added.
+   */
   hasNewEpoch(pg: PgId = ""): Truth {
     const epoch = pg === "" ? this.geometryEpoch() : this.membershipEpoch(pg);
     if (epoch === 0) return this.unknownStart ?? false;
     return given(epoch, (now) => given(this.#statedIn.recorded(pg), (old) => now > old));
   }
 
-  /** Has a line stated a geometry epoch? A volume without one does not grow. */
+  /**
+   * Whether a line has stated a geometry epoch. A volume without a geometry epoch does not grow.
+   */
   get hasGeometry(): boolean {
     return this.#epochs.latest(" ") > 0;
   }

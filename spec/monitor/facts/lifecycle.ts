@@ -26,7 +26,7 @@ export function isRunning(status: InstanceStatus): boolean {
   return status !== "stopped" && !isLeaving(status) && !FAILED_STATUS.test(status);
 }
 
-/** The only status that may directly follow each of these. */
+/** The cluster statuses that have only one possible successor, and that successor. */
 const ONLY_NEXT: Readonly<Partial<Record<ClusterStatus, ClusterStatus>>> = {
   "cloning-failed": "deleting",
   "migration-failed": "deleting",
@@ -34,7 +34,7 @@ const ONLY_NEXT: Readonly<Partial<Record<ClusterStatus, ClusterStatus>>> = {
   deleting: "deleted",
 };
 
-/** May a cluster have one status now, and the other at any later time? */
+/** Whether a cluster in status `before` can reach status `after`, directly or not. */
 export function mayStatusFollow(before: ClusterStatus, after: ClusterStatus): boolean {
   if (before === after || before === "deleted") return before === after;
   const next = ONLY_NEXT[before];
@@ -78,7 +78,7 @@ export class Lifecycle extends Part {
     }
   }
 
-  /** The first of the latest lines that state the same status of the cluster. */
+  /** The line on which the cluster entered its current status. */
   lastEntered(): Known<EventOf<"cluster-status"> | undefined> {
     return this.#entered.get();
   }

@@ -1,5 +1,5 @@
 /**
- * Facts about the records of a volume.
+ * Facts about the log records of a volume.
  *
  * @module
  */
@@ -38,12 +38,12 @@ export class Log extends Part {
     return this.context.volume.start ?? UNKNOWN_START;
   }
 
-  /** The LSN up to which the records of the volume precede the trace and count as settled. */
+  /** The LSN up to which records precede the trace. Those records are assumed to be durable. */
   get startLsn(): Lsn {
     return this.context.volume.start?.lsn ?? 0n;
   }
 
-  /** The position that the volume was cloned or restored from, if it was. */
+  /** The position that the volume was cloned or restored from, if any. */
   get origin(): Position | undefined {
     return this.context.volume.origin;
   }
@@ -73,7 +73,7 @@ export class Log extends Part {
     return (isNamed ? line.writer : line.position.branch).at(lsn);
   }
 
-  /** The record with an LSN of the current line; `undefined` if no such record has been written. */
+  /** The record that an LSN on the current line names; `undefined` if it has not been written. */
   record(lsn: Lsn): Known<LogRecord | undefined> {
     const position = this.position(lsn);
     if (position.lsn === lsn && isRecord(position)) {
@@ -95,7 +95,7 @@ export class Log extends Part {
     return branch.last("page", page, lsn);
   }
 
-  /** As {@link versionOf}, but `undefined` for a change that belongs to the `initial` state. */
+  /** Like {@link versionOf}, but `undefined` for a change that belongs to the `initial` state. */
   changeSinceStart(page: PageId, position: Position): Known<LogRecord | undefined> {
     const version = this.versionOf(page, position);
     return version === UNKNOWN_START && this.startLsn > 0n ? undefined : version;
@@ -119,17 +119,19 @@ export class Log extends Part {
     return position.write.cpl ?? (hasCpls || position.write.mtr !== undefined ? false : NO_CPLS);
   }
 
-  /** The first CPL at or above a position, in a log; `undefined` while its mini-transaction is open. */
+  /**
+   * The first CPL at or above a position in a log; `undefined` while the mini-transaction is open.
+   */
   endOfMtr(position: Position, log: Branch = position.branch): Position | undefined {
     if (this.isCpl(position) !== false) return position;
     return log.find(position.lsn, log.end.lsn, ({ write }) => write.cpl === true);
   }
 
   /**
-   * Checks the records above an LSN, up to a position and along its ancestors, oldest first. The
-   * result is unknown if some of them are not listed and no other is violated.
+   * Checks the ancestors of a position above an LSN, oldest first. The result is unknown if some
+   * records are not listed and no listed record violates the check.
    *
-   * @param pg Only the records of this group.
+   * @param pg Checks only the records of this group.
    */
   each(after: Lsn, upto: Position, check: (record: LogRecord) => Finding, pg?: PgId): Finding {
     let result: Finding = upto.branch.gap(after, upto.lsn);

@@ -1,5 +1,5 @@
 /**
- * Facts about the versions of pages and their values, and about which of them a read can have found.
+ * Facts about the versions of pages, their values, and which versions a read may have returned.
  *
  * @module
  */
@@ -21,7 +21,7 @@ import type { Line } from "../volumes.ts";
 /** A `read` line. */
 export type Read = EventOf<"read">;
 
-/** A version of a page: the record that made it, or the state that the page had at the start. */
+/** A version of a page: the record that produced the version, or the page's initial state. */
 export type Version = LogRecord | Position & { readonly value: string | undefined };
 
 /** The value that a `write` or an `initial` line gives a version. */
@@ -76,7 +76,9 @@ export class Pages extends Part {
     return initial.lsn === 0n ? initial : blank;
   }
 
-  /** As {@link versionAt}, but without the last changes of transactions that were not committed there. */
+  /**
+   * Like {@link versionAt}, but without trailing changes of transactions uncommitted at `point`.
+   */
   committedAt(page: PageId, point: Position): Known<Version> {
     let version = this.versionAt(page, point);
     while (!(version instanceof Unknown) && isRecord(version) && this.#isPending(version, point)) {
@@ -93,7 +95,9 @@ export class Pages extends Part {
     return marksCommits && record.lsn > record.branch.checkpoint && scn > point.lsn;
   }
 
-  /** The version before the consecutive changes that the transaction of a record made to its page. */
+  /**
+   * The version of a page before a transaction's run of consecutive changes that ends at `last`.
+   */
   #beforeChangesOf(last: LogRecord): Known<Version> {
     const { page, txn } = last.write;
     const run: LogRecord[] = [];
@@ -116,7 +120,7 @@ export class Pages extends Part {
     return isInherited && this.#source!.commitOf(record) || volume.commits.get(txn);
   }
 
-  /** Do the LSN and the value that a read has found fit a version? */
+  /** Whether the LSN and the value that a read returned match a version. */
   fits({ lsn, value }: Read, version: Known<Version>): Truth {
     return given(version, (version) => {
       if (isRecord(version) && this.context.clock.isFuture(version.at)) return false;
@@ -129,20 +133,20 @@ export class Pages extends Part {
     });
   }
 
-  /** A record that is no commit record and names no page may have changed the page of a read. */
+  /** Whether a record may have changed any page: it names no page and is not a commit record. */
   #lacksPage(lsn: Lsn): Truth {
     const record = this.context.facts.line.writer.at(lsn);
     const isUnnamed = isRecord(record) && record.write.page === undefined && !record.write.commit;
     return isUnnamed && record.lsn === lsn && NO_PAGES;
   }
 
-  /** Does a read fit a version in a log that lacks no committed change up to `floor`? */
+  /** Whether a read matches a version in a log that has every committed change up to `floor`. */
   fitsSince(read: Read, log: Branch, floor: Position): Truth {
     if (this.fits(read, this.versionAt(read.page, log.end)) === true) return true;
     return some(this.#candidates(read, log, floor), (version) => this.fits(read, version));
   }
 
-  /** The oldest of the versions that {@link fitsSince} looks for; `undefined` if there is none. */
+  /** The oldest version that satisfies {@link fitsSince}; `undefined` if there is none. */
   oldestFit(read: Read, log: Branch, floor: Position): Known<Version | undefined> {
     for (const version of this.#candidates(read, log, floor)) {
       const truth = this.fits(read, version);

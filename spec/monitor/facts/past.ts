@@ -1,6 +1,6 @@
 /**
- * Facts about the past states of a volume: which exist, which it promises to keep (its backtrack
- * window and its restore window), and from what they can still be built.
+ * Facts about the past states of a volume: which states exist, which are promised by the backtrack
+ * window and the restore window, and which can still be rebuilt.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { contains, type Position } from "../tree.ts";
 import { all, and, derive, given, type Known, some, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
-/** The states that a volume can go back to. Times are by the clock of the commit records. */
+/** A range of states that a volume can go back to. Times use the clock of the commit records. */
 export interface Window {
   readonly earliest: bigint | undefined;
   readonly latest: bigint | undefined;
@@ -29,7 +29,7 @@ export class Past extends Part {
   readonly #rewindable = this.timeline<Window | undefined>(undefined);
   readonly #restorable = this.timeline<Window | undefined>(undefined);
   readonly #everRestorable = this.timeline<Window | undefined>(undefined);
-  /** For how many microseconds the volume keeps changes for backtracks, if the trace states it. */
+  /** How long the volume keeps changes for backtracks, if the trace says. Unit: microseconds. */
   keeps: bigint | undefined;
 
   apply(event: EventOf<typeof Past.kinds[number]>, { position, writer: { end } }: Line): void {
@@ -61,12 +61,12 @@ export class Past extends Part {
     return this.#restorable.get();
   }
 
-  /** The restore window that has reached back furthest: a restore may have been requested then. */
+  /** The announced restore window that reached back furthest. A restore may date from that time. */
   everRestorable(): Known<Window | undefined> {
     return this.#everRestorable.get();
   }
 
-  /** For each window: its first state that can contain a version of the log that ends at `end`. */
+  /** For each window, the first state that can contain a version in the log that ends at `end`. */
   firstStatesWith(version: Position, end: Position): [WindowName, Known<Position | undefined>][] {
     if (!this.#restorable.most && !this.#rewindable.most) return [];
     const restorable = derive(this.restorable(), (window) => {
@@ -119,7 +119,10 @@ export class Past extends Part {
     return this.gap("stage") ?? all(this.groups, (pg) => this.isStaged(pg, position));
   }
 
-  /** Has every segment of a group collected a later record of the group, and the old pages with it? */
+  /**
+   * Whether every segment of a group has garbage-collected past a position, losing its page
+   * versions.
+   */
   isCollected(pg: PgId, position: Position): Truth {
     const { facts } = this.context;
     const hasLaterRecord = (point: Position | undefined) =>

@@ -1,8 +1,8 @@
 /**
- * Facts about physical pages: which version of a page each holds, and who needs it.
+ * Facts about physical pages: which page version each holds, and which volumes need it.
  *
- * Nothing is copied when a volume is cloned or rewound. A page without a later `page` line is looked
- * up when it is asked for, among the versions that were stored at that time.
+ * Nothing is copied when a volume is cloned or rewound. A page without a later `page` line is
+ * looked up lazily, among the versions that were stored at that time.
  *
  * @module
  */
@@ -34,7 +34,9 @@ import type { Family, Volume } from "./catalog.ts";
 interface PhysicalPage {
   readonly name: PhysicalId;
   readonly family: Family;
-  /** For each page in it: what it holds, and the first line of each volume that stored the page here. */
+  /**
+   * For each page stored here: its current content, and each volume's first placement of the page.
+   */
   readonly slots: Map<PageId, { content: Timeline<Placement | undefined>; firsts: Placement[] }>;
   freed?: Moment;
 }
@@ -49,7 +51,7 @@ export interface Placement {
   next?: Placement;
 }
 
-/** Who points at a physical page, and for which page. */
+/** A volume, snapshot or window that references a physical page, and the page that it needs. */
 export interface Need {
   readonly kind: "volume" | "snapshot" | "restore window" | "backtrack window";
   /** The name of the snapshot, or else of the volume. */
@@ -60,7 +62,7 @@ export interface Need {
   readonly position: Position;
 }
 
-/** The `page` lines of one volume, for each page: all of them by LSN, and the last one. */
+/** The `page` lines of one volume, by page: all lines sorted by LSN, and the latest line. */
 type PageTable = Map<PageId, { all: Placement[]; last: Timeline<Placement | undefined> }>;
 
 /** The physical pages that a family has not freed. */
@@ -77,7 +79,7 @@ export class PhysicalPages extends Part {
   readonly #byName = this.table<PhysicalPage | undefined>([], undefined);
   readonly #tables = new WeakMap<Volume, PageTable>();
   readonly #allocations = new Map<Family, Allocation>();
-  /** Why the pointers of volumes are not known, if they are not. */
+  /** The reason why page pointers are unknown; `undefined` if `page` lines are recorded. */
   #gap = this.gap("page");
 
   apply(event: EventOf<typeof PhysicalPages.kinds[number]>, line: Line): void {
@@ -128,7 +130,9 @@ export class PhysicalPages extends Part {
     return record === undefined || record instanceof Unknown ? branch.at(0n) : record;
   }
 
-  /** The line by which a volume points at the physical page of one of its pages, if it has one. */
+  /**
+   * The placement through which a volume references the physical copy of a page, if there is one.
+   */
   placementOf(volume: Volume, page: PageId): Known<Placement | undefined> {
     const { parent, naming, created } = volume;
     const stored = this.#tables.get(volume)?.get(page)?.last.get();
@@ -171,7 +175,7 @@ export class PhysicalPages extends Part {
     return not(isLost);
   }
 
-  /** What a physical page holds of a page; `undefined` if nothing. */
+  /** The version of a page that a physical page holds; `undefined` if none. */
   contentOf(name: PhysicalId, page: PageId): Known<Placement | undefined> {
     return derive(
       this.#byName.recorded(name),
@@ -179,7 +183,7 @@ export class PhysicalPages extends Part {
     );
   }
 
-  /** Checks everybody who points at a physical page, for any page in it or `only` for one. */
+  /** Checks every reference to a physical page, for all its pages or `only` for one page. */
   eachNeed(name: PhysicalId, check: (need: Need) => Finding, only?: PageId): Finding {
     return this.#gap ?? given(this.#byName.recorded(name), (physical) => {
       if (physical === undefined) return this.#earlierPages() ?? true;
@@ -188,7 +192,7 @@ export class PhysicalPages extends Part {
     });
   }
 
-  /** Why a physical page without a line may be in use, if it may. */
+  /** Unknown if physical pages may be in use that no line has recorded. */
   #earlierPages(): Unknown | undefined {
     const filled = this.context.volumes.all().find(({ origin, start }) => !origin && start?.lsn);
     return this.unknownStart ?? (filled && this.#catalog.unknownPastOf(filled));
@@ -217,7 +221,7 @@ export class PhysicalPages extends Part {
     });
   }
 
-  /** Checks a volume, and those of its snapshots and windows that may contain a version. */
+  /** Checks a volume, and each of its snapshots and windows that may contain a version. */
   #eachCandidate(
     volume: Volume,
     version: Position,
@@ -253,7 +257,7 @@ export class PhysicalPages extends Part {
     return not(each(physical.slots.keys(), isUnneeded) as Truth | undefined ?? true);
   }
 
-  /** Do the volumes of a family point at more than so many physical pages? */
+  /** Whether the volumes of a family reference more than `limit` physical pages. */
   usesMoreThan(family: Family, limit: number): Truth {
     const { pages, count } = this.#allocationOf(family);
     let [certain, possible] = [0, Math.max(pages.size, count.most)];
@@ -274,7 +278,7 @@ export class PhysicalPages extends Part {
       this.#allocationOf(family).count.get();
   }
 
-  /** Checks the physical pages that nobody points at and that are not freed. */
+  /** Checks the physical pages that are unreferenced but not freed. */
   eachUnneeded(check: (physical: PhysicalId) => Finding): Finding {
     return this.#gap ?? this.gap("free") ??
       each(this.#allocations, ([{ root }, { pages }]) =>

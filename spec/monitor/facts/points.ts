@@ -1,5 +1,6 @@
 /**
- * Facts about the points that writers and segments announce: PGCL, VCL, VDL and SCL. Source: S18 §2.3.
+ * Facts about the points that writers and segments announce: PGCL, VCL, VDL and SCL. Source: S18
+ * §2.3.
  *
  * @module
  */
@@ -14,10 +15,10 @@ import type { Line } from "../volumes.ts";
 /** A line on which a writer announces a point. */
 export type Announcement = EventOf<"pgcl" | "vcl" | "vdl">;
 
-/** A PGCL is kept under the name of its group, and no group has one of these names. */
+/** The keys of VCL and VDL. PGCLs are keyed by group name, and no group can have these names. */
 const KEYS = { vcl: "", vdl: "\0" };
 
-/** The points of each writer. Questions are about the writer of the current line. */
+/** The points of each writer. Queries are about the writer of the current line. */
 export class Points extends Part {
   static readonly kinds = ["pgcl", "vcl", "vdl", "recovery"] as const;
   readonly #byWriter = new Map<Branch, Table<Announcement | undefined>>();
@@ -30,13 +31,13 @@ export class Points extends Part {
     } else if (event.to !== undefined) this.#annulled.set(writer, event.to);
   }
 
-  /** The last line on which the writer announced a point, whatever else may have happened. */
+  /** The last line on which the writer announced a point, ignoring possible unrecorded changes. */
   recorded(kind: Announcement["kind"], pg?: PgId): Known<Announcement | undefined> {
     const table = this.#byWriter.get(this.context.facts.line.writer);
     return table?.recorded(kind === "pgcl" ? pg! : KEYS[kind]);
   }
 
-  /** VCL, VDL or the PGCL of a group; before the first announcement, the LSN that the writer started from. */
+  /** The current VCL, VDL or PGCL. Before the first announcement, the writer's starting LSN. */
   current(kind: Announcement["kind"], pg?: PgId): Known<Lsn> {
     const { facts: { line: { writer } }, volume } = this.context;
     const start = (writer.fork ?? volume.start)?.lsn ?? UNKNOWN_START;
@@ -78,12 +79,12 @@ export class Scl extends Part {
     return this.#scl.get();
   }
 
-  /** Whether every change of the SCL has a line, so that the recorded one is the current one. */
+  /** Whether every change of the SCL is recorded, so that the last recorded SCL is current. */
   get isCurrent(): boolean {
     return this.gap("scl") === undefined;
   }
 
-  /** May the segment have crashed or truncated its log without a line? */
+  /** Whether the SCL may have fallen because of an unrecorded crash or truncation. */
   get mayHaveFallen(): Truth {
     return this.gap("crash", "truncate") ?? false;
   }

@@ -1,6 +1,6 @@
 /**
- * Facts about promises: the commits that were acknowledged and the VDL that was announced. Every
- * later writer must keep them, until an operator takes them back by a backtrack.
+ * Facts about promises: acknowledged commits and announced VDLs. Every later writer must keep them,
+ * unless an operator undoes them with a backtrack.
  *
  * @module
  */
@@ -54,7 +54,7 @@ export class Promises extends Part {
     ...["volume-epoch", "truncate"] as const,
   ];
   readonly #origin = this.context.volume.origin;
-  /** The last commit that a clone or a restored volume has from its source. */
+  /** The last commit that a clone or a restored volume inherits from its source. */
   readonly inherited: Promised | undefined = this.#origin && this.#lastCommit(this.#origin);
   readonly #acked = this.timeline(this.inherited);
   readonly #announced = this.timeline<Promised | undefined>(
@@ -125,7 +125,7 @@ export class Promises extends Part {
 
   #promise(mark: Timeline<Promised | undefined>, position: Position, line: Line): void {
     const { event, writer } = line;
-    // The records from before the trace have no rank: a promise of one ranks as its writer does.
+    // Records from before the trace have no rank, so a promise of such a record uses its writer's.
     const branch = position.branch.rank === 0 && !isRecord(position) ? writer : position.branch;
     if (branch.rank > this.#leader.latest.rank) this.#leader.set(branch);
     if (this.#isRewinding.latest || contains(this.#leader.latest.end, position) === false) return;
@@ -152,7 +152,7 @@ export class Promises extends Part {
     const reaches = (vdl?: Position) => vdl !== undefined && contains(vdl, position);
     const isReached = position.lsn === 0n || given(this.#vdl.get(), reaches);
     if (isReached === true) return true;
-    // Where a trace starts in the middle, a VDL of another node may be that of a replaced writer.
+    // If a trace starts mid-run, a VDL from another node may come from a replaced writer.
     const mayBeStale = !this.#vdl.least || this.#leader.most === volume.first &&
         this.#announced.most?.event?.by !== line.event.by;
     const gap = this.gap("vdl") ?? (mayBeStale && !isRecord(position) && this.unknownStart);
@@ -160,31 +160,36 @@ export class Promises extends Part {
     return or(isReached, isStray, this.#mayBeRecovered(position), gap ?? false);
   }
 
-  /** May a recovery without a line have raised VDL? Only if some line shows a new writer. */
+  /**
+   * Whether an unrecorded recovery may have raised VDL. Requires a line that shows a new writer.
+   */
   get mayHaveRecovered(): Truth {
     return this.#newWriter.most > 0 && (this.gap("recovery") ?? false);
   }
 
-  /** May a recovery without a line have made a position VDL? A new writer since then suggests so. */
+  /**
+   * Whether an unrecorded recovery may have raised VDL to a position, as a later new writer
+   * suggests.
+   */
   #mayBeRecovered(position: Position): Truth {
     const { recording, volume, facts } = this.context;
     const gap = recording.hasTerms ? undefined : this.gap("recovery");
     if (gap === undefined) return false;
-    // Aurora's replicas learn the VDL of a recovery at once. Its clients are disconnected.
+    // In Aurora, replicas learn the VDL of a recovery immediately, and clients are disconnected.
     if (recording.isAurora && facts.line.event.kind !== "commit-acked") return gap;
     const { fork, rank } = volume.newest.most;
     const isKept = fork && rank > position.branch.rank && contains(fork, position) !== false;
     return (isKept || this.#newWriter.most > (isRecord(position) ? position.at.index : 0)) && gap;
   }
 
-  /** The last VDL that a line has stated, if any. For the text of a violation, and for displays. */
+  /** The last recorded VDL, if any. Used only in violation texts and displays. */
   get lastVdl(): Position | undefined {
     return this.#vdl.most;
   }
 
   /**
-   * The newest branch that may have taken over: by a recovery or a backtrack, or because a promise
-   * was made on it. A newer branch than this one is only a proposal.
+   * The newest branch that may have taken over: through a recovery or a backtrack, or because a
+   * promise was made on that branch. Any newer branch is only a proposal.
    */
   leader(): Known<Branch> {
     const hasForks = this.context.recording.hasWrites || !this.gap("recovery");
@@ -215,7 +220,7 @@ export class Promises extends Part {
       and(this.hasUnrecordedTakeover, this.unknownStart ?? false);
   }
 
-  /** May a branch that is newer than the leader have taken over without a line? */
+  /** Whether a branch that is newer than the leader may have taken over unrecorded. */
   get hasUnrecordedTakeover(): Truth {
     return this.gap("recovery") ?? false;
   }

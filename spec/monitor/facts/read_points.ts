@@ -8,14 +8,14 @@ import type { TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { derive, type Known } from "../truth.ts";
 
-/** Stands for the instance of a `pgmrpl` line that applies to all instances. */
+/** The instance key of a `pgmrpl` line that applies to all instances. */
 const ALL = "";
 
 /** The PGMRPL of each group and instance. */
 export class ReadPoints extends Part {
   static readonly kinds = ["pgmrpl", "open", "promote", "crash", "backtrack"] as const;
   readonly #announced = this.table<Lsn | undefined>([], undefined);
-  /** For an instance that has the volume open: the PGMRPL when it opened the volume. */
+  /** For each instance that has the volume open, the PGMRPL at the time of opening. */
   readonly #atOpen = this.table<Lsn | undefined>([], undefined);
   readonly #isOpen = this.table([], false);
   readonly #groups = new Set<PgId>();
@@ -72,15 +72,15 @@ export class ReadPoints extends Part {
   }
 
   /**
-   * The last PGMRPL that a line announced for an instance, or else the PGMRPL of the group when the
-   * instance opened the volume. Without `instance`, the last one that applies to all instances.
+   * The last PGMRPL announced for an instance, or else the group's PGMRPL when the instance opened
+   * the volume. Without `instance`, the last PGMRPL that applies to all instances.
    */
   recorded(pg: PgId, instance: string = ALL): Known<Lsn | undefined> {
     const key = `${pg} ${instance}`;
     return derive(this.#announced.recorded(key), (lsn) => lsn ?? this.#atOpen.recorded(key));
   }
 
-  /** The lowest read point that an instance may use: its own PGMRPL, or the one for all instances. */
+  /** The lowest read point that an instance may use: its own PGMRPL, or that for all instances. */
   lowestOf(pg: PgId, instance: string = ALL): Known<Lsn> {
     const own = this.#announced.recorded(`${pg} ${instance}`);
     const stated = derive(own, (lsn) => lsn ?? this.recorded(pg));

@@ -16,17 +16,17 @@ import type { Line } from "../volumes.ts";
 export interface ReadView {
   readonly name: string;
   readonly instance: string;
-  /** Its read point, as an LSN and as a place in the tree. */
+  /** The read point of the view as an LSN; `point` is its position in the tree. */
   readonly lsn: Lsn;
   readonly point: Position;
   readonly opened: Moment;
-  /** The branch that was in charge then. */
+  /** The branch that was the leader when the view was opened. */
   readonly leader: Branch;
 }
 
 const keyOf = (instance: string, view: string) => `${instance} ${view}`;
 
-/** The read views of all instances. An instance loses its views when it crashes, restarts or reopens. */
+/** The read views of all instances. A crash, restart or reopening closes an instance's views. */
 export class ReadViews extends Part {
   static readonly kinds = ["read-view", "crash", "restart", "open", "backtrack"] as const;
   readonly #byName = this.table<ReadView | undefined>([], undefined);
@@ -54,7 +54,9 @@ export class ReadViews extends Part {
     views.splice(countWhile(views, (other) => other.lsn <= lsn), 0, view);
   }
 
-  /** The lowest `count` views of an instance, after those that are closed for good are dropped. */
+  /**
+   * Drops the definitely closed views of an instance, and returns the lowest `count` of the rest.
+   */
   #withoutClosed(instance: string, count: number): ReadView[] {
     const views = this.#sorted.get(instance) ?? [];
     const lowest = views.splice(0, count).filter((view) =>

@@ -1,6 +1,6 @@
 /**
- * Facts about who reads: which logs a reader may still follow, and what had been acknowledged when
- * its transaction began.
+ * Facts about readers: which logs a reader may still follow, and which commits were acknowledged
+ * when its transaction began.
  *
  * @module
  */
@@ -23,7 +23,7 @@ interface Beginning {
 
 const NO_BEGIN = new Unknown<never>("record the `begin` of each transaction that reads");
 
-/** The readers of a volume. Its methods are about the `read` on the current line. */
+/** The readers of a volume. All methods are about the `read` on the current line. */
 export class Readers extends Part {
   static readonly kinds = ["begin"] as const;
   readonly #beginnings = this.table<Beginning | undefined>([], undefined);
@@ -49,12 +49,12 @@ export class Readers extends Part {
     return instance === undefined ? undefined : this.context.facts.views.find(instance, read.view!);
   }
 
-  /** The point that a read asks for, by `at` or through its view; `undefined` for the latest value. */
+  /** The read point of a read, from `at` or from its view; `undefined` for the latest value. */
   pointOf(read: Read): Known<Position | undefined> {
     return this.context.facts.line.position ?? derive(this.viewOf(read), (view) => view?.point);
   }
 
-  /** Is the reader the writer, and not yet replaced? A read that names no instance is the writer's. */
+  /** Whether the reader is the current writer. A read that names no instance is the writer's. */
   isWriter(read: Read): Truth {
     const [instance, own] = [this.instanceOf(read), this.#ownLog(read)];
     const isReplaced = own !== undefined && own.rank < this.context.volume.newest.most.rank &&
@@ -62,7 +62,7 @@ export class Readers extends Part {
     return and(not(isReplaced), instance === undefined || this.#hasRole(instance, "writer"));
   }
 
-  /** The branch that the reader has written, if it has. `term` only names records, not the reader. */
+  /** The branch that the reader wrote itself, if any. `term` identifies records, not the reader. */
   #ownLog(read: Read): Branch | undefined {
     const { facts, volume } = this.context;
     return read.vepoch === undefined
@@ -90,7 +90,9 @@ export class Readers extends Part {
     return result && (this.gap("commit-acked") ?? result);
   }
 
-  /** Does a test hold for one of the logs that the reader may follow? The newest is tried first. */
+  /**
+   * Whether a test holds for some log that the reader may follow. The newest log is tried first.
+   */
   onSomeLog(read: Read, test: (log: Branch) => Truth): Truth {
     const { volume } = this.context;
     const instance = this.instanceOf(read);
@@ -108,7 +110,7 @@ export class Readers extends Part {
     return or(result, and(!instance || this.#hasRole(instance, "replica") !== true, test(own)));
   }
 
-  /** May the reader follow a log? If not, it may not follow an older log either. */
+  /** Whether the reader may follow a log. If not, the reader cannot follow any older log either. */
   #mayFollow(read: Read, instance: string | undefined, { rank }: Branch): Truth {
     const { facts } = this.context;
     if (rank >= facts.promises.certainLeader.rank) return true;

@@ -14,20 +14,20 @@ import { derive, type Known, type Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
 /**
- * A recovery that gives up a range of LSNs for good, as Aurora's does. An election does not: a later
- * leader may bring back a record that this one lacks.
+ * A recovery that permanently annuls a range of LSNs, as in Aurora. An election annuls nothing: a
+ * later leader may bring back a record that the elected leader lacks.
  */
 export interface Annulment {
   readonly vepoch: number;
-  /** The annulled LSNs are above this one. */
+  /** The exclusive lower bound of the annulled LSNs. */
   readonly from: Lsn;
   /** The last annulled LSN. */
   readonly to: Lsn;
-  /** The highest `to` of this recovery and of all before it. */
+  /** The highest `to` of this recovery and all earlier recoveries. */
   readonly highest: Lsn;
   /** The branch that the recovery starts. */
   readonly branch: Branch;
-  /** The LSN of the last record that the previous writer had written by then, or 0. */
+  /** The last LSN that the previous writer had written before the recovery, or 0. */
   readonly lastWritten: Lsn;
   readonly at: Moment;
 }
@@ -81,13 +81,15 @@ export class Recoveries extends Part {
     return this.#lal;
   }
 
-  /** Whether segments store annulled ranges, as in Aurora: under its profile, or with a stated `lal`. */
+  /**
+   * Whether segments store annulled ranges: true with the Aurora profile, or with a stated `lal`.
+   */
   get areRangesStored(): boolean {
     const { isAurora, hasTerms } = this.context.recording;
     return !hasTerms && (isAurora || this.#lal !== undefined);
   }
 
-  /** Why a recovery may have written records back without a line: no `ack` shows that it did. */
+  /** Unknown if a recovery may have written records back without any `ack` line recording that. */
   get unrecordedWriteBack(): Unknown<never> | undefined {
     return this.gap("store");
   }
@@ -107,7 +109,7 @@ export class Recoveries extends Part {
     return this.#annulments.length > 0 && this.#last.most !== undefined;
   }
 
-  /** The range that the current line annuls, if it does. */
+  /** The range that the current line annuls, if any. */
   get annulledNow(): Annulment | undefined {
     const last = this.#last.latest;
     return last?.at === this.context.clock.now ? last : undefined;

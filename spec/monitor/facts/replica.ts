@@ -11,17 +11,20 @@ import { type Branch, contains, isRecord, NO_LIMIT, type Position } from "../tre
 import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
-/** A page that a replica may have in its cache, with all its records up to `least` and none above `most`. */
+/**
+ * A page that a replica may have cached. The page has all its records up to `least`, and no record
+ * above `most`.
+ */
 export interface CachedPage {
   readonly least: Lsn;
   readonly most: Lsn;
-  /** False if it was only fetched: the reply of the segment may have been lost. */
+  /** False if the page was only fetched, since the segment's reply may have been lost. */
   readonly isCertain: boolean;
-  /** The newest branch when it last changed. */
+  /** The branch that was the newest when the cached page last changed. */
   readonly branch?: Branch;
 }
 
-/** The commits that a replica shows: all up to `prefix`, and some up to `highest`. */
+/** The commits that are visible on a replica: all up to `prefix`, and some up to `highest`. */
 interface Noted {
   readonly prefix: Lsn;
   readonly highest?: Position | undefined;
@@ -30,7 +33,7 @@ interface Noted {
 const ANY_PAGE: CachedPage = { least: 0n, most: NO_LIMIT, isCertain: false };
 const NOT_OPENED = new Unknown<never>("record the line on which the replica opened the volume");
 
-/** One replica. */
+/** The facts about one replica. */
 export class Replica extends Part {
   static readonly kinds = [
     ...["open", "crash", "replica-vdl", "apply", "commit-noted", "read", "cache"] as const,
@@ -74,7 +77,9 @@ export class Replica extends Part {
     this.#cache.set(this.table([], undefined));
   }
 
-  /** Takes note that it shows a record of a branch. For other parts, not for invariants. */
+  /**
+   * Records that the replica has shown a record of a branch. For other parts, not for invariants.
+   */
   follow({ rank }: Branch): void {
     if (rank > this.#rank.latest) this.#rank.set(rank);
   }
@@ -113,22 +118,25 @@ export class Replica extends Part {
     return page && page.branch !== this.context.volume.newest.most ? ANY_PAGE : page;
   }
 
-  /** Why the replica may know something from before the first line about it. */
+  /** Unknown if the replica may have state from before the first line that mentions it. */
   get #unknownPast(): Known<undefined> {
     return derive(this.#isOpened.get(), (is) => is ? undefined : this.gap("open") ?? NOT_OPENED);
   }
 
-  /** May it still follow the branch with this rank, because no line shows it on a newer one? */
+  /**
+   * Whether the replica may still follow the branch of this rank: no line shows it on a newer
+   * branch.
+   */
   mayFollow(rank: number): boolean {
     return rank >= this.#rank.least;
   }
 
-  /** The last VDL that it received, if a line records one. */
+  /** The last VDL that the replica received, if a line records any. */
   vdl(): Known<Position | undefined> {
     return this.#vdl.get();
   }
 
-  /** Has it received a VDL at or above a position? */
+  /** Whether the replica has received a VDL at or above a position. */
   vdlHasReached(position: Position): Truth {
     const without = (vdl: Position | undefined) =>
       this.gap("replica-vdl") ?? (vdl === undefined && this.#unknownPast || false);
@@ -136,12 +144,12 @@ export class Replica extends Part {
       given(this.vdl(), (vdl) => or(vdl !== undefined && contains(vdl, position), without(vdl)));
   }
 
-  /** The highest record that it has applied. */
+  /** The highest record that the replica has applied. */
   lastApplied(): Known<Position | undefined> {
     return this.gap("apply") ?? this.#applied.get();
   }
 
-  /** A page in its cache; `undefined` if it does not have the page. */
+  /** A page in the replica's cache; `undefined` if the page is not cached. */
   cached(page: PageId): Known<CachedPage | undefined> {
     return this.gap("apply", "read") ?? this.gap("cache") ??
       derive(
@@ -150,7 +158,7 @@ export class Replica extends Part {
       );
   }
 
-  /** The commits that it shows, if a line records any. */
+  /** The commits that are visible on the replica, if a line records any. */
   noted(): Known<Noted | undefined> {
     return this.gap("commit-noted", "replica-vdl") ?? this.#noted.get();
   }

@@ -28,9 +28,9 @@ export interface EarlierRead {
 
 /** The reads of the latest values in one view, in one transaction, or on one replica. */
 export interface Session extends EarlierRead {
-  /** The reader has seen the log at least up to here; `read` is the read that showed it. */
+  /** The reader has seen the log at least up to this position, as `read` proved. */
   readonly floor: Position;
-  /** In a view: the earlier reads, the last one first. */
+  /** The earlier reads of the same view, newest first. Absent outside a view. */
   readonly reads?: ReadList | undefined;
 }
 
@@ -38,7 +38,7 @@ interface ReadList extends EarlierRead {
   readonly previous: ReadList | undefined;
 }
 
-/** What the readers of a volume have seen. Its methods are about the `read` on the current line. */
+/** What the readers of a volume have seen. All methods are about the `read` on the current line. */
 export class Seen extends Part {
   static readonly kinds = ["read", "crash", "open", "backtrack"] as const;
   /** The first read of each version. A clone shares the versions of its source. */
@@ -46,7 +46,7 @@ export class Seen extends Part {
     ? this.context.factsOf(this.context.volume.source).seen.#values
     : new WeakMap();
   readonly #sessions = this.table<Session | undefined>([], undefined);
-  /** How often each instance has started again. Its sessions do not outlive that. */
+  /** The number of restarts of each instance. A restart ends the instance's sessions. */
   readonly #restarts = this.table([], 0);
   readonly #commits = new WeakMap<Read, Position>();
   readonly #commit = this.timeline<Promised | undefined>(undefined);
@@ -86,7 +86,7 @@ export class Seen extends Part {
       if (floor) floors.push(floor instanceof Unknown ? this.#floorOn(session, log) : floor);
       return false;
     });
-    // Where the read fits several logs, the reader may be on the oldest of them.
+    // If the read fits several logs, the reader may be following the oldest log.
     const floor = floors.reduce((a, b) => b.branch.at(commonLsn(a, b)), floors[0]!);
     if (floor === undefined) return;
     const shownBy = session?.floor === floor ? session : { read, at };
@@ -94,7 +94,7 @@ export class Seen extends Part {
     this.#sessions.set(key, { read: shownBy.read, at: shownBy.at, floor, reads });
   }
 
-  /** The session of a read; `undefined` if it asks for a point, or is on its own. */
+  /** The session key of a read; `undefined` if the read names a read point or has no session. */
   #keyOf(read: Read): string | undefined {
     const { readers } = this.context.facts;
     const instance = readers.instanceOf(read);
@@ -104,14 +104,16 @@ export class Seen extends Part {
     return `${instance} ${this.#restarts.latest(instance ?? "")} ${name}`;
   }
 
-  /** Is a log older than what a session has seen, or does it lack a record that the leader has kept? */
+  /**
+   * Whether a session is past a log: the log is older, or lacks a seen record that the leader kept.
+   */
   #hasPassed({ floor }: Session, log: Branch): boolean {
     const { certainLeader } = this.context.facts.promises;
     return log.rank < floor.branch.rank || log.rank < certainLeader.rank &&
         contains(log.end, floor) === false && contains(certainLeader.end, floor) === true;
   }
 
-  /** The floor of a session in a log, which may have forked below it. */
+  /** The floor of a session within a log, which may have forked below that floor. */
   #floorOn(session: Session | undefined, log: Branch): Position {
     return log.at(session === undefined ? 0n : commonLsn(log.end, session.floor));
   }
@@ -127,7 +129,7 @@ export class Seen extends Part {
       if (version === undefined || version instanceof Unknown) return version;
       if (isRecord(version) && clock.isBefore(pending.at, version.at)) return undefined;
       const isRaised: boolean = version.lsn > floor.lsn;
-      // A reader sees a mini-transaction whole, once all of it is written.
+      // A reader sees a mini-transaction atomically, once all its records are written.
       const end = isRaised ? facts.log.endOfMtr(version, log) : undefined;
       if (isRaised) floor = end && isRecord(end) && clock.isPast(end.at) ? end : version;
       // All reads of a view are as of one point, so they must fit the higher floor, too.
@@ -144,7 +146,10 @@ export class Seen extends Part {
     return key === undefined ? undefined : this.#sessions.recorded(key);
   }
 
-  /** Does a read go on from what its session has seen? A restart without a line would excuse it. */
+  /**
+   * Whether a read is consistent with what its session has seen. An unrecorded restart is an
+   * excuse.
+   */
   continues(session: Session, read: Read): Truth {
     const { facts: { readers, pages }, clock } = this.context;
     const goesOn = readers.onSomeLog(read, (log) => {
@@ -159,7 +164,7 @@ export class Seen extends Part {
     return excuse instanceof Unknown ? new Unknown(excuse.unknown) : goesOn;
   }
 
-  /** The version that a read claims to have found, by its point or its LSN; `undefined` if neither tells. */
+  /** The version that a read identifies by its read point or LSN; `undefined` if neither does. */
   versionOf(read: Read): Known<Version | undefined> {
     const { readers, pages } = this.context.facts;
     const { page, lsn } = read;
@@ -170,7 +175,7 @@ export class Seen extends Part {
     });
   }
 
-  /** The oldest version that fits a read, if it is the same in all logs that the reader may follow. */
+  /** The oldest version that matches a read, if all logs that the reader may follow agree on it. */
   #oldestFit(read: Read): Known<Version | undefined> {
     const { readers, pages } = this.context.facts;
     const versions = new Set<Known<Version>>();
@@ -179,7 +184,8 @@ export class Seen extends Part {
       if (version !== undefined) versions.add(version as Known<Version>);
       return false;
     });
-    // Where the leader's log has none of them, any one shows that the reader saw a lost record.
+    // If the leader's log has none of these versions, each proves that the reader saw a lost
+    // record.
     const { end } = this.context.facts.promises.certainLeader;
     const isLost = (one: Known<Version>) =>
       !(one instanceof Unknown) && contains(end, one) === false;

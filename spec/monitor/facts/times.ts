@@ -17,7 +17,7 @@ const NO_TIMES = undeclared("`time` on each commit record");
 export class Times extends Part {
   static readonly kinds = ["write"] as const;
   static readonly isShared = true;
-  /** For a commit whose time is out of order: the ancestor with the latest time. */
+  /** For each commit whose time is out of order, the ancestor with the latest time. */
   readonly #overtakenBy = new WeakMap<LogRecord, LogRecord>();
 
   apply({ commit, time }: EventOf<"write">, { written }: Line): void {
@@ -43,14 +43,14 @@ export class Times extends Part {
     return next.write.time === undefined ? NO_TIMES : next;
   }
 
-  /** The last commit up to a time in the log that ends at `end`, or the empty log if there is none. */
+  /** The last commit up to a time in the log that ends at `end`, or else the empty log. */
   positionAt(time: bigint, end: Position): Known<Position> {
     const { branch } = end;
     let [low, high] = [0n, end.lsn];
     while (low < high) {
       const middle = (low + high + 1n) / 2n;
       const latest = this.latestCommit({ branch, lsn: middle });
-      // Records that are not listed are the oldest ones, so the search goes on above them.
+      // Unlisted records are the oldest, so the search continues above them.
       if (latest instanceof Unknown || !latest || latest.write.time! <= time) low = middle;
       else high = middle - 1n;
     }

@@ -1,6 +1,6 @@
 /**
- * Facts about what clients ask and are told. Transaction names are per volume. A name starts a new
- * transaction with `begin`, with a request after a failure, and after a backtrack has undone it.
+ * Facts about client requests and their answers. Transaction names are per volume. A name starts a
+ * new transaction on `begin`, on a request after a failure, and after a backtrack has undone it.
  *
  * @module
  */
@@ -17,11 +17,11 @@ import type { Promised } from "./promises.ts";
 export interface ClientRequest {
   readonly event: EventOf<"begin" | "commit-requested">;
   readonly at: Moment;
-  /** The SCN that a request names, if it does. */
+  /** The SCN that the request names, if any. */
   readonly scn?: Lsn | undefined;
-  /** The branch of the writer at that moment. */
+  /** The branch of the writer at the time of the request. */
   readonly writer: Branch;
-  /** The highest commit that had certainly been acknowledged before. */
+  /** The highest commit that had certainly been acknowledged before the request. */
   readonly follows: Promised | undefined;
 }
 
@@ -33,7 +33,9 @@ export interface Answer {
   readonly position: Position | undefined;
 }
 
-/** One use of a transaction name. With wall clocks it may include later lines: compare their `at`. */
+/**
+ * One use of a transaction name. With wall clocks, fields may hold later lines: compare their `at`.
+ */
 export interface Transaction {
   readonly name: string;
   /** The first client line of the transaction. */
@@ -42,13 +44,13 @@ export interface Transaction {
   readonly isRenewed: boolean;
   previous: Transaction | undefined;
   begin?: ClientRequest;
-  /** The first request for its commit. */
+  /** The first commit request of the transaction. */
   request?: ClientRequest;
   /** The last request, which differs from the first after a retry. */
   lastRequest?: ClientRequest;
-  /** The first answer. */
+  /** The first acknowledgement or failure of the transaction. */
   answer?: Answer;
-  /** When it was first answered, rolled back, or given up by its client. */
+  /** When the transaction was first answered, rolled back, or abandoned by its client. */
   end?: Moment;
 }
 
@@ -149,14 +151,14 @@ export class Transactions extends Part {
     return this.#byName.values();
   }
 
-  /** The first answer to a transaction, unless that is the current line or a later one. */
+  /** The first answer to a transaction, unless that answer is on the current line or later. */
   answerTo(name: string): Known<Answer | undefined> {
     const { answer, isRenewed } = this.get(name) ?? {};
     if (answer !== undefined && answer.at.index < this.context.clock.now.index) return answer;
     return !isRenewed && this.#prunedNames.has(name) ? PRUNED : this.gap("commit-acked");
   }
 
-  /** An earlier acknowledgement of another transaction with the same SCN, which nothing has undone. */
+  /** An earlier ack of another transaction with the same SCN, unless that commit was undone. */
   otherAckOf(name: string, scn: Lsn, { branch }: Position): Known<Answer | undefined> {
     const { index } = this.context.clock.now;
     // Without `write` lines, nothing else shows that one of two terms has lost its commit.
@@ -167,7 +169,9 @@ export class Transactions extends Part {
     return other ?? (scn <= this.#prunedScn && !branch.hasTerms ? PRUNED : undefined);
   }
 
-  /** Does a record with its name belong to the transaction, and not to an earlier use of the name? */
+  /**
+   * Whether a record belongs to the current transaction of this name, not to an earlier namesake.
+   */
   owns(name: string, record: LogRecord): Truth {
     const transaction = this.get(name);
     if (!transaction?.isRenewed) return true;
@@ -190,7 +194,7 @@ export class Transactions extends Part {
     return this.gap("commit-requested", "commit-acked") ?? [...this.all()].filter(isWaiting);
   }
 
-  /** May a commit have been requested without a line, or before the trace began? */
+  /** Whether a commit may have been requested unrecorded, or before the trace began. */
   get hasUnrecordedRequest(): Truth {
     return this.gap("commit-requested") ?? this.unknownStart ?? false;
   }

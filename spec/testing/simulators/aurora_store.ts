@@ -1,9 +1,10 @@
 /**
- * A store in the manner of Aurora, written apart from the model: protection groups, recoveries that
- * annul a range of LSNs, undo, joint memberships, gossip, and a replica with read views. Sources:
- * Verbitski and others, "Amazon Aurora: Design Considerations for High Throughput Cloud-Native
- * Relational Databases", 2017, and "Amazon Aurora: On Avoiding Distributed Consensus for I/Os,
- * Commits, and Membership Changes", 2018.
+ * A simulated Aurora-like store, independent of the model: protection groups, recoveries that annul
+ * a range of LSNs, undo, joint memberships, gossip, and a replica with read views.
+ *
+ * Sources: Verbitski and others, "Amazon Aurora: Design Considerations for High Throughput
+ * Cloud-Native Relational Databases", 2017, and "Amazon Aurora: On Avoiding Distributed Consensus
+ * for I/Os, Commits, and Membership Changes", 2018.
  *
  * @module
  */
@@ -23,9 +24,9 @@ interface Change {
 interface LogRecord extends Change {
   readonly group: Group;
   readonly lsn: number;
-  /** The LSN before it in its group. */
+  /** The LSN of the previous record in the same group. */
   readonly prev: number;
-  /** All who ever stored it. */
+  /** Every segment that has ever stored the record. */
   readonly holders: Set<Segment>;
 }
 
@@ -41,7 +42,7 @@ class Membership {
     this.segments = [...new Set(sets.flat())];
   }
 
-  /** Do so many segments of every set pass the test? */
+  /** Whether at least `size` segments of every member set pass the test. */
   hasQuorum(size: number, test: (segment: Segment) => boolean): boolean {
     return this.sets.every((set) => set.filter(test).length >= size);
   }
@@ -66,7 +67,7 @@ class Group {
     return `${this.name}/${this.volume.dice.below(2)}`;
   }
 
-  /** Begins to replace a segment, or ends that once the newcomer has caught up. */
+  /** Starts to replace a segment, or finishes the change once the new segment has caught up. */
   changeMembers(): void {
     const { writer, writeQuorum, dice } = this.volume;
     const [old, next] = [this.members.sets[0]!, this.members.sets[1]];
@@ -101,9 +102,9 @@ class Segment extends Process {
   readonly records = new Set<LogRecord>();
   vepoch = 1;
   mepoch = 1;
-  /** Is it new or has it lost its disk, and has it not caught up since? */
+  /** True if the segment is new or has lost its disk, and has not caught up yet. */
   isRefilling = false;
-  /** How many of the annulled ranges it knows. */
+  /** The number of annulled ranges that the segment knows. */
   #ranges = 0;
 
   constructor(readonly group: Group, readonly az: string) {
@@ -116,13 +117,13 @@ class Segment extends Process {
     return inOrder.reduce((scl, { prev, lsn }) => prev === scl ? lsn : scl, 0);
   }
 
-  /** Is it up, and does it know of every recovery? */
+  /** Whether the segment is up and knows of every recovery. */
   get isCurrent(): boolean {
     const { writer, annulled } = this.volume;
     return this.isUp && this.vepoch === writer.epoch && this.#ranges === annulled.length;
   }
 
-  /** Takes newer epochs, and drops what the recoveries up to there have annulled. */
+  /** Installs newer epochs, and drops the records that the recoveries up to `vepoch` annulled. */
   learn(vepoch: number, mepoch = this.group.members.epoch): void {
     if (this.vepoch < vepoch) this.say(`volume-epoch vepoch=${vepoch} seg=${this}`);
     this.vepoch = Math.max(this.vepoch, vepoch);
@@ -139,7 +140,7 @@ class Segment extends Process {
   receive(writer: Writer, record: LogRecord): void {
     const mepoch = writer.members.get(this.group)!.epoch;
     if (!this.isUp || this.mepoch > mepoch) return;
-    // Without its disk it would not know whom to fence.
+    // A segment that lost its disk has also lost its epoch, so it cannot fence old writers.
     if (this.isRefilling && writer !== this.volume.writer) return;
     if (this.vepoch > writer.epoch) {
       return this.say(`fence seg=${this} vepoch=${writer.epoch} lsn=${record.lsn}`);
@@ -174,7 +175,10 @@ class Segment extends Process {
     this.isRefilling &&= !this.isCurrent || this.volume.writer.log.some(lacks);
   }
 
-  /** In a correct run a group loses one disk at a time, and none during a change of members. */
+  /**
+   * Loses the disk. In a correct run a group loses one disk at a time, and none during a membership
+   * change.
+   */
   loseDisk(): void {
     const { sets, segments } = this.group.members;
     const isWhole = sets.length === 1 && !segments.some((it) => it.isRefilling);
@@ -186,24 +190,24 @@ class Segment extends Process {
   }
 }
 
-/** The LSN allocation limit, and the smaller lead at which a writer begins nothing new. */
+/** The LSN allocation limit, and the smaller lead at which a writer stops starting new work. */
 const [LAL, MOST_AHEAD] = [50, 20];
 
 class Writer extends Process {
   readonly log: LogRecord[] = [];
-  /** How many records of the log, from the first, it knows to be durable. */
+  /** The length of the log prefix that the writer knows to be durable. */
   complete = 0;
   vdl = 0;
-  /** The acks that are on their way to it. */
+  /** The acks in flight to this writer. */
   acks: { segment: Segment; record: LogRecord; scl: number; mepoch: number }[] = [];
-  /** The members of each group, as it knows them. */
+  /** The members of each group, as known to this writer. */
   readonly members = new Map<Group, Membership>();
   readonly #heard = new Map<LogRecord, Set<Segment>>();
   readonly #openTxns: string[] = [];
   /** The commits and the rollbacks that wait for VDL. */
   readonly #commits: LogRecord[] = [];
   readonly #rollbacks: { txn: string; lsn: number; isWrong: boolean }[] = [];
-  /** The end of the range that its recovery annulled, and the last LSN that it gave out. */
+  /** The end of the range that this writer's recovery annulled. */
   #floor = 0;
   #allocated = 0;
 
@@ -276,7 +280,9 @@ class Writer extends Process {
     }
   }
 
-  /** Sends every segment what it lacks or has yet to acknowledge, and hears all answers. */
+  /**
+   * Sends each segment the records that it lacks or has not acknowledged, and receives all acks.
+   */
   flush(): void {
     for (const [i, record] of this.log.entries()) {
       for (const segment of this.members.get(record.group)!.segments) {
@@ -287,7 +293,7 @@ class Writer extends Process {
     this.hearAcks(Infinity);
   }
 
-  /** Hears acks, mostly in the order in which they were sent. */
+  /** Receives up to `most` acks, usually in the order in which they were sent. */
   hearAcks(most: number): void {
     const { acks, volume } = this;
     while (most-- > 0 && acks.length > 0) {
@@ -339,10 +345,10 @@ class Writer extends Process {
     }
   }
 
-  /** Finds what the responders have of a log without a gap, and annuls the rest. */
+  /** Keeps the gap-free prefix of the log that the responders have, and annuls the rest. */
   recover(log: readonly LogRecord[], responders: Segment[], fenced: Segment[]): void {
     const { volume, epoch } = this;
-    // First they drop what earlier recoveries annulled; what this one annuls is not known yet.
+    // The segments first drop what earlier recoveries annulled. The new range is not known yet.
     for (const segment of fenced) segment.learn(epoch);
     const gap = log.findIndex((record) => !responders.some((it) => it.records.has(record)));
     const found = gap < 0 ? log : log.slice(0, gap);
@@ -355,7 +361,7 @@ class Writer extends Process {
     this.log.push(...found.filter(({ lsn }) => lsn <= vdl));
     [this.complete, this.vdl, this.#floor, this.#allocated] = [this.log.length, vdl, to, to];
     if (volume.has("changes")) volume.groups.forEach((group) => this.learnMembers(group));
-    // What a read quorum has shown must be on a write quorum before the volume is opened.
+    // Records found on a read quorum must reach a write quorum before the volume is opened.
     for (const record of this.log) {
       const lacking = fenced.filter((it) => it.group === record.group && !it.records.has(record));
       for (const segment of lacking) segment.receive(this, record);
@@ -395,10 +401,10 @@ class Writer extends Process {
 }
 
 class Replica extends Process {
-  /** -1 while it has heard nothing from a new writer. */
+  /** The replica's VDL; -1 until the replica has heard from a new writer. */
   #vdl = 0;
   #readPoint = 0;
-  /** Its open read views, the oldest first. */
+  /** The open read views, oldest first. */
   #views: { readonly name: string; readonly at: number }[] = [];
 
   constructor(readonly volume: Volume) {
@@ -515,7 +521,7 @@ class Volume extends Run {
     return `vepoch=${vepoch}${this.has("changes") ? ` mepoch=${mepoch}` : ""}`;
   }
 
-  /** Lets so many random things happen. */
+  /** Runs this number of random steps. */
   play(steps: number): this {
     this.writer.say(`open instance=${this.writer} role=writer vepoch=1`);
     this.#replica.say(`open instance=${this.#replica} role=replica vepoch=1`);
@@ -569,7 +575,7 @@ class Volume extends Run {
     writer.recover(old.log, responders, fault === "no-fence" ? [] : quorums.flat());
     writer.say(`open instance=${writer} role=writer vepoch=${writer.epoch}`);
     if (fault === "no-fence") {
-      // The old writer makes use of it.
+      // The old writer was not fenced, so it keeps writing.
       old.work();
       old.work();
       old.flush();
@@ -587,7 +593,7 @@ class Volume extends Run {
   }
 }
 
-/** A run of one volume; or of two, on the same nodes or apart, of which the second is correct. */
+/** Simulates one volume, or two volumes on shared or separate nodes. The second has no fault. */
 export function auroraRun(dice: Dice, steps: number, fault?: AuroraFault): Run {
   if (dice.chance(0.8)) return new Volume(dice, fault).play(steps);
   const areApart = dice.chance(0.5);

@@ -41,7 +41,7 @@ class Volume {
   tip: State;
   /** The latest committed state, which a read on the writer must include. */
   committed: State;
-  /** The states that were ever committed here: the targets of a backtrack. */
+  /** The states that were ever committed in this volume, which are the valid backtrack targets. */
   readonly history: Set<State>;
   /** The uncommitted states that a recovery may continue from. */
   undecided: State[] = [];
@@ -59,7 +59,7 @@ class Volume {
   }
 }
 
-/** A read, and the lines that could replace it and that no correct store could have recorded. */
+/** A read, with falsified versions of its line that no correct store could have recorded. */
 export interface Read {
   /** The index of the read in `lines`. */
   readonly index: number;
@@ -81,7 +81,7 @@ export class BranchingStore {
   readonly #options: Options;
   readonly #volumes: Volume[] = [];
   readonly #snapshots: { name: string; of: Volume; state: State }[] = [];
-  /** Every version that was written, and one that was not. */
+  /** Every version that was written, plus a corrupt version that was never written. */
   readonly #versions: Version[] = [UNWRITTEN, { lsn: 999, value: "corrupt" }];
   #counter = 0;
 
@@ -135,7 +135,10 @@ export class BranchingStore {
     [volume.committed, volume.undecided] = [tip, []];
   }
 
-  /** Keeps some uncommitted writes. With terms, those that an earlier election dropped may return. */
+  /**
+   * Recovers a volume, keeping some uncommitted writes. With terms, writes that an earlier election
+   * dropped may return.
+   */
   recover(volume: Volume, dice: Dice): void {
     const from = dice.pick([volume.committed, ...volume.undecided]);
     if (!this.#options.hasTerms) volume.undecided = path(volume.committed, from).slice(1);
@@ -144,7 +147,7 @@ export class BranchingStore {
     this.#openWriter(volume);
   }
 
-  /** Goes back, forward again, or to an abandoned branch. */
+  /** Backtracks a volume to an earlier state, a later state, or an abandoned branch. */
   backtrack(volume: Volume, dice: Dice): void {
     const state = dice.pick([...volume.history]);
     volume.tip = volume.committed = state;
@@ -207,8 +210,8 @@ export class BranchingStore {
   }
 
   /**
-   * Records a read of `state`. Without a read point, a checker can only know that the read saw one
-   * of the `possible` states. Returns the earliest of them that fits the recorded line.
+   * Records a read of `state`. Without a read point, a checker only knows that the read saw one of
+   * the `possible` states. Returns the earliest possible state that fits the recorded line.
    */
   #read(volume: Volume, dice: Dice, instance: string, state: State, possible: State[]): State {
     const [page, hasPoint] = [dice.pick(PAGES), dice.chance(0.3)];

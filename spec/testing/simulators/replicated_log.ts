@@ -1,7 +1,7 @@
 /**
- * One replicated log, in the manner of PostgreSQL, of ZooKeeper and of Kafka. A leader streams its
- * log to followers and commits what a write quorum has. An election fences a read quorum and takes
- * the best log in it; followers drop what the new leader lacks.
+ * A simulated replicated log, in the style of PostgreSQL, ZooKeeper or Kafka. A leader streams its
+ * log to followers and commits the entries that a write quorum has. An election fences a read
+ * quorum and takes its best log; followers drop the entries that the new leader lacks.
  *
  * @module
  */
@@ -9,14 +9,14 @@ import type { LogFault } from "./faults.ts";
 import { type Dice, Process, Run } from "./run.ts";
 
 interface Entry {
-  /** Its place in the log, from 1. */
+  /** The position of the entry in the log, counted from 1. */
   readonly index: number;
-  /** Where it ends: in bytes for PostgreSQL, else the same as `index`. */
+  /** The end of the entry: a byte offset for PostgreSQL, and otherwise equal to `index`. */
   readonly position: number;
   readonly lsn: string;
   readonly epoch: number;
   readonly txn: string | undefined;
-  /** All who ever stored it. */
+  /** Every server that has ever stored the entry. */
   readonly holders: Set<Server>;
 }
 
@@ -24,24 +24,24 @@ class Server extends Process {
   log: Entry[] = [];
   epoch = 1;
   follows: Leader | undefined;
-  /** How many of its entries it knows to be committed. */
+  /** The number of entries that the server knows to be committed. */
   highWatermark = 0;
-  /** Has it lost its disk, and not caught up since? */
+  /** True if the server has lost its disk and has not caught up yet. */
   isRefilling = false;
 }
 
-/** The leader of one epoch. Its own server stores its entries as any follower does. */
+/** The leader of one epoch. The leader's own server stores entries like any follower. */
 class Leader extends Process {
   readonly log: Entry[];
-  /** How many entries it took over from earlier epochs. */
+  /** The number of entries that the leader inherited from earlier epochs. */
   readonly inherited: number;
   readonly client: Process;
-  /** How many entries it knows each server to have. */
+  /** The number of entries that the leader knows each server to have. */
   readonly matched = new Map<Server, number>();
   committed = 0;
-  /** The commits that it has not answered. */
+  /** The commits that the leader has not answered yet. */
   readonly waiting: Entry[] = [];
-  /** The acks that are on their way to it. */
+  /** The acks in flight to this leader. */
   acks: { readonly server: Server; readonly length: number }[] = [];
 
   constructor(run: Run, readonly epoch: number, public members: Server[], readonly host?: Server) {
@@ -60,7 +60,7 @@ abstract class ReplicatedLog extends Run {
   /** The LSN at which the log begins. */
   protected origin = 0;
   protected entrySizes = [1];
-  /** The server of the first leader, if that is a member. */
+  /** The server of the first leader, if that server is a member. */
   protected firstHost: Server | undefined;
   /** Does a quorum commit entries of earlier epochs? Not in Raft: see figure 8 of its paper. */
   protected commitsOldEntries = false;
@@ -78,7 +78,7 @@ abstract class ReplicatedLog extends Run {
     this.mayHave("zombies", fault === "no-fence" ? 1 : 0.5);
   }
 
-  /** Lets so many random things happen. */
+  /** Runs this number of random steps. */
   play(steps: number): this {
     this.members.forEach((member) => this.#everMembers.add(member));
     this.header.push(this.#groupLine(), `initial lsn=${this.origin}`);
@@ -116,14 +116,14 @@ abstract class ReplicatedLog extends Run {
     if (this.fault && dice.chance(0.5)) this.#electAtWorst();
   }
 
-  /** Heals all, and commits once more: only then is it certain which entries stay. */
+  /** Repairs all faults and commits once more, which settles which entries survive. */
   #finish(): void {
     for (const server of this.servers) server.restart();
     if (!this.leader.isUp) this.elect();
     if (!this.leader.isUp) return;
     this.#write(this.leader, true);
     this.#catchUp();
-    this.#catchUp(); // For those that got a snapshot first.
+    this.#catchUp(); // Again, for the servers that first received a snapshot.
     for (const old of this.#leaders.slice(0, -1)) this.#depose(old);
     const lost = this.#acked.find((entry) => !this.leader.log.includes(entry));
     if (lost) this.broken.set("D1a", `${lost.txn} at ${lost.lsn} is lost`);
@@ -165,7 +165,7 @@ abstract class ReplicatedLog extends Run {
     } else if (txn) leader.waiting.push(entry);
   }
 
-  /** Gives a server the next entries of its leader, or a snapshot of those that are committed. */
+  /** Sends a server the leader's next entries, or a snapshot of the committed entries. */
   #stream(server: Server, most: number): void {
     const { follows: leader, log } = server;
     if (!leader?.isUp) return;
@@ -251,8 +251,8 @@ abstract class ReplicatedLog extends Run {
   }
 
   /**
-   * An election at the worst moment: by voters that all lack the last commit. Only a fault lets them
-   * be a read quorum, and mostly for so short a time that a random election would miss it.
+   * Holds a worst-case election, in which no voter has the last commit. Such voters form a read
+   * quorum only under a fault, and usually too briefly for a random election to hit.
    */
   #electAtWorst(): void {
     const last = this.#acked.at(-1);
@@ -304,7 +304,7 @@ abstract class ReplicatedLog extends Run {
     }
   }
 
-  // Failures, and changes of members.
+  // Failures and membership changes.
 
   #crash(process: Server | Leader): void {
     process.crash();
@@ -314,7 +314,7 @@ abstract class ReplicatedLog extends Run {
     }
   }
 
-  /** One disk at a time, and never that of the leader. */
+  /** Loses a server's disk. Only one disk is lost at a time, and never the leader's. */
   #loseDisk(server: Server): void {
     if (!this.has("lost-disks") || this.servers.some(({ isRefilling }) => isRefilling)) return;
     if (!this.members.includes(server) || server === this.leader.host) return;
@@ -375,13 +375,13 @@ abstract class ReplicatedLog extends Run {
     return `group pg=g members=${names} ${quorums}`;
   }
 
-  // What the stores differ in.
+  // Hooks for the differences between the stores.
 
   protected writeQuorum(members: { readonly length: number }): number {
     return Math.floor(members.length / 2) + 1;
   }
 
-  /** A majority, but three of six as in Aurora. */
+  /** The size of a read quorum: a majority, except three of six as in Aurora. */
   protected readQuorum(members: readonly Server[]): number {
     return members.length === 6 ? 3 : this.writeQuorum(members);
   }
@@ -390,7 +390,7 @@ abstract class ReplicatedLog extends Run {
     return this.readQuorum(this.members) + this.dice.below(2);
   }
 
-  /** How many entries are safe, given how many each member has, the most first. */
+  /** The number of committed entries, given the members' log lengths in descending order. */
   protected commitPoint(lengths: readonly number[]): number {
     return lengths[this.writeQuorum(lengths) - (this.fault === "early-ack" ? 2 : 1)]!;
   }
@@ -400,15 +400,16 @@ abstract class ReplicatedLog extends Run {
     return `${position}`;
   }
 
-  /** The members to change to when these are asked for; undefined if that is not safe now. */
+  /** The next membership on the way to the wanted members; undefined if no change is safe now. */
   protected nextMembers(_wanted: Server[]): Server[] | undefined {
     return undefined;
   }
 }
 
 /**
- * LSNs are bytes, the first primary is no member of the quorum, and a standby is promoted. Source:
- * the manual of PostgreSQL, "Synchronous Replication", "Failover" and "pg_rewind".
+ * A PostgreSQL-like log: LSNs are byte offsets, the first primary is not a quorum member, and a
+ * failover promotes a standby. Source: the PostgreSQL manual, "Synchronous Replication", "Failover"
+ * and "pg_rewind".
  */
 export class PostgresLog extends ReplicatedLog {
   constructor(dice: Dice, fault?: LogFault) {
@@ -424,9 +425,9 @@ export class PostgresLog extends ReplicatedLog {
 }
 
 /**
- * LSNs are zxids, of an epoch and a counter, and members join or leave one at a time. Sources:
- * Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems", 2011;
- * Shraer and others, "Dynamic Reconfiguration of Primary/Backup Clusters", 2012.
+ * A ZooKeeper-like log: LSNs are zxids (an epoch and a counter), and members join or leave one at a
+ * time. Sources: Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup
+ * systems", 2011; Shraer and others, "Dynamic Reconfiguration of Primary/Backup Clusters", 2012.
  */
 export class ZooKeeperLog extends ReplicatedLog {
   constructor(dice: Dice, fault?: LogFault) {
@@ -457,8 +458,9 @@ export class ZooKeeperLog extends ReplicatedLog {
 }
 
 /**
- * The members are the in-sync replicas: a commit waits for all of them, so any one may lead next.
- * Sources: the documentation of Kafka, "Replication"; KIP-101, on truncating to the high watermark.
+ * A Kafka-like log: the members are the in-sync replicas. A commit waits for all members, so any
+ * member may become the leader. Sources: the Kafka documentation, "Replication"; KIP-101, on
+ * truncating to the high watermark.
  */
 export class KafkaLog extends ReplicatedLog {
   constructor(dice: Dice, fault?: LogFault) {

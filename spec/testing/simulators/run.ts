@@ -1,12 +1,12 @@
 /**
- * A random run of a simulated store: all that happened in it, what it did wrong, and the part of it
- * that a recorder writes down.
+ * A random run of a simulated store: its events, the invariants that it really violated, and the
+ * subset of its events that a recorder writes.
  *
  * @module
  */
 import { Random } from "../../../checker/simulate.ts";
 
-/** Random choices, the same for the same seed. */
+/** A seeded source of random choices. */
 export class Dice extends Random {
   below(limit: number): number {
     return Math.floor(this.fraction() * limit);
@@ -25,30 +25,30 @@ export class Dice extends Random {
     return things.map(() => left.splice(this.below(left.length), 1)[0]!);
   }
 
-  /** Takes one of the steps, whose chances are given in percent. */
+  /** Runs one of the steps, chosen with the given probabilities in percent. */
   takeOne(...steps: readonly (readonly [percent: number, step: () => void])[]): void {
     let left = this.below(100);
     steps.find(([percent]) => (left -= percent) < 0)![1]();
   }
 }
 
-/** What may happen in some correct runs, and not in others. */
+/** An optional behaviour that some correct runs have. */
 export type Trait =
-  | "zombies" // A replaced writer goes on until it learns of the next.
+  | "zombies" // A replaced writer keeps running until it learns of its successor.
   | "lost-disks"
   | "changes" // The members change.
   | "snapshots"
   | "async-commits"
   | "gossip"
-  | "back-links"; // A record names the one before it in the volume, and on its page.
+  | "back-links"; // A record links to the previous record of its volume and of its page.
 
-/** The simulators extend this, and note in it what they do. */
+/** The base class of the simulators, which collects their events and the ground truth. */
 export class Run {
   /** Does a new leader reuse LSNs, and does the trace say so? */
   hasTerms = false;
   /** The `profile` field of the trace header. */
   profile: string | undefined;
-  /** Has all come to rest, so that the trace may close with `end`? */
+  /** Whether the run is quiescent, so that the trace may close with `end`. */
   hasEnded = false;
   readonly header: string[] = [];
   events: { readonly by: string; readonly line: string }[] = [];
@@ -60,7 +60,7 @@ export class Run {
     ...["store", "scl", "ack", "vdl", "open", "volume-epoch", "membership-epoch", "truncate"],
     ...["crash,restart", "commit-requested,commit-unknown"],
   ]);
-  /** The ground truth: the codes of invariants that the run broke, and how. */
+  /** The ground truth: the code of each invariant that the run violated, with the reason. */
   readonly broken = new Map<string, string>();
 
   constructor(readonly dice: Dice) {}
@@ -73,7 +73,7 @@ export class Run {
     for (const kind of kinds) this.optional.add(kind);
   }
 
-  /** Gives the run a trait by chance. Every recorder of a run with the trait records `kind`. */
+  /** Gives the run a trait with some probability. Every recorder of such a run records `kind`. */
   protected mayHave(trait: Trait, probability: number, kind?: string): void {
     if (!this.dice.chance(probability)) return;
     this.traits.add(trait);
@@ -81,7 +81,10 @@ export class Run {
   }
 }
 
-/** Runs of one volume each as one run. Nodes that serve one volume only fail without naming it. */
+/**
+ * Merges single-volume runs into one run. The failure of a node that serves only one volume is
+ * recorded without a volume name.
+ */
 export function sideBySide(runs: readonly Run[], areApart: boolean): Run {
   const all = new Run(runs[0]!.dice);
   all.profile = runs[0]!.profile;
@@ -126,33 +129,33 @@ export class Process {
   }
 }
 
-/** One recorder sees all in order, or each process has a wall clock. */
+/** `order` if one recorder sees all events in order; `wall` if each process has its own clock. */
 export type Clock = "order" | "wall";
 
-/** What is written down of a run, and how. */
+/** The options that determine which events of a run are recorded, and how. */
 export interface Recorder {
   readonly kinds: readonly string[];
-  /** Does each line say `by` whom it is? */
+  /** Whether each line names its process in a `by` field. */
   readonly names: boolean;
   /** Does a line name its term even where the monitor can derive it? */
   readonly repeatsTerms: boolean;
   readonly clock: Clock;
-  /** Chooses how far each wall clock is ahead. */
+  /** The seed for the offset of each wall clock. */
   readonly seed: number;
 }
 
-/** Do these kinds show who holds a record? Every recorder sees that in some way. */
+/** Whether these kinds show which nodes hold a record. Every recorder must record that. */
 export function showsHolders(kinds: readonly string[]): boolean {
   return ["store", "scl", "ack"].some((kind) => kinds.includes(kind));
 }
 
-/** A recorder that sees a random part of the kinds of events. */
+/** A recorder that records a random subset of the event kinds. */
 export function randomRecorder(run: Run, dice: Dice, clock: Clock): Recorder {
   const share = dice.pick([0.3, 0.6, 0.9]);
   const kinds = new Set([...run.needed, ...[...run.optional].filter(() => dice.chance(share))]);
   if (dice.chance(0.85)) kinds.add("write");
   if (!showsHolders([...kinds])) kinds.add(dice.pick(["scl", "ack"]));
-  // Only names tell two clocks apart, or two writers that are there at once.
+  // Names are required to distinguish two clocks, or two concurrent writers.
   const names = dice.chance(0.8) || clock === "wall" || run.has("zombies");
   const [seed, repeatsTerms] = [dice.next(), dice.chance(0.3)];
   if (dice.chance(0.5)) kinds.add("start");
@@ -167,7 +170,7 @@ function withoutRedundantTerms(line: string, run: Run, kinds: ReadonlySet<string
   return line.replace(/^((?:store|ack|baseline) .*) term=\d+/, "$1");
 }
 
-/** In microseconds: a wall clock is ahead by less than three events. */
+/** The time between two events, and the bound on clock offsets. Unit: microseconds. */
 const [TICK, CLOCK_ERROR] = [100, 300];
 
 /** The trace that a recorder writes of a run. */

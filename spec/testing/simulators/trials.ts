@@ -44,7 +44,7 @@ export const STORES: Readonly<Record<string, Store>> = {
   } satisfies Store<AuroraFault>,
 };
 
-/** All that makes one trace. The seed chooses the steps and the recorder, unless they are given. */
+/** The inputs that determine one trace. The seed chooses the steps and the recorder by default. */
 export interface Plan {
   readonly store: Store;
   readonly seed: number;
@@ -54,7 +54,7 @@ export interface Plan {
   readonly recorder?: Recorder;
 }
 
-/** One run, its trace, and the verdicts on that. */
+/** One simulated run, its trace, and the monitor's verdicts on the trace. */
 export class Trial {
   readonly steps: number;
   readonly run: Run;
@@ -83,7 +83,7 @@ export class Trial {
     }
   }
 
-  /** Empty if the trace is rejected. */
+  /** The verdicts, or an empty list if the trace is rejected. */
   get verdicts(): readonly Verdict[] {
     return this.outcome instanceof TraceError ? [] : this.outcome;
   }
@@ -97,12 +97,14 @@ export class Trial {
       .map(({ verdict }) => verdict);
   }
 
-  /** Is an invariant violated that the planted fault broke? */
+  /** Whether the monitor reports a violation of an invariant that the planted fault broke. */
   get isCaught(): boolean {
     return [...this.run.broken.keys()].some((code) => this.verdictsOn(code).includes("violated"));
   }
 
-  /** Where the monitor is wrong. A planted fault may break more than the ground truth names. */
+  /**
+   * The wrong verdicts. A planted fault may violate more invariants than the ground truth lists.
+   */
   get falseVerdicts(): string[] {
     if (this.plan.fault !== undefined) {
       const holds = (code: string) =>
@@ -116,8 +118,8 @@ export class Trial {
   }
 
   /**
-   * A trial with fewer steps and fewer kinds of events that gets a wrong verdict, too. Single lines cannot
-   * be left out: the ground truth would no longer be that of the trace.
+   * Shrinks a trial to fewer steps and event kinds while it still gets a wrong verdict. Single
+   * lines cannot be removed, because the ground truth would no longer match the trace.
    */
   shortened(isWrong = (trial: Trial) => trial.falseVerdicts.length > 0): Trial {
     let best = new Trial({ ...this.plan, steps: 0 });

@@ -110,7 +110,7 @@ describe("a cluster that is stepped from outside", () => {
     assertEquals(trace.match(/\nbacktrack /g)?.length, 2);
   });
 
-  it("refuses a step that cannot happen, and rejects one that is malformed", () => {
+  it("rejects a step that cannot happen, and rejects one that is malformed", () => {
     const run = new CheckedRun(FULL);
     assertEquals(["commit v1 w9 p1.0", "restart a1", "kill v7 w1"].map((one) => run.take(one)), [
       false,

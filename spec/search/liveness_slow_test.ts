@@ -21,7 +21,7 @@ function verdictsOn(requirement: LivenessRequirement, scope: string, mutantName?
   return verifyLiveness(scope, options).findings[0]!.liveness.verdicts;
 }
 
-/** The first of them. */
+/** The verdict on the first goal of a requirement in a scope. */
 function firstOn(...asked: Parameters<typeof verdictsOn>) {
   return verdictsOn(...asked)[0]!;
 }

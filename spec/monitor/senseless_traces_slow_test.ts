@@ -5,7 +5,7 @@ import { invariants } from "../catalogue/invariants.ts";
 import { Monitor } from "./mod.ts";
 import { Dice } from "../testing/simulators/run.ts";
 
-/** `N` stands for a number, `S` for a segment, `G` for a group; what is in brackets may be absent. */
+/** Line templates. `N` is a number, `S` a segment and `G` a group; brackets mark optional parts. */
 const LINES = [
   "write lsn=N pg=G prev=N[ vprev=N][ page=Gx][ txn=tN][ undoes=N][ cpl][ commit] vepoch=N[ value=N]",
   "write lsn=N pg=G prev=N cpl vepoch=N",
@@ -31,7 +31,7 @@ const LINES = [
   "restore of=v as=vN at=N[ snapshot=sN]",
 ];
 
-/** Few kinds of lines and few values, so that the lines meet each other. */
+/** A random trace with few kinds of lines and few values, so that the lines interact. */
 function senselessTrace(dice: Dice): string {
   const forms = LINES.filter((_, nth) => dice.chance(nth < 3 ? 0.8 : 0.3));
   const values = { N: [..."0123456"], S: [..."abc"], G: dice.pick([["p"], ["p", "q"]]) };

@@ -12,13 +12,15 @@ const RUNS = {
 
 const CLOCKS = ["order", "wall"] as const;
 
-/** Several tests share the runs, and none are made unless one of the tests is run. */
+/** Computes a value lazily and once, so that tests can share runs that are made only if needed. */
 function once<T>(make: () => T): () => T {
   let made: T | undefined;
   return () => made ??= make();
 }
 
-/** The first `count` runs from seed 1 on; with a fault, the first in which the fault does harm. */
+/**
+ * The first `count` runs from seed 1. With a fault, only runs in which the fault does harm count.
+ */
 function trialsOf(plan: Omit<Plan, "seed">, count: number): Trial[] {
   const trials: Trial[] = [];
   for (let seed = 1; trials.length < count; seed++) {

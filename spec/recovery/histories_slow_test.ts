@@ -33,7 +33,7 @@ const TWO: QuorumShape = {
 };
 const HEADERS = new Map([[THREE, THREE_COPIES], [SIX, SIX_COPIES], [TWO, TWO_GROUPS]]);
 
-/** The trace of a history that takes these choices, without the `unseen` kinds. */
+/** The trace of the history that these choices produce, without the `unseen` kinds. */
 function traceOfHistory(
   shape: QuorumShape,
   choices: readonly number[],
@@ -50,7 +50,7 @@ function traceOfHistory(
   return traceOf(`${kinds}; profile=aurora`, ...header, ...seen.map((event) => print(event)));
 }
 
-/** The invariants that break first, all on one line. */
+/** The invariants that are violated on the first line that has any violation. */
 function broken(trace: string, options: MonitorOptions = {}): string[] {
   const { violations } = monitorAfter(trace, undefined, options);
   return violations.filter(({ line }) => line === violations[0]!.line)
@@ -61,7 +61,7 @@ const steps = fc.array(fc.nat({ max: 1 << 20 }), { minLength: 200, maxLength: 20
 
 const shapes = fc.constantFrom(THREE, TWO);
 
-/** For each bug, by its number in the catalogue: the invariant that must be the first to break. */
+/** For each bug, by catalogue number, the invariant that must be violated first. */
 const CAUGHT: readonly (readonly [number: string, ProtocolBug, code: string, QuorumShape])[] = [
   ["19", "cut at VCL", "R2", THREE],
   ["20", "cut one CPL too low", "D1a", THREE],

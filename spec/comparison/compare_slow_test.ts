@@ -43,11 +43,11 @@ describe("the comparison, counted by hand", () => {
     const journal = 1 + 2 + 1;
     const rounds = (name: string) => [of(name).wait!.rounds, of(name).waitInConflict!.rounds];
     assertEquals(rounds("Global order"), [journal, journal]);
-    // A lock and its grant; the second writer gets it after the first has released it.
+    // Two extra rounds, for the lock request and grant. The second writer waits for the first.
     assertEquals(rounds("Lock manager"), [2 + journal, 2 * (2 + journal)]);
-    // A vote that is durable, and a decision on the coordinator's own node.
+    // Two extra rounds, for the request and the durable vote. The coordinator decides locally.
     assertEquals(rounds("Two-phase"), [journal + 2, 2 * (journal + 2)]);
-    // The adjudicator; its refusal and the second try overlap with the first commit.
+    // One extra round, for the adjudicator. The rejection and the retry overlap the first commit.
     assertEquals(rounds("DSQL"), [1 + journal, 2 + 1 + journal]);
   });
 

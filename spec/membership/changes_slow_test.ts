@@ -26,7 +26,9 @@ import { checkLivenessOf, traceOfPath } from "../search/verify.ts";
 import { membershipMutants } from "./mutants.ts";
 import { currentGroup } from "./refinement.ts";
 
-/** Does each change that is under way come to this end, if nothing else ends it? */
+/**
+ * Checks that every started membership change ends with this member, if no move ends it otherwise.
+ */
 function endsWith(copy: "c1" | "c2", mutant?: typeof membershipMutants[number]): string {
   const other = copy === "c2" ? ".takes.back." : ".replaces.";
   const { moves, ...system } = systemOfScope("repair", mutant, false);
@@ -82,7 +84,7 @@ describe("M6: a commit that is written while members change is not sure to be ac
 describe("an AZ and one copy more", () => {
   const six = storageScopes["az-given-up"]!.bounds;
   const system = storageSystem("az-plus-one", { ...six, faults: { azs: 1, copies: 1 } });
-  /** Can the copies that are up after these moves still complete a write? */
+  /** Whether the segments that are up after these moves can still complete a write. */
   const isWritable = (...path: readonly string[]) => {
     const { after } = walkPath(system, ["volume.creates", ...path]).at(-1)!;
     const group = currentGroup(system, after);
@@ -188,7 +190,7 @@ describe("a change of members that meets a recovery", () => {
     assert(walkPath(system, fenced.toSpliced(-1, 0, "c2.truncates.at.epoch.2")).length > 0);
   });
 
-  // No scope has this: b1 and c2 would give the old writer a quorum for what is to be annulled.
+  // No scope covers this case: b1 and c2 would give the old writer a quorum for annulled records.
   it("waits for the fence alone, while no segment knows the truncation yet", () => {
     const system = storageSystem("fenced", alive);
     const untold = fenced.filter((move) => !move.includes(".truncates."));
